@@ -4,7 +4,7 @@
 
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
-import { addNodeToClone } from "../control-plane/tools/package/own-node.mjs";
+import { addNodeToClone } from "../control-plane/package/own-node.mjs";
 
 /** What is wrong with what is installed; undefined if nothing is. */
 function difference() {

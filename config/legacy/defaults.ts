@@ -1,5 +1,5 @@
 // The defaults of release 35d78f91 that have changed since. They configure nothing: a local run names its settings by
-// them (control-plane/tools/local/prepare/settings-name.ts). When a default of an origin or a route changes, add its earlier
+// them (control-plane/local/prepare/settings-name.ts). When a default of an origin or a route changes, add its earlier
 // value here, and let filled-versions.ts report it for the releases that stored it. A new setting must be optional in
 // the schema, with its default where it is used.
 

@@ -5,10 +5,10 @@
 import { enableCompileCache } from "node:module";
 import { CommanderError } from "commander";
 import { printable } from "../../config/runtime/printable.ts";
-import { endWithReader } from "../tools/cli/closed-output.node.ts";
-import { printFailureAsJson } from "../tools/cli/json-failure.node.ts";
-import { buildProgram } from "../tools/cli/program.node.ts";
-import { COMPILE_CACHE } from "../tools/package/locations.node.ts";
+import { COMPILE_CACHE } from "../package/locations.node.ts";
+import { endWithReader } from "./closed-output.node.ts";
+import { printFailureAsJson } from "./json-failure.node.ts";
+import { buildProgram } from "./program.node.ts";
 
 endWithReader();
 const failure = printFailureAsJson(process.argv.slice(2));

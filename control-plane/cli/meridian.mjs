@@ -5,7 +5,7 @@
 import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
-import { runModule } from "../tools/package/own-node.mjs";
+import { runModule } from "../package/own-node.mjs";
 
 const root = new URL("../../", import.meta.url);
 const source = new URL("./main.node.ts", import.meta.url);

@@ -1,4 +1,4 @@
-// A region's part in letting time pass for a test (control-plane/tools/testing/advance.node.ts). To the nodes, a jump of
+// A region's part in letting time pass for a test (control-plane/testing/advance.node.ts). To the nodes, a jump of
 // the clock (local-clock.worker.ts) is a pause without requests: what has expired is renewed, and pending timers fire.
 // A call that is under way would time out, and its node would take the other for lost. So the clock jumps between calls.
 // Only the script for tests has this code.

@@ -3,9 +3,9 @@
 //   for run in $(seq 20); do npx meridian latency --save run-$run.json; done
 //   npm run bench -- alarms run-*.json
 
-import { compareRuns } from "../../control-plane/tools/latency/compare/compare.ts";
-import { exceeding, isMachineToBlame, parseSlowdownLimit } from "../../control-plane/tools/latency/compare/gate.ts";
-import { readSavedRun } from "../../control-plane/tools/latency/compare/saved-run.node.ts";
+import { compareRuns } from "../../control-plane/latency/compare/compare.ts";
+import { exceeding, isMachineToBlame, parseSlowdownLimit } from "../../control-plane/latency/compare/gate.ts";
+import { readSavedRun } from "../../control-plane/latency/compare/saved-run.node.ts";
 
 const LIMITS = ["p50+10%", "p50+25%", "p90+10%", "p90+25%"];
 

@@ -8,7 +8,7 @@ import { Agent, request } from "undici";
 import { millis } from "../../config/runtime/units.ts";
 import { roundTrip } from "../../config/runtime/world/distance.ts";
 import { REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
-import { Link } from "../../control-plane/tools/local/link/link.node.ts";
+import { Link } from "../../control-plane/local/link/link.node.ts";
 import { fetchFields } from "../fixtures/browser-fields.ts";
 import { startCdn } from "../fixtures/cluster.node.ts";
 import { quantile } from "./ratios.ts";

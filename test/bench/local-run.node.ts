@@ -8,10 +8,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { ConfigInput } from "../../config/schema/schema.ts";
-import { type PortPlan, portPlan } from "../../control-plane/tools/local/prepare/ports.ts";
-import { StateFolder } from "../../control-plane/tools/local/state/state-folder.node.ts";
-import { listProcesses, type Process } from "../../control-plane/tools/local/supervision/processes.node.ts";
-import { moduleFile } from "../../control-plane/tools/package/locations.node.ts";
+import { type PortPlan, portPlan } from "../../control-plane/local/prepare/ports.ts";
+import { StateFolder } from "../../control-plane/local/state/state-folder.node.ts";
+import { listProcesses, type Process } from "../../control-plane/local/supervision/processes.node.ts";
+import { moduleFile } from "../../control-plane/package/locations.node.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 
 export interface LocalRun {

@@ -2,7 +2,7 @@
 // and the bench script in one workerd process. Requests use workerd's own socket, because Miniflare's entry would cost
 // more than the measured code. Everything listens on 127.0.0.1.
 
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { dirname, join, relative, resolve } from "node:path";
@@ -10,9 +10,9 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import type { Plugin } from "esbuild";
 import { convertV4MiniflareOptions, Miniflare, NoOpLog } from "miniflare";
 import type * as Compiled from "../../config/version/compiled.ts";
-import type * as Bundle from "../../control-plane/tools/local/prepare/bundle.node.ts";
-import { freePort } from "../../control-plane/tools/local/prepare/free-ports.node.ts";
-import { listProcesses } from "../../control-plane/tools/local/supervision/processes.node.ts";
+import type * as Bundle from "../../control-plane/local/prepare/bundle.node.ts";
+import { freePort } from "../../control-plane/local/prepare/free-ports.node.ts";
+import { listProcesses } from "../../control-plane/local/supervision/processes.node.ts";
 import { cpuMicrosOf } from "./processor.node.ts";
 
 export interface Server {
@@ -71,8 +71,10 @@ const productOf = (checkout: string): Plugin => ({
 export async function startSubject(recording: Recording = "usual", checkout = THIS_CHECKOUT): Promise<Subject> {
   const imported = <Module>(path: string): Promise<Module> => import(pathToFileURL(join(checkout, path)).href);
   const { compiledText } = await imported<typeof Compiled>("config/version/compiled.ts");
+  // Up to 0.9.0, the local run was a folder deeper.
+  const tools = existsSync(join(checkout, "control-plane/tools")) ? "tools/" : "";
   const { bundleWorker, COMPATIBILITY } = await imported<typeof Bundle>(
-    "control-plane/tools/local/prepare/bundle.node.ts",
+    `control-plane/${tools}local/prepare/bundle.node.ts`,
   );
   let originRequests = 0;
   const origin = createServer((request, response) => {

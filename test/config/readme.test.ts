@@ -46,7 +46,7 @@ describe("documents name", () => {
   });
 
   test("only commands that `meridian` has", () => {
-    const commands = readTree(".node.ts").filter(({ path }) => path.startsWith("control-plane/tools/cli/commands/"));
+    const commands = readTree(".node.ts").filter(({ path }) => path.startsWith("control-plane/cli/commands/"));
     const known = new Set(
       commands.flatMap(({ text }) => [...text.matchAll(/command\("([a-z-]+)/gi)].map(([, name = ""]) => name)),
     );

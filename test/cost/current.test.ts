@@ -2,8 +2,8 @@
 // measures again.
 
 import { expect, test } from "vitest";
-import { MEASURED } from "../../control-plane/tools/cli/cost/measured.generated.ts";
-import type { Ratios } from "../../control-plane/tools/cli/cost/ratios.ts";
+import { MEASURED } from "../../control-plane/cost/measured.generated.ts";
+import type { Ratios } from "../../control-plane/cost/ratios.ts";
 import { scriptOf } from "./isolate.node.ts";
 import { measure } from "./measure.node.ts";
 

@@ -12,14 +12,14 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { EDGE_QUIET_MILLIS } from "../../config/runtime/metrics/pace.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import { billOf } from "../../control-plane/tools/cli/cost/bill.ts";
-import type { Load, Measured, Ratios } from "../../control-plane/tools/cli/cost/ratios.ts";
+import { billOf } from "../../control-plane/cost/bill.ts";
+import type { Load, Measured, Ratios } from "../../control-plane/cost/ratios.ts";
 import { Chance } from "../sim/chance.ts";
 import { type StartIsolate, scriptOf } from "./isolate.node.ts";
 import { COLOS, newWorld, Run } from "./run.node.ts";
 import { storedShare } from "./visits.ts";
 
-const TABLE = fileURLToPath(new URL("../../control-plane/tools/cli/cost/measured.generated.ts", import.meta.url));
+const TABLE = fileURLToPath(new URL("../../control-plane/cost/measured.generated.ts", import.meta.url));
 const REGIONS: readonly RegionId[] = ["wnam", "weur", "apac", "enam", "oc", "eeur"];
 const ISOLATES = 200;
 

@@ -13,6 +13,7 @@ import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
 import { clientNetwork, parseIpNetwork } from "../../config/runtime/world/ip-network.ts";
 import { parseMeridianFrom } from "../../config/runtime/world/meridian-from.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
+import { parsePlaces } from "../../control-plane/latency/places.ts";
 import { probesOf, purgeTarget, SCOPE_DEPTH } from "../../control-plane/purge/purge-target.ts";
 import {
   type ParsedScope,
@@ -23,7 +24,6 @@ import {
   scopeKey,
 } from "../../control-plane/purge/scope.ts";
 import { formatDot, parseDot } from "../../control-plane/purge/vector.ts";
-import { parsePlaces } from "../../control-plane/tools/latency/places.ts";
 import { redirectOf } from "../../edge/action/redirect.ts";
 import { actionsOf } from "../../edge/action/route-actions.ts";
 import { checkSignature, takeSignature } from "../../edge/action/signed-url.ts";

@@ -3,7 +3,7 @@
 import bundled from "../../config/example.config.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
-import { effectiveConfig } from "../../control-plane/tools/local/prepare/effective-config.ts";
+import { effectiveConfig } from "../../control-plane/local/prepare/effective-config.ts";
 import { NINE_REGIONS } from "../fixtures/nine-regions.ts";
 
 function checked(input: unknown): Config {

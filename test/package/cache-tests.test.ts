@@ -3,7 +3,7 @@
 
 import { readFileSync, rmSync } from "node:fs";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
-import { findBrowser } from "../../control-plane/tools/cli/doctor/find-browser.node.ts";
+import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
 import { run } from "../sites/program.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";
 import { makeScratch, Project } from "./project.node.ts";

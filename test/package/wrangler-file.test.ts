@@ -4,7 +4,7 @@ import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { unstable_readConfig } from "wrangler";
-import { addWranglerFile, wranglerFile } from "../../control-plane/tools/package/wrangler-file.node.ts";
+import { addWranglerFile, wranglerFile } from "../../control-plane/package/wrangler-file.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";
 import { makeScratch, Project } from "./project.node.ts";
 

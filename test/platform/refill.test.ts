@@ -2,8 +2,8 @@
 // Accept-Encoding: the visitors' route and codings are warm, and a deleted page fails no deployment.
 
 import { expect, onTestFinished, test } from "vitest";
-import { register } from "../../control-plane/tools/cli/commands/purge.node.ts";
-import { runCommand } from "../control-plane/tools/cli/run-command.ts";
+import { register } from "../../control-plane/cli/commands/purge.node.ts";
+import { runCommand } from "../control-plane/cli/run-command.ts";
 import { startPlainOrigin } from "../fixtures/plain-origin.node.ts";
 import { PATIENT, SITE, startPlatform } from "./fixture/platform.node.ts";
 

@@ -2,9 +2,9 @@
 
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { register } from "../../control-plane/tools/cli/commands/purge.node.ts";
+import { register } from "../../control-plane/cli/commands/purge.node.ts";
 import { createExampleOrigin } from "../../origin/example/server.node.ts";
-import { runCommand } from "../control-plane/tools/cli/run-command.ts";
+import { runCommand } from "../control-plane/cli/run-command.ts";
 import { startPlainOrigin } from "../fixtures/plain-origin.node.ts";
 import { PATIENT, type Platform, startPlatform } from "./fixture/platform.node.ts";
 

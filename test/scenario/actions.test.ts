@@ -11,8 +11,8 @@ import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import { Agent, request, WebSocket } from "undici";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { defineConfig } from "../../config/schema/schema.ts";
-import { register as registerSign } from "../../control-plane/tools/cli/commands/sign.node.ts";
-import { runCommand } from "../control-plane/tools/cli/run-command.ts";
+import { register as registerSign } from "../../control-plane/cli/commands/sign.node.ts";
+import { runCommand } from "../control-plane/cli/run-command.ts";
 import {
   type Answer,
   type Asking,

@@ -1,4 +1,4 @@
-// Time passes for a whole CDN of two regions (control-plane/tools/testing/advance.node.ts). The tests share it, so each
+// Time passes for a whole CDN of two regions (control-plane/testing/advance.node.ts). The tests share it, so each
 // begins after the advances of those before, while the clocks of the test and of its origin stay.
 
 import { once } from "node:events";
@@ -8,7 +8,7 @@ import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { millis } from "../../config/runtime/units.ts";
 import type { Receipt } from "../../control-plane/client/messages.ts";
-import { advance } from "../../control-plane/tools/testing/advance.node.ts";
+import { advance } from "../../control-plane/testing/advance.node.ts";
 import { type Answer, cacheStatusOf, HIT, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 
 const [HOUR, DAY, YEAR] = [3_600, 86_400, 365 * 86_400];

@@ -1,6 +1,6 @@
 // Every alert, caused by its fault in a running CDN: it fires in a real Prometheus, and it ends with the fault. The
 // dashboard's queries run against the same Prometheus. The alerts' real times are tested by
-// test/control-plane/tools/monitoring/rules.test.yaml.
+// test/control-plane/monitoring/rules.test.yaml.
 
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -10,11 +10,11 @@ import { fileURLToPath } from "node:url";
 import { Pool } from "undici";
 import { afterAll, beforeAll, describe, type ExpectStatic, expect, test } from "vitest";
 import projectConfig from "../../config/example.config.ts";
-import { type ClientOptions, SteadyClients } from "../../control-plane/tools/chaos/clients.node.ts";
-import { parseFault } from "../../control-plane/tools/chaos/faults.ts";
-import { PLACE_OF_REGION } from "../../control-plane/tools/latency/places.ts";
-import { grafanaDashboard } from "../../control-plane/tools/monitoring/dashboard.ts";
-import { findPrometheus } from "../../control-plane/tools/monitoring/programs.node.ts";
+import { type ClientOptions, SteadyClients } from "../../control-plane/chaos/clients.node.ts";
+import { parseFault } from "../../control-plane/chaos/faults.ts";
+import { PLACE_OF_REGION } from "../../control-plane/latency/places.ts";
+import { grafanaDashboard } from "../../control-plane/monitoring/dashboard.ts";
+import { findPrometheus } from "../../control-plane/monitoring/programs.node.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 import { type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";

@@ -11,7 +11,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { FakeApi, RECEIPT, REGION_LIST } from "../control-plane/tools/cli/fake-api.ts";
+import { FakeApi, RECEIPT, REGION_LIST } from "../control-plane/cli/fake-api.ts";
 
 const run = promisify(execFile);
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { findBrowser } from "../../control-plane/tools/cli/doctor/find-browser.node.ts";
+import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
 import { startBrowser, type WatchedPage, watchedPage } from "../fixtures/browser.node.ts";
 import { cacheStatusOf, HIT, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { EXAMPLES } from "../../control-plane/api/examples.ts";
 import { bundleDashboard } from "../../control-plane/dashboard/build.node.ts";
 import { VIEW_NAMES, type ViewName } from "../../control-plane/dashboard/views.ts";
-import { findBrowser } from "../../control-plane/tools/cli/doctor/find-browser.node.ts";
+import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
 import { startBrowser, watchedPage } from "../fixtures/browser.node.ts";
 import { FAKE_TOKEN, type FakeControlApi, startFakeControlApi } from "../fixtures/fake-control-api.node.ts";
 

@@ -5,7 +5,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { bundleDashboard } from "../../control-plane/dashboard/build.node.ts";
 import { DASHBOARD_LIMITS } from "../../control-plane/dashboard/limits.ts";
-import { findBrowser } from "../../control-plane/tools/cli/doctor/find-browser.node.ts";
+import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
 import { startBrowser, type WatchedPage, watchedPage } from "../fixtures/browser.node.ts";
 import {
   FAKE_READER,

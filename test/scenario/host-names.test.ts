@@ -8,7 +8,7 @@ import { networkInterfaces } from "node:os";
 import { getCACertificates, setDefaultCACertificates, type TLSSocket } from "node:tls";
 import { WebSocket } from "undici";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { askerOf } from "../../control-plane/tools/cli/init/look.node.ts";
+import { askerOf } from "../../control-plane/init/look.node.ts";
 import { echoWebSocket } from "../../origin/example/websocket.node.ts";
 import { EXPIRED_CERTIFICATE, TEST_AUTHORITY, TEST_KEY, VALID_CERTIFICATE } from "../fixtures/certificates.ts";
 import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";

@@ -16,7 +16,7 @@ import { ROOT } from "../tidy/source-tree.ts";
 const scratch = makeScratch();
 afterAll(() => rmSync(scratch, { recursive: true }));
 
-const CODE = `${ROOT}control-plane/tools/package/`;
+const CODE = `${ROOT}control-plane/package/`;
 const WORKING = "#!/bin/sh\necho fetched\n";
 /** The start of a script in which own-node.mjs takes this Node for that version. */
 const onNode = (version: string): string =>

@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
-import { type Cdn, startCdn } from "../../control-plane/tools/testing/cdn.node.ts";
+import { type Cdn, startCdn } from "../../control-plane/testing/cdn.node.ts";
 
 const LONG = "A page that is long enough to be compressed. ".repeat(100);
 let edition = 1;
@@ -269,7 +269,7 @@ test("a visitor's cookie lasts for its lifetime, counted from its login", async 
 });
 
 describe("beside another CDN, in a process of its own", () => {
-  const API = new URL("../../control-plane/tools/testing/cdn.node.ts", import.meta.url).href;
+  const API = new URL("../../control-plane/testing/cdn.node.ts", import.meta.url).href;
 
   test.each([
     ["is killed", 'process.kill(process.pid, "SIGKILL")', null],

@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, expect, it } from "vitest";
 import projectConfig from "../../config/example.config.ts";
-import { type Cdn, startCdn } from "../../control-plane/tools/testing/cdn.node.ts";
+import { type Cdn, startCdn } from "../../control-plane/testing/cdn.node.ts";
 
 let cdn: Cdn;
 beforeAll(async () => {

@@ -4,7 +4,7 @@
 import { randomInt } from "node:crypto";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { expect } from "vitest";
-import { findBrowser } from "../../control-plane/tools/cli/doctor/find-browser.node.ts";
+import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
 import { startBrowser } from "../fixtures/browser.node.ts";
 
 /** A site's two addresses, without a final slash, and the browser that visits them. */

@@ -2,8 +2,8 @@
 // gets what the origin answers. Everything else leaves stored pages alone. The rows build on each other.
 
 import { beforeAll, expect, test } from "vitest";
+import { FakeApi, RECEIPT } from "../control-plane/cli/fake-api.ts";
 import { behindAccess, SERVICE_TOKEN } from "../control-plane/client/access-gate.ts";
-import { FakeApi, RECEIPT } from "../control-plane/tools/cli/fake-api.ts";
 import { cacheStatusOf, HIT, type Running } from "../fixtures/cluster.node.ts";
 import { requirePackages } from "./debian.node.ts";
 import { freePorts } from "./meridian.node.ts";

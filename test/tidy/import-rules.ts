@@ -20,7 +20,10 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
   "control-plane": ["control-plane/", "edge/advice/", "config/"],
   test: ["test/", "edge/", "origin/", "control-plane/", "config/", ".ci/"],
 };
-/** The command line asks the cache's own rules, so that it needs no copies. `runtimeSplit` keeps it to pure files. */
+/** The folders of `control-plane/` that run on a user's machine, and are no part of the Worker or the client. */
+const TOOLS = "chaos cli cost deploy doctor init latency local monitoring operations package site testing".split(" ");
+export const isTool = (path: string): boolean => TOOLS.some((name) => path.startsWith(`control-plane/${name}/`));
+/** The tools ask the cache's own rules, so that they need no copies. `runtimeSplit` keeps them to pure files. */
 const CACHE_RULES = ["edge/http/", "edge/request/", "edge/route/", "edge/sharing/"];
 /** Exceptions from the arrows: the deployed script's entries mount the control plane. */
 const EXCEPTIONS: ReadonlySet<string> = new Set([
@@ -42,7 +45,7 @@ export const importArrows: Rule = (files) =>
   files.flatMap((file) => {
     const ofArea = ARROWS[file.path.split("/")[0] as string];
     if (ofArea === undefined) return [];
-    const allowed = file.path.startsWith("control-plane/tools/cli/") ? [...ofArea, ...CACHE_RULES] : ofArea;
+    const allowed = isTool(file.path) ? [...ofArea, ...CACHE_RULES] : ofArea;
     return targetsOf(file)
       .filter((target) => !allowed.some((area) => target.startsWith(area)))
       .filter((target) => !EXCEPTIONS.has(`${file.path} -> ${target}`))
@@ -82,13 +85,13 @@ export const edgeLayers: Rule = (files) => {
     });
 };
 
-/** Only the command line's entries and a clone's installer import the tools, so nothing that is deployed depends on them. */
+/** Only tools and a clone's installer import tools, so nothing that is deployed depends on them. */
 export const toolsApart: Rule = (files) =>
   files
-    .filter(({ path }) => !/^(?:test|\.ci|control-plane\/(?:tools|cli))\//.test(path))
+    .filter(({ path }) => !isTool(path) && !/^(?:test|\.ci)\//.test(path))
     .flatMap((file) =>
       targetsOf(file)
-        .filter((target) => target.startsWith("control-plane/tools/"))
+        .filter(isTool)
         .map((target) => `${file.path} imports the tool ${target}`),
     );
 
@@ -123,35 +126,30 @@ export const runtimeSplit: Rule = (files) =>
 /** The places where each package may be imported, by the beginning of the path. Tests may import all packages. */
 const HOMES: Readonly<Record<string, readonly string[]>> = {
   "lru-cache": ["edge/store/", "edge/sharing/predictor.ts"],
-  maxmind: ["edge/route/geo/", "control-plane/tools/local/door/geo-database.node.ts"],
+  maxmind: ["edge/route/geo/", "control-plane/local/door/geo-database.node.ts"],
   hono: ["control-plane/api/", "config/own-worker/", "config/meridian."],
   meridian: ["config/own-worker/", "config/meridian."],
   zod: ["config/", "control-plane/"],
   aws4fetch: ["origin/"],
   ws: ["origin/example/"],
   jose: ["config/"],
-  "structured-headers": ["config/", "edge/", "control-plane/tools/latency/"],
-  undici: [
-    "control-plane/tools/chaos/",
-    "control-plane/tools/cli/",
-    "control-plane/tools/latency/",
-    "control-plane/tools/local/",
-  ],
-  miniflare: ["control-plane/tools/local/"],
-  workerd: ["control-plane/tools/local/"],
-  esbuild: ["control-plane/client/", "control-plane/tools/local/", "control-plane/dashboard/"],
-  commander: ["control-plane/cli/", "control-plane/tools/cli/"],
-  wrangler: ["control-plane/tools/cli/"],
-  picocolors: ["control-plane/tools/cli/"],
-  "cli-table3": ["control-plane/tools/cli/"],
-  "playwright-core": ["control-plane/tools/cli/doctor/"],
-  "cli-progress": ["control-plane/tools/cli/"],
-  "d3-geo": ["config/", "control-plane/dashboard/", "control-plane/tools/latency/"],
+  "structured-headers": ["config/", "edge/", "control-plane/latency/"],
+  undici: TOOLS.map((name) => `control-plane/${name}/`),
+  miniflare: ["control-plane/local/"],
+  workerd: ["control-plane/local/"],
+  esbuild: ["control-plane/client/", "control-plane/local/", "control-plane/dashboard/"],
+  commander: ["control-plane/cli/"],
+  wrangler: ["control-plane/deploy/"],
+  picocolors: ["control-plane/cli/"],
+  "cli-table3": ["control-plane/cli/"],
+  "playwright-core": ["control-plane/doctor/"],
+  "cli-progress": ["control-plane/cli/"],
+  "d3-geo": ["config/", "control-plane/dashboard/", "control-plane/latency/"],
   "topojson-client": ["config/"],
   "world-atlas": ["config/"],
   "i18n-iso-countries": ["config/"],
   papaparse: ["control-plane/lists/table.ts"],
-  parse5: ["control-plane/tools/cli/site/html.ts"],
+  parse5: ["control-plane/site/html.ts"],
   preact: ["control-plane/dashboard/"],
   uplot: ["control-plane/dashboard/"],
 };
@@ -242,15 +240,15 @@ const OTHER_READERS = [
   "config/runtime/world/world-outline.node.ts",
   "control-plane/client/build.node.ts",
   "control-plane/dashboard/build.node.ts",
-  "control-plane/tools/cli/program.node.ts",
-  "control-plane/tools/latency/report-html.node.ts",
-  "control-plane/tools/local/prepare/bundle.node.ts",
+  "control-plane/cli/program.node.ts",
+  "control-plane/latency/report-html.node.ts",
+  "control-plane/local/prepare/bundle.node.ts",
   // Bytes, and the system's own files.
-  "control-plane/tools/append-lines.node.ts",
-  "control-plane/tools/local/door/geo-database.node.ts",
-  "control-plane/tools/local/supervision/processes.node.ts",
-  "control-plane/tools/package/fetch-node.mjs",
-  "control-plane/tools/package/wrangler-file.node.ts",
+  "control-plane/local/state/append-lines.node.ts",
+  "control-plane/local/door/geo-database.node.ts",
+  "control-plane/local/supervision/processes.node.ts",
+  "control-plane/package/fetch-node.mjs",
+  "control-plane/package/wrangler-file.node.ts",
 ];
 
 /** Reads that bypass the one reader, and so misread byte order marks, UTF-16 and invalid bytes. */

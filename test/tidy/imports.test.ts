@@ -33,15 +33,15 @@ test("imports between the edge's folders run downward", () => {
 
 test("users' files have one reader", () => {
   expect(fileReads(tree)).toEqual([]);
-  expect(fileReads(file("control-plane/tools/a.node.ts", 'import { readFile as read } from "node:fs";'))).toHaveLength(
+  expect(fileReads(file("control-plane/local/a.node.ts", 'import { readFile as read } from "node:fs";'))).toHaveLength(
     1,
   );
-  expect(fileReads(file("control-plane/tools/a.node.ts", 'fs.readFileSync(path, "utf8");'))).toHaveLength(1);
+  expect(fileReads(file("control-plane/local/a.node.ts", 'fs.readFileSync(path, "utf8");'))).toHaveLength(1);
 });
 
 test("nothing that is deployed imports a tool", () => {
   expect(toolsApart(tree)).toEqual([]);
-  expect(toolsApart(file("control-plane/api/a.ts", 'import { a } from "../tools/cli/a.ts";'))).toHaveLength(1);
+  expect(toolsApart(file("control-plane/api/a.ts", 'import { a } from "../local/a.ts";'))).toHaveLength(1);
 });
 
 describe("imports between the top-level folders", () => {

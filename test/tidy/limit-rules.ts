@@ -69,7 +69,7 @@ export const existingLimits: Rule = (files) => {
  * These keep all their limits. A constant that a test reads would become an export of the published client, the
  * dashboard's entry runs only in a browser, and a prober of latency takes its limits as one argument.
  */
-const KEPT_TOGETHER = /^control-plane\/(client|dashboard|tools\/latency)\/limits\.ts$/;
+const KEPT_TOGETHER = /^control-plane\/(client|dashboard|latency)\/limits\.ts$/;
 
 /**
  * Tests that count as readers. The simulator must not import a file for a constant before it has put a mutant into

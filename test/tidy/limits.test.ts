@@ -2,8 +2,8 @@
 
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
+import { count, duration, LIMITS_PAGE, limitsPage, size } from "../manual/limits-page.ts";
 import { existingLimits, placedLimits, usedLimits } from "./limit-rules.ts";
-import { count, duration, LIMITS_PAGE, limitsPage, size } from "./limits-page.ts";
 import { ROOT, readTree } from "./source-tree.ts";
 
 describe("limits", () => {

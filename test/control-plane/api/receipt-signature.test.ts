@@ -8,7 +8,7 @@ import { describe, expect, test } from "vitest";
 import { EXAMPLES } from "../../../control-plane/api/examples.ts";
 import { canonicalJson } from "../../../control-plane/api/purges/canonical-json.ts";
 import { receiptSigner } from "../../../control-plane/api/purges/receipt-signer.worker.ts";
-import { checkSignature } from "../../../control-plane/tools/cli/purge/receipt-signature.node.ts";
+import { checkSignature } from "../../../control-plane/operations/receipt-signature.node.ts";
 import { Deployment } from "./deployment.ts";
 
 describe("canonical JSON", () => {

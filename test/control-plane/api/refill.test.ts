@@ -7,7 +7,7 @@ import { epochMillis } from "../../../config/runtime/units.ts";
 import type { Warmed, WarmQuery } from "../../../config/runtime/warming.ts";
 import { keySetSchema, receiptSchema } from "../../../control-plane/api/schemas.ts";
 import { MeridianClient } from "../../../control-plane/client/client.web.ts";
-import { checkSignature } from "../../../control-plane/tools/cli/purge/receipt-signature.node.ts";
+import { checkSignature } from "../../../control-plane/operations/receipt-signature.node.ts";
 import { Deployment, TOKENS } from "./deployment.ts";
 
 const SHOP = "https://shop.example";

@@ -2,7 +2,7 @@
 // tokens": a request with the token's two fields passes, and others get a redirect to the login page, or 401 or 403.
 // The page names no field of a refusal. Users report `Cf-Access-Domain`, so there are refusals with and without it.
 
-import type { Answering, Reply } from "../tools/cli/fake-api.ts";
+import type { Answering, Reply } from "../cli/fake-api.ts";
 
 export const SERVICE_TOKEN = { clientId: "ci.access", clientSecret: "cfast_secret" } as const;
 

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
 import { ROOT } from "../../tidy/source-tree.ts";
-import { type Answering, FakeApi, problemReply, RECEIPT } from "../tools/cli/fake-api.ts";
+import { type Answering, FakeApi, problemReply, RECEIPT } from "../cli/fake-api.ts";
 import { behindAccess, SERVICE_TOKEN } from "./access-gate.ts";
 
 const ACTION = "control-plane/client/action";

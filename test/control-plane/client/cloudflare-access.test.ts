@@ -3,12 +3,12 @@
 
 import { inspect } from "node:util";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { register as purge } from "../../../control-plane/cli/commands/purge.node.ts";
+import { register as tail } from "../../../control-plane/cli/commands/tail.node.ts";
 import { MeridianClient, type MeridianError } from "../../../control-plane/client/client.web.ts";
 import { diversionOf, type ServiceToken } from "../../../control-plane/client/cloudflare-access.ts";
-import { register as purge } from "../../../control-plane/tools/cli/commands/purge.node.ts";
-import { register as tail } from "../../../control-plane/tools/cli/commands/tail.node.ts";
-import { FakeApi, RECEIPT, type Reply } from "../tools/cli/fake-api.ts";
-import { runCommand } from "../tools/cli/run-command.ts";
+import { FakeApi, RECEIPT, type Reply } from "../cli/fake-api.ts";
+import { runCommand } from "../cli/run-command.ts";
 import { behindAccess, FORBIDDEN, LOGIN, SERVICE_TOKEN } from "./access-gate.ts";
 
 let api: FakeApi;

@@ -2,10 +2,10 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { scopesOfArguments } from "../../../control-plane/cli/purge-scopes.ts";
 import { readList } from "../../../control-plane/lists/read-list.ts";
 import type { Listed } from "../../../control-plane/lists/scopes.ts";
 import { parseUrlScope } from "../../../control-plane/purge/scope.ts";
-import { scopesOfArguments } from "../../../control-plane/tools/cli/purge/purge-scopes.ts";
 import { FORMS, rows, sitemap } from "./written-lists.ts";
 
 const RUNS = { seed: 45, numRuns: 100 };

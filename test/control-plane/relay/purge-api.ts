@@ -6,7 +6,7 @@ import { PurgeQuota } from "../../../control-plane/api/access/purge-quota.ts";
 import { limitsOf, mayPurge } from "../../../control-plane/api/access/token-limits.ts";
 import { readPurgeValue } from "../../../control-plane/api/purges/purge-body.ts";
 import { scopeKey } from "../../../control-plane/purge/scope.ts";
-import { problemReply, RECEIPT, type Reply } from "../tools/cli/fake-api.ts";
+import { problemReply, RECEIPT, type Reply } from "../cli/fake-api.ts";
 
 export class PurgeApi {
   /** The keys of the accepted scopes, in order. */

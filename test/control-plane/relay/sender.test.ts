@@ -14,7 +14,7 @@ import type { RelayEvent } from "../../../control-plane/relay/log.ts";
 import type { Purge } from "../../../control-plane/relay/purge-forms.ts";
 import { Sender } from "../../../control-plane/relay/sender.node.ts";
 import { widened } from "../../../control-plane/relay/sites.ts";
-import { problemReply, type Reply } from "../tools/cli/fake-api.ts";
+import { problemReply, type Reply } from "../cli/fake-api.ts";
 import { PurgeApi } from "./purge-api.ts";
 
 const url = (path: string | number, host = "a.test"): Purge => ({

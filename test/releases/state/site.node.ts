@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { createServer, type IncomingHttpHeaders, type Server } from "node:http";
 import { request } from "undici";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
-import { portPlan } from "../../../control-plane/tools/local/prepare/ports.ts";
+import { portPlan } from "../../../control-plane/local/prepare/ports.ts";
 
 const ORIGIN_PORT = 28_990;
 export const ADMIN_TOKEN = "admin-token-of-the-state-fixtures";

@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import type { Diagnosis } from "../../../control-plane/api/observe/diagnosis.ts";
-import type { PhaseReport } from "../../../control-plane/tools/chaos/timeline.ts";
-import { register } from "../../../control-plane/tools/cli/commands/chaos.node.ts";
-import { runCommand } from "../../control-plane/tools/cli/run-command.ts";
+import type { PhaseReport } from "../../../control-plane/chaos/timeline.ts";
+import { register } from "../../../control-plane/cli/commands/chaos.node.ts";
+import { runCommand } from "../../control-plane/cli/run-command.ts";
 import { type Running, startCdn } from "../../fixtures/cluster.node.ts";
 
 let folder: string;

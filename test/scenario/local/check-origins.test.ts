@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { expect, it } from "vitest";
 import type { Config } from "../../../config/schema/schema.ts";
-import { checkOrigins, recheckOrigins } from "../../../control-plane/tools/local/prepare/check-origins.node.ts";
+import { checkOrigins, recheckOrigins } from "../../../control-plane/local/prepare/check-origins.node.ts";
 import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
 
 const origins = (urls: Record<string, string>): Config["origins"] =>

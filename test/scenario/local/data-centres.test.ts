@@ -11,9 +11,9 @@ import { countryPlace } from "../../../config/runtime/world/country-places.ts";
 import { nearestDataCentre } from "../../../config/runtime/world/data-centres.ts";
 import { roundTrip } from "../../../config/runtime/world/distance.ts";
 import { type Coordinates, REGIONS } from "../../../config/runtime/world/regions.ts";
-import { closeDoor, openOn } from "../../../control-plane/tools/local/door/door.node.ts";
-import { createFrontDoor } from "../../../control-plane/tools/local/door/doors.node.ts";
-import type { Handed } from "../../../control-plane/tools/local/door/proxy.node.ts";
+import { closeDoor, openOn } from "../../../control-plane/local/door/door.node.ts";
+import { createFrontDoor } from "../../../control-plane/local/door/doors.node.ts";
+import type { Handed } from "../../../control-plane/local/door/proxy.node.ts";
 import { cacheStatusOf, type Running, startCdn } from "../../fixtures/cluster.node.ts";
 import { type PlainOrigin, startPlainOrigin } from "../../fixtures/plain-origin.node.ts";
 

@@ -7,11 +7,11 @@ import type { AddressInfo } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { TopsAnswer } from "../../../control-plane/api/observe/top.ts";
-import { ApiClient } from "../../../control-plane/tools/cli/client.node.ts";
-import { checkSite } from "../../../control-plane/tools/cli/doctor/site/site-checks.ts";
-import { siteFacts } from "../../../control-plane/tools/cli/doctor/site/site-facts.node.ts";
-import { COMPARED_FILES, COMPARED_PAGES, COMPARED_URLS } from "../../../control-plane/tools/cli/doctor/site/walk.ts";
-import { COMPARED_BYTES } from "../../../control-plane/tools/cli/site/fetch-response.node.ts";
+import { checkSite } from "../../../control-plane/doctor/site/site-checks.ts";
+import { siteFacts } from "../../../control-plane/doctor/site/site-facts.node.ts";
+import { COMPARED_FILES, COMPARED_PAGES, COMPARED_URLS } from "../../../control-plane/doctor/site/walk.ts";
+import { ApiClient } from "../../../control-plane/operations/client.node.ts";
+import { COMPARED_BYTES } from "../../../control-plane/site/fetch-response.node.ts";
 import { type Running, startCdn } from "../../fixtures/cluster.node.ts";
 
 interface Page {

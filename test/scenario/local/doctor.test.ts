@@ -9,10 +9,10 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import type { Diagnosis } from "../../../control-plane/api/observe/diagnosis.ts";
-import { register } from "../../../control-plane/tools/cli/commands/doctor.node.ts";
-import type { CheckResult } from "../../../control-plane/tools/cli/doctor/check-result.ts";
-import { portPlan } from "../../../control-plane/tools/local/prepare/ports.ts";
-import { runCommand } from "../../control-plane/tools/cli/run-command.ts";
+import { register } from "../../../control-plane/cli/commands/doctor.node.ts";
+import type { CheckResult } from "../../../control-plane/doctor/check-result.ts";
+import { portPlan } from "../../../control-plane/local/prepare/ports.ts";
+import { runCommand } from "../../control-plane/cli/run-command.ts";
 import { type Running, startCdn } from "../../fixtures/cluster.node.ts";
 
 let folder: string;

@@ -5,13 +5,8 @@ import type { Server } from "node:http";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
-import {
-  closeDoor,
-  createDoor,
-  DOOR_REQUEST_HEAD_BYTES,
-  openOn,
-} from "../../../control-plane/tools/local/door/door.node.ts";
-import { LOCAL_LIMITS } from "../../../control-plane/tools/local/limits.ts";
+import { closeDoor, createDoor, DOOR_REQUEST_HEAD_BYTES, openOn } from "../../../control-plane/local/door/door.node.ts";
+import { LOCAL_LIMITS } from "../../../control-plane/local/limits.ts";
 import { REQUEST_FIELD_BYTES } from "../../../edge/request/admit.ts";
 import { ORIGIN_HEADER_BYTES } from "../../../origin/failure.ts";
 

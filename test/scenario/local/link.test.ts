@@ -6,8 +6,8 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { buffer } from "node:stream/consumers";
 import { afterEach, describe, expect, it } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
-import { readOnAfterFailedWrite } from "../../../control-plane/tools/local/link/early-answer.node.ts";
-import { Link } from "../../../control-plane/tools/local/link/link.node.ts";
+import { readOnAfterFailedWrite } from "../../../control-plane/local/link/early-answer.node.ts";
+import { Link } from "../../../control-plane/local/link/link.node.ts";
 
 const closing: (() => unknown)[] = [];
 afterEach(async () => {

@@ -7,10 +7,10 @@ import { expect, onTestFinished, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import type { Waits } from "../../../config/runtime/waits.ts";
 import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
-import { closeDoor, openOn } from "../../../control-plane/tools/local/door/door.node.ts";
-import { createFrontDoor } from "../../../control-plane/tools/local/door/doors.node.ts";
-import { REGION_REQUESTS } from "../../../control-plane/tools/local/door/region-queue.ts";
-import { LOCAL_LIMITS } from "../../../control-plane/tools/local/limits.ts";
+import { closeDoor, openOn } from "../../../control-plane/local/door/door.node.ts";
+import { createFrontDoor } from "../../../control-plane/local/door/doors.node.ts";
+import { REGION_REQUESTS } from "../../../control-plane/local/door/region-queue.ts";
+import { LOCAL_LIMITS } from "../../../control-plane/local/limits.ts";
 
 // However slow the machine is, no request tries the silent edge again.
 Object.assign(LOCAL_LIMITS, { silentEdgeMillis: 3_600_000 });

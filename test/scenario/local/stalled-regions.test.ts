@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { API_LIMITS } from "../../../control-plane/api/limits.ts";
-import { closeDoor, openOn } from "../../../control-plane/tools/local/door/door.node.ts";
+import { closeDoor, openOn } from "../../../control-plane/local/door/door.node.ts";
 import { type Running, startCdn } from "../../fixtures/cluster.node.ts";
 
 const STALL_MILLIS = API_LIMITS.hubAnswerMillis + 500;

@@ -1,7 +1,7 @@
 // The report of a soak: a table of the events, and the evidence for each response that broke a promise.
 
 import pc from "picocolors";
-import { drawTable } from "../../../control-plane/tools/cli/text/table.node.ts";
+import { drawTable } from "../../../control-plane/cli/text/table.node.ts";
 import type { Breach, Purge } from "./book.ts";
 import type { SoakOutcome } from "./soak.node.ts";
 

@@ -8,9 +8,9 @@ import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { NO_EXPIRY } from "../../../../config/legacy/tokens.ts";
 import { bearerToken, parseTokens } from "../../../../control-plane/api/access/access.ts";
-import { register as registerAudit } from "../../../../control-plane/tools/cli/commands/audit.node.ts";
-import { register } from "../../../../control-plane/tools/cli/commands/token.node.ts";
-import { type CommandRun, runCommand } from "../../tools/cli/run-command.ts";
+import { register as registerAudit } from "../../../../control-plane/cli/commands/audit.node.ts";
+import { register } from "../../../../control-plane/cli/commands/token.node.ts";
+import { type CommandRun, runCommand } from "../../cli/run-command.ts";
 import { Deployment, TOKENS } from "../deployment.ts";
 
 let world: Deployment;

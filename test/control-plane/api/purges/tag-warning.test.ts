@@ -2,7 +2,7 @@
 
 import { expect, test, vi } from "vitest";
 import { keySetSchema, receiptSchema } from "../../../../control-plane/api/schemas.ts";
-import { checkSignature } from "../../../../control-plane/tools/cli/purge/receipt-signature.node.ts";
+import { checkSignature } from "../../../../control-plane/operations/receipt-signature.node.ts";
 import { Deployment, REGIONS_OF_TEST } from "../deployment.ts";
 
 const BY_TAG = { tags: ["product-7"] };

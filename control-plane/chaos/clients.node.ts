@@ -1,0 +1,101 @@
+// Clients at several places that send requests at a steady rate, whether or not earlier ones are answered. A response's
+// time counts from when its request was due, so a CDN that stops for a while does not hide that.
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { Pool } from "undici";
+import { MiB, type Millis, millis } from "../../config/runtime/units.ts";
+import { observe } from "../latency/observation.ts";
+import type { ProbePlace } from "../latency/places.ts";
+import { coldPath } from "../latency/plan.ts";
+import { type ChaosSample, type Received, receivedOf } from "./timeline.ts";
+
+/** How long a client waits for a response before it gives up. */
+const PATIENCE_MILLIS = 15_000;
+/** Connections of all clients together: enough for a rate of 50 a second while nothing is answered. */
+const MOST_CONNECTIONS = 1_000;
+/** What a client reads of a response at most. */
+const BODY_BYTES = 4 * MiB;
+
+export interface ClientOptions {
+  /** Scheme, host and port of the CDN. */
+  readonly origin: string;
+  readonly places: readonly ProbePlace[];
+  readonly paths: readonly string[];
+  /** Requests a second from each place. */
+  readonly perSecond: number;
+  /** One request in so many is for a URL that no cache has. */
+  readonly uncachedEvery: number;
+}
+
+export class SteadyClients {
+  readonly #options: ClientOptions;
+  readonly #pool: Pool;
+  readonly #startedAt = performance.now();
+  readonly #run = Math.random().toString(36).slice(2, 8);
+  readonly #open = new Set<Promise<void>>();
+  #isStopped = false;
+  #sent = 0;
+  /** In the order of the responses. */
+  readonly samples: ChaosSample[] = [];
+
+  constructor(options: ClientOptions) {
+    this.#options = options;
+    const timeout = PATIENCE_MILLIS;
+    this.#pool = new Pool(options.origin, {
+      connections: MOST_CONNECTIONS,
+      headersTimeout: timeout,
+      bodyTimeout: timeout,
+    });
+  }
+
+  /** Since the clients were created. */
+  get elapsed(): Millis {
+    return millis(performance.now() - this.#startedAt);
+  }
+
+  /** Sends requests until `stop`. The places take turns, so that the load is even. */
+  async run(): Promise<void> {
+    const { places, perSecond } = this.#options;
+    const pause = 1000 / (perSecond * places.length);
+    const beganAt = this.elapsed;
+    while (!this.#isStopped) {
+      const due = millis(beganAt + this.#sent * pause);
+      const early = due - this.elapsed;
+      if (early > 0) await sleep(early);
+      if (!this.#isStopped) this.#send(due);
+    }
+  }
+
+  /** Waits for the responses that are under way. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await Promise.all(this.#open);
+    await this.#pool.destroy();
+  }
+
+  #send(due: Millis): void {
+    const { places, paths, uncachedEvery } = this.#options;
+    const number = this.#sent++;
+    const place = places[number % places.length];
+    const path = paths[Math.floor(number / places.length) % paths.length];
+    if (place === undefined || path === undefined) return;
+    const isUncached = number % uncachedEvery === uncachedEvery - 1;
+    const asked = isUncached ? coldPath(path, `${this.#run}-${number}`) : path;
+    const sending = this.#ask(asked, place).then((received) => {
+      this.samples.push({ place: place.name, at: due, took: millis(this.elapsed - due), received });
+      this.#open.delete(sending);
+    });
+    this.#open.add(sending);
+  }
+
+  async #ask(path: string, { from }: ProbePlace): Promise<Received> {
+    const headers = { "user-agent": "meridian-chaos", ...(from !== undefined && { "meridian-from": from }) };
+    try {
+      const answer = await this.#pool.request({ method: "GET", path, headers });
+      await answer.body.dump({ limit: BODY_BYTES });
+      return receivedOf(answer.statusCode, observe(answer.statusCode, answer.headers).outcome);
+    } catch {
+      return "nothing";
+    }
+  }
+}

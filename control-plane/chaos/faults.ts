@@ -1,0 +1,139 @@
+// The faults that `meridian chaos` can cause in the local run, as the calls to the launcher's endpoint that begin and
+// end them (local/admin.node.ts).
+
+import { isRegionId } from "../../config/runtime/world/regions.ts";
+
+/**
+ * The run that faults are caused in: its regions, and its links as `FROM>TO`, where TO is a region or `origin:NAME`.
+ */
+export interface Targets {
+  readonly regions: readonly string[];
+  readonly links: readonly string[];
+}
+
+export interface LocalFault {
+  /** As the user gave it: `kill:weur`. */
+  readonly name: string;
+  /** What it does, for the report. */
+  readonly meaning: string;
+  /** Paths of POST requests. */
+  readonly begin: readonly string[];
+  readonly end: readonly string[];
+}
+
+export type ParsedFault =
+  | { readonly kind: "fault"; readonly fault: LocalFault }
+  | { readonly kind: "invalid"; readonly detail: string };
+
+/** The kinds of faults, with their arguments, as the help lists them. */
+export const FAULT_KINDS: Readonly<Record<string, string>> = {
+  "kill:REGION": "its process ends like in a power failure, and starts again afterwards",
+  "freeze:REGION": "its process stops answering, but keeps its connections",
+  "isolate:REGION": "it loses all other regions; clients and origins still reach it",
+  "slow:REGION:MILLISECONDS": "its links to regions and origins take so much longer",
+  "lossy:REGION:PERCENT": "its links lose packets, which arrive 200 ms later",
+  "disk-full:REGION": "its process can write nothing to its disk (Linux only)",
+  "clock:REGION:SECONDS": "its clock is so far ahead, or behind if negative",
+  "cut:REGION:REGION": "requests from the first to the second are lost",
+  "origin-down": "origins refuse all connections",
+  "origin-down:NAME": "one origin refuses them; if its site has others, they answer",
+  "origin-silent": "origins do not answer",
+  "origin-slow:MILLISECONDS": "origins take so much longer",
+};
+
+/**
+ * The faults that are caused if the user names none, in the first region and at the origins. Empty if this run can have
+ * none of them.
+ */
+export function defaultFaults({ regions, links }: Targets): string[] {
+  const [region = ""] = regions;
+  const ofRegion = [`kill:${region}`, `freeze:${region}`, `isolate:${region}`, `lossy:${region}:5`];
+  const ofOrigins = links.some(isToOrigin) ? ["origin-slow:2000", "origin-silent", "origin-down"] : [];
+  return [...(regions.length > 1 ? ofRegion : []), ...ofOrigins];
+}
+
+const isToOrigin = (link: string): boolean => link.includes(">origin:");
+
+/** Reads one fault, like `slow:weur:300`. */
+export function parseFault(name: string, targets: Targets): ParsedFault {
+  const [kind = "", ...values] = name.split(":");
+  const usages = Object.keys(FAULT_KINDS).filter((known) => known.split(":")[0] === kind);
+  if (usages.length === 0) {
+    const kinds = new Set(Object.keys(FAULT_KINDS).map((known) => known.split(":")[0]));
+    return { kind: "invalid", detail: `there is no fault "${kind}"; the faults are ${[...kinds].join(", ")}` };
+  }
+  const usage = usages.find((known) => known.split(":").length === values.length + 1);
+  if (usage === undefined) return { kind: "invalid", detail: `"${name}" must have the form ${usages.join(" or ")}` };
+  const wanted = usage.split(":").slice(1);
+  for (const [index, role] of wanted.entries()) {
+    const detail = whyInvalid(role, values[index] ?? "", targets);
+    if (detail !== undefined) return { kind: "invalid", detail: `"${name}": ${detail}` };
+  }
+  const [begin, end] = callsOf(kind, values, targets);
+  if (begin.length === 0) return { kind: "invalid", detail: `"${name}": this run has no link that it could affect` };
+  return { kind: "fault", fault: { name, meaning: FAULT_KINDS[usage] ?? "", begin, end } };
+}
+
+/** The numbers that a fault may have. The launcher refuses others (`LOCAL_LIMITS`). */
+const RANGES: Readonly<Record<string, readonly [least: number, most: number]>> = {
+  PERCENT: [1, 99],
+  SECONDS: [-3_600, 3_600],
+};
+
+function whyInvalid(role: string, value: string, { regions, links }: Targets): string | undefined {
+  if (role === "NAME") {
+    const names = new Set(links.filter(isToOrigin).map((link) => link.split(">origin:")[1]));
+    return names.has(value)
+      ? undefined
+      : `"${value}" is not an origin that this run can cut off (${[...names].join(", ")})`;
+  }
+  if (role === "REGION") {
+    return isRegionId(value) && regions.includes(value)
+      ? undefined
+      : `"${value}" is not a region of this run (${regions.join(", ")})`;
+  }
+  const [least, most] = RANGES[role] ?? [1, 60_000];
+  const isWhole = /^-?\d+$/.test(value) && Number(value) >= least && Number(value) <= most;
+  return isWhole ? undefined : `${role.toLowerCase()} must be a whole number from ${least} to ${most}`;
+}
+
+function callsOf(kind: string, [first = "", second = ""]: readonly string[], { links }: Targets): [string[], string[]] {
+  const calls = (chosen: readonly string[], action: string): string[] =>
+    chosen.map((link) => `/links/${link.split(">").map(encodeURIComponent).join("/")}/${action}`);
+  const fail = (chosen: readonly string[], action: string): [string[], string[]] => [
+    calls(chosen, action),
+    calls(chosen, "heal"),
+  ];
+  const ofRegion = links.filter((link) => link.split(">").includes(first));
+  const toOrigins = links.filter(isToOrigin);
+  switch (kind) {
+    case "kill":
+      return [[`/regions/${first}/stop`], [`/regions/${first}/start`]];
+    case "freeze":
+      return [[`/regions/${first}/freeze`], [`/regions/${first}/thaw`]];
+    case "isolate":
+      return [[`/regions/${first}/isolate`], [`/regions/${first}/rejoin`]];
+    case "disk-full":
+      return [[`/regions/${first}/fill-disk`], [`/regions/${first}/free-disk`]];
+    case "clock":
+      return [[`/regions/${first}/clock?ahead=${1000 * Number(second)}`], [`/regions/${first}/clock`]];
+    case "slow":
+      return fail(ofRegion, `impair?delay=${second}`);
+    case "lossy":
+      return fail(ofRegion, `impair?loss=${second}`);
+    case "cut":
+      return fail(
+        links.filter((link) => link === `${first}>${second}`),
+        "cut",
+      );
+    case "origin-down":
+      return fail(
+        first === "" ? toOrigins : links.filter((link) => link.endsWith(`>origin:${first}`)),
+        "cut?how=reset",
+      );
+    case "origin-silent":
+      return fail(toOrigins, "cut");
+    default:
+      return fail(toOrigins, `impair?delay=${first}`);
+  }
+}

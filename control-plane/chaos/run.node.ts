@@ -1,0 +1,52 @@
+// Causes faults one after another while clients send requests. Whatever happens, each fault that was begun is ended.
+
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Seconds } from "../../config/runtime/units.ts";
+import type { SteadyClients } from "./clients.node.ts";
+import type { LocalFault } from "./faults.ts";
+import type { Phase } from "./timeline.ts";
+
+export interface ChaosOptions {
+  readonly faults: readonly LocalFault[];
+  /** How long each fault lasts. */
+  readonly faultFor: Seconds;
+  /** Before the first fault, and after each one. */
+  readonly restFor: Seconds;
+  /** Sends a POST request to the launcher. Rejects if it fails. */
+  readonly call: (path: string) => Promise<void>;
+  /** Called when a phase begins; undefined: without a fault. */
+  readonly onPhase: (fault: LocalFault | undefined) => void;
+  /** Ends the run early. */
+  readonly signal: AbortSignal;
+}
+
+/** Returns the phases that took place. Rejects if a fault could not be begun or ended, after all calls that end it. */
+export async function causeFaults(clients: SteadyClients, options: ChaosOptions): Promise<Phase[]> {
+  const { faults, faultFor, restFor, call, onPhase, signal } = options;
+  const wait = (seconds: Seconds): Promise<void> => sleep(1000 * seconds, undefined, { signal }).catch(() => undefined);
+  onPhase(undefined);
+  const beganAt = clients.elapsed;
+  await wait(restFor);
+  const phases: Phase[] = [{ name: undefined, from: beganAt, to: clients.elapsed }];
+  for (const fault of faults) {
+    if (signal.aborted) break;
+    const from = clients.elapsed;
+    onPhase(fault);
+    try {
+      await all(fault.begin.map(call));
+      await wait(faultFor);
+    } finally {
+      await all(fault.end.map(call));
+    }
+    phases.push({ name: fault.name, from, to: clients.elapsed });
+    onPhase(undefined);
+    await wait(restFor);
+  }
+  return phases;
+}
+
+/** Waits for every call, even if one fails: one that begins a fault must not arrive after the one that ends it. */
+async function all(calls: readonly Promise<void>[]): Promise<void> {
+  const failed = (await Promise.allSettled(calls)).find((result) => result.status === "rejected");
+  if (failed !== undefined) throw failed.reason;
+}

@@ -1,0 +1,82 @@
+// `meridian audit`: who did what through the control API, when, from where, and with which outcome.
+
+import type { Command } from "commander";
+import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import type { AnswerOf } from "../../api/route.ts";
+import { ROUTES } from "../../api/routes.ts";
+import { AUDIT_LIMITS } from "../../hub/audit/limits.ts";
+import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { drawTable } from "../text/table.node.ts";
+import { instantIn, wholeNumber } from "../whole-number.node.ts";
+
+interface AuditOptions extends CommonOptions {
+  readonly by?: string;
+  readonly action?: string;
+  readonly outcome?: string;
+  readonly since?: string;
+  readonly via?: (typeof REGION_IDS)[number];
+  readonly limit: number;
+}
+type ShownAuditEntry = AnswerOf<typeof ROUTES.audit>["entries"][number];
+
+/** Adds `audit` to the program. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  addCommonOptions(
+    program.command("audit").description("show who did what through the control API, and what was refused"),
+    "one JSON object per entry",
+  )
+    .option("--by <name>", "only this token's requests")
+    .option("--action <action>", "only purge, drain, undrain, shards, token, revoke or prefetch")
+    .option("--outcome <outcome>", "only done, started, refused, or the code of a problem")
+    .option("--since <instant>", "only since then, such as 2026-12-01 or 2026-12-01T08:00:00Z")
+    .option("--via <region>", `the region whose hub is asked first: ${REGION_IDS.join(" ")}`)
+    .option("--limit <number>", "how many entries, newest first", wholeNumber(1, 100_000), 50)
+    .addHelpText(
+      "after",
+      "\nExamples:\n  npx meridian audit --outcome refused\n  npx meridian audit --by ci --since 2026-12-01 --json",
+    )
+    .action((_options: unknown, command: Command) => audit(command, terminal));
+}
+
+async function audit(command: Command, terminal: Terminal): Promise<void> {
+  const options = command.opts<AuditOptions>();
+  const { by, action, outcome, via } = options;
+  const date = options.since === undefined ? undefined : new Date(instantIn(options.since) ?? Number.NaN);
+  if (date !== undefined && Number.isNaN(date.getTime())) {
+    return command.error("error: --since takes an instant such as 2026-12-01T08:00:00Z");
+  }
+  const client = connect(command, options, terminal);
+  const entries: ShownAuditEntry[] = [];
+  let cursor: string | undefined;
+  do {
+    const limit = String(Math.min(options.limit - entries.length, AUDIT_LIMITS.auditPage));
+    const query = { limit, cursor, by, action, outcome, via, since: date?.toISOString() };
+    const answer = await client.ask(ROUTES.audit, { query });
+    if (answer.kind === "failed") {
+      await client.close();
+      return fail(answer.failure, options, terminal);
+    }
+    entries.push(...answer.value.entries);
+    cursor = answer.value.cursor;
+  } while (cursor !== undefined && entries.length < options.limit);
+  await client.close();
+  if (options.json) for (const entry of entries) terminal.out(JSON.stringify(entry));
+  else if (entries.length === 0) terminal.out("No entries.");
+  else terminal.out(drawTable(COLUMNS, entries.map(rowOf), terminal));
+  if (cursor !== undefined)
+    terminal.err(`These are the newest ${entries.length} entries. For older ones, raise --limit.`);
+  terminal.exit(EXIT.done);
+}
+
+const COLUMNS = ["WHEN (UTC)", "WHO", "FROM", "ACTION", "OUTCOME", "WHAT"];
+
+const rowOf = ({ at, by, client, action, outcome, about, of, count }: ShownAuditEntry): string[] => [
+  at.slice(0, 19).replace("T", " "),
+  by ?? "-",
+  client ?? "-",
+  count > 1 ? `${action} (${count} times)` : action,
+  outcome,
+  of > about.length ? `${about.join(", ")} and ${of - about.length} more` : about.join(", "),
+];

@@ -1,0 +1,56 @@
+// `meridian build`, which is wrangler's build command: writes the script that wrangler deploys, with the configuration
+// and the routes in it. An invalid configuration stops the build.
+
+import { mkdir, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type { Command } from "commander";
+import type { Config } from "../../../config/schema/schema.ts";
+import { secretNames } from "../../../config/schema/secrets.ts";
+import { deployedText } from "../../../config/version/compiled.ts";
+import { environmentsOf, type PlatformSettings } from "../../deploy/platform-settings.ts";
+import { makeStateFolder, moduleFile, PROJECT } from "../../package/locations.node.ts";
+import { whyWranglerMisreads, wranglerFile } from "../../package/wrangler-file.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import { ownConfiguration } from "../own-configuration.node.ts";
+
+/** Adds `build`. */
+export function register(program: Command): void {
+  program
+    .command("build")
+    .description("write the Worker's script; wrangler runs this by itself")
+    .action((_options: unknown, command: Command) => build(command));
+}
+
+async function build(command: Command): Promise<void> {
+  // Imported here, so that the other commands do not load the bundler.
+  const { bundleProject } = await import("../../local/prepare/bundle.node.ts");
+  const { prepareWranglerDev } = await import("../../local/prepare/before-wrangler-dev.node.ts");
+  const { config, input } = await ownConfiguration(command);
+  const isForDev = process.env.WRANGLER_COMMAND === "dev";
+  for (const file of [wranglerFile(), ...(isForDev ? [join(dirname(wranglerFile()), ".dev.vars")] : [])]) {
+    const misread = whyWranglerMisreads(file);
+    if (misread !== undefined) command.showHelpAfterError(false).error(`error: ${misread}`, { exitCode: EXIT.usage });
+  }
+  // `wrangler dev` cannot send a route's host to an origin.
+  const text = deployedText(input, isForDev ? [] : environmentsOf(await mainSettings()));
+  const script = await bundleProject(moduleFile("edge/worker.ts"), PROJECT.configuration, text);
+  makeStateFolder();
+  // wrangler uploads everything in this folder that looks like a module, so it has nothing else.
+  const folder = join(PROJECT.output, "script");
+  await mkdir(folder, { recursive: true });
+  await writeFile(join(folder, "worker.js"), script);
+  if (!isForDev) return;
+  await prepareWranglerDev(config);
+  await noteIgnoredSecrets(config);
+}
+
+const mainSettings = async (): Promise<PlatformSettings> =>
+  (await import("../../deploy/read-settings.node.ts")).readSettings(undefined);
+
+/** `wrangler dev` reads only the secrets in `secrets.required`. A deployment needs no such list. */
+async function noteIgnoredSecrets(config: Config): Promise<void> {
+  if (secretNames(config).length === 0) return;
+  const required = (await mainSettings()).secrets?.required;
+  const ignored = secretNames(config).filter((name) => required?.includes(name) === false);
+  if (ignored.length > 0) console.log(`wrangler dev ignores ${ignored.join(", ")}: add that to secrets.required`);
+}

@@ -1,0 +1,228 @@
+// `meridian chaos`: causes faults in the local run, one after another, while clients in several places send requests,
+// and reports what they noticed. control-plane/chaos/ does that; this file has the options and the calls to the
+// launcher.
+
+import type { Command } from "commander";
+import { type Millis, seconds } from "../../../config/runtime/units.ts";
+import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import { SteadyClients } from "../../chaos/clients.node.ts";
+import { defaultFaults, FAULT_KINDS, type LocalFault, parseFault, type Targets } from "../../chaos/faults.ts";
+import { causeFaults } from "../../chaos/run.node.ts";
+import {
+  type ChaosSample,
+  countReceived,
+  type PhaseReport,
+  RECEIVED,
+  type Received,
+  reportOn,
+} from "../../chaos/timeline.ts";
+import { PLACE_OF_REGION, parsePlaces } from "../../latency/places.ts";
+import { requestPath } from "../../latency/request-path.ts";
+import { EXIT } from "../exit-codes.ts";
+import { findStateFolder, type LocalRun, localRun } from "../local-run.node.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { formatCount, formatDuration } from "../text/measures.ts";
+import { type Column, drawTable, right } from "../text/table.node.ts";
+import { wholeNumber } from "../whole-number.node.ts";
+
+/** Requests a second from each place: more would measure the machine. */
+export const MOST_PER_SECOND = 50;
+/** Seconds that a fault may last. */
+export const FAULT_SECONDS = 600;
+
+interface ChaosCommandOptions {
+  readonly for: number;
+  readonly rest: number;
+  readonly rate: number;
+  readonly path?: readonly string[];
+  readonly places?: string;
+  readonly json?: boolean;
+}
+
+/** One request in so many is for a URL that no cache has, so that faults of the origin show. */
+const UNCACHED_EVERY = 10;
+
+/** Adds `chaos`. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  const kinds = Object.entries(FAULT_KINDS).map(([name, meaning]) => `  ${name.padEnd(26)}${meaning}`);
+  program
+    .command("chaos")
+    .description("cause faults in the local run, and see what clients notice")
+    .argument("[faults...]", "faults to cause, in this order (default: the most common ones)")
+    .option("--for <seconds>", "how long each fault lasts", wholeNumber(1, FAULT_SECONDS), 10)
+    .option("--rest <seconds>", "time to recover after each fault", wholeNumber(1, FAULT_SECONDS), 10)
+    .option("--rate <n>", "requests a second from each place", wholeNumber(1, MOST_PER_SECOND), 5)
+    .option("--places <list>", "where clients are: JP,DE,BR (default: one place near each region)")
+    .option("--path <path...>", "paths to request (default: /)")
+    .option("--json", "print the report as JSON and nothing else on standard output")
+    .addHelpText(
+      "after",
+      `
+Faults:
+${kinds.join("\n")}
+
+Examples:
+  npx meridian chaos                            the most common faults, for ten seconds each
+  npx meridian chaos kill:weur                  does anybody notice that a region is lost?
+  npx meridian chaos origin-down:shop           do the site's other origins answer?
+  npx meridian chaos slow:apac:400 origin-down --for 30 --rate 20 --path /a /b
+
+Clients do not wait for each other's responses. One request in ${UNCACHED_EVERY} is for a URL that no cache has.
+Every fault is ended, also after Ctrl-C.
+Exit codes: 0 every request was answered without an error, 1 failed, 2 bad usage, 3 some requests failed, or
+Ctrl-C ended it early.`,
+    )
+    .action((faults: readonly string[], options: ChaosCommandOptions, command: Command) =>
+      chaos(faults, options, command, terminal),
+    );
+}
+
+async function chaos(
+  names: readonly string[],
+  options: ChaosCommandOptions,
+  command: Command,
+  terminal: Terminal,
+): Promise<void> {
+  const fail = (message: string): void => {
+    terminal.err(message);
+    terminal.exit(EXIT.failed);
+  };
+  let local: LocalRun;
+  let targets: Targets;
+  try {
+    local = localRun(findStateFolder(terminal.folder));
+    const { links } = await local.ask("GET", "/regions");
+    targets = { regions: Object.keys(local.run.regions), links };
+  } catch (error) {
+    return fail((error as Error).message);
+  }
+  const { run, ask } = local;
+  const faults: LocalFault[] = [];
+  const chosen = names.length === 0 ? defaultFaults(targets) : names;
+  if (chosen.length === 0)
+    return fail("This run has one region and no http origin: start more regions, or name a fault (--help lists them)");
+  for (const name of chosen) {
+    const parsed = parseFault(name, targets);
+    if (parsed.kind === "invalid") return command.error(`error: ${parsed.detail}`);
+    faults.push(parsed.fault);
+  }
+  const paths = (options.path ?? ["/"]).map(
+    (path) =>
+      requestPath(path) ??
+      command.error(`error: --path takes paths that begin with / and have no #, and faults come before it: "${path}"`),
+  );
+
+  const named = options.places === undefined ? undefined : parsePlaces(options.places);
+  if (named?.kind === "invalid") return command.error(`error: --places: ${named.detail}`);
+  const interrupted = new AbortController();
+  // A second Ctrl-C must not leave the fault in place, so each one is handled.
+  const interrupt = (): void => {
+    terminal.onInterrupt(interrupt);
+    terminal.err("Ending the fault, and waiting for the last responses.");
+    interrupted.abort();
+  };
+  terminal.onInterrupt(interrupt);
+  const clients = new SteadyClients({
+    origin: run.frontDoor,
+    places: named?.places ?? REGION_IDS.filter((id) => run.regions[id] !== undefined).map((id) => PLACE_OF_REGION[id]),
+    paths,
+    perSecond: options.rate,
+    uncachedEvery: UNCACHED_EVERY,
+  });
+  const sending = clients.run();
+  const watch = watching(clients, terminal);
+  let endExperiment: (() => void) | undefined;
+  try {
+    endExperiment = await local.beginExperiment();
+    const phases = await causeFaults(clients, {
+      faults,
+      faultFor: seconds(options.for),
+      restFor: seconds(options.rest),
+      call: async (path) => void (await ask("POST", path)),
+      onPhase: watch.begin,
+      signal: interrupted.signal,
+    });
+    await clients.stop();
+    const report = reportOn(clients.samples, phases);
+    terminal.out(options.json ? JSON.stringify({ v: 1, faults: report }) : chaosText(report, terminal));
+    const { error, nothing } = countReceived(clients.samples);
+    const omitted = faults.slice(phases.length - 1).map(({ name }) => name);
+    if (omitted.length > 0) terminal.err(`Interrupted before ${omitted.join(", ")}.`);
+    terminal.exit(error + nothing === 0 && !interrupted.signal.aborted ? EXIT.done : EXIT.partial);
+  } catch (error) {
+    fail((error as Error).message);
+  } finally {
+    watch.end();
+    await clients.stop();
+    await sending;
+    endExperiment?.();
+  }
+}
+
+/** Prints a line each second while a person watches: the fault, and what clients received in that second. */
+function watching(clients: SteadyClients, terminal: Terminal) {
+  let fault: LocalFault | undefined;
+  let seen = 0;
+  const timer = setInterval(() => {
+    const news = clients.samples.slice(seen);
+    seen += news.length;
+    terminal.err(secondText(clients.elapsed, fault?.name, news));
+  }, 1_000);
+  if (!terminal.watched) clearInterval(timer);
+  return {
+    begin: (next: LocalFault | undefined): void => {
+      fault = next;
+    },
+    end: (): void => clearInterval(timer),
+  };
+}
+
+const TITLES: Readonly<Record<Received, string>> = {
+  cache: "from cache",
+  stale: "stale",
+  origin: "from origin",
+  error: "error",
+  nothing: "no answer",
+};
+
+/** The line for one second: `12 s  kill:weur   28 from cache, 2 from origin, slowest 84 ms (London)`. */
+function secondText(elapsed: Millis, fault: string | undefined, samples: readonly ChaosSample[]): string {
+  const counts = countReceived(samples);
+  const parts = RECEIVED.filter((kind) => counts[kind] > 0).map((kind) => `${counts[kind]} ${TITLES[kind]}`);
+  const slowest = samples.reduce<ChaosSample | undefined>(
+    (most, sample) => (most === undefined || sample.took > most.took ? sample : most),
+    undefined,
+  );
+  if (slowest !== undefined) parts.push(`slowest ${formatDuration(slowest.took)} (${slowest.place})`);
+  const time = `${Math.round(elapsed / 1000)} s`.padStart(6);
+  return `${time}  ${(fault ?? "").padEnd(20)}  ${parts.length === 0 ? "no answers" : parts.join(", ")}`;
+}
+
+const COLUMNS: readonly Column[] = [
+  "fault",
+  right("requests"),
+  ...RECEIVED.map((kind) => right(TITLES[kind])),
+  right("median"),
+  right("slowest"),
+  right("disturbed for"),
+];
+
+function chaosText(report: readonly PhaseReport[], terminal: Terminal): string {
+  const { colours } = terminal;
+  const rows = report.map(({ name, requests, received, median, slowest, disturbedFor }) => [
+    name,
+    formatCount(requests),
+    ...RECEIVED.map((kind) => {
+      const count = formatCount(received[kind]);
+      const isBad = kind === "error" || kind === "nothing";
+      return received[kind] === 0 ? "-" : isBad ? colours.red(count) : count;
+    }),
+    formatDuration(median),
+    formatDuration(slowest.took),
+    disturbedFor === 0 ? "-" : formatDuration(disturbedFor),
+  ]);
+  return `${drawTable(COLUMNS, rows, terminal)}
+
+Each row has the requests from the beginning of the fault until the next one. "disturbed for": from then until the end of the
+last request that failed or took longer than a second.`;
+}

@@ -1,0 +1,229 @@
+// `meridian completion`: prints the script with which a shell completes commands, options and their values. They are
+// read from commander's tree, so the completion cannot differ from the commands. Each script first finds the command
+// that the words so far select, leaving out the values of options, and then offers what can follow: for a value its
+// words or files, after a dash options, else commands or arguments.
+
+import { Argument, type Command, type Option } from "commander";
+import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import { installedFile } from "../../package/locations.node.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { quoted, shellWord } from "../text/shell-word.ts";
+
+const ENTRY = installedFile("control-plane/cli/meridian.mjs");
+
+/** Adds `completion`. It describes all commands of `program`, also those that are added later. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  program
+    .command("completion")
+    .description("print the completion script for a shell")
+    .addArgument(new Argument("<shell>", "the shell that reads it").choices(SHELLS))
+    .addHelpText(
+      "after",
+      `
+Add the line for your shell to its start-up file. It also makes the command meridian available in every folder.
+  ~/.bashrc                    source <(node ${shellWord(ENTRY)} completion bash)
+  ~/.zshrc                     source <(node ${shellWord(ENTRY)} completion zsh)
+  ~/.config/fish/config.fish   node ${shellWord(ENTRY)} completion fish | source`,
+    )
+    .action((shell: Shell) => terminal.out(completionScript(shell, completableCommands(program), ENTRY)));
+}
+
+/** What can follow: fixed words, names of files, or neither. */
+export type Completable = readonly string[] | "files" | undefined;
+
+export interface CompletableOption {
+  /** `-V` and `--version`. */
+  readonly names: readonly string[];
+  readonly description: string;
+  /** Whether a value follows. */
+  readonly takesValue: boolean;
+  readonly values: Completable;
+}
+
+export interface CompletableCommand {
+  /** The words that select it, after the program's name: `purge list`; empty for the program. */
+  readonly path: string;
+  readonly commands: readonly { readonly name: string; readonly description: string }[];
+  readonly options: readonly CompletableOption[];
+  /** Of its first argument. */
+  readonly values: Completable;
+}
+
+/** A command and all below it, the program first. */
+export function completableCommands(command: Command, path = ""): CompletableCommand[] {
+  const help = command.createHelp();
+  const commands = help.visibleCommands(command);
+  const own: CompletableCommand = {
+    path,
+    commands: commands.map((each) => ({ name: each.name(), description: each.description() })),
+    options: help.visibleOptions(command).map((option) => ({
+      names: [option.short, option.long].filter((name) => typeof name === "string"),
+      description: option.description,
+      takesValue: option.required || option.optional,
+      values: valuesOf(option, option.flags),
+    })),
+    values: command.registeredArguments[0] && valuesOfArgument(command.registeredArguments[0]),
+  };
+  // `help` is commander's own and has nothing below it.
+  const below = commands.filter((each) => each.name() !== "help");
+  return [own, ...below.flatMap((each) => completableCommands(each, `${path} ${each.name()}`.trim()))];
+}
+
+const valuesOf = ({ argChoices }: Option | Argument, placeholder: string): Completable =>
+  argChoices ?? (/<(file|folder)/.test(placeholder) ? "files" : undefined);
+
+/** The description of an argument for a region is the list of all regions. */
+const valuesOfArgument = (argument: Argument): Completable =>
+  argument.description === REGION_IDS.join(" ") ? REGION_IDS : valuesOf(argument, `<${argument.name()}>`);
+
+const SHELLS = ["bash", "zsh", "fish"] as const;
+export type Shell = (typeof SHELLS)[number];
+
+/**
+ * The script that a shell reads. `program` is the path of `meridian.mjs`: the script defines the command `meridian`
+ * with it, unless there is one, so that it works in every folder without npx.
+ */
+export function completionScript(shell: Shell, commands: readonly CompletableCommand[], program: string): string {
+  const runs = `command node ${quoted(program)}`;
+  const define =
+    shell === "fish"
+      ? `type -q meridian; or function meridian; ${runs} $argv; end`
+      : `command -v meridian > /dev/null || meridian() { ${runs} "$@"; }`;
+  return [
+    `# Completion of meridian for ${shell}, written by: npx meridian completion ${shell}`,
+    define,
+    WRITERS[shell](commands),
+  ].join("\n");
+}
+
+/** The options that take a value, and what it can be, as branches of a `case` in bash and zsh. */
+const valueCases = ({ options }: CompletableCommand): string =>
+  options
+    .filter(({ takesValue }) => takesValue)
+    .map(({ names, values }) => `${names.join("|")}) ${assignValues(values)} ;;`)
+    .join(" ");
+const assignValues = (values: Completable): string =>
+  values === "files" ? "values=files" : `values=${quoted((values ?? []).join(" "))}`;
+
+/**
+ * Finds the selected command in `at` (zsh reserves `path`). Leaves `values` set if the current word is an option's
+ * value.
+ */
+const WALK = `  for ((index = first; index < current; index++)); do
+    word=\${line[index]}
+    if [[ $word == -* ]]; then unset values; _meridian_value "$at" "$word"
+    elif [[ -n \${values+set} ]]; then unset values
+    elif [[ " $(_meridian_commands "$at") " == *" $word "* ]]; then at="\${at:+$at }$word"
+    fi
+  done`;
+
+const branches = (commands: readonly CompletableCommand[], body: (command: CompletableCommand) => string): string =>
+  commands.map((command) => `    ${quoted(command.path)}) ${body(command)} ;;`).join("\n");
+
+const SHARED = (commands: readonly CompletableCommand[]): string => `_meridian_commands() {
+  case "$1" in
+${branches(
+  commands.filter((command) => command.commands.length > 0),
+  (command) => `echo ${quoted(command.commands.map(({ name }) => name).join(" "))}`,
+)}
+  esac
+}
+_meridian_value() {
+  case "$1" in
+${branches(
+  commands.filter(({ options }) => options.some(({ takesValue }) => takesValue)),
+  (command) => `case "$2" in ${valueCases(command)} esac`,
+)}
+  esac
+}`;
+
+const bash = (commands: readonly CompletableCommand[]): string => `${SHARED(commands)}
+_meridian() {
+  local at="" word index values options first=1 current=$COMP_CWORD
+  local -a line=("\${COMP_WORDS[@]}")
+  unset values
+${WALK}
+  word=\${COMP_WORDS[COMP_CWORD]}
+  if [[ -z \${values+set} ]]; then
+    case "$at" in
+${branches(commands, (command) => {
+  const names = command.options.flatMap((option) => option.names).join(" ");
+  return `options=${quoted(names)}; ${assignValues(command.values)}`;
+})}
+    esac
+    if [[ $word == -* ]]; then values=$options
+    else
+      local below=$(_meridian_commands "$at")
+      [[ -n $below ]] && values=$below
+    fi
+  fi
+  if [[ $values == files ]]; then
+    compopt -o filenames 2> /dev/null
+    COMPREPLY=($(compgen -f -- "$word"))
+  else
+    COMPREPLY=($(compgen -W "$values" -- "$word"))
+  fi
+}
+complete -F _meridian meridian`;
+
+/** \`name:description\` for zsh's _describe, which needs a backslash before a colon in a name. */
+const described = (names: readonly string[], description: string): string =>
+  names.map((name) => quoted(`${name}:${description}`)).join(" ");
+
+const zsh = (commands: readonly CompletableCommand[]): string => `${SHARED(commands)}
+_meridian() {
+  local at="" word index values first=2 current=$CURRENT
+  local -a line=("\${words[@]}") below options
+  unset values
+${WALK}
+  if [[ -z \${values+set} ]]; then
+    case "$at" in
+${branches(
+  commands,
+  (command) =>
+    `below=(${command.commands.map(({ name, description }) => described([name], description)).join(" ")}); ` +
+    `options=(${command.options.map(({ names, description }) => described(names, description)).join(" ")}); ` +
+    assignValues(command.values),
+)}
+    esac
+    if [[ \${words[CURRENT]} == -* ]]; then _describe -o option options; return; fi
+    if ((\${#below})); then _describe command below; return; fi
+  fi
+  if [[ $values == files ]]; then _files
+  elif [[ -n $values ]]; then compadd -- \${=values}
+  fi
+}
+(($+functions[compdef])) || { autoload -Uz compinit && compinit; }
+compdef _meridian meridian`;
+
+const fish = (commands: readonly CompletableCommand[]): string => {
+  const paths = commands.map(({ path }) => quoted(path)).join(" ");
+  const beforeValues = commands.flatMap(({ path, options }) =>
+    options.flatMap(({ names, takesValue }) => (takesValue ? names.map((name) => quoted(`${path} ${name}`)) : [])),
+  );
+  const at = (path: string): string => `complete -c meridian -n ${quoted(`__meridian_at "${path}"`)}`;
+  const values = (completable: Completable): string =>
+    completable === "files" ? " -rF" : completable === undefined ? "" : ` -a ${quoted(completable.join(" "))}`;
+  const lines = commands.flatMap((command) => [
+    ...command.commands.map(({ name, description }) => `${at(command.path)} -a ${name} -d ${quoted(description)}`),
+    ...command.options.map(({ names, description, takesValue, values: of }) => {
+      const flags = names.map((name) => (name.startsWith("--") ? ` -l ${name.slice(2)}` : ` -s ${name.slice(1)}`));
+      return `${at(command.path)}${flags.join("")}${takesValue && of !== "files" ? " -x" : ""}${values(of)} -d ${quoted(description)}`;
+    }),
+    ...(command.values === undefined ? [] : [`${at(command.path)}${values(command.values)}`]),
+  ]);
+  return `function __meridian_at
+  set -l path ""
+  set -l before ""
+  for word in (commandline -opc)[2..]
+    set -l next (string trim -- "$path $word")
+    contains -- $next ${paths}; and not contains -- "$path $before" ${beforeValues.join(" ")}; and set path $next
+    set before $word
+  end
+  test "$path" = "$argv[1]"
+end
+complete -c meridian -f
+${lines.join("\n")}`;
+};
+
+const WRITERS: Readonly<Record<Shell, (commands: readonly CompletableCommand[]) => string>> = { bash, zsh, fish };

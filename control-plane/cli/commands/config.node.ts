@@ -1,0 +1,288 @@
+// `meridian config` changes routes and origins while the CDN serves: deployed or local, without a deployment. The hubs
+// carry a change out, so it continues if this command ends early; `config history` then shows how it went.
+
+import { setTimeout } from "node:timers/promises";
+import type { Command } from "commander";
+import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import type { FixedSettings } from "../../../config/version/fixed-settings.ts";
+import { whyTooLarge } from "../../../config/version/size.ts";
+import { SAVED_COMMENT } from "../../../config/version/version.ts";
+import type { ConfigState } from "../../api/rollout/schemas.ts";
+import { ROUTES } from "../../api/routes.ts";
+import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
+import { fieldsOf } from "../../lists/batches.ts";
+import { readUrls } from "../../lists/read-list.ts";
+import { DEFAULT_CONFIG, invalidFile, type Unusable } from "../../local/prepare/configuration.node.ts";
+import type { WrittenSettings } from "../../local/prepare/written-settings.ts";
+import type { ApiAnswer, ApiClient } from "../../operations/client.node.ts";
+import { differences } from "../../operations/config-differences.ts";
+import { hasSettings, whyNoTrial } from "../../operations/needs-trial.node.ts";
+import { findUndeployed, undeployedLines } from "../../operations/protection/undeployed-protection.node.ts";
+import { checkSettings, readSettingsFile, settingsInRun, unapplied } from "../../operations/settings-file.node.ts";
+import { CONFIG_NAME } from "../../package/locations.node.ts";
+import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import { readListFile } from "../list-file.node.ts";
+import { readRun } from "../local-run.node.ts";
+import { noteOldSettings } from "../own-configuration.node.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { differencesText, historyText, previewText, progressText, unappliedText } from "../text/config-text.node.ts";
+import { wholeNumber } from "../whole-number.node.ts";
+
+/** The pause between two looks at a change of the configuration. */
+const ROLLOUT_PAUSE_MILLIS = 1_000;
+
+interface ApplyOptions extends CommonOptions {
+  readonly comment?: string;
+  readonly canary?: string;
+  readonly watch: number;
+  readonly dryRun?: boolean;
+  readonly urls?: string;
+}
+
+const FILE = [
+  "[file]",
+  `a configuration file, or JSON with origins and routes (default: the local run's, else ${CONFIG_NAME})`,
+] as const;
+
+/** Adds `config`. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  const config = program
+    .command("config")
+    .description("change routes and origins while the CDN serves, without a deployment")
+    .addHelpText(
+      "after",
+      "\nAll other settings need a deployment. A deployment with other routes or origins replaces what was applied here.\n" +
+        "Exit code 3: the file has such a setting that differs, or a region does not use the version.\n\n" +
+        "Examples:\n  npx meridian config diff\n  npx meridian config apply --comment 'images for a day'\n  npx meridian config history\n  npx meridian config rollback",
+    );
+  const subcommand = (name: string, description: string, examples: string): Command =>
+    addCommonOptions(config.command(name).description(description)).addHelpText("after", `\nExamples:\n${examples}`);
+
+  subcommand(
+    "diff",
+    "show what a file would change",
+    `  npx meridian config diff                      ${CONFIG_NAME}\n  npx meridian config diff new.json --json`,
+  )
+    .argument(...FILE)
+    .action((file: string | undefined, _options: unknown, command: Command) =>
+      run(command, terminal, (call) => diff(call, file)),
+    );
+
+  subcommand(
+    "apply",
+    "use a file's routes and origins: in one region first, and then in all if errors do not rise there",
+    "  npx meridian config apply\n  npx meridian config apply --dry-run                     which frequent URLs would change\n" +
+      "  npx meridian config apply --dry-run --urls urls.txt\n  npx meridian config apply --canary weur --watch 300\n" +
+      "  npx meridian config apply --canary none                 in all regions at once",
+  )
+    .argument(...FILE)
+    .option("--comment <text>", "why, for the history")
+    .option(
+      "--canary <region>",
+      "the region that tries it first, or none (default: the quietest with enough requests; none in a local run without visitors)",
+    )
+    .option(
+      "--watch <seconds>",
+      "how long it is tried there",
+      wholeNumber(ROLLOUT_LIMITS.trialSeconds.least, ROLLOUT_LIMITS.trialSeconds.most),
+      ROLLOUT_LIMITS.trialSeconds.default,
+    )
+    .option("--dry-run", "change nothing; show URLs whose route, key, lifetime or origin would change")
+    .option("--urls <file>", "with --dry-run: a list of URLs or paths (default: the most requested ones)")
+    .action((file: string | undefined, _options: unknown, command: Command) =>
+      run(command, terminal, (call) => apply(call, file)),
+    );
+
+  subcommand(
+    "history",
+    "show versions, and which region used which",
+    "  npx meridian config history\n  npx meridian config history --json",
+  ).action((_options: unknown, command: Command) =>
+    run(command, terminal, async ({ client }) => {
+      const state = await client.ask(ROUTES.config, {});
+      return state.kind === "failed" ? state : done(state.value, historyText(state.value, terminal));
+    }),
+  );
+
+  subcommand(
+    "rollback",
+    "end a trial, or return all regions to an earlier version at once",
+    "  npx meridian config rollback                  undoes the latest version; again: undoes that\n  npx meridian config rollback 0                to the compiled configuration",
+  )
+    .argument("[version]", "its id in `config history`")
+    .option("--comment <text>", "why, for the history")
+    .action((to: string | undefined, _options: unknown, command: Command) =>
+      run(command, terminal, async (call) => {
+        const { comment } = command.optsWithGlobals<ApplyOptions>();
+        const answer = await call.client.ask(ROUTES.rollback, { body: { to, comment } });
+        return answer.kind === "failed" ? answer : follow(call, answer.value);
+      }),
+    );
+}
+
+/** A command with its connection. */
+interface ConfigCall {
+  readonly client: ApiClient;
+  readonly command: Command;
+  readonly terminal: Terminal;
+}
+
+/** What a command prints, as JSON and for people, and its exit code. */
+interface Done {
+  readonly kind: "done";
+  readonly value: object;
+  readonly text: string;
+  readonly code: number;
+}
+
+const done = (value: object, text: string, code: number = EXIT.done): Done => ({ kind: "done", value, text, code });
+
+type FailedCall = Extract<ApiAnswer<unknown>, { readonly kind: "failed" }>;
+
+async function run(
+  command: Command,
+  terminal: Terminal,
+  act: (call: ConfigCall) => Promise<Done | FailedCall>,
+): Promise<void> {
+  const options = command.optsWithGlobals<CommonOptions>();
+  const client = connect(command, options, terminal);
+  try {
+    const result = await act({ client, command, terminal });
+    if (result.kind === "failed") return fail(result.failure, options, terminal);
+    terminal.out(options.json ? JSON.stringify(result.value) : result.text);
+    terminal.exit(result.code);
+  } finally {
+    await client.close();
+  }
+}
+
+/** A file's routes and origins as the CDN would have them, and its other settings. */
+interface ReadFile {
+  readonly settings: WrittenSettings;
+  readonly fixed: FixedSettings;
+  /** Why they cannot be a version. */
+  readonly tooLarge: string | undefined;
+}
+
+async function readFileOf({ client, command, terminal }: ConfigCall, file?: string): Promise<ReadFile> {
+  const run = readRun(terminal.folder);
+  const started = run?.control === client.api ? run.startedFrom : undefined;
+  const path = file ?? started?.file ?? DEFAULT_CONFIG;
+  const refuse = ({ lines }: Unusable): never => command.error(`error: ${lines.join("\n")}`, { exitCode: EXIT.usage });
+  const read = await readSettingsFile(path);
+  if (read.kind === "unusable") return refuse(read);
+  noteOldSettings(command, read.notices);
+  const checked = checkSettings(read.settings);
+  const settings = started === undefined ? read.settings : settingsInRun(read.settings, started);
+  const inRun = settings === read.settings ? checked : checkSettings(settings);
+  if (inRun.kind === "invalid") return refuse(invalidFile(path, inRun.errors));
+  return { settings, fixed: read.fixed, tooLarge: checked.kind === "valid" ? whyTooLarge(checked.config) : undefined };
+}
+
+/**
+ * Adds the file's settings that only a deployment changes. **Decided: they do not stop the routes and origins.** A
+ * change that waits for a deployment must not keep an urgent one from the regions.
+ */
+function withUnapplied(result: Done | FailedCall, fixed: FixedSettings, state: ConfigState): Done | FailedCall {
+  if (result.kind === "failed") return result;
+  const left = unapplied(fixed, state.fixedSettings);
+  const code = result.code === EXIT.done && left.needsDeployment !== undefined ? EXIT.partial : result.code;
+  return done({ ...result.value, ...left }, [result.text, ...unappliedText(left)].join("\n"), code);
+}
+
+async function diff(call: ConfigCall, file?: string): Promise<Done | FailedCall> {
+  const { settings, fixed } = await readFileOf(call, file);
+  const state = await call.client.ask(ROUTES.config, {});
+  if (state.kind === "failed") return state;
+  const { version: id } = state.value;
+  const present = await call.client.ask(ROUTES.version, { parameters: { id } });
+  if (present.kind === "failed") return present;
+  const found = differences(present.value, settings);
+  const shown = done({ version: id, differences: found }, differencesText(id, found, call.terminal));
+  return withUnapplied(shown, fixed, state.value);
+}
+
+async function apply(call: ConfigCall, file?: string): Promise<Done | FailedCall> {
+  const { client, command, terminal } = call;
+  const { comment, canary, watch, dryRun, urls } = command.optsWithGlobals<ApplyOptions>();
+  const usage = (message: string): never => command.error(`error: ${message}`, { exitCode: EXIT.usage });
+  const region = [...REGION_IDS, "none" as const].find((known) => known === canary);
+  if (canary !== undefined && region === undefined)
+    return usage(`unknown region ${canary}; use one of ${REGION_IDS.join(" ")}, or none`);
+  if (urls !== undefined && !dryRun) return usage("--urls needs --dry-run");
+  const { settings, fixed, tooLarge } = await readFileOf(call, file);
+  if (tooLarge !== undefined) return usage(`the file is too large: ${tooLarge}`);
+  if (dryRun) {
+    const use = { command, terminal, api: client.api };
+    const listed = urls === undefined ? undefined : fieldsOf(await readListFile(urls, readUrls, use)).urls;
+    if (listed?.length === 0) return usage(`${urls} lists no URLs`);
+    const answer = await client.ask(ROUTES.previewVersion, { body: { ...settings, urls: listed } });
+    if (answer.kind === "failed") return answer;
+    const shown = done(answer.value, previewText(answer.value, terminal));
+    if (Object.keys(fixed).length === 0) return shown;
+    const state = await client.ask(ROUTES.config, {});
+    return state.kind === "failed" ? state : withUnapplied(shown, fixed, state.value);
+  }
+  const isChosen = region !== undefined || command.getOptionValueSource("watch") !== "default";
+  const reason = isChosen ? undefined : await whyNoTrial(client, settings);
+  if (reason !== undefined) terminal.err(`No trial: ${reason}.`);
+  const body = { ...settings, trialSeconds: watch, comment, canary: reason === undefined ? region : ("none" as const) };
+  let answer = await client.ask(ROUTES.applyVersion, { body });
+  if (answer.kind === "failed" && (await isOvertakenBySave(client, answer)))
+    answer = await client.ask(ROUTES.applyVersion, { body });
+  return answer.kind === "failed"
+    ? answer
+    : withUnapplied(await follow(call, answer.value, settings), fixed, answer.value);
+}
+
+/** Whether a version was refused because `up` applied a saved file at the same moment. */
+async function isOvertakenBySave(client: ApiClient, { failure }: FailedCall): Promise<boolean> {
+  if (failure.kind !== "problem" || failure.problem.code !== "version-replaced") return false;
+  const state = await client.ask(ROUTES.config, {});
+  return state.kind === "answer" && isSaved(state.value);
+}
+
+const isSaved = ({ version, versions }: ConfigState): boolean =>
+  versions.some(({ id, comment }) => id === version && comment === SAVED_COMMENT);
+
+/** Shows the progress until every region uses the version that was decided, or has said why it does not. */
+async function follow(
+  { client, terminal }: ConfigCall,
+  first: ConfigState,
+  settings?: WrittenSettings,
+): Promise<Done | FailedCall> {
+  // The end of a trial writes no version. The region that tried one may still report that trial.
+  const wanted = first.written ?? first.version;
+  let [state, said] = [first, ""];
+  const isOver = ({ trial, regions }: ConfigState): boolean =>
+    trial === undefined && regions.every((region) => region.state !== "changing");
+  while (!isOver(state)) {
+    const text = progressText(state);
+    if (text !== said) terminal.err(text);
+    said = text;
+    await setTimeout(ROLLOUT_PAUSE_MILLIS);
+    const answer = await client.ask(ROUTES.config, {});
+    if (answer.kind === "failed") return answer;
+    state = answer.value;
+  }
+  // `up` may have applied the same file meanwhile.
+  const isSame = settings !== undefined && isSaved(state) && (await hasSettings(client, state.version, settings));
+  const outcome = outcomeOf(state, isSame ? state.version : wanted);
+  const undeployedProtection = await findUndeployed(client, state.version);
+  if (undeployedProtection === undefined) return outcome;
+  const cdn = readRun(terminal.folder)?.control === client.api ? "local-run" : "deployment";
+  const notice = undeployedLines(undeployedProtection, cdn).map(terminal.colours.yellow);
+  return done({ ...state, undeployedProtection }, [outcome.text, ...notice].join("\n"), outcome.code);
+}
+
+/** How a change to the version `wanted` has ended. */
+function outcomeOf(state: ConfigState, wanted: string): Done {
+  const text = progressText(state);
+  const isEverywhere = state.regions.every((region) => region.state === "in-force");
+  const isNowhere = state.regions.every((region) => region.state !== "in-force");
+  if (state.version === wanted)
+    return done(state, text, isEverywhere ? EXIT.done : isNowhere ? EXIT.failed : EXIT.partial);
+  const why = text.includes(`${wanted}`) ? "" : `Version ${wanted} is not used: another one has replaced it.\n`;
+  return done(state, `${why}${text}`, EXIT.failed);
+}

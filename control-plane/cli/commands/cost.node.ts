@@ -1,0 +1,188 @@
+// `meridian cost`: what a month of traffic costs at the platform's list prices, item by item, beside what it costs
+// with the platform's own cache. It asks nobody: the figures come from measurements on virtual time (test/cost/).
+
+import { type Command, InvalidArgumentError } from "commander";
+import { regionsOf, weightsOf } from "../../../config/runtime/world/places.ts";
+import { isRegionId, type RegionId } from "../../../config/runtime/world/regions.ts";
+import {
+  alwaysAwakeBill,
+  type Bill,
+  billOf,
+  type Item,
+  platformCacheBill,
+  type TierUsage,
+  tierUsageOf,
+} from "../../cost/bill.ts";
+import { MEASURED, MEASURED_ON } from "../../cost/measured.generated.ts";
+import {
+  DEFAULT_SHARDS,
+  MOST_SHARDS,
+  shardsForMonth,
+  shieldShardsForMonth,
+  USUAL_HITS,
+  USUAL_ORIGIN_WAIT,
+} from "../../cost/needed-shards.ts";
+import { PLAN_DOLLARS, PRICES_READ_ON, UNITS } from "../../cost/prices.ts";
+import { EXIT } from "../exit-codes.ts";
+import { monthlyRequests } from "../monthly-requests.node.ts";
+import { ownConfiguration } from "../own-configuration.node.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { drawTable, right } from "../text/table.node.ts";
+import { wholeNumber } from "../whole-number.node.ts";
+
+interface CostOptions {
+  readonly requests: number;
+  readonly regions: readonly RegionId[];
+  readonly shards?: number;
+  readonly hits: number;
+  readonly json?: boolean;
+}
+
+/** Adds `cost`. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  program
+    .command("cost")
+    .description("predict a month's bill of a deployment at Cloudflare's list prices")
+    .requiredOption("--requests <number>", "client requests a month: 250000, 800k, 100M or 2G", monthlyRequests)
+    .option("--regions <ids>", "regions, separated by commas (default: the configured ones)", regionList)
+    .option("--shards <number>", "shards in each region (default: the configured ones)", wholeNumber(1, MOST_SHARDS))
+    .option("--hits <per cent>", "hit ratio; `npx meridian status` shows yours", wholeNumber(0, 100), USUAL_HITS)
+    .option("--json", "print one JSON object and nothing else on standard output")
+    .addHelpText(
+      "after",
+      "\nExamples:\n  npx meridian cost --requests 100M --regions wnam,weur,apac\n" +
+        "  npx meridian cost --requests 10M --hits 95\n  npx meridian cost --requests 2G --shards 16 --json | jq .total",
+    )
+    .action(async (options: CostOptions, command: Command) => {
+      const { config } = await ownConfiguration(command);
+      const regions = options.regions ?? regionsOf(config);
+      const shardsOf = (id: RegionId) =>
+        weightsOf(config.regions[id]?.shards ?? DEFAULT_SHARDS).filter((weight) => weight > 0);
+      const traffic = {
+        requests: options.requests,
+        regions: regions.length,
+        shards: options.shards ?? regions.flatMap(shardsOf).length / regions.length,
+        hits: options.hits / 100,
+        shelfMiB: config.shelfMiB,
+      };
+      const bill = billOf(traffic, MEASURED);
+      const platformCache = platformCacheBill(traffic);
+      const alwaysAwake = alwaysAwakeBill(traffic, MEASURED);
+      const tiers = tierUsageOf(traffic, MEASURED);
+      const shards = shardsForMonth(traffic);
+      const needed = { shards, total: billOf({ ...traffic, shards }, MEASURED).total };
+      const atShield = shieldShardsForMonth(traffic);
+      const average = shards + (atShield - shards) / regions.length;
+      const neededAtShield = { shards: atShield, total: billOf({ ...traffic, shards: average }, MEASURED).total };
+      const dates = { pricesReadOn: PRICES_READ_ON, measuredOn: MEASURED_ON };
+      const answer = {
+        ...traffic,
+        regions,
+        plan: PLAN_DOLLARS,
+        ...bill,
+        platformCacheTotal: platformCache.total,
+        alwaysAwakeTotal: alwaysAwake.total,
+        needed,
+        neededAtShield,
+        ...tiers,
+        ...dates,
+      };
+      const advice = [...neededLines(needed, traffic.shards), ...shieldLines(neededAtShield, needed)];
+      terminal.out(
+        options.json ? JSON.stringify(answer) : costText({ bill, platformCache, alwaysAwake }, tiers, advice, terminal),
+      );
+      terminal.exit(EXIT.done);
+    });
+}
+
+type Bills = Readonly<Record<"bill" | "platformCache" | "alwaysAwake", Bill>>;
+
+function costText(
+  { bill, platformCache, alwaysAwake }: Bills,
+  tiers: TierUsage,
+  advice: readonly string[],
+  terminal: Terminal,
+): string {
+  const rows = bill.items.map((item, index) => [
+    item.name,
+    formatAmount(item),
+    formatDollars(item.dollars),
+    formatDollars(platformCache.items[index]?.dollars ?? 0),
+  ]);
+  const table = drawTable(
+    ["ITEM", right("AMOUNT"), right("DOLLARS"), right("PLATFORM'S CACHE")],
+    [
+      ...rows,
+      ["Workers Paid", "", formatDollars(PLAN_DOLLARS), formatDollars(PLAN_DOLLARS)],
+      ["Total", "", formatDollars(bill.total), formatDollars(platformCache.total)],
+    ],
+    terminal,
+  );
+  return [
+    table,
+    "",
+    ...advice,
+    ...tierLines(tiers),
+    "",
+    `Dollars a month beyond what the plan includes, at the list prices of ${PRICES_READ_ON}.`,
+    "Traffic is free, and so are the data centres' stores (the Cache API).",
+    "Durable Objects are billed in whole units (M, G), so their duration costs in steps.",
+    `Slow clients and downloads keep objects awake longer. If none ever sleeps, the total is ${formatDollars(alwaysAwake.total)}.`,
+    "Stored bytes are an upper limit: the full disks of all shards (`shelfMiB`).",
+    "The last column is a Worker behind Cloudflare's cache, at the same hit ratio. A zone's ordinary cache needs no Worker.",
+    `What requests cause was emulated on ${MEASURED_ON} (npm run cost, in Meridian's repository), not taken from a bill.`,
+  ].join("\n");
+}
+
+/** A number of shards, and the bill with them. */
+interface AdvisedShards {
+  readonly shards: number;
+  readonly total: number;
+}
+
+function shieldLines({ shards, total }: AdvisedShards, elsewhere: AdvisedShards): string[] {
+  if (shards === elsewhere.shards) return [];
+  return [
+    `If npx meridian doctor finds a limit of connections, the shield's region needs ${shards} shards, and the total is ${formatDollars(total)}.`,
+    `That is for an origin that answers in ${USUAL_ORIGIN_WAIT} ms. With too few shards, some responses are not cached.`,
+    "",
+  ];
+}
+
+function neededLines({ shards, total }: AdvisedShards, billed: number): string[] {
+  if (shards === billed) return [];
+  const needs =
+    shards === DEFAULT_SHARDS
+      ? `The default of ${shards} shards in each region leaves connections for bursts of misses.`
+      : `This traffic needs ${shards} shards in each region.`;
+  return [
+    `${needs} With \`shards: ${shards}\`, the total is ${formatDollars(total)}.`,
+    ...(shards < billed
+      ? ["Fewer shards have less disk, so a large site then needs a higher `shelfMiB` to keep its hits."]
+      : []),
+    "",
+  ];
+}
+
+function tierLines({ answered, objectRequests }: TierUsage): string[] {
+  const millions = (amount: number): string => formatAmount({ amount, unit: "M" });
+  const { responses, confirmations, renewals, shields, hubs, counts } = objectRequests;
+  return [
+    `Client requests: ${millions(answered.edge)} hits at the edge, ${millions(answered.shard)} hits at shards, ${millions(answered.miss)} misses.`,
+    `Durable Object requests of edges: ${millions(responses)} for responses, ${millions(confirmations)} to confirm copies, ${millions(renewals)} to renew leases.`,
+    `Other Durable Object requests: ${millions(shields)} to shields, ${millions(hubs)} to hubs, ${millions(counts)} for metrics and alarms.`,
+  ];
+}
+
+const formatDollars = (value: number): string => value.toFixed(2);
+
+/** `1.25 M`: in the unit of the price. */
+const formatAmount = ({ amount, unit }: Pick<Item, "amount" | "unit">): string =>
+  `${(amount / UNITS[unit]).toFixed(2)} ${unit}`;
+
+function regionList(text: string): readonly RegionId[] {
+  const ids = text.split(",").map((id) => id.trim());
+  const unknown = ids.find((id) => !isRegionId(id));
+  if (unknown !== undefined) throw new InvalidArgumentError(`There is no region "${unknown}".`);
+  return [...new Set(ids.filter(isRegionId))];
+}

@@ -1,0 +1,183 @@
+// `meridian doctor`: checks this machine, the configuration, its origins, and the CDN that runs here or at `--api`, and
+// compares the site with and without that CDN. A deployment also probes its platform. Each finding has advice. Exit
+// codes: 0 no problem (warnings are none), 1 a problem, 2 bad usage, 3 what `--url` or the cookie asks for was not compared.
+
+import type { Command } from "commander";
+import { regionsOf } from "../../../config/runtime/world/places.ts";
+import type { Diagnosis } from "../../api/observe/diagnosis.ts";
+import { ROUTES } from "../../api/routes.ts";
+import { allRoutes, openOrigins } from "../../deploy/platform-settings.ts";
+import { checkCdn, checkReach, checkRefusedPurges } from "../../doctor/cdn-checks.ts";
+import type { CheckResult, CheckSeverity } from "../../doctor/check-result.ts";
+import { checkConfiguration } from "../../doctor/configuration-checks.ts";
+import { checkMachine } from "../../doctor/machine-checks.ts";
+import { checkOrigins } from "../../doctor/origin-checks.ts";
+import { checkProbes } from "../../doctor/probe-checks.ts";
+import { loginCookiesIn } from "../../doctor/site/login-cookie.ts";
+import { adviceOnSite, checkSite, type SiteFacts, whatWasNotCompared } from "../../doctor/site/site-checks.ts";
+import type { RunRecord } from "../../local/state/state-files.ts";
+import { isAlive } from "../../local/supervision/processes.node.ts";
+import { CLI_LIMITS } from "../../operations/limits.ts";
+import { checkProtection } from "../../operations/protection/undeployed-protection.node.ts";
+import { CONFIG_NAME } from "../../package/locations.node.ts";
+import { addCommonOptions, type CommonOptions, connect, isLoopback } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import { readRun } from "../local-run.node.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { drawTable } from "../text/table.node.ts";
+
+interface DoctorOptions extends CommonOptions {
+  readonly config?: string;
+  readonly url?: string;
+  readonly cookie?: string;
+}
+
+const NO_CDN: SiteFacts = {
+  kind: "not-compared",
+  reason: "no running CDN has answered",
+  advice:
+    "To compare the site with and without Meridian, run this again while npx meridian up runs, or with --api and a token",
+};
+
+/** Adds `doctor`. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  addCommonOptions(
+    program
+      .command("doctor")
+      .description("check this machine, the configuration and a running CDN, and compare the site with its origin")
+      .option("--config <file>", `configuration file (default: ${CONFIG_NAME})`)
+      .option("--url <url>", "the first page to compare, as a URL or a path (default: where init looked, or /)")
+      .option(
+        "--cookie <name=value>",
+        "also compare as the user whose login cookie this is (default: MERIDIAN_COOKIE)",
+      ),
+  )
+    .addHelpText(
+      "after",
+      `
+Examples:
+  npx meridian doctor                                          this machine, and the local run if there is one
+  npx meridian doctor --url /shop/                             the same, beginning at another page
+  MERIDIAN_COOKIE="sid=..." npx meridian doctor                also as a logged-in user
+  npx meridian doctor --api http://control.localhost:8787      wrangler dev
+  npx meridian doctor --api https://cdn-control.example.com    a deployment; needs a token with the scope admin
+  npx meridian doctor --json | jq '.results[] | select(.severity != "ok")'
+
+Exit codes: 0 no problem, 1 a problem, 2 bad usage, 3 the page of --url or the cookie's login was not compared.
+Warnings are no problems.`,
+    )
+    .action((_options: unknown, command: Command) => doctor(command, terminal));
+}
+
+async function doctor(command: Command, terminal: Terminal): Promise<void> {
+  const options = command.optsWithGlobals<DoctorOptions>();
+  const { url: page } = options;
+  if (page !== undefined && !/^\/(?![/\\])/.test(page) && !(/^https?:\/\//.test(page) && URL.canParse(page))) {
+    command.error(`error: --url takes an http or https URL, or a path such as /shop/, not "${page}"`);
+  }
+  const cookies = givenCookies(command, options, terminal);
+  const client = connect(command, options, terminal);
+  const begin = (what: string): void => {
+    if (terminal.watched) terminal.err(`Checking ${what} ...`);
+  };
+  // Imported here, so that the other commands do not load wrangler and a browser's driver.
+  const [{ configurationFacts }, { machineFacts }, { originFacts }, { platformFacts }, { siteFacts }] =
+    await Promise.all([
+      import("../../doctor/configuration-facts.node.ts"),
+      import("../../doctor/machine-facts.node.ts"),
+      import("../../doctor/origin-facts.node.ts"),
+      import("../../doctor/probe-facts.node.ts"),
+      import("../../doctor/site/site-facts.node.ts"),
+    ]);
+
+  begin("the configuration");
+  const run = liveRun(terminal.folder);
+  const configuration = await configurationFacts(options.config);
+  const config = configuration.kind === "loaded" ? configuration.config : undefined;
+  begin("the origins");
+  const origins =
+    configuration.kind === "loaded" ? await originFacts(openOrigins(configuration.config, configuration.settings)) : [];
+  begin(`the CDN at ${client.api}`);
+  const answer = await client.ask(ROUTES.diagnosis, {}, { timeoutMillis: CLI_LIMITS.diagnosisMillis });
+  const counted = answer.kind === "answer" ? await client.ask(ROUTES.top, {}) : undefined;
+  const tops = counted?.kind === "answer" ? counted.value : undefined;
+  const purges = tops === undefined ? [] : checkRefusedPurges(tops);
+  begin("the site with and without Meridian");
+  const ownRun = run?.control === client.api ? run : undefined;
+  const sources = { client, configuration, run: ownRun, page, cookies, tops, environment: terminal.environment };
+  const visited = answer.kind === "answer" ? await siteFacts(sources) : NO_CDN;
+  const advice = adviceOnSite(visited);
+  const site = checkSite(visited, advice);
+  const isProbed = answer.kind === "answer" && isDeployment(client.api, answer.value);
+  if (isProbed) begin("the platform");
+  const platform = isProbed ? checkProbes(await platformFacts(client, visited)) : [];
+  const protection = answer.kind === "answer" ? await checkProtection(client, ownRun ? "local-run" : "deployment") : [];
+  await client.close();
+
+  const isNamed = options.api !== undefined || terminal.environment.MERIDIAN_API !== undefined || run !== undefined;
+  const runsOn = isLoopback(new URL(client.api).hostname) ? "machine" : "platform";
+  const isOther = answer.kind === "answer" || runsOn === "platform";
+  begin("this machine");
+  const machine = await machineFacts(config ? regionsOf(config) : [], ownRun ?? (isOther ? "other" : (run ?? "none")));
+  const results = [
+    ...checkMachine({ ...machine, memoryMiB: config?.memoryMiB }),
+    ...checkConfiguration(configuration, isProbed ? "platform" : runsOn),
+    ...checkOrigins(origins, configuration.kind === "loaded" ? allRoutes(configuration.settings) : []),
+    ...(answer.kind === "answer"
+      ? [...checkCdn({ diagnosis: answer.value, runsOn }), ...protection, ...purges, ...platform, ...site]
+      : [...site, checkReach(answer.failure, isNamed)]),
+  ];
+  const diagnosis = answer.kind === "answer" ? { diagnosis: answer.value } : {};
+  terminal.out(options.json ? JSON.stringify({ results, advice, ...diagnosis }) : doctorText(results, terminal));
+  const missing = (options.url ?? cookies) === undefined ? undefined : whatWasNotCompared(visited);
+  const reason = visited.kind === "not-compared" ? `: ${visited.reason}` : "";
+  if (missing !== undefined)
+    terminal.err(`${missing === "page" ? (page ?? "The first page") : "The login"} was not compared${reason}.`);
+  if (results.some(({ severity }) => severity === "problem")) return terminal.exit(EXIT.failed);
+  terminal.exit(missing === undefined ? EXIT.done : EXIT.partial);
+}
+
+/** The pairs of `--cookie` or its variable. The usage error does not repeat the text, which may be a secret. */
+function givenCookies(command: Command, { cookie }: DoctorOptions, terminal: Terminal): readonly string[] | undefined {
+  const text = cookie ?? terminal.environment.MERIDIAN_COOKIE;
+  if (text === undefined) return undefined;
+  const name = cookie === undefined ? "MERIDIAN_COOKIE" : "--cookie";
+  return (
+    loginCookiesIn(text) ??
+    command.error(`error: ${name} takes name=value, or several with "; " between them, as in a browser's Cookie header`)
+  );
+}
+
+/**
+ * Neither a local run, which has no version, nor `wrangler dev` says anything about the platform. A deployment may be
+ * reached through a tunnel on this machine.
+ */
+function isDeployment(api: string, { edge }: Diagnosis): boolean {
+  const { hostname } = new URL(api);
+  return !isLoopback(hostname) || (edge.version !== undefined && hostname !== "control.localhost");
+}
+
+/** The local run's record, unless its launcher was killed. */
+function liveRun(folder: string): RunRecord | undefined {
+  const run = readRun(folder);
+  return run !== undefined && isAlive(run.launcherPid) ? run : undefined;
+}
+
+/** Formats the results of `meridian doctor`: a row for each check, and under it what to do. */
+function doctorText(results: readonly CheckResult[], terminal: Terminal): string {
+  const { colours } = terminal;
+  const tone = { ok: colours.green, warning: colours.yellow, problem: colours.red } as const;
+  const rows = results.flatMap(({ severity, check, detail, advice }) => [
+    [tone[severity](severity), check, detail],
+    ...(advice?.split("\n") ?? []).map((line, index) => ["", "", colours.dim(`${index === 0 ? "->" : "  "} ${line}`)]),
+  ]);
+  const table = drawTable(["RESULT", "CHECK", "FOUND"], rows, terminal);
+  return `${table}\n\n${countText(results)}`;
+}
+
+function countText(results: readonly CheckResult[]): string {
+  const count = (severity: CheckSeverity): number => results.filter((result) => result.severity === severity).length;
+  const [problems, warnings] = [count("problem"), count("warning")];
+  if (problems + warnings === 0) return "Everything is in order.";
+  return `${problems} ${problems === 1 ? "problem" : "problems"}, ${warnings} ${warnings === 1 ? "warning" : "warnings"}.`;
+}

@@ -1,0 +1,132 @@
+// `meridian explain URL`: the region, shard and rules that would serve a URL to a client at a given place, and why.
+// With `--live` also what each region has stored. Instead of a URL it takes the id of a recent request, and shows how
+// that was answered. It calls the API, which asks no origin and stores nothing for it.
+
+import type { Command } from "commander";
+import { NAVIGATION_LINES } from "../../../config/runtime/browser-fields.ts";
+import { ASK_THE_ADVISOR } from "../../../config/runtime/causes.ts";
+import { millis } from "../../../config/runtime/units.ts";
+import type { TracedRequest } from "../../api/observe/traced.ts";
+import { ROUTES } from "../../api/routes.ts";
+import { OLDER_RELEASE } from "../../operations/failure.ts";
+import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import { siteUrl } from "../local-run.node.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { whatToDo } from "../text/advice-text.node.ts";
+import { explanationText } from "../text/explain-text.node.ts";
+import { formatAge, formatDuration } from "../text/measures.ts";
+import { findingLines } from "../text/status-text.node.ts";
+import { drawTable, right } from "../text/table.node.ts";
+
+interface ExplainOptions extends CommonOptions {
+  readonly from?: string;
+  readonly method: string;
+  readonly content?: string;
+  readonly live?: boolean;
+  readonly header?: readonly string[];
+}
+
+const FOR_URLS = ["from", "method", "content", "live", "header"] as const;
+
+/** Adds `explain`. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  addCommonOptions(
+    program
+      .command("explain <url-or-request-id>")
+      .description("show which region, shard and rules would serve a URL, or how a recent request was answered")
+      .option("--from <place>", "the client's place: a country (JP), an IP address or latitude,longitude")
+      .option("--method <method>", "the request's method", (text) => text.toUpperCase(), "GET")
+      .option("--content <text>", "the request's content, for a QUERY or a POST that is cached by it")
+      .option("--live", "ask every region what it has stored, and what the next request would get")
+      .option(
+        "--header <line>",
+        "a request header, repeatable (default with --live: those of a browser without cookies)",
+        (line: string, lines: readonly string[] = []) => [...lines, line],
+      ),
+  )
+    .addHelpText(
+      "after",
+      `
+Examples:
+  npx meridian explain /products/7 --from DE      (of the local run)
+  npx meridian explain /products/7 --live
+  npx meridian explain "https://shop.example/a.jpg?v=2" --live --header "Accept: image/avif" --json
+  npx meridian explain 5f0c8a2be1d94c7fa3b6e2d81c0947aa    (a response's Meridian-Request-Id)
+
+Exit codes: 0 done, 1 failed, 2 bad usage, 3 --live lacks the answer of a region.`,
+    )
+    .action((url: string, _options: unknown, command: Command) => explain(url, command, terminal));
+}
+
+async function explain(url: string, command: Command, terminal: Terminal): Promise<void> {
+  const options = command.optsWithGlobals<ExplainOptions>();
+  const client = connect(command, options, terminal);
+  if (/^[0-9a-f]{32}$/i.test(url)) {
+    const unused = FOR_URLS.find((name) => command.getOptionValueSource(name) === "cli");
+    if (unused !== undefined) command.error(`error: --${unused} is for a URL, not for a request's id`);
+    const found = await client.ask(ROUTES.request, { parameters: { id: url.toLowerCase() } });
+    await client.close();
+    if (found.kind === "failed") return fail(found.failure, options, terminal);
+    terminal.out(options.json ? JSON.stringify(found.value) : tracedText(found.value, terminal));
+    return terminal.exit(EXIT.done);
+  }
+  const { method, from, content, header = options.live ? NAVIGATION_LINES : [] } = options;
+  const live = options.live ? "true" : undefined;
+  const fields = header.join("\n") || undefined;
+  const query = { url: siteUrl(url, client.api, terminal.folder), method, from, fields, content, live } as const;
+  const answer = await client.ask(ROUTES.explain, { query });
+  // Lost regions and cut links explain why a region is not the first. The explanation is useful without them.
+  const regions = answer.kind === "failed" || options.json ? undefined : await client.ask(ROUTES.regions, {});
+  await client.close();
+  if (answer.kind === "failed") return fail(answer.failure, options, terminal);
+  const isIgnored = options.live && answer.value.live === undefined;
+  if (isIgnored) terminal.err(`--live was ignored. ${OLDER_RELEASE}`);
+  const silent = (answer.value.live ?? []).filter(({ state }) => state === "silent").map(({ region }) => region);
+  if (silent.length > 0) terminal.err(`Without ${silent.join(", ")}, which did not answer.`);
+  const now = Date.now();
+  terminal.out(options.json ? JSON.stringify(answer.value) : explanationText(answer.value, now, terminal));
+  const links = regions?.kind === "answer" ? findingLines(regions.value, now, terminal) : [];
+  if (links.length > 0) terminal.out(["", ...links].join("\n"));
+  terminal.exit(isIgnored || silent.length > 0 ? EXIT.partial : EXIT.done);
+}
+
+const COLUMNS = [
+  "REGION",
+  "AS",
+  "STATUS",
+  "OUTCOME",
+  right("AGE"),
+  "TIME OF EACH TIER",
+  "WHY NOT FROM ITS STORE",
+] as const;
+
+/**
+ * Formats how a recent request was answered: a row for each tier that took part, and what to do if the cache was
+ * missed.
+ */
+function tracedText({ method, url, route, responses, advice }: TracedRequest, terminal: Terminal): string {
+  const { colours } = terminal;
+  const rows = responses.map(({ region, tier, status, outcome, ageSeconds, timingsMillis, cause }) => [
+    region,
+    tier,
+    `${status}`,
+    outcome,
+    ageSeconds === undefined ? "-" : formatAge(millis(ageSeconds * 1000)),
+    Object.entries(timingsMillis)
+      .map(([name, time]) => `${name} ${formatDuration(millis(time))}`)
+      .join(", ") || "-",
+    cause ?? "-",
+  ]);
+  const remedies = new Set(responses.flatMap((response) => response.advice ?? []));
+  remedies.delete(ASK_THE_ADVISOR);
+  const status = responses[0]?.cacheStatus ?? [];
+  return [
+    `${method} ${colours.bold(url)}`,
+    `${responses[0]?.at ?? ""}, route ${route}`,
+    "",
+    drawTable(COLUMNS, rows, terminal),
+    ...(status.length === 0 ? [] : ["", `Cache-Status: ${status.join(", ")}`]),
+    ...whatToDo(advice, [...remedies], terminal),
+  ].join("\n");
+}

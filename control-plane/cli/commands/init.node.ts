@@ -1,0 +1,154 @@
+// `meridian init URL`: looks at a site and writes a first configuration for it, with comments, in place of the
+// example's. It adds a wrangler configuration if the project has none for Meridian.
+
+import { existsSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { isDeepStrictEqual } from "node:util";
+import { type Command, InvalidArgumentError } from "commander";
+import { lossText, lostFields } from "../../../config/runtime/lost-fields.ts";
+import { adviceOn } from "../../init/advice.ts";
+import { configurationText } from "../../init/configuration-text.ts";
+import { isFixedHost } from "../../init/find-host.ts";
+import { servedState } from "../../init/folder-warnings.node.ts";
+import { hitAdvice } from "../../init/hit-advice.ts";
+import { askerOf } from "../../init/look.node.ts";
+import { summaryOf } from "../../init/summary.ts";
+import { survey } from "../../init/survey.ts";
+import { DEFAULT_CONFIG, EXAMPLE_CONFIG, loadConfiguration } from "../../local/prepare/configuration.node.ts";
+import { DEFAULT_FRONT_DOOR, portPlan } from "../../local/prepare/ports.ts";
+import {
+  CONFIG_NAME,
+  IS_CLONE,
+  makeStateFolder,
+  PROJECT,
+  shown,
+  withDocumentPaths,
+} from "../../package/locations.node.ts";
+import { addWranglerFile } from "../../package/wrangler-file.node.ts";
+import { isLoopback } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import { monthlyRequests } from "../monthly-requests.node.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { whatToDo } from "../text/advice-text.node.ts";
+
+/** How long the whole look of `init` may take. */
+const WHOLE_LOOK_MILLIS = 120_000;
+
+/** The front door for a site that has a port of the default run itself, as one under `wrangler dev` does. */
+const OTHER_FRONT_DOOR = 9787;
+
+interface InitOptions {
+  readonly host?: string;
+  readonly requests?: number;
+  readonly print?: boolean;
+  readonly force?: boolean;
+}
+
+/** Adds `init`. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  program
+    .command("init")
+    .description("look at a site, and write a first configuration for it")
+    .argument("<url>", "the site's address, without the CDN")
+    .option("--host <name>", "the site's name, if its server has several sites (default: found by trying)", parseHost)
+    .option(
+      "--requests <number>",
+      "client requests a month, such as 2G, to choose the shards (default: four shards a region)",
+      monthlyRequests,
+    )
+    .option("--print", `print the configuration instead of writing it to ${CONFIG_NAME}`)
+    .option("--force", "replace a configuration that is not the example's")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  npx meridian init https://www.my-site.example
+  npx meridian init localhost:3000 --print
+  npx meridian init http://192.0.2.7 --host www.my-site.example
+
+It requests the page and some of what it links to.`,
+    )
+    .action((url: string, options: InitOptions, command: Command) => init(url, options, command, terminal));
+}
+
+async function init(
+  text: string,
+  { host, requests, print, force }: InitOptions,
+  command: Command,
+  terminal: Terminal,
+): Promise<void> {
+  const url = siteAddress(text);
+  if (url === undefined) {
+    return command.error(`error: "${text}" is not an address like https://www.my-site.example`);
+  }
+  const fail = (message: string): void => {
+    terminal.err(message);
+    terminal.exit(EXIT.failed);
+  };
+  if (print !== true && DEFAULT_CONFIG.endsWith(".json")) {
+    return fail(`init writes a module, which would hide ${CONFIG_NAME}: remove that file, or use --print`);
+  }
+  if (print !== true && force !== true && !(await mayReplace(DEFAULT_CONFIG))) {
+    return fail(`${CONFIG_NAME} is no longer the example's: use --force to replace it, or --print`);
+  }
+  const ask = askerOf(url.origin, AbortSignal.timeout(WHOLE_LOOK_MILLIS));
+  const port = frontDoorBeside(url);
+  const found = await survey(ask, url, `127.0.0.1:${port}`, host);
+  if (found.kind === "failed") return fail(found.reason);
+  if (isLoopback(url.hostname) && /\bmeridian/i.test(found.seen[0]?.fields["cache-status"] ?? "")) {
+    return fail(`${url.origin} is a local run of Meridian: give the address of the server behind it`);
+  }
+  const advice = adviceOn(found);
+  const configuration = withDocumentPaths(
+    configurationText(advice, IS_CLONE ? "./schema/schema.ts" : "meridian", requests),
+  );
+  // With --print, the output is the configuration alone.
+  const say = print === true ? terminal.err : terminal.out;
+  for (const line of summaryOf(found, advice)) say(line);
+  if (print === true) terminal.out(configuration.trimEnd());
+  else {
+    await writeFile(DEFAULT_CONFIG, configuration);
+    makeStateFolder();
+    const written = addWranglerFile();
+    if (written !== undefined) say(`Wrote ${shown(written)}, for deployments.`);
+    const up = `npx meridian up${port === DEFAULT_FRONT_DOOR ? "" : ` --port ${port}`}`;
+    say(`Wrote ${CONFIG_NAME}. Its comments say what to decide. To run it:  ${up}`);
+  }
+  for (const line of whatToDo(hitAdvice(found, advice), [], terminal)) say(line);
+  const losses = lostFields(found.seen.map(({ fields }) => ({ get: (name) => fields[name] })))
+    .map(lossText)
+    .map(({ finding, advice }) => `The site ${finding}. ${advice}.`);
+  const { folder } = PROJECT;
+  const ofFolder = IS_CLONE ? [] : await servedState(ask, found, folder);
+  for (const warning of [...advice.warnings, ...losses, ...ofFolder])
+    terminal.err(withDocumentPaths(`warning: ${warning}`));
+  terminal.exit(EXIT.done);
+}
+
+/** The port for a local run in front of the site at `url`. */
+export function frontDoorBeside(url: URL): number {
+  const { edges, ...others } = portPlan(DEFAULT_FRONT_DOOR);
+  const isTaken = isLoopback(url.hostname) && Object.values({ ...edges, ...others }).includes(Number(url.port));
+  return isTaken ? OTHER_FRONT_DOOR : DEFAULT_FRONT_DOOR;
+}
+
+function parseHost(text: string): string {
+  if (isFixedHost(text)) return text.toLowerCase();
+  throw new InvalidArgumentError("Give a host without scheme or path, such as www.my-site.example.");
+}
+
+/** The address that a person means: without a scheme, https, or http on this machine. */
+function siteAddress(text: string): URL | undefined {
+  const url = URL.parse(/^https?:\/\//i.test(text) ? text : `https://${text}`);
+  if (url === null || text.includes("@")) return undefined;
+  const isHere = isLoopback(url.hostname);
+  if (!/^https?:/i.test(text) && isHere) url.protocol = "http:";
+  return isHere || url.hostname.includes(".") || /^https?:/i.test(text) ? url : undefined;
+}
+
+/** Whether a configuration can be replaced without a loss: it is missing, or exactly that of the example shop. */
+export async function mayReplace(file: string): Promise<boolean> {
+  if (!existsSync(file)) return true;
+  const [own, example] = await Promise.all([loadConfiguration(file), loadConfiguration(EXAMPLE_CONFIG)]);
+  return isDeepStrictEqual(own, example);
+}

@@ -1,0 +1,105 @@
+// `meridian latency history`: how the latency of each URL developed over the runs made from here.
+
+import type { Command } from "commander";
+import { millis } from "../../../config/runtime/units.ts";
+import { type LatencyTrend, readHistory, trendsOf } from "../../latency/history/history.ts";
+import { readHistoryFile } from "../../latency/history/history-file.node.ts";
+import { formatMillis } from "../../latency/text.ts";
+import type { CommonOptions } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import { historyFile } from "../latency-run.node.ts";
+import type { Terminal } from "../terminal.node.ts";
+import { percent } from "../text/comparison-text.node.ts";
+import { drawTable, right } from "../text/table.node.ts";
+import { wholeNumber } from "../whole-number.node.ts";
+
+/** Runs in a line of the history: more than a wide terminal has columns. */
+const HISTORY_RUNS = 200;
+
+interface HistoryOptions extends CommonOptions {
+  readonly url?: string;
+  readonly last: number;
+}
+
+/** Adds `history` to the command `latency`. */
+export function registerHistory(latency: Command, terminal: Terminal): void {
+  latency
+    .command("history")
+    .description("show how latency developed over earlier runs")
+    .option("--url <url>", "only runs of URLs that begin with this")
+    .option("--last <n>", "at most so many runs of each URL", wholeNumber(2, HISTORY_RUNS), 40)
+    .option("--json", "print one JSON object and nothing else on standard output")
+    .addHelpText(
+      "after",
+      `
+Every run of meridian latency is added to the history, in .meridian/latency.jsonl. To measure regularly, use --every, or cron:
+  */10 * * * *  cd /path/to/meridian && npx meridian latency --url https://cdn.example --json > /dev/null
+
+The latest run is called slower if it is slower than each of the runs before, which are at least 19.
+Exit codes: 0 done, 1 there is no history, 2 bad usage, 3 some of its lines cannot be read.`,
+    )
+    .action((_options: unknown, command: Command) => history(command.optsWithGlobals<HistoryOptions>(), terminal));
+}
+
+async function history({ url = "", last, json }: HistoryOptions, terminal: Terminal): Promise<void> {
+  const file = historyFile(terminal.folder);
+  const { runs, skipped } = readHistory(await readHistoryFile(file));
+  if (skipped.length > 0) {
+    const more = skipped.length > 1 ? ` (and ${skipped.length - 1} more)` : "";
+    terminal.err(`${file}, line ${skipped[0]}${more} is damaged or from a newer release, and is left out: delete it.`);
+  }
+  const trends = trendsOf(
+    runs.filter((run) => run.url.startsWith(url)),
+    last,
+  );
+  if (json) terminal.out(JSON.stringify({ v: 1, trends }));
+  else if (trends.length > 0) terminal.out(historyText(trends, terminal));
+  if (trends.length > 0) return terminal.exit(skipped.length === 0 ? EXIT.done : EXIT.partial);
+  terminal.err(`No run${url === "" ? "" : ` of ${url}`} is in the history yet. Measure with: npx meridian latency`);
+  terminal.exit(EXIT.failed);
+}
+
+/**
+ * Formats the history of latency runs: for each URL one line per place and kind, with its latest p50 and a small chart.
+ */
+function historyText(trends: readonly LatencyTrend[], terminal: Terminal): string {
+  const { colours } = terminal;
+  const urls = Map.groupBy(trends, ({ url, perSecond }) =>
+    perSecond === undefined ? url : `${url} at ${perSecond} requests a second`,
+  );
+  return [...urls]
+    .map(([url, series]) => {
+      const rows = series.map(({ place, kind, p50, latestP90, usualP50, latest }, index) => {
+        const now = p50.at(-1) as number;
+        const paint = latest === "slower" ? colours.red : latest === "faster" ? colours.green : (text: string) => text;
+        return [
+          place === series[index - 1]?.place ? "" : colours.bold(place),
+          kind,
+          String(p50.length),
+          usualP50 === undefined ? "-" : formatMillis(millis(usualP50)),
+          formatMillis(millis(now)),
+          usualP50 === undefined ? "-" : paint(percent(now / usualP50)),
+          formatMillis(millis(latestP90)),
+          `${sparkline(p50)}${latest === "slower" || latest === "faster" ? paint(`  ${latest} than ever before`) : ""}`,
+        ];
+      });
+      const columns = [
+        "PLACE",
+        "",
+        ...["RUNS", "USUAL P50", "LATEST", "CHANGE", "LATEST P90"].map(right),
+        "P50 OF EACH RUN, FROM 0",
+      ];
+      return `${colours.bold(url)}  time to first byte in milliseconds\n\n${drawTable(columns, rows, terminal)}`;
+    })
+    .join("\n\n");
+}
+
+const LEVELS = "▁▂▃▄▅▆▇█";
+
+/**
+ * One character for each value, in proportion to the greatest. It begins at 0, so that noise looks as small as it is.
+ */
+function sparkline(values: readonly number[]): string {
+  const greatest = Math.max(...values);
+  return values.map((value) => LEVELS[Math.max(0, Math.ceil((value / greatest) * LEVELS.length) - 1)] ?? "▁").join("");
+}

@@ -1,0 +1,122 @@
+// `meridian latency`: time to first byte for clients in several places, cold, warm and without the CDN. This file has
+// the options; `latency/` reads them and makes a run, and control-plane/latency/ measures.
+
+import { type Command, Option } from "commander";
+import { millis } from "../../../config/runtime/units.ts";
+import { processClock } from "../../latency/clock.node.ts";
+import { repeatEvery } from "../../latency/history/schedule.ts";
+import { LATENCY_LIMITS } from "../../latency/limits.ts";
+import { addCommonOptions, connect } from "../common-options.node.ts";
+import { EXIT, type ExitCode } from "../exit-codes.ts";
+import { type LatencyOptions, readLatencyRequest } from "../latency-request.node.ts";
+import { runLatency } from "../latency-run.node.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { interval, wholeNumber } from "../whole-number.node.ts";
+import { registerHistory } from "./latency-history.node.ts";
+
+/** Concurrent probes: more would measure this machine's load. */
+const LATENCY_CONCURRENCY = 64;
+/**
+ * How often a measurement is repeated: a run takes seconds, and a process that waits longer than a day is better a
+ * cron job.
+ */
+const LATENCY_EVERY = { least: 10_000, most: 86_400_000 };
+/** Requests a second: one process can send so many without being late itself. */
+export const LATENCY_PER_SECOND = 500;
+
+interface RepeatedOptions extends LatencyOptions {
+  /** Milliseconds. */
+  readonly every?: number;
+}
+
+/** Adds `latency` and `latency history`. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  const latency = program.command("latency");
+  addCommonOptions(
+    latency
+      .description("measure time to first byte from several places, cold, warm and without the CDN")
+      .option(
+        "--places <list>",
+        "countries, IP addresses or latitude,longitude: JP,DE,BR (default: one place per region)",
+      )
+      .option(
+        "--samples <n>",
+        "probes per place and kind (default: 30; 100 with --save or --compare)",
+        wholeNumber(1, LATENCY_LIMITS.latencySamples),
+      )
+      .option("--path <path>", "path and optional query to request (default: /)")
+      .option("--url <url>", "the deployment to measure (default: the local run's front door, http://127.0.0.1:8787)")
+      .option(
+        "--direct <url>",
+        "the origin without the CDN, for comparison (default: the local run's path to its origin)",
+      )
+      .option("--html <file>", "write the report as an HTML page with a map and a chart")
+      .option("--save <file>", "save the run, to compare a later one with it")
+      .option("--compare <file>", "compare with a saved run")
+      .option("--fail-if <slowdown...>", "exit with 4 if it is certainly slower by more than this: p90+10%")
+      .option(
+        "--concurrency <n>",
+        "concurrent probes; more finish sooner but distort the measurement",
+        wholeNumber(1, LATENCY_CONCURRENCY),
+        4,
+      )
+      .option(
+        "--rate <n>",
+        "send so many requests a second, however long responses take",
+        wholeNumber(1, LATENCY_PER_SECOND),
+      )
+      .addOption(
+        new Option("--probes <network>", "measure a public --url from probes in other countries").choices([
+          "globalping",
+        ]),
+      )
+      .option("--every <time>", "repeat until Ctrl-C, every 30s, 10m or 1h", interval(LATENCY_EVERY)),
+  )
+    .addHelpText(
+      "after",
+      `
+Examples:
+  npx meridian latency
+  npx meridian latency --places JP,DE,BR --samples 100 --html latency.html
+  npx meridian latency --url https://cdn.example --direct https://origin.example --path /a.css --json
+  npx meridian latency --save before.json                               then change something, and:
+  npx meridian latency --compare before.json --fail-if p90+10% cold:p50+20ms
+  npx meridian latency --rate 50                                        how long do clients wait under load?
+  npx meridian latency --url https://cdn.example --probes globalping --places JP,DE,BR --samples 10
+  npx meridian latency --every 10m                                      then: npx meridian latency history
+
+A local Meridian takes the place that a probe names, and does not count probes as clients' requests. A deployed one
+counts them, and goes by the client's address, so there all probes come from this machine. Cold probes add the query
+parameter meridian-probe and leave entries behind. "warm" is like the rest of a page. If edges have copies, up to twelve
+probes from each place follow, a second apart: "first" is like a visit's first request.
+Exit codes: 0 done, 1 failed, 2 bad usage, 3 some probes failed or the history cannot be written, 4 slower than
+--fail-if allows, 5 nothing answers, 6 TLS fails, 7 the certificate is not valid, 8 the address only redirects.
+With --every, it is that of the last run that had another than 0.`,
+    )
+    .action((_options: unknown, command: Command) => measureLatency(command, terminal));
+  registerHistory(latency, terminal);
+}
+
+async function measureLatency(command: Command, terminal: Terminal): Promise<void> {
+  const { every, ...options } = command.optsWithGlobals<RepeatedOptions>();
+  const request = await readLatencyRequest(command, terminal);
+  const client = connect(command, options, terminal);
+  let exit: ExitCode = EXIT.done;
+  const run = async (): Promise<void> => {
+    const code = await runLatency(request, client, terminal);
+    // A later run does not make up for one that failed.
+    if (code !== EXIT.done) exit = code;
+  };
+  if (every === undefined) {
+    await run();
+  } else {
+    const over = new AbortController();
+    terminal.onInterrupt(() => {
+      terminal.err("A run that has begun is finished first; Ctrl-C again ends it.");
+      over.abort();
+    });
+    await repeatEvery(millis(every), processClock(over.signal), run, () => over.signal.aborted);
+  }
+  await client.close();
+  terminal.exit(exit);
+}

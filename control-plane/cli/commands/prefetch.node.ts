@@ -1,0 +1,192 @@
+// `meridian prefetch`: warms URLs, or those of a sitemap, before clients arrive. With --wait it runs until all are
+// done, and requests again those that one request did not cover; without, it exits once the work has begun. Exit 3: not
+// all are warm.
+
+import type { Command } from "commander";
+import { LIMITS } from "../../../config/limits.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { PrefetchResult } from "../../api/prefetch/lines.ts";
+import type { Given } from "../../api/route.ts";
+import { ROUTES } from "../../api/routes.ts";
+import { bodyOf, type PrefetchPart, PrefetchRun, partsOf } from "../../client/prefetch-run.ts";
+import { type Listed, readUrls } from "../../lists/read-list.ts";
+import type { ApiClient } from "../../operations/client.node.ts";
+import type { CommandFailure } from "../../operations/failure.ts";
+import { CLI_LIMITS } from "../../operations/limits.ts";
+import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import { faultyLines, readListFile } from "../list-file.node.ts";
+import { siteUrl } from "../local-run.node.ts";
+import { scopesOfArguments } from "../purge-scopes.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { extentOf, resultLines } from "../text/prefetch-text.ts";
+import { progressBar } from "../text/progress-bar.node.ts";
+
+interface PrefetchOptions extends CommonOptions {
+  readonly file?: readonly string[];
+  readonly sitemap?: readonly string[];
+  readonly regions?: string;
+  readonly from?: string;
+  readonly after?: string;
+  readonly wait?: boolean;
+}
+
+const repeated = (value: string, before: readonly string[] = []): readonly string[] => [...before, value];
+
+/** Adds `prefetch`. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  const command = program
+    .command("prefetch [urls...]")
+    .description("load URLs into regions' caches before clients request them")
+    .option("--file <file>", "also the URLs or paths of this list (- is standard input)", repeated)
+    .option("--sitemap <url>", "also the URLs of this sitemap or sitemap index", repeated)
+    .option("--regions <list>", "comma-separated regions (default: all)")
+    .option(
+      "--from <place>",
+      "as a client at this country, IP address or latitude,longitude; in its region, unless --regions is given",
+    )
+    .option("--after <receipt>", "a purge's id: responses older than that purge do not count as warm")
+    .option("--wait", "wait until it is done")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  npx meridian prefetch https://shop.example/ https://shop.example/products/7 --wait
+  npx meridian prefetch --sitemap https://shop.example/sitemap.xml --regions weur,apac --wait
+
+Exit codes: 0 done, 1 failed or nothing is warm, 2 bad usage, 3 not all of it is warm.`,
+    )
+    .action((urls: string[], _options: unknown, self: Command) => run(self, urls, terminal));
+  addCommonOptions(command);
+}
+
+type PrefetchArguments = Given<typeof ROUTES.prefetch>["body"];
+async function run(command: Command, urls: readonly string[], terminal: Terminal): Promise<void> {
+  const options = command.optsWithGlobals<PrefetchOptions>();
+  const rest = {
+    // The API rejects unknown regions and lists the known ones.
+    regions: options.regions?.split(",").map((region) => region.trim() as RegionId),
+    from: options.from,
+    after: options.after,
+  };
+  const client = connect(command, options, terminal);
+  const whole = (url: string): string => siteUrl(url, client.api, terminal.folder);
+  const bar = terminal.watched && options.wait ? progressBar("warming") : undefined;
+  try {
+    const given = scopesOfArguments(urls, "url", whole);
+    if (given.kind === "invalid") return command.error(`error: ${given.detail}`, { code: given.code });
+    for (const warning of given.warnings) terminal.err(`warning: ${warning}`);
+    let listed = given.scopes.filter(({ isAlternative }) => !isAlternative);
+    const other = listed.find(({ kind }) => kind !== "url");
+    if (other !== undefined) command.error(`error: only URLs can be requested, not the ${other.kind} ${other.value}`);
+    for (const file of options.file ?? []) {
+      listed = [...listed, ...(await readListFile(file, readUrls, { command, terminal, api: client.api }))];
+    }
+    const parts = partsOf(listed, options.sitemap?.map(whole) ?? []);
+    if (parts.length === 0) command.error("error: give URLs, a list with some in --file, or a sitemap with --sitemap");
+    const { failure, ...report } = await follow(client, { parts, rest, wait: options.wait === true }, (done, total) => {
+      if (done === 0) bar?.start(total, 0);
+      else if (total > 0) bar?.setTotal(total);
+      else bar?.update(done);
+    });
+    bar?.stop();
+    if (failure === undefined) return show(report, options, terminal);
+    fail(failure.cause, options, terminal);
+    for (const line of faultyLines(failure.cause, failure.batch)) terminal.err(line);
+  } finally {
+    await client.close();
+  }
+}
+
+/** What is requested, the arguments that all requests share, and whether to wait until all is done. */
+interface PrefetchOrder {
+  readonly parts: readonly PrefetchPart[];
+  readonly rest: PrefetchArguments;
+  readonly wait: boolean;
+}
+
+/** What the command has learned from the API's lines. */
+interface PrefetchReport {
+  readonly result: PrefetchResult;
+  /** Hosts in sitemaps whose paths were requested at the sitemap's own host. */
+  readonly publicHosts: Set<string>;
+  /** URLs that the first request leaves to later ones. */
+  deferred: number;
+  /** Sitemaps that are left to later requests. */
+  readonly unread: string[];
+}
+
+/**
+ * With `wait`, repeats the request until nothing is left; otherwise requests once and returns when the work has begun.
+ */
+async function follow(
+  client: ApiClient,
+  { parts, rest, wait }: PrefetchOrder,
+  onProgress: (done: number, total: number) => void,
+): Promise<
+  PrefetchReport & { readonly failure?: { readonly cause: CommandFailure; readonly batch: readonly Listed[] } }
+> {
+  const run = new PrefetchRun(parts);
+  const report: PrefetchReport = { result: run.result, publicHosts: new Set(), deferred: 0, unread: [] };
+  let done = 0;
+  // A visit may be silent for as long as its earlier variants, one more request and its body may take.
+  const longest = 2 * LIMITS.requestBudgetMillis + LIMITS.warmBodyMillis + CLI_LIMITS.cliTimeoutMillis;
+  for (let part = run.next(); part !== undefined; part = run.next()) {
+    const { batch, isLeft } = part;
+    let isOver = false;
+    const cause = await client.follow(ROUTES.prefetch, { body: { ...rest, ...bodyOf(part) } }, longest, (line) => {
+      run.add(line);
+      if (line.kind === "sitemap" && line.publicHost !== undefined) report.publicHosts.add(line.publicHost);
+      if (line.kind === "began" && !isLeft) {
+        report.deferred = line.urls - line.visits / line.regions + (line.omitted ?? 0);
+        if (!wait) report.result.urls += line.omitted ?? 0;
+        onProgress(done, run.result.urls * line.regions);
+      }
+      if (line.kind === "visited" || ("region" in line && line.region !== undefined)) onProgress(++done, 0);
+      isOver = line.kind === (wait ? "ended" : "began");
+      return isOver && !wait ? "enough" : "more";
+    });
+    if (cause !== undefined || !isOver)
+      return { ...report, failure: { cause: cause ?? interrupted(client.api), batch } };
+    if (!wait) break;
+  }
+  for (const { batch, sitemap } of run.waiting) {
+    report.result.urls += batch.length;
+    report.deferred += batch.length;
+    if (sitemap !== undefined) report.unread.push(sitemap);
+  }
+  return report;
+}
+
+const interrupted = (api: string): CommandFailure => ({
+  kind: "unreachable",
+  api,
+  code: "broke-off",
+  detail:
+    "the response ended before the prefetch finished; warm URLs stay warm, and a repeated request continues from there",
+});
+
+function show(report: PrefetchReport, options: PrefetchOptions, terminal: Terminal): void {
+  const { result, publicHosts, deferred, unread } = report;
+  const { urls, regions, warm, failed, unstored, omitted, failures } = result;
+  for (const host of publicHosts) terminal.err(`The sitemap names ${host}: its paths are requested at this CDN.`);
+  if (options.wait) terminal.out(options.json ? JSON.stringify(result) : resultLines(result).join("\n"));
+  else {
+    const started = urls === 0 ? "Nothing was started." : `Started: ${extentOf(urls - deferred, regions)}.`;
+    terminal.out(options.json ? JSON.stringify({ urls, regions }) : started);
+    const most = LIMITS.prefetchUnheardMillis / 1000;
+    if (urls > 0)
+      terminal.err(`It continues in the background for at most ${most} s. Use --wait to wait for the result.`);
+    if (deferred > 0) terminal.err(`At least ${deferred} more are requested only with --wait.`);
+    for (const sitemap of unread) terminal.err(`${sitemap} is read only with --wait.`);
+  }
+  // Each region reports the same reason for a URL.
+  const reasons = [...new Set(failures.map(({ url, detail }) => `${url}: ${detail}`))];
+  for (const reason of reasons.slice(0, LIMITS.problemErrors)) terminal.err(reason);
+  if (reasons.length > LIMITS.problemErrors) {
+    terminal.err(`... and ${reasons.length - LIMITS.problemErrors} more; --wait --json lists all.`);
+  }
+  const missing = failed + unstored + omitted + failures.length + (options.wait ? 0 : deferred + unread.length);
+  if ((options.wait ? warm : urls) === 0) terminal.exit(EXIT.failed);
+  else terminal.exit(missing > 0 ? EXIT.partial : EXIT.done);
+}

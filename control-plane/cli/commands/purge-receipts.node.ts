@@ -1,0 +1,134 @@
+// `meridian purge show`, `list` and `verify`: the state of purges, and whether a receipt is authentic. All are
+// read-only.
+
+import { type Command, Option } from "commander";
+import type { z } from "zod";
+import { LIMITS } from "../../../config/limits.ts";
+import { parseJson } from "../../../config/runtime/parse-json.ts";
+import { readText } from "../../../config/runtime/read-text.node.ts";
+import { ROUTES } from "../../api/routes.ts";
+import { keySetSchema, receiptSchema } from "../../api/schemas.ts";
+import { type ApiAnswer, readAs } from "../../operations/client.node.ts";
+import { provePurge } from "../../operations/purge-proof.ts";
+import { checkSignature } from "../../operations/receipt-signature.node.ts";
+import { addCommonOptions, callApi, done } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import type { Terminal } from "../terminal.node.ts";
+import { type ApiReceipt, proofText, receiptListText, receiptText } from "../text/receipt-text.node.ts";
+import { wholeNumber } from "../whole-number.node.ts";
+
+/** Adds `show`, `list` and `verify` to the command `purge`. */
+export function registerReceipts(purge: Command, terminal: Terminal): void {
+  addCommonOptions(purge.command("show <id>").description("show a purge's current receipt"))
+    .addHelpText("after", "\nExample:\n  npx meridian purge show weur.k3f9x2.17")
+    .action((id: string, _options: unknown, command: Command) => show(id, command, terminal));
+
+  addCommonOptions(
+    purge
+      .command("list")
+      .description("list purges, newest first")
+      .option("--limit <n>", "how many", wholeNumber(1, LIMITS.receiptsPage), 20)
+      .option("--cursor <cursor>", "continue after the previous page")
+      .addOption(
+        new Option("--state <state>", "only purges in this state").choices([
+          "accepted",
+          "applied",
+          "complete",
+          "partial",
+        ]),
+      ),
+  )
+    .addHelpText("after", "\nExample:\n  npx meridian purge list --state partial")
+    .action((_options: unknown, command: Command) => list(command, terminal));
+
+  addCommonOptions(
+    purge
+      .command("verify [id]")
+      .description("check a receipt's signature and that every region's hub has logged the purge")
+      .option("--receipt <file>", "the receipt to check, as printed by --json (default: fetched from the API)")
+      .option("--key <file>", "the public key, as returned by GET /v1/keys (default: fetched from the API)"),
+  )
+    .addHelpText(
+      "after",
+      `
+Checks the receipt's signature, compares it with each hub's account of its own log, and prints what that proves and what it
+does not. With both --receipt and --key it makes no requests and checks only the signature.
+Exit codes: 0 all hubs have it and it is applied, 1 failed (a forged receipt, too), 2 bad usage, 3 not everywhere.
+
+Examples:
+  npx meridian purge verify weur.k3f9x2.17
+  curl -s $API/v1/keys > keys.json
+  npx meridian purge verify --receipt receipt.json --key keys.json`,
+    )
+    .action((id: string | undefined, _options: unknown, command: Command) => verify(id, command, terminal));
+}
+
+const show = (id: string, command: Command, terminal: Terminal): Promise<void> =>
+  callApi(command, terminal, async (client) => {
+    const answer = await client.ask(ROUTES.receipt, { parameters: { id } });
+    if (answer.kind === "failed") return answer;
+    const code = answer.value.state === "partial" ? EXIT.partial : EXIT.done;
+    return done(answer.value, receiptText(answer.value, terminal), code);
+  });
+
+interface ListOptions {
+  readonly limit: number;
+  readonly cursor?: string;
+  readonly state?: ApiReceipt["state"];
+}
+
+const list = (command: Command, terminal: Terminal): Promise<void> =>
+  callApi(command, terminal, async (client) => {
+    const { limit, cursor, state } = command.opts<ListOptions>();
+    const answer = await client.ask(ROUTES.purges, { query: { limit: String(limit), cursor, state } });
+    return answer.kind === "failed" ? answer : done(answer.value, receiptListText(answer.value, Date.now(), terminal));
+  });
+
+interface VerifyOptions {
+  readonly receipt?: string;
+  readonly key?: string;
+}
+
+async function verify(id: string | undefined, command: Command, terminal: Terminal): Promise<void> {
+  const options = command.opts<VerifyOptions>();
+  const held = readJsonFile(command, options.receipt, receiptSchema, "a receipt");
+  const keys = readJsonFile(command, options.key, keySetSchema, "a set of keys");
+  const wanted = id ?? (held ? held.id : command.error("error: give an id, or --receipt FILE"));
+  if (held && held.id !== wanted) {
+    command.error(`error: the receipt is for ${held.id}, not for ${wanted}`);
+  }
+  return callApi(command, terminal, async (client) => {
+    const [receipt, keySet, regions] = await Promise.all([
+      held ? asAnswer(held) : client.ask(ROUTES.receipt, { parameters: { id: wanted } }),
+      keys ? asAnswer(keys) : client.ask(ROUTES.keys, {}),
+      held && keys ? undefined : client.ask(ROUTES.regions, {}),
+    ]);
+    if (receipt.kind === "failed") return receipt;
+    if (keySet.kind === "failed") return keySet;
+    const signature = checkSignature(receipt.value, keySet.value);
+    if (signature.kind === "not-signed") return { kind: "failed", failure: signature };
+    if (regions?.kind === "failed") return regions;
+    const proof = provePurge(receipt.value, { kid: signature.kid, from: keys ? "file" : "api" }, regions?.value);
+    return done(proof, proofText(proof, terminal), proof.holds ? EXIT.done : EXIT.partial);
+  });
+}
+
+const asAnswer = <Value>(value: Value): ApiAnswer<Value> => ({ kind: "answer", value, status: 200 });
+
+/** Reads a file, if one is named, as JSON by a schema. Unreadable or other content is a usage error. */
+function readJsonFile<Schema extends z.ZodType>(
+  command: Command,
+  file: string | undefined,
+  schema: Schema,
+  what: string,
+): z.output<Schema> | undefined {
+  if (file === undefined) return undefined;
+  // An unset variable must not make the command trust the API instead.
+  if (file === "") command.error(`error: the name of the file with ${what} is empty`);
+  const refuse = (why: string): never => command.error(`error: ${file} ${why}`);
+  const read = readText(file);
+  if (read.kind === "unreadable") return command.error(`error: ${read.detail}`);
+  const json = parseJson(read.text);
+  if (json === undefined) refuse("is not JSON");
+  return readAs(schema, json)?.data ?? refuse(`is not ${what}`);
+}

@@ -1,0 +1,314 @@
+// `meridian purge`: invalidates cached responses by URL, prefix, tag, host or everything. It reads options, calls the
+// API and prints the receipt. Exit 3: the state given by --wait was not reached everywhere, or the refill is incomplete.
+
+import { randomUUID } from "node:crypto";
+import { type Command, InvalidArgumentError, Option } from "commander";
+import { LIMITS } from "../../../config/limits.ts";
+import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import { fieldsOf, type ScopeFields } from "../../lists/batches.ts";
+import { type Listed, readList } from "../../lists/read-list.ts";
+import { maybeSent } from "../../operations/failure.ts";
+import { CLI_LIMITS } from "../../operations/limits.ts";
+import {
+  type ApiDryRun,
+  type PurgeCall,
+  type PurgeOrder,
+  type Sent,
+  sendDryRun,
+  sendInBatches,
+  sendPurge,
+} from "../../operations/send-purge.node.ts";
+import { maySpare } from "../../purge/sparing.ts";
+import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import { faultyLines, readListFile } from "../list-file.node.ts";
+import { siteUrl } from "../local-run.node.ts";
+import { describeScopes, gatherScopes, type ScopeOptions } from "../purge-scopes.ts";
+import { sendRefill, showRefill } from "../refill.node.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { formatCount } from "../text/measures.ts";
+import { type ApiReceipt, dryRunText, EXCEPT_IMMUTABLE, receiptText, stateText } from "../text/receipt-text.node.ts";
+import { wholeNumber } from "../whole-number.node.ts";
+import { registerReceipts } from "./purge-receipts.node.ts";
+
+interface PurgeOptions extends CommonOptions, ScopeOptions {
+  readonly file?: readonly string[];
+  readonly soft?: boolean;
+  readonly keepImmutable?: boolean;
+  readonly refill?: number;
+  readonly reason?: string;
+  readonly wait: "accepted" | "applied" | "complete";
+  readonly timeout?: number;
+  readonly idempotencyKey?: string;
+  readonly dryRun?: boolean;
+  readonly via?: RegionId;
+  readonly settle?: number;
+  readonly notEtag?: readonly string[];
+  readonly modifiedSince?: string;
+  /** A guess for `--everything`. */
+  readonly all?: boolean;
+}
+
+/** Adds `purge` with its subcommands. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  const purge = program
+    .command("purge")
+    .description("invalidate cached responses in every region")
+    .enablePositionalOptions()
+    .argument("[urls...]", "URLs as clients use them; //host/path is for both schemes, /path is for the local run")
+    .option("--url <url...>", "the same")
+    .option("--prefix <url...>", "all URLs at and below this one")
+    .option("--tag <tag...>", "all responses that the origin tagged with it, as in Surrogate-Key: product-7")
+    .option("--host <host...>", "all URLs of a host; *.example.com for its subdomains")
+    .option("--everything", "all entries of all hosts")
+    .addOption(new Option("--all").hideHelp())
+    .option(
+      "--file <file>",
+      "a list of scopes, one per line: URLs, paths, or prefix:, tag:, host: and a value (- is standard input)",
+      (file: string, before: readonly string[] = []) => [...before, file],
+    )
+    .option(
+      "--soft",
+      "mark responses stale instead of invalidating them: they are refreshed in the background or revalidated first",
+    )
+    .option(
+      "--keep-immutable",
+      "with --prefix, --host or --everything: spare files marked immutable, which open tabs still need after a deployment",
+    )
+    .option(
+      "--refill <count>",
+      "then fetch this many of the most requested matching URLs, in the regions that had requests for them",
+      wholeNumber(1, LIMITS.refillUrls),
+    )
+    .option("--reason <text>", "why, for the log")
+    .addOption(
+      new Option("--wait <state>", "the state to wait for")
+        .choices(["accepted", "applied", "complete"])
+        .default("applied"),
+    )
+    .option(
+      "--timeout <seconds>",
+      `longest time to wait (default: ${CLI_LIMITS.purgeWaitSeconds}, and longer while the purge waits for edgeLeaseSeconds)`,
+      wholeNumber(0, LIMITS.purgeWaitSeconds),
+    )
+    .option("--idempotency-key <key>", "repeated requests with the same key are one purge")
+    .option("--dry-run", "show which entries would be invalidated, without purging")
+    .option(
+      "--settle <seconds>",
+      "for this long after the purge the origin may serve old content: forward its responses without storing them",
+      wholeNumber(1, LIMITS.purgeSettleSeconds),
+    )
+    .option("--not-etag <etag...>", "with --settle: store responses whose ETag is none of these old ones")
+    .option("--modified-since <date>", "with --settle: store responses last modified at this time or later")
+    .option("--via <region>", "the region whose hub accepts it", region)
+    .addHelpText(
+      "after",
+      `
+Examples:
+  npx meridian purge /products/7
+  npx meridian purge https://shop.example/a https://shop.example/b
+  npx meridian purge --tag release-7 --reason "new release" --wait complete
+  npx meridian purge --prefix https://shop.example/blog --soft
+  npx meridian purge --host shop.example --keep-immutable
+  npx meridian purge --tag product-7 --settle 30 --not-etag v41
+  git diff --name-only --no-renames HEAD~1 | sed 's|^|https://shop.example/|' | npx meridian purge --file -
+
+Exit codes: 0 done, 1 failed, 2 bad usage, 3 accepted, but not in the state that was waited for, or the refill has failures.`,
+    )
+    .action((urls: string[], _options: unknown, command: Command) => ask(urls, command, terminal));
+  addCommonOptions(purge);
+  registerReceipts(purge, terminal);
+}
+
+async function ask(urls: readonly string[], command: Command, terminal: Terminal): Promise<void> {
+  const options = command.optsWithGlobals<PurgeOptions>();
+  const word = urls.find((url) => !url.includes("/"));
+  if (options.all || word === "all" || word === "everything") {
+    command.error("error: to purge all entries of all hosts, use --everything");
+  }
+  if (word !== undefined) {
+    const names = command.commands.map((each) => each.name()).join(", ");
+    command.error(
+      `error: '${word}' is neither a URL nor a command of purge (${names})\n` +
+        `For a path, write /${word}. For a tag, write --tag ${word}`,
+    );
+  }
+  const client = connect(command, options, terminal);
+  try {
+    const use = { command, terminal, api: client.api };
+    let listed: readonly Listed[] | undefined;
+    for (const file of options.file ?? []) listed = [...(listed ?? []), ...(await readListFile(file, readList, use))];
+    const given = { ...options, url: [...urls, ...(options.url ?? [])] };
+    const gathered = gatherScopes(given, listed, (url) => siteUrl(url, client.api, terminal.folder));
+    if (gathered.kind === "invalid") return command.error(`error: ${gathered.detail}`, { code: gathered.code });
+    for (const warning of gathered.warnings) terminal.err(`warning: ${warning}`);
+    const { scopes } = gathered;
+    // The API would refuse only the batch that has such a scope.
+    const named = options.keepImmutable ? scopes.find((scope) => !maySpare(scope)) : undefined;
+    if (named !== undefined) {
+      const advice = `purge ${named.value} in a command of its own`;
+      return command.error(`error: --keep-immutable works only with prefixes, hosts or --everything: ${advice}`);
+    }
+    noteReadings(scopes, terminal);
+    const body = {
+      everything: options.everything === true,
+      soft: options.soft === true,
+      keepImmutable: options.keepImmutable,
+      // A reason is one line; a message of several lines, as from a commit, is joined.
+      reason: options.reason?.trim().replaceAll(/\s+/g, " "),
+      ...settleFields(options),
+    };
+    const key = options.idempotencyKey ?? `cli-${randomUUID()}`;
+    const order = { client, query: { via: options.via }, body, scopes, key, say: terminal.err };
+    await (options.dryRun ? dryRun(order, options, terminal) : purge(order, options, terminal));
+  } finally {
+    await client.close();
+  }
+}
+
+async function dryRun(order: PurgeOrder, options: PurgeOptions, terminal: Terminal): Promise<void> {
+  const { call, sent } = await sendInBatches(order, sendDryRun);
+  if (hasFailed(sent, call, options, terminal)) return;
+  const result = dryRunOf(sent.answers.map(({ value }) => value));
+  terminal.out(options.json ? JSON.stringify(result) : dryRunText(result, terminal));
+  warn([result], terminal);
+  terminal.exit(result.missing.length > 0 ? EXIT.partial : EXIT.done);
+}
+
+async function purge(order: PurgeOrder, options: PurgeOptions, terminal: Terminal): Promise<void> {
+  const { call, sent } = await sendInBatches(
+    { ...order, body: { ...order.body, wait: options.wait } },
+    (batches, key) => sendPurge(batches, key, options.timeout),
+  );
+  const receipts = sent.answers.map(({ value }) => value);
+  if (hasFailed(sent, call, options, terminal)) {
+    const again = `repeat it with: --idempotency-key ${order.key}`;
+    if (receipts.length > 0) {
+      terminal.err(`Only ${receipts.length} of ${call.batches.length} batches were accepted. For the rest, ${again}`);
+    } else if (maybeSent(sent.failure)) terminal.err(`It may have been accepted. To be sure, ${again}`);
+    return warn(receipts, terminal);
+  }
+  const [only] = receipts.length === 1 ? receipts : [];
+  const summary = summaryOf(receipts);
+  if (!options.json) terminal.out(only ? receiptText(only, terminal) : summaryText(summary, terminal));
+  warn(receipts, terminal);
+  const refill = options.refill === undefined ? undefined : await sendRefill(call.client, receipts, options.refill);
+  if (options.json) terminal.out(JSON.stringify({ ...(only ?? summary), refill }));
+  if (refill !== undefined) showRefill(refill, options, terminal);
+  // 202: the requested state is not reached (yet).
+  const isReached = sent.answers.every(({ status }) => status === 200);
+  terminal.exit(isReached && !refill?.failures.length ? EXIT.done : EXIT.partial);
+}
+
+/** Reports the failure of a batch, if there was one. */
+function hasFailed<Value>(
+  sent: Sent<Value>,
+  { batches }: PurgeCall,
+  options: PurgeOptions,
+  terminal: Terminal,
+): sent is Required<Sent<Value>> {
+  if (sent.failure === undefined) return false;
+  fail(sent.failure, options, terminal);
+  for (const line of faultyLines(sent.failure, batches[sent.answers.length] ?? [])) terminal.err(line);
+  return true;
+}
+
+/** Explains why a receipt has more scopes than its list has lines. */
+function noteReadings(scopes: readonly Listed[], terminal: Terminal): void {
+  const unclear = new Set(scopes.filter(({ isAlternative }) => isAlternative).map(({ line }) => line));
+  const [first] = unclear;
+  if (first === undefined) return;
+  const readings = scopes.filter(({ line }) => line === first).map(({ value }) => value);
+  terminal.err(
+    `The list's line ${first} can be read in several ways, and all are used: ${readings.slice(0, 4).join("  ")}`,
+  );
+  if (unclear.size > 1) terminal.err(`The same holds for ${formatCount(unclear.size - 1)} more.`);
+}
+
+/** Warnings go to standard error, so that a script which keeps the output still shows them. */
+function warn(answers: readonly Pick<ApiReceipt, "warnings">[], terminal: Terminal): void {
+  for (const { detail } of warningsOf(answers) ?? []) terminal.err(`warning: ${detail}`);
+}
+
+/** The purge's fields for an origin that lags. A tag may lack its quotes, since shells remove them. */
+function settleFields({
+  settle,
+  notEtag,
+  modifiedSince,
+}: PurgeOptions): Pick<PurgeCall["body"], "settleSeconds" | "minVersion"> {
+  const notEtags = notEtag?.map((tag) => (tag.endsWith('"') ? tag : `"${tag}"`));
+  const isGiven = notEtags !== undefined || modifiedSince !== undefined;
+  return { settleSeconds: settle, minVersion: isGiven ? { notEtags, lastModified: modifiedSince } : undefined };
+}
+
+function region(text: string): RegionId {
+  if (!isRegionId(text)) throw new InvalidArgumentError(`Must be one of ${REGION_IDS.join(" ")}.`);
+  return text;
+}
+
+// One result for the batches of a long list. It claims no more than the least advanced receipt.
+
+/** What `--json` prints. */
+interface BatchSummary extends Pick<ApiReceipt, "state" | "soft" | "missing" | "warnings"> {
+  readonly receipts: readonly ApiReceipt[];
+}
+
+const STATES = ["partial", "accepted", "applied", "complete"] as const;
+
+function summaryOf(receipts: readonly ApiReceipt[]): BatchSummary {
+  return {
+    state: STATES.find((state) => receipts.some((receipt) => receipt.state === state)) ?? "accepted",
+    soft: receipts.some(({ soft }) => soft),
+    missing: [...new Set(receipts.flatMap(({ missing }) => missing))],
+    warnings: warningsOf(receipts),
+    receipts,
+  };
+}
+
+function summaryText({ state, soft, missing, receipts }: BatchSummary, terminal: Terminal): string {
+  const what = `${soft ? "soft" : "hard"} purge of ${describeScopes(scopesOf(receipts))}`;
+  const except = receipts.every(({ keepImmutable }) => keepImmutable) ? EXCEPT_IMMUTABLE : "";
+  const lines = [
+    `${stateText(state, terminal)}  ${what}${except}, in ${receipts.length} batches`,
+    `receipts ${receipts[0]?.id} to ${receipts.at(-1)?.id}; --json prints all`,
+  ];
+  if (missing.length > 0) lines.push("", terminal.colours.yellow(`Not known to have all yet: ${missing.join(", ")}.`));
+  const behind = receipts.filter(({ detail }) => detail !== undefined).map(({ id }) => id);
+  if (behind.length > 0) lines.push("", `Not in the state that was waited for: ${behind.join(", ")}. They continue.`);
+  return lines.join("\n");
+}
+
+/** The batches of a dry run as one. An entry that scopes of several batches match is counted for each. */
+function dryRunOf(all: readonly ApiDryRun[]): ApiDryRun {
+  const [first] = all as readonly [ApiDryRun];
+  const sum = (counts: readonly (number | undefined)[]): number =>
+    counts.reduce<number>((to, one) => to + (one ?? 0), 0);
+  const missing = [...new Set(all.flatMap((one) => one.missing))];
+  const regions = first.regions.map(({ region }) => {
+    const own = all.flatMap((one) => one.regions.filter((other) => other.region === region));
+    const counted = {
+      region,
+      entries: sum(own.map(({ entries }) => entries)),
+      bytes: sum(own.map(({ bytes }) => bytes)),
+    };
+    return own.find(({ entries }) => entries === undefined) ?? counted;
+  });
+  const totals = { entries: sum(all.map(({ entries }) => entries)), bytes: sum(all.map(({ bytes }) => bytes)) };
+  const scopes = { ...scopesOf(all), everything: first.scopes.everything };
+  const spared = first.keepImmutable && sum(all.map((one) => one.spared));
+  return { ...first, ...totals, spared, scopes, regions, missing, warnings: warningsOf(all) };
+}
+
+/** Each warning once; undefined if there is none. */
+function warningsOf(answers: readonly Pick<ApiReceipt, "warnings">[]): ApiReceipt["warnings"] {
+  const byDetail = new Map(answers.flatMap(({ warnings = [] }) => warnings.map((one) => [one.detail, one] as const)));
+  return byDetail.size === 0 ? undefined : [...byDetail.values()];
+}
+
+function scopesOf(answers: readonly Pick<ApiReceipt, "scopes">[]): ScopeFields {
+  const all = fieldsOf([]);
+  for (const field of Object.keys(all) as (keyof ScopeFields)[]) {
+    for (const { scopes } of answers) all[field].push(...scopes[field]);
+  }
+  return all;
+}

@@ -1,0 +1,91 @@
+// `meridian region shards` shows or changes among how many shards a region's keys are divided, deployed or local, while
+// it serves. After a change it waits until the region's hub has put the new ring in force.
+
+import { setTimeout } from "node:timers/promises";
+import type { Command } from "commander";
+import { millis } from "../../../config/runtime/units.ts";
+import { weightsOf } from "../../../config/runtime/world/places.ts";
+import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import { ROUTES } from "../../api/routes.ts";
+import type { ApiClient, FailedAnswer } from "../../operations/client.node.ts";
+import { CONFIG_NAME } from "../../package/locations.node.ts";
+import { addCommonOptions, type CommandResult, callApi, done } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import type { Terminal } from "../terminal.node.ts";
+import { formatDuration } from "../text/measures.ts";
+import { type AnsweredRegion, namedShards, ringText, weightsIn } from "../text/ring-text.ts";
+
+/** How long a change of a region's shards is followed, and how often: it takes about three seconds. */
+export const RING_MILLIS = 30_000;
+const RING_PAUSE_MILLIS = 300;
+
+/** As the API takes them: a number, or a weight for each. */
+type Shards = number | readonly number[];
+
+/** Adds `shards` to the command `region`. */
+export function addShards(region: Command, terminal: Terminal): void {
+  addCommonOptions(
+    region
+      .command("shards")
+      .description("show a region's shards, or divide its keys among others while it serves")
+      .argument("<id>", REGION_IDS.join(" "))
+      .argument("[shards]", "their number (8), or a weight for each (1,1,2): 2 holds twice the keys of 1, and 0 none"),
+  )
+    .addHelpText(
+      "after",
+      "\nOnly the keys that must move do. Their new shards get the stored responses from the earlier ones when they are requested,\n" +
+        "for an hour after the change. Purges stay in effect. The number stays until the next change, or until a deploy changes\n" +
+        `\`shards\` of this region in ${CONFIG_NAME}.\n\n` +
+        "Examples:\n  npx meridian region shards weur          how many there are, and a change under way\n" +
+        "  npx meridian region shards weur 8\n" +
+        "  npx meridian region shards weur 1,1,0,1  takes the third out\n\n" +
+        "Exit codes: 0 done, 1 failed, 2 bad usage, 3 the change is logged, but not in force yet.",
+    )
+    .action(async (id: string, written: string | undefined, _options: unknown, command: Command) => {
+      const usage = (message: string): never => command.error(`error: ${message}`);
+      if (!isRegionId(id)) return usage(`unknown region ${id}; the regions are ${REGION_IDS.join(" ")}`);
+      const shards = written === undefined ? undefined : shardsIn(written);
+      if (shards === "invalid")
+        return usage(`shards are a number, such as 8, or weights, such as 1,1,2: not ${written}`);
+      return callApi(command, terminal, async (client) => {
+        const read = await client.ask(ROUTES.region, { parameters: { id } });
+        if (read.kind === "failed") return read;
+        if (shards === undefined) return done(read.value, ringText(read.value));
+        return change(client, { before: read.value, id, shards }, terminal);
+      });
+    });
+}
+
+function shardsIn(written: string): Shards | "invalid" {
+  if (/^\d+$/.test(written)) return Number(written);
+  const weights = written
+    .split(",")
+    .map((weight) => (/^\s*\d+(\.\d+)?\s*$/.test(weight) ? Number(weight) : Number.NaN));
+  // "1.5" is neither a number of shards nor a list.
+  return weights.length > 1 && weights.every(Number.isFinite) ? weights : "invalid";
+}
+
+async function change(
+  client: ApiClient,
+  { before, id, shards }: { readonly before: AnsweredRegion; readonly id: RegionId; readonly shards: Shards },
+  terminal: Terminal,
+): Promise<CommandResult | FailedAnswer> {
+  const begunAt = performance.now();
+  const wanted = weightsOf(shards).join();
+  const isDone = ({ ring }: AnsweredRegion): boolean => ring?.weights.join() === wanted && ring.next === undefined;
+  let answer = await client.ask(ROUTES.shards, { parameters: { id }, body: { shards } });
+  if (answer.kind === "failed") return answer;
+  if (!isDone(answer.value))
+    terminal.err(`${id} changes from ${namedShards(weightsIn(before))} to ${namedShards(weightsOf(shards))} ...`);
+  while (!isDone(answer.value) && performance.now() - begunAt < RING_MILLIS) {
+    await setTimeout(RING_PAUSE_MILLIS);
+    answer = await client.ask(ROUTES.region, { parameters: { id } });
+    if (answer.kind === "failed") return answer;
+  }
+  const region = answer.value;
+  const took = formatDuration(millis(performance.now() - begunAt));
+  const text = isDone(region)
+    ? `${id} has ${namedShards(weightsOf(shards))}, in force after ${took}`
+    : `The change is logged, but ${region.reason ?? "another one is under way"}: see npx meridian region shards ${id}`;
+  return done(region, text, isDone(region) ? EXIT.done : EXIT.partial);
+}

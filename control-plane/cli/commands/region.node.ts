@@ -1,0 +1,195 @@
+// `meridian region drain|undrain` moves clients away from a region, deployed or local, and back, through the control
+// API. `region shards` changes how many shards it has (region-shards.node.ts). `region replace` says how to create a
+// deployed region's shards anew, because the platform rarely moves them.
+// `region list|stop|start|isolate|rejoin|cut|heal` fails and restores regions and links of the local run, to see what
+// clients notice, through the local launcher (its address is in `run.json`).
+
+import type { Command } from "commander";
+import type { z } from "zod";
+import { isRegionId, REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import type { ConfigInput } from "../../../config/schema/schema.ts";
+import { ROUTES } from "../../api/routes.ts";
+import type { regionSchema } from "../../api/schemas.ts";
+import type { RegionStatus } from "../../local/admin.node.ts";
+import { CONFIG_NAME } from "../../package/locations.node.ts";
+import { addCommonOptions, callApi, done } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import { findStateFolder, localRun } from "../local-run.node.ts";
+import { ownConfiguration } from "../own-configuration.node.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { addShards } from "./region-shards.node.ts";
+
+interface RegionCommandOptions {
+  readonly state?: string;
+  readonly json?: boolean;
+}
+
+/** A call to the launcher, and where its answer is printed. */
+type LocalCommand = RegionCommandOptions & { readonly terminal: Terminal };
+
+/** Changes of one region of the local run, by the last part of their path at the launcher's endpoint. */
+const LOCAL_CHANGES = {
+  stop: "kill a region's process at once, like a power failure",
+  start: "start a region again with its previous state",
+  isolate: "cut all links between a region and the others, in both directions",
+  rejoin: "restore all links between a region and the others",
+};
+
+/** Adds `region` to the program. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  const region = program
+    .command("region")
+    .description("drain regions, and change their shards; in the local run, also stop, start and partition them")
+    .addHelpText(
+      "after",
+      "\nExamples:\n  npx meridian region drain apac      its clients go to the next region; it still serves as a shield and receives purges\n" +
+        "  npx meridian region undrain apac\n" +
+        "  npx meridian region shards apac 8   divide its keys among eight shards, while it serves\n" +
+        "  npx meridian region replace apac    its deployed shards run in the wrong place: how to create them anew\n" +
+        "  npx meridian region stop apac       like a power failure; local run only\n" +
+        "  npx meridian region isolate apac    cut off from all other regions; its clients still reach it; local run only\n" +
+        "  npx meridian region rejoin apac\n" +
+        "  npx meridian region cut weur apac   requests from weur to apac are lost, but not those from apac to weur\n" +
+        "  npx meridian region heal weur apac\n\n" +
+        "Exit codes: 0 done, 1 failed, 2 bad usage, 3 a drain, its end or a change of shards is logged, but not in force.",
+    );
+  for (const action of ["drain", "undrain"] as const) {
+    const description =
+      action === "drain" ? "send a region's clients to other regions" : "let a drained region serve clients again";
+    addCommonOptions(region.command(action).description(description).argument("<id>", REGION_IDS.join(" "))).action(
+      (id: string, _options: unknown, command: Command) => drain(id, action, command, terminal),
+    );
+  }
+  addShards(region, terminal);
+  region
+    .command("replace")
+    .description("show how to create a deployed region's shards anew, if they run in the wrong place")
+    .argument("<id>", REGION_IDS.join(" "))
+    .option("--json", "print one JSON object and nothing else on standard output")
+    .addHelpText(
+      "after",
+      "\nThe platform chooses the place of a Durable Object when it is created, and rarely moves it. `npx meridian doctor` shows where\n" +
+        "each region runs. This command changes nothing: it prints the setting to deploy, and what that does.\n\n" +
+        "Example:\n  npx meridian region replace apac",
+    )
+    .action(async (id: string, options: { readonly json?: boolean }, replaced: Command) => {
+      const replacement = replacementOf((await ownConfiguration(replaced)).input, id);
+      if (replacement === undefined) {
+        return replaced.error(`error: ${id} is not a region of ${CONFIG_NAME}`);
+      }
+      terminal.out(options.json ? JSON.stringify(replacement) : replacementText(replacement));
+      terminal.exit(EXIT.done);
+    });
+  const command = (name: string, description: string): Command =>
+    region
+      .command(name)
+      .description(description)
+      .option("--state <folder>", "the run's state folder (default: the nearest .meridian)")
+      .option("--json", "print the regions as JSON");
+  command("list", "show the regions and their processes").action((options: RegionCommandOptions) =>
+    ask("GET", "/regions", { ...options, terminal }),
+  );
+  for (const [action, description] of Object.entries(LOCAL_CHANGES)) {
+    command(action, description)
+      .argument("<id>", REGION_IDS.join(" "))
+      .action((id: string, options: RegionCommandOptions) => change(id, action, { ...options, terminal }));
+  }
+  for (const action of ["cut", "heal"] as const) {
+    command(action, action === "cut" ? "cut the link from one region to another" : "restore a link that was cut")
+      .argument("<from>", REGION_IDS.join(" "))
+      .argument("<to>", "a region, or origin:NAME")
+      .action((from: string, to: string, options: RegionCommandOptions) =>
+        separate(from, to, action, { ...options, terminal }),
+      );
+  }
+}
+
+/** How to create a region's shards anew. */
+export interface Replacement {
+  readonly region: string;
+  readonly generation: number;
+  /** The region's settings in `config/meridian.config.ts` with the next generation. */
+  readonly settings: ConfigInput["regions"];
+  /** Origins that lose their shield's cache as well. */
+  readonly shieldOf: readonly string[];
+}
+
+/** Undefined if the region is not configured. */
+export function replacementOf({ regions, origins }: ConfigInput, id: string): Replacement | undefined {
+  if (!isRegionId(id) || !(id in regions)) return undefined;
+  const before = regions[id] ?? {};
+  const { generation = 1 } = before;
+  const shieldOf = Object.keys(origins).filter((name) => [origins[name]?.shield].flat()[0] === id);
+  return { region: id, generation, settings: { [id]: { ...before, generation: generation + 1 } }, shieldOf };
+}
+
+function replacementText({ region, generation, settings, shieldOf }: Replacement): string {
+  const written = JSON.stringify(settings)
+    .replace(/"(\w+)":/g, " $1: ")
+    .replaceAll("}", " }");
+  const shield =
+    shieldOf.length === 0 ? "" : ` As the shield of ${shieldOf.join(" and ")}, they fetch for all regions.`;
+  return `The shards of ${region} have generation ${generation}. To create them anew, change this in ${CONFIG_NAME}, and deploy:
+
+  regions: ${written}
+
+- Do this while all regions are live (npx meridian status).
+- The new shards start without stored responses, and fetch each object again once.${shield}
+- The old ones serve the nodes that are not updated yet, for about half a minute. Then they are idle and cost nothing.
+- Purges stay in effect, and receipts remain: both are in the region's hub, which is not replaced. Until the old
+  shards are idle, a purge may take two seconds longer to complete.`;
+}
+
+/** A cut link is silent, like a lost one: requests over it wait until they time out. */
+async function separate(from: string, to: string, action: "cut" | "heal", options: LocalCommand): Promise<void> {
+  if (isRegionId(from) && (isRegionId(to) || to.startsWith("origin:"))) {
+    return ask("POST", `/links/${from}/${encodeURIComponent(to)}/${action}`, options);
+  }
+  options.terminal.err(`a link goes from a region to a region or origin:NAME; regions are ${REGION_IDS.join(" ")}`);
+  options.terminal.exit(EXIT.usage);
+}
+
+async function drain(id: string, action: "drain" | "undrain", command: Command, terminal: Terminal): Promise<void> {
+  if (!isRegionId(id)) return command.error(`error: unknown region ${id}; the regions are ${REGION_IDS.join(" ")}`);
+  return callApi(command, terminal, async (client) => {
+    const answer = await client.ask(ROUTES[action], { parameters: { id } });
+    if (answer.kind === "failed") return answer;
+    if (answer.value.drained !== (action === "drain")) {
+      const state = answer.value.drained ? "still drained" : "not drained";
+      return done(
+        answer.value,
+        `The ${action} is logged, but ${id} is ${state}: see npx meridian status`,
+        EXIT.partial,
+      );
+    }
+    return done(answer.value, answer.value.drained ? drainedText(id, answer.value) : `${id} serves clients again`);
+  });
+}
+
+function drainedText(id: string, { unservedRoutes = [] }: z.output<typeof regionSchema>): string {
+  const moved = `${id} is drained: its clients go to the next region within about two seconds`;
+  if (unservedRoutes.length === 0) return moved;
+  return `${moved}
+Warning: clients of ${unservedRoutes.join(", ")} get errors, because no other region may serve these routes. To end that: npx meridian region undrain ${id}`;
+}
+
+async function change(id: string, action: string, options: LocalCommand): Promise<void> {
+  if (isRegionId(id)) return ask("POST", `/regions/${id}/${action}`, options);
+  options.terminal.err(`unknown region ${id}; the regions are ${REGION_IDS.join(" ")}`);
+  options.terminal.exit(EXIT.usage);
+}
+
+async function ask(method: "GET" | "POST", path: string, { state, json, terminal }: LocalCommand): Promise<void> {
+  try {
+    const answer = await localRun(state ?? findStateFolder(terminal.folder)).ask(method, path);
+    terminal.out(json === true ? JSON.stringify(answer) : answer.regions.map(line).join("\n"));
+    terminal.exit(EXIT.done);
+  } catch (error) {
+    terminal.err((error as Error).message);
+    terminal.exit(EXIT.failed);
+  }
+}
+
+const line = ({ region, state, edge, pid, cut }: RegionStatus): string =>
+  `${region.padEnd(6)}${state.padEnd(12)}${edge}${pid === undefined ? "" : `  process ${pid}`}` +
+  (cut.length === 0 ? "" : `  cut to ${cut.join(", ")}`);

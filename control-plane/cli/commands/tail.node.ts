@@ -1,0 +1,162 @@
+// `meridian tail`: clients' requests as they happen, from all regions, until Ctrl-C. The API ends each stream after
+// some minutes; the command continues where it ended. If a stream breaks off, for example because the region behind the
+// API is lost, another region answers the next request.
+
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Command } from "commander";
+import { HIT_TEXTS } from "../../../config/runtime/metrics/hit-source.ts";
+import { millis } from "../../../config/runtime/units.ts";
+import type { TailEvent } from "../../api/observe/tail.ts";
+import { ROUTES } from "../../api/routes.ts";
+import type { CommandFailure } from "../../operations/failure.ts";
+import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { formatCount, formatDuration } from "../text/measures.ts";
+import { wholeNumber } from "../whole-number.node.ts";
+
+/** The longest silence of a stream of requests: the API sends a line every five seconds. */
+const TAIL_SILENCE_MILLIS = 20_000;
+/** How often in a row a lost stream is requested again, and by how much longer each pause is than the one before. */
+const TAIL_RETRIES = 10;
+const TAIL_RETRY_MILLIS = 500;
+
+interface TailOptions extends CommonOptions {
+  readonly status?: string;
+  readonly method?: string;
+  readonly outcome?: string;
+  readonly host?: string;
+  readonly path?: string;
+  readonly region?: string;
+  readonly count?: number;
+}
+
+/** Adds `tail`. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  addCommonOptions(
+    program
+      .command("tail")
+      .description("show clients' requests as they happen, from all regions")
+      .option("--status <list>", "only these statuses: 404, or 5xx for a class")
+      .option(
+        "--outcome <list>",
+        "only these: hit, partial, stale, revalidated, miss, collapsed, bypass, refused, error",
+      )
+      .option("--method <list>", "only these methods", (text) => text.toUpperCase())
+      .option("--host <list>", "only these hosts; *.shop.example for subdomains")
+      .option("--path <prefix>", "only paths that begin with this")
+      .option("--region <list>", "only requests that these regions answer")
+      .option("--count <number>", "stop after so many requests", wholeNumber(1, 1_000_000)),
+    "one JSON object per line",
+  )
+    .addHelpText(
+      "after",
+      `
+Lists are separated by commas. Each line: time (UTC), region, status, outcome, time to the response's header, method, URL, client,
+and where a hit was answered or why there was none. Under load a random sample is shown, and how many requests are not. With --json, each line has a "kind": request, listening,
+omitted or region.
+
+Examples:
+  npx meridian tail
+  npx meridian tail --status 5xx --host shop.example
+  npx meridian tail --outcome miss,bypass --path /products/ --json | jq -r '.path // empty'
+
+Exit codes: 0 --count requests were shown, 1 failed, 2 bad usage, 3 the API ended the stream.`,
+    )
+    .action((_options: unknown, command: Command) => tail(command, terminal));
+}
+
+async function tail(command: Command, terminal: Terminal): Promise<void> {
+  const options = command.optsWithGlobals<TailOptions>();
+  const client = connect(command, options, terminal);
+  const { status, method, outcome, host, path, region } = options;
+  let left = options.count ?? Number.POSITIVE_INFINITY;
+  let after: string | undefined;
+  let hasListened = false;
+  let failures = 0;
+  try {
+    do {
+      const query = { status, method, outcome, host, path, region, after };
+      after = undefined;
+      const failure = await client.follow(ROUTES.tail, { query }, TAIL_SILENCE_MILLIS, (event) => {
+        if (event.kind === "ended") after = event.after;
+        failures = 0;
+        if (event.kind === "listening" && query.after === undefined) {
+          hasListened = true;
+          terminal.err(`Listening to requests in ${event.regions.join(", ")}. Ctrl-C ends it.`);
+        }
+        const concernsStream = event.kind === "quiet" || event.kind === "ended";
+        const text = options.json && !concernsStream ? JSON.stringify(event) : tailText(event, terminal);
+        if (text !== undefined) terminal.out(text);
+        if (event.kind === "request") left -= 1;
+        return left > 0 ? "more" : "enough";
+      });
+      if (failure === undefined) continue;
+      failures += 1;
+      if (!hasListened || !mayPass(failure) || failures > TAIL_RETRIES) return fail(failure, options, terminal);
+      if (failures === 1) terminal.err("The connection was lost. Requests are not shown until it is restored.");
+      await sleep(TAIL_RETRY_MILLIS * (failures - 1));
+    } while ((after !== undefined || failures > 0) && left > 0);
+    if (left <= 0) return terminal.exit(EXIT.done);
+    terminal.err("The API has ended the stream. It does that when the token expires or is revoked.");
+    terminal.exit(EXIT.partial);
+  } finally {
+    await client.close();
+  }
+}
+
+/** Whether the same request may succeed later. */
+const mayPass = (failure: CommandFailure): boolean =>
+  failure.kind === "problem" ? failure.problem.status >= 500 : failure.kind !== "diverted";
+
+type ShownRequest = Extract<TailEvent, { readonly kind: "request" }>;
+
+/**
+ * One aligned line, with what is read first on the left and what has no fixed length on the right; undefined if there
+ * is nothing to say.
+ */
+function tailText(event: TailEvent, { colours }: Pick<Terminal, "colours">): string | undefined {
+  switch (event.kind) {
+    case "request":
+      return requestText(event, colours);
+    case "omitted": {
+      const { region, omitted, shown } = event;
+      const share = ((100 * shown) / (omitted + shown)).toPrecision(2);
+      return colours.yellow(
+        `${region}: ${formatCount(omitted)} more requests are not shown (sample: ${Number(share)} %)`,
+      );
+    }
+    case "region":
+      return colours.yellow(
+        event.state === "silent"
+          ? `${event.region} does not answer: its requests are not shown`
+          : `${event.region} answers again`,
+      );
+    case "listening":
+      return event.silent.length === 0
+        ? undefined
+        : colours.yellow(`${event.silent.join(", ")} does not answer: its requests are not shown`);
+    case "quiet":
+    case "ended":
+      return undefined;
+  }
+}
+
+function requestText(request: ShownRequest, colours: Terminal["colours"]): string {
+  const { at, region, status, outcome, tookMillis, method, host, path, client, country, cause, hitFrom } = request;
+  const code = status >= 500 ? colours.red(`${status}`) : status >= 400 ? colours.yellow(`${status}`) : `${status}`;
+  const isStored = ["hit", "stale", "revalidated"].includes(outcome);
+  return [
+    colours.dim(at.slice(11, 23)),
+    region.padEnd(4),
+    code,
+    isStored ? colours.green(outcome.padEnd(11)) : outcome.padEnd(11),
+    formatDuration(millis(tookMillis)).padStart(7),
+    method.padEnd(4),
+    `${host}${path}`,
+    colours.dim([client, country].filter((part) => part !== undefined).join(" ")),
+    cause ?? (hitFrom === undefined ? "" : HIT_TEXTS[hitFrom]),
+  ]
+    .join("  ")
+    .trimEnd();
+}

@@ -1,0 +1,197 @@
+// `meridian token`: creates, lists, rotates and revokes API tokens at run time, here or deployed, through the control
+// API. With `--print-record`, `create` makes a record for the deployment's secret API_TOKENS instead, and asks nobody.
+
+import { createHash } from "node:crypto";
+import { type Command, Option } from "commander";
+import { ACCESS_SCOPES, type AccessScope } from "../../../config/schema/control-access.ts";
+import { parseTokens, type TokenRecord } from "../../api/access/access.ts";
+import { TOKEN_OVERLAP_SECONDS, TOKEN_SECONDS_LEAST, TOKEN_SECONDS_MOST } from "../../api/access/access-routes.ts";
+import { limitsOf } from "../../api/access/token-limits.ts";
+import { segmentOfName } from "../../api/access/token-name.ts";
+import { API_LIMITS } from "../../api/limits.ts";
+import { ROUTES } from "../../api/routes.ts";
+import { makeToken } from "../../deploy/new-token.node.ts";
+import { addCommonOptions, type CommonOptions, callApi, connect, done, fail } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { shellWord } from "../text/shell-word.ts";
+import { drawTable } from "../text/table.node.ts";
+import { interval } from "../whole-number.node.ts";
+
+interface CreateOptions extends CommonOptions {
+  readonly name: string;
+  readonly scopes: readonly string[];
+  readonly hosts?: readonly string[];
+  readonly prefixes?: readonly string[];
+  readonly tags?: readonly string[];
+  readonly expires: number;
+  readonly printRecord?: boolean;
+}
+interface RotateOptions extends CommonOptions {
+  readonly expires: number;
+  readonly overlap: number;
+}
+
+/** Adds `token create`, `list`, `rotate` and `revoke`. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  const token = program
+    .command("token")
+    .description("create, list, rotate and revoke API tokens, here or deployed")
+    .addHelpText(
+      "after",
+      "\nExit codes: 0 done, 1 failed, 2 bad usage, 3 a new token expires sooner than --expires says.",
+    );
+  const expiry = (): Option =>
+    new Option("--expires <time>", "how long it is valid: 12h, 90d; at most 366d")
+      .argParser(secondsWithin(TOKEN_SECONDS_LEAST, TOKEN_SECONDS_MOST))
+      .default(API_LIMITS.tokenSecondsDefault, "90d");
+  addCommonOptions(token.command("create").description("create a token; it is shown once"))
+    .requiredOption("--name <name>", "who uses it, as shown in receipts and in the audit log")
+    .requiredOption("--scopes <list>", `comma-separated permissions: ${ACCESS_SCOPES.join(", ")}`, parts)
+    .option("--hosts <list>", "what it may purge and see: hosts; *.example.com for subdomains (default: any)", parts)
+    .option("--prefixes <list>", "the same: URL prefixes, in addition to the hosts", parts)
+    .option("--tags <list>", "the same: tags, on every host; shop-* for those that begin so", parts)
+    .addOption(expiry())
+    .option(
+      "--print-record",
+      "create nothing; print a record for a deployment's secret API_TOKENS, which does not expire",
+    )
+    .addHelpText(
+      "after",
+      "\nIt may do no more than the token that creates it. Examples:\n  npx meridian token create --name ci --scopes purge,read --expires 30d\n" +
+        "  npx meridian token create --name news --scopes purge --prefixes https://www.example.com/news --tags 'news-*'\n" +
+        "  npx meridian token create --name ci --scopes purge --hosts shop.example --print-record",
+    )
+    .action((_options: unknown, command: Command) => create(command, terminal));
+  addCommonOptions(token.command("list").description("list the tokens that may do no more than yours"))
+    .addHelpText("after", "\nExample:\n  npx meridian token list")
+    .action((_options: unknown, command: Command) => list(command, terminal));
+  addCommonOptions(token.command("rotate").description("give a token another secret").argument("<name>"))
+    .addOption(
+      new Option("--overlap <time>", "how long the earlier secret remains valid: 10m, 24h; at most 30d")
+        .argParser(secondsWithin(0, TOKEN_OVERLAP_SECONDS))
+        .default(0, "not at all"),
+    )
+    .addOption(expiry())
+    .addHelpText("after", "\nExample:\n  npx meridian token rotate ci --overlap 24h")
+    .action((name: string, _options: unknown, command: Command) => rotate(name, command, terminal));
+  addCommonOptions(token.command("revoke").description("revoke a token, with all its secrets").argument("<name>"))
+    .option("--with-created", "also revoke the tokens that it created")
+    .addHelpText("after", "\nExample:\n  npx meridian token revoke ci")
+    .action((name: string, _options: unknown, command: Command) => revoke(name, command, terminal));
+}
+
+async function create(command: Command, terminal: Terminal): Promise<void> {
+  const options = command.opts<CreateOptions>();
+  const { name, hosts, prefixes, tags, expires } = options;
+  const scopes = options.scopes as readonly AccessScope[];
+  if (options.printRecord === true) return printRecord(command, terminal);
+  const client = connect(command, options, terminal);
+  const body = { name, scopes, hosts, prefixes, tags, expiresInSeconds: expires };
+  const answer = await client.ask(ROUTES.createToken, { body });
+  await client.close();
+  if (answer.kind === "failed") return fail(answer.failure, options, terminal);
+  const sha256 = createHash("sha256").update(answer.value.secret).digest("hex");
+  // A record cannot have these limits, and would allow more than the token does.
+  const record = prefixes === undefined && tags === undefined ? { name, sha256, scopes, hosts } : undefined;
+  show({ ...answer.value, record }, command, terminal);
+}
+
+async function rotate(name: string, command: Command, terminal: Terminal): Promise<void> {
+  const options = command.opts<RotateOptions>();
+  const client = connect(command, options, terminal);
+  const body = { overlapSeconds: options.overlap, expiresInSeconds: options.expires };
+  const answer = await client.ask(ROUTES.rotateToken, { parameters: { name: segmentOfName(name) }, body });
+  await client.close();
+  if (answer.kind === "failed") return fail(answer.failure, options, terminal);
+  show(answer.value, command, terminal);
+}
+
+interface Made {
+  readonly secret: string;
+  readonly record?: TokenRecord | undefined;
+  readonly token: {
+    readonly name: string;
+    readonly createdAt?: string | undefined;
+    readonly expiresAt?: string | undefined;
+  };
+  readonly missing: readonly string[];
+}
+
+/** A token's lifetime lacks the time that its creation took. */
+const CREATION_SECONDS = 30;
+
+function show(made: Made, command: Command, terminal: Terminal): void {
+  const options = command.opts<CreateOptions | RotateOptions>();
+  terminal.out(options.json ? JSON.stringify(made) : made.secret);
+  const { name, createdAt = "", expiresAt = "" } = made.token;
+  const until = expiresAt.slice(0, 10);
+  terminal.err(
+    `It is not shown again. It is valid until ${until}. To revoke it: npx meridian token revoke ${name.startsWith("-") ? "-- " : ""}${shellWord(name)}`,
+  );
+  if (made.missing.length > 0) terminal.err(`The hubs of ${made.missing.join(", ")} do not have it yet.`);
+  const seconds = (Date.parse(expiresAt) - Date.parse(createdAt)) / 1000;
+  const isShorter = command.getOptionValueSource("expires") === "cli" && seconds < options.expires - CREATION_SECONDS;
+  if (isShorter) terminal.err(`It expires at ${expiresAt}, sooner than --expires says: no token outlives its creator.`);
+  terminal.exit(isShorter ? EXIT.partial : EXIT.done);
+}
+
+function printRecord(command: Command, terminal: Terminal): void {
+  const { name, scopes, hosts, prefixes, tags, json } = command.opts<CreateOptions>();
+  const usage = (fault: string): never => command.error(`error: ${fault}`);
+  if (prefixes !== undefined || tags !== undefined) usage("a record in API_TOKENS can be limited to hosts only");
+  if (command.getOptionValueSource("expires") === "cli")
+    usage("a record in API_TOKENS does not expire: omit --expires");
+  const made = makeToken({ name, scopes: scopes as readonly AccessScope[], hosts });
+  // The API reads the record with this same function, so a record that passes here is accepted there.
+  const checked = parseTokens(JSON.stringify([made.record]));
+  if (checked.kind === "invalid") usage(checked.detail.replace(/^API_TOKENS\[0\]: /, ""));
+  if (json) terminal.out(JSON.stringify(made));
+  else {
+    terminal.out(JSON.stringify(made.record));
+    terminal.err(`The token, shown only once: ${made.token}`);
+    terminal.err(
+      "Add the record to the secret's list:  npx meridian wrangler secret put API_TOKENS   (a JSON list of records)",
+    );
+  }
+  terminal.exit(EXIT.done);
+}
+
+const list = (command: Command, terminal: Terminal): Promise<void> =>
+  callApi(command, terminal, async (client) => {
+    const answer = await client.ask(ROUTES.tokens, { query: { digests: "true" } });
+    if (answer.kind === "failed") return answer;
+    const { tokens } = answer.value;
+    const rows = tokens.map((token) => [
+      token.replaced ? `${token.name} (replaced)` : token.name,
+      token.scopes.join(", "),
+      limitsOf(token) || "any",
+      token.createdBy ?? "the deployment",
+      token.expiresAt?.slice(0, 16).replace("T", " ") ?? "never",
+    ]);
+    return done(tokens, drawTable(["NAME", "SCOPES", "LIMITED TO", "CREATED BY", "EXPIRES"], rows, terminal));
+  });
+
+async function revoke(name: string, command: Command, terminal: Terminal): Promise<void> {
+  const options = command.opts<CommonOptions & { readonly withCreated?: true }>();
+  const client = connect(command, options, terminal);
+  const query = { withCreated: options.withCreated ? "true" : "false" } as const;
+  const answer = await client.ask(ROUTES.revokeToken, { parameters: { name: segmentOfName(name) }, query });
+  await client.close();
+  if (answer.kind === "failed") return fail(answer.failure, options, terminal);
+  const { refusedEverywhereBy, missing, created } = answer.value;
+  const where = missing.length === 0 ? "" : ` The hubs of ${missing.join(", ")} did not answer.`;
+  const text = `Revoked ${name}. No region accepts it after ${refusedEverywhereBy}.${where}`;
+  terminal.out(options.json ? JSON.stringify({ ...answer.value, revoked: name }) : text);
+  if (created.length > 0)
+    terminal.err(`It created tokens that remain valid: ${created.join(", ")}. To revoke them: --with-created`);
+  terminal.exit(EXIT.done);
+}
+
+const parts = (text: string): string[] => text.split(",").flatMap((part) => part.trim() || []);
+
+/** A reader for a length of time such as `90d`. Its bounds and its result are in seconds. */
+const secondsWithin =
+  (least: number, most: number) =>
+  (text: string): number =>
+    interval({ least: least * 1000, most: most * 1000 })(text) / 1000;

@@ -1,0 +1,31 @@
+// `meridian wrangler`: any command of wrangler, for Meridian's Worker.
+
+import type { Command } from "commander";
+import { runWrangler } from "../../deploy/wrangler.node.ts";
+import { shown } from "../../package/locations.node.ts";
+import { addWranglerFile } from "../../package/wrangler-file.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+
+/** Adds `wrangler`. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  program
+    .command("wrangler")
+    .description("run a command of wrangler for Meridian's Worker")
+    .argument("[words...]", "wrangler's command and options")
+    .allowUnknownOption()
+    .addHelpText(
+      "after",
+      `
+Examples:
+  npx meridian wrangler dev
+  npx meridian wrangler secret put ORIGIN_KEY
+  npx meridian wrangler -- rollback --help`,
+    )
+    .action(async (words: readonly string[]) => {
+      const written = addWranglerFile();
+      if (written !== undefined) terminal.err(`Wrote ${shown(written)}.`);
+      const { code } = await runWrangler(words, "show");
+      terminal.exit(code === 0 ? EXIT.done : EXIT.failed);
+    });
+}

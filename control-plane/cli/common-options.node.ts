@@ -1,0 +1,114 @@
+// The options of every command that calls the control API: the API's address and the token. Order for the address:
+// --api, MERIDIAN_API, the current run, the default port. For the token: --token, MERIDIAN_TOKEN, the local admin
+// token, which is never sent to another machine. **Decided: an empty variable is an error.** A CI system sets an empty
+// one for a missing secret: continuing without it would use another token or fail with a 401 that blames the token.
+// White space and quotes around a value are ignored. A service token of Cloudflare Access comes from two variables.
+
+import type { Command } from "commander";
+import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
+import { faultOfServiceToken, isTokenText } from "../client/cloudflare-access.ts";
+import { bareValue } from "../operations/bare-value.ts";
+import { ACCESS_VARIABLES, ApiClient, type FailedAnswer } from "../operations/client.node.ts";
+import { type CommandFailure, describeFailure, failureAsJson } from "../operations/failure.ts";
+import { EXIT, type ExitCode } from "./exit-codes.ts";
+import { readAdminToken, readRun } from "./local-run.node.ts";
+import type { Terminal } from "./terminal.node.ts";
+
+const DEFAULT_API = "http://127.0.0.1:8786";
+
+export interface CommonOptions {
+  readonly api?: string;
+  readonly token?: string;
+  readonly json?: boolean;
+}
+
+/** Adds `--api`, `--token` and `--json`. `json`: what that prints. */
+export const addCommonOptions = (command: Command, json = "one JSON object"): Command =>
+  command
+    .option("--api <url>", `the control API (default: MERIDIAN_API, else the local run's, ${DEFAULT_API})`)
+    .option("--token <token>", "API token (default: MERIDIAN_TOKEN, else .meridian/token for a local API)")
+    .option("--json", `print ${json} and nothing else on standard output`);
+
+/** A client for the given options and environment. An invalid address is a usage error. */
+export function connect(command: Command, options: CommonOptions, terminal: Terminal): ApiClient {
+  const usage = (message: string): never => command.error(`error: ${message}`);
+  const address = givenValue({ name: "--api", value: options.api }, "MERIDIAN_API", terminal, usage);
+  const api = address?.value ?? readRun(terminal.folder)?.control ?? DEFAULT_API;
+  if (!URL.canParse(api) || !/^https?:$/.test(new URL(api).protocol)) {
+    usage(`${address?.name ?? "run.json"} takes an http or https URL, not "${api}"`);
+  }
+  const { origin, hostname, username, password } = new URL(api);
+  if (username !== "" || password !== "") {
+    usage(`${address?.name ?? "run.json"} must not contain a user name or password: the API uses tokens (--token)`);
+  }
+  const token = givenValue({ name: "--token", value: options.token }, "MERIDIAN_TOKEN", terminal, usage);
+  if (token !== undefined && !isTokenText(token.value)) {
+    usage(`${token.name} contains characters that no token has: white space, or anything but visible ASCII`);
+  }
+  const variable = (name: string) => givenValue({ name, value: undefined }, name, terminal, usage)?.value;
+  const access = {
+    clientId: variable(ACCESS_VARIABLES.clientId),
+    clientSecret: variable(ACCESS_VARIABLES.clientSecret),
+  };
+  const fault = faultOfServiceToken(access, ACCESS_VARIABLES);
+  if (fault !== undefined) usage(fault);
+  const given = token?.value;
+  return new ApiClient(origin, given ?? (isLoopback(hostname) ? readAdminToken(terminal.folder) : undefined), access);
+}
+
+/** The bare value of an option or its variable, and which of the two it came from. Empty is a usage error. */
+function givenValue(
+  option: { readonly name: string; readonly value: string | undefined },
+  variable: string,
+  { environment }: Terminal,
+  usage: (message: string) => never,
+): { readonly name: string; readonly value: string } | undefined {
+  const name = option.value === undefined ? variable : option.name;
+  const written = option.value ?? environment[variable];
+  if (written === undefined) return undefined;
+  const value = bareValue(written);
+  if (value !== "") return { name, value };
+  return usage(`${name} is empty. Is a secret missing where it is set? Give it a value, or omit it`);
+}
+
+export { isLoopback };
+
+/** What a command prints, as JSON and for people, and its exit code. */
+export interface CommandResult {
+  readonly kind: "done";
+  readonly value: unknown;
+  readonly text: string;
+  readonly code: ExitCode;
+}
+
+export const done = (value: unknown, text: string, code: ExitCode = EXIT.done): CommandResult => ({
+  kind: "done",
+  value,
+  text,
+  code,
+});
+
+/** Calls the API, prints the result or why it failed, and sets the exit code. */
+export async function callApi(
+  command: Command,
+  terminal: Terminal,
+  call: (client: ApiClient) => Promise<CommandResult | FailedAnswer>,
+): Promise<void> {
+  const options = command.optsWithGlobals<CommonOptions>();
+  const client = connect(command, options, terminal);
+  try {
+    const result = await call(client);
+    if (result.kind === "failed") return fail(result.failure, options, terminal);
+    terminal.out(options.json ? JSON.stringify(result.value) : result.text);
+    terminal.exit(result.code);
+  } finally {
+    await client.close();
+  }
+}
+
+/** Reports why a command failed, on both streams if `--json` is set, and exits with 1. */
+export function fail(failure: CommandFailure, options: CommonOptions, terminal: Terminal): void {
+  if (options.json) terminal.out(JSON.stringify(failureAsJson(failure)));
+  for (const line of describeFailure(failure, options)) terminal.err(line);
+  terminal.exit(EXIT.failed);
+}

@@ -1,0 +1,167 @@
+// Reads the options of `meridian latency` into a request: what is measured, how, and what happens with the result.
+// Everything that can be wrong with the options is found here, before the first probe.
+
+import { access, constants, stat } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
+import type { Command } from "commander";
+import { parseSlowdownLimit, type SlowdownLimit } from "../latency/compare/gate.ts";
+import { readSavedRun, type SavedRun } from "../latency/compare/saved-run.node.ts";
+import { type ProbePlace, parsePlaces } from "../latency/places.ts";
+import type { GlobalpingOptions } from "../latency/probes/globalping.node.ts";
+import { requestPath } from "../latency/request-path.ts";
+import type { RunRecord } from "../local/state/state-files.ts";
+import { bareValue } from "../operations/bare-value.ts";
+import { type CommonOptions, isLoopback } from "./common-options.node.ts";
+import { readRun } from "./local-run.node.ts";
+import type { Terminal } from "./terminal.node.ts";
+
+/**
+ * Probes of Globalping for one run. Its API accepts 50 without an account, and 250 results an hour: a run uses two
+ * for each probe.
+ */
+const GLOBALPING_PROBES = 50;
+
+const DEFAULT_FRONT_DOOR = "http://127.0.0.1:8787";
+/** Enough for a table, and for a comparison of p90 between runs from five places. */
+const SAMPLES = { alone: 30, compared: 100 };
+
+export interface LatencyOptions extends CommonOptions {
+  readonly places?: string;
+  readonly samples?: number;
+  readonly path?: string;
+  readonly url?: string;
+  readonly direct?: string;
+  readonly html?: string;
+  readonly concurrency: number;
+  readonly rate?: number;
+  readonly save?: string;
+  readonly compare?: string;
+  readonly failIf?: readonly string[];
+  readonly probes?: "globalping";
+}
+
+export interface LatencyRequest {
+  readonly url: URL;
+  readonly direct?: URL;
+  readonly path: string;
+  /** The places that the user named. */
+  readonly places?: readonly ProbePlace[];
+  /** The local run, if it is measured. */
+  readonly run?: RunRecord;
+  readonly samples: number;
+  readonly baseline?: SavedRun;
+  readonly limits: readonly SlowdownLimit[];
+  readonly options: LatencyOptions;
+  /** Ends the command with a message and the exit code for bad usage. */
+  readonly usage: (message: string) => never;
+}
+
+/** The request, or a usage error. Throws if the saved run cannot be read. */
+export async function readLatencyRequest(command: Command, terminal: Terminal): Promise<LatencyRequest> {
+  const options = command.optsWithGlobals<LatencyOptions>();
+  const usage = (message: string): never => command.error(`error: ${message}`);
+  const run = readRun(terminal.folder);
+  const url = readUrl(options.url ?? run?.frontDoor ?? DEFAULT_FRONT_DOOR, "--url", usage);
+  const isRun = run !== undefined && url.origin === new URL(run.frontDoor).origin;
+  const directText = options.direct ?? (isRun ? run.direct : undefined);
+  const direct = directText === undefined ? undefined : readUrl(directText, "--direct", usage);
+  const pathText = options.path ?? `${url.pathname}${url.search}`;
+  const path = requestPath(pathText) ?? usage(`--path begins with / and has no # or control character: "${pathText}"`);
+  for (const [option, address] of [
+    ["--url", url],
+    ["--direct", direct],
+  ] as const) {
+    const own = address === undefined ? "/" : requestPath(`${address.pathname}${address.search}`);
+    if (own !== "/" && own !== path)
+      usage(`${option} has the path ${own}, but ${path} would be measured: give one path, in --path`);
+  }
+  if (command.getOptionValueSource("concurrency") === "cli" && (options.rate ?? options.probes) !== undefined) {
+    usage("--concurrency cannot be used with --rate or --probes");
+  }
+  if (options.html !== undefined && options.save !== undefined && resolve(options.html) === resolve(options.save)) {
+    usage("--html and --save need a file each");
+  }
+  const named = options.places === undefined ? undefined : parsePlaces(options.places);
+  if (named?.kind === "invalid") return usage(named.detail);
+  if (options.failIf !== undefined && options.compare === undefined) {
+    usage("--fail-if compares with an earlier run: name its file with --compare FILE");
+  }
+  const limits = (options.failIf ?? []).map(
+    (text) =>
+      parseSlowdownLimit(text) ??
+      usage(`--fail-if takes a percentile and how much slower it may become, as in p90+10% or warm:p50+5ms: "${text}"`),
+  );
+  await mustBeWritable("--html", options.html, usage);
+  await mustBeWritable("--save", options.save, usage);
+  const isCompared = options.save !== undefined || options.compare !== undefined;
+  return {
+    url,
+    direct,
+    path,
+    places: named?.places,
+    run: isRun ? run : undefined,
+    samples: options.samples ?? (isCompared ? SAMPLES.compared : SAMPLES.alone),
+    baseline: options.compare === undefined ? undefined : await readSavedRun(options.compare),
+    limits,
+    options,
+    usage,
+  };
+}
+
+/** The percentiles that a comparison shows: p50, p90, and those with a limit. */
+export const comparedPercentiles = (limits: readonly SlowdownLimit[]): number[] =>
+  [...new Set([50, 90, ...limits.map(({ percentile }) => percentile)])].sort((a, b) => a - b);
+
+/** A measurement takes minutes, so its files are checked before it and not after. */
+async function mustBeWritable(
+  option: string,
+  file: string | undefined,
+  usage: (message: string) => never,
+): Promise<void> {
+  if (file === undefined) return;
+  const found = await stat(file).catch(() => undefined);
+  if (found?.isDirectory()) usage(`${option} takes a file, and ${file} is a folder`);
+  await access(found === undefined ? dirname(file) : file, constants.W_OK).catch(({ code }: NodeJS.ErrnoException) =>
+    usage(`${option} cannot write ${file} (${code})`),
+  );
+}
+
+function readUrl(text: string, option: string, usage: (message: string) => never): URL {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (!url || !/^https?:$/.test(url.protocol)) return usage(`${option} takes an http or https URL, not "${text}"`);
+  return url;
+}
+
+/** One large country near each part of the world. */
+const COUNTRIES = "US,BR,DE,ZA,IN,JP,AU";
+/** Enough for a median, and few enough for several runs an hour without an account. */
+const PROBES_PER_PLACE = 5;
+
+/** What `--probes globalping` measures: a public address, countries, and few probes. Else a usage error. */
+export function readGlobalping(
+  { url, path, places, options, usage }: LatencyRequest,
+  { environment }: Terminal,
+): Omit<GlobalpingOptions, "clock"> {
+  if (isLoopback(url.hostname)) usage("--probes needs a public address: --url URL");
+  if (options.direct !== undefined || options.rate !== undefined)
+    usage("--probes cannot be used with --direct or --rate");
+  const standard = parsePlaces(COUNTRIES);
+  const chosen = places ?? (standard.kind === "places" ? standard.places : []);
+  const countries = chosen.map((place) => {
+    const { from = "" } = place;
+    return /^[A-Z]{2}$/.test(from) ? { ...place, from } : usage(`--probes takes countries only, such as JP: "${from}"`);
+  });
+  const probesPerPlace = options.samples ?? PROBES_PER_PLACE;
+  if (countries.length * probesPerPlace > GLOBALPING_PROBES) {
+    usage(`--probes uses at most ${GLOBALPING_PROBES} probes: give fewer --places or --samples`);
+  }
+  // CI sets an empty variable for a missing secret, and a run needs no account.
+  const token = bareValue(environment.GLOBALPING_TOKEN ?? "") || undefined;
+  return {
+    api: environment.GLOBALPING_API ?? "https://api.globalping.io",
+    token,
+    url: new URL(`${url.origin}${path}`),
+    places: countries,
+    probesPerPlace,
+  };
+}

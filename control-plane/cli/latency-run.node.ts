@@ -1,0 +1,207 @@
+// One run of `meridian latency`: looks at the target, measures, writes the files that were requested, adds the run to
+// the history, and prints the table and the comparison. Returns the exit code.
+
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
+import { isRegionId, REGION_IDS, REGIONS } from "../../config/runtime/world/regions.ts";
+import { ROUTES } from "../api/routes.ts";
+import { processClock } from "../latency/clock.node.ts";
+import { compareRuns } from "../latency/compare/compare.ts";
+import { exceeding, isChecked, isMachineToBlame } from "../latency/compare/gate.ts";
+import { historyLine } from "../latency/history/history.ts";
+import { appendToHistory } from "../latency/history/history-file.node.ts";
+import { type MeasureOptions, measure } from "../latency/measure.node.ts";
+import { completeness } from "../latency/notes.ts";
+import { HERE, PLACE_OF_REGION, type ProbePlace } from "../latency/places.ts";
+import { measureByGlobalping } from "../latency/probes/globalping.node.ts";
+import type { LatencyReport } from "../latency/report.ts";
+import { inspectTarget } from "../latency/target.node.ts";
+import type { RunRecord } from "../local/state/state-files.ts";
+import type { ApiClient } from "../operations/client.node.ts";
+import { EXIT, type ExitCode } from "./exit-codes.ts";
+import { comparedPercentiles, type LatencyRequest, readGlobalping } from "./latency-request.node.ts";
+import { findStateFolder } from "./local-run.node.ts";
+import type { Terminal } from "./terminal.node.ts";
+import { busierText, comparisonText, slowdownText } from "./text/comparison-text.node.ts";
+import { latencyText } from "./text/latency-text.node.ts";
+import { progressBar } from "./text/progress-bar.node.ts";
+import { shellWord } from "./text/shell-word.ts";
+import { describeTargetFault } from "./text/target-fault.node.ts";
+
+/** The history's file of the installation nearest to `folder`. */
+export const historyFile = (folder: string): string => join(findStateFolder(folder), "latency.jsonl");
+
+/** Measures once. `client` looks up where named places are. */
+export async function runLatency(request: LatencyRequest, client: ApiClient, terminal: Terminal): Promise<ExitCode> {
+  const { url, path, run, options } = request;
+  const refuse = (code: string, detail: string, exit: ExitCode): ExitCode => {
+    if (options.json) terminal.out(JSON.stringify({ error: { code, detail } }));
+    terminal.err(detail);
+    return exit;
+  };
+  if (options.probes === "globalping") {
+    const measured = await measureByGlobalping({ ...readGlobalping(request, terminal), clock: processClock() });
+    if (measured.kind === "refused") return refuse("globalping", measured.detail, EXIT.failed);
+    return conclude(measured.report, request, terminal, refuse);
+  }
+  const target = await inspectTarget(url.origin, path);
+  if (target.kind === "unusable") {
+    const fault = describeTargetFault(new URL(`${url.origin}${path}`), target.failure);
+    return refuse(fault.code, fault.detail, fault.exit);
+  }
+  // A local run accepts places even if it has a single region, which looks like one that does not.
+  const clients = run === undefined ? target.kind : "placed";
+  if (clients === "here" && request.places) {
+    const detail = `${url.origin} does not accept a place that a client names: omit --places to measure from here.`;
+    return refuse("not-placed", detail, EXIT.failed);
+  }
+  const places = clients === "here" ? [HERE] : await locate(request.places ?? defaultPlaces(run), url, client);
+
+  const report = await measureWatched(
+    {
+      origin: url.origin,
+      directOrigin: request.direct?.origin,
+      path,
+      places,
+      clients,
+      samples: request.samples,
+      concurrency: options.concurrency,
+      perSecond: options.rate,
+    },
+    terminal,
+  );
+  return conclude({ ...report, notes: [...report.notes, ...notesOnOrigin(run)] }, request, terminal, refuse);
+}
+
+/** What the times of a local run assume about its origin's distance. */
+function notesOnOrigin(run: RunRecord | undefined): string[] {
+  const { hostname, assumedIn } = run?.distantOrigin ?? {};
+  const notes: string[] = [];
+  if (assumedIn !== undefined && isRegionId(assumedIn)) {
+    const change =
+      run?.startedFrom?.originUrls === undefined
+        ? 'give the origin a place in the configuration, such as place: "weur", and start Meridian again'
+        : 'put its url and a place, such as place: "weur", into the configuration, and start Meridian without --origin';
+    notes.push(
+      `The origin has no place, so this run assumes it in ${REGIONS[assumedIn].city} (${assumedIn}), with its shield. ` +
+        `If it runs elsewhere, ${change}.`,
+    );
+  }
+  if (hostname !== undefined && !isLoopback(hostname)) {
+    notes.push(`Cold and direct times include this machine's real distance to ${hostname}, besides the emulated one.`);
+  }
+  return notes;
+}
+
+/** Writes and prints a report, and compares it with the earlier run. */
+async function conclude(
+  report: LatencyReport,
+  request: LatencyRequest,
+  terminal: Terminal,
+  refuse: (code: string, detail: string, exit: ExitCode) => ExitCode,
+): Promise<ExitCode> {
+  const { options, baseline, limits } = request;
+  const complete = completeness(report.places);
+  if (complete === "none") return refuse("no-answers", `No probe was answered. ${report.notes[0] ?? ""}`, EXIT.failed);
+  await writeFiles(report, request, terminal);
+  const isInHistory = await addToHistory(report, terminal);
+
+  const comparison = baseline && compareRuns(baseline, report, comparedPercentiles(limits));
+  if (options.json) {
+    terminal.out(JSON.stringify(comparison === undefined ? report : { ...report, comparison }));
+  } else {
+    terminal.out(latencyText(report, terminal));
+    if (comparison) {
+      const where = baseline.url === report.url ? "" : ` at another address, ${baseline.url}`;
+      const before = `${options.compare}, measured ${new Date(baseline.startedAt).toISOString()}${where}`;
+      terminal.out(`\n${comparisonText(comparison, before, terminal)}`);
+    }
+  }
+  if (baseline && comparison) {
+    const slower = limits.flatMap((limit) => {
+      const changes = exceeding(comparison, limit);
+      return changes.length === 0 ? [] : [slowdownText(limit, changes)];
+    });
+    for (const line of slower) terminal.err(line);
+    if (slower.length > 0 && isMachineToBlame(baseline, report)) {
+      terminal.err(busierText(baseline.machineBusy, report.machineBusy));
+      return EXIT.partial;
+    }
+    if (slower.length > 0) return EXIT.slower;
+    const unchecked = limits.find((limit) => !isChecked(comparison, limit));
+    if (unchecked !== undefined) {
+      terminal.err(
+        `${unchecked.text} could not be checked everywhere: the runs have different places, or too few responses.`,
+      );
+      return EXIT.partial;
+    }
+  }
+  return complete === "all" && isInHistory ? EXIT.done : EXIT.partial;
+}
+
+/** Measures, with a progress bar while a person watches. */
+async function measureWatched(options: Omit<MeasureOptions, "onProgress">, terminal: Terminal): Promise<LatencyReport> {
+  const bar = terminal.watched ? progressBar("measuring") : undefined;
+  let started = false;
+  const report = await measure({
+    ...options,
+    onProgress: (done, total) => {
+      if (!started) bar?.start(total, 0);
+      started = true;
+      bar?.setTotal(total);
+      bar?.update(done);
+    },
+  });
+  bar?.stop();
+  return report;
+}
+
+async function writeFiles(report: LatencyReport, { options }: LatencyRequest, terminal: Terminal): Promise<void> {
+  if (options.html !== undefined) {
+    // Imported here only: it loads a bundler, which no other command should wait for.
+    const { reportHtml } = await import("../latency/report-html.node.ts");
+    await writeFile(options.html, await reportHtml(report));
+    terminal.err(`Wrote ${options.html}.`);
+  }
+  if (options.save !== undefined) {
+    await writeFile(options.save, `${JSON.stringify(report)}\n`);
+    terminal.err(
+      `Saved this run in ${options.save}. To compare a later one, add to the same command: --compare ${shellWord(options.save)}`,
+    );
+  }
+}
+
+/** Returns whether the run was added. The measurement itself is shown either way. */
+async function addToHistory(report: LatencyReport, terminal: Terminal): Promise<boolean> {
+  const file = historyFile(terminal.folder);
+  try {
+    await appendToHistory(file, historyLine(report));
+    return true;
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    terminal.err(`This run is missing in the history: ${file} cannot be written (${code ?? message}).`);
+    return false;
+  }
+}
+
+const defaultPlaces = (run: RunRecord | undefined): ProbePlace[] =>
+  REGION_IDS.filter((id) => run === undefined || run.regions[id] !== undefined).map((id) => PLACE_OF_REGION[id]);
+
+/**
+ * Looks up coordinates of places given by country or address, as the deployment's `explain` reports them. Without
+ * an answer they stay unknown, and the map omits them.
+ */
+async function locate(places: readonly ProbePlace[], url: URL, client: ApiClient): Promise<ProbePlace[]> {
+  const located: ProbePlace[] = [];
+  for (const place of places) {
+    if (place.place !== undefined || place.from === undefined) {
+      located.push(place);
+      continue;
+    }
+    const answer = await client.ask(ROUTES.explain, { query: { url: url.origin, from: place.from } });
+    const isLocated = answer.kind === "answer" && answer.value.client.source !== "region";
+    located.push(isLocated ? { ...place, place: answer.value.client.coordinates } : place);
+  }
+  return located;
+}

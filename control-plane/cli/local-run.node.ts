@@ -1,0 +1,108 @@
+// Reads a local installation: the folder `.meridian`, searched from the working folder upward and then in the project
+// itself, with its admin token and the record of the current run. A damaged file is an error that says what to do:
+// using another run's address or no token would mislead.
+
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { readTextLeniently } from "../../config/runtime/read-text.node.ts";
+import { isTokenText } from "../client/cloudflare-access.ts";
+import type { LauncherAnswer, RegionStatus } from "../local/admin.node.ts";
+import { askLauncher, beginExperiment } from "../local/ask-launcher.node.ts";
+import { describeFileFault, type FileFault } from "../local/state/file-faults.ts";
+import { judgeRun, type RunRecord } from "../local/state/state-files.ts";
+import { bareValue } from "../operations/bare-value.ts";
+import { PROJECT, upwardFrom } from "../package/locations.node.ts";
+
+/** The nearest `.meridian` at or above `folder`, else the project's own, which may not exist yet. */
+export function findStateFolder(folder: string): string {
+  const candidates = upwardFrom(folder).map((current) => join(current, ".meridian"));
+  return candidates.find(existsSync) ?? PROJECT.state;
+}
+
+/** The admin token of the installation nearest to `folder`; undefined before its first start. */
+export const readAdminToken = (folder: string): string | undefined => tokenIn(findStateFolder(folder));
+
+/** The current run, or one whose launcher was killed; undefined if there is none. */
+export const readRun = (folder: string): RunRecord | undefined => runIn(findStateFolder(folder));
+
+function tokenIn(stateFolder: string): string | undefined {
+  const file = join(stateFolder, "token");
+  const text = readIfThere(file);
+  if (text === undefined) return undefined;
+  const token = bareValue(text);
+  if (isTokenText(token)) return token;
+  const fault = token === "" ? "is empty" : "contains characters that no token has";
+  throw new Error(`${file} ${fault}: restart Meridian (npx meridian up), which creates a new one, or give --token`);
+}
+
+/** The run whose state is in this folder, like `readRun`. */
+export function runIn(stateFolder: string): RunRecord | undefined {
+  const file = join(stateFolder, "run.json");
+  const json = readIfThere(file);
+  if (json === undefined) return undefined;
+  const found = judgeRun(json);
+  if (found.kind === "good") return found.value;
+  if (found.kind === "refused") throw new Error(`${file}: ${found.detail}, or give the API's address: --api URL`);
+  throw new Error(
+    `${file} is ${found.kind === "empty" ? "empty" : `damaged (${found.detail})`}. ` +
+      "Restart Meridian (npx meridian up), which replaces it, or give the API's address: --api URL",
+  );
+}
+
+/**
+ * A URL for the API at `api`: `/path` is short for a URL at the front door of the local run. All other text is returned
+ * unchanged.
+ */
+export function siteUrl(text: string, api: string, folder: string): string {
+  return /^\/(?!\/)/.test(text) ? `${localSite(api, folder) ?? ""}${text}` : text;
+}
+
+/** The front door of the local run; undefined if `api` is not that run's. */
+export function localSite(api: string, folder: string): string | undefined {
+  const run = readRun(folder);
+  return run?.control === api ? run.frontDoor : undefined;
+}
+
+/** A run that is active, and its launcher. */
+export interface LocalRun {
+  readonly run: RunRecord;
+  /** Rejects with a message for the user. */
+  readonly ask: (method: "GET" | "POST", path: string) => Promise<LauncherAnswer>;
+  /** Gives the run the timeouts of a deployment, until the returned function is called. */
+  readonly beginExperiment: () => Promise<() => void>;
+}
+
+/** The run whose state is in this folder. Throws, with advice, if it is not ready. */
+export function localRun(stateFolder: string): LocalRun {
+  const run = runIn(stateFolder);
+  if (run === undefined) throw new Error("Meridian is not running here: start it with npx meridian up");
+  const { admin } = run;
+  if (admin === undefined) throw new Error("Meridian is still starting: try again once it is ready");
+  const token = tokenIn(stateFolder);
+  return {
+    run,
+    ask: (method, path) => askLauncher({ admin, token }, method, path),
+    beginExperiment: () => beginExperiment({ admin, token }),
+  };
+}
+
+/** The processes and links behind `api`; undefined if that is not a run of this installation. */
+export async function localRegions(folder: string, api: string): Promise<readonly RegionStatus[] | undefined> {
+  try {
+    const { run, ask } = localRun(findStateFolder(folder));
+    return run.control === api ? (await ask("GET", "/regions")).regions : undefined;
+  } catch {
+    // Supplementary: the rest is valid without it.
+    return undefined;
+  }
+}
+
+function readIfThere(file: string): string | undefined {
+  try {
+    return readTextLeniently(file);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    const words = describeFileFault({ ...(error as FileFault), path: file });
+    throw words === undefined ? error : new Error(words);
+  }
+}

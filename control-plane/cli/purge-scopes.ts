@@ -1,0 +1,117 @@
+// Collects a purge's scopes from its options and its list. An argument is one item, like a table's cell.
+
+import type { ScopeFields } from "../lists/batches.ts";
+import { BEGINNING, type Item } from "../lists/items.ts";
+import { whyNoItems } from "../lists/lines.ts";
+import { type Listed, ListScopes, mayHavePaths, quoted, refusal } from "../lists/scopes.ts";
+import { itemsOfValue } from "../lists/values.ts";
+import { parseTagScope } from "../purge/scope.ts";
+
+/** The scope options of `meridian purge`. */
+export interface ScopeOptions {
+  readonly url?: readonly string[];
+  readonly prefix?: readonly string[];
+  readonly tag?: readonly string[];
+  readonly host?: readonly string[];
+  readonly everything?: boolean;
+  /** No scope, but it takes the arguments after it. */
+  readonly notEtag?: readonly string[];
+}
+
+export type GatheredScopes =
+  | { readonly kind: "scopes"; readonly scopes: readonly Listed[]; readonly warnings: readonly string[] }
+  /** `code`: the API's, if it would refuse the same. */
+  | { readonly kind: "invalid"; readonly detail: string; readonly code: "usage" | "invalid-body" };
+
+const invalid = (detail: string): GatheredScopes => ({ kind: "invalid", detail, code: "usage" });
+
+/** The scopes of a command's arguments, with all their readings. `whole` completes a path. */
+export function scopesOfArguments(
+  texts: readonly string[],
+  usual: "url" | "prefix",
+  whole: (text: string) => string,
+): GatheredScopes {
+  const [scopes, warnings]: [Listed[], string[]] = [[], []];
+  for (const text of texts) {
+    const place = { line: 1, written: text };
+    const own = new ListScopes({ site: (mayHavePaths(text) && whole("/").slice(0, -1)) || undefined });
+    const items = itemsOfValue(text, usual)?.map(withRowsUrl);
+    const read = items === undefined ? refusal(place, whyNoItems(text)) : (own.add(place, items) ?? own.list);
+    if (read.kind === "invalid") return { ...read, detail: `${quoted(text)}: ${read.why}`, code: "invalid-body" };
+    for (const { line: _, ...scope } of read.scopes) scopes.push(scope);
+    for (const { why } of read.warnings) warnings.push(`${quoted(text)}: ${why}`);
+  }
+  return { kind: "scopes", scopes, warnings };
+}
+
+/** `xargs` may pass a report's whole row, so a purge also takes the URL before its numbers. */
+function withRowsUrl(item: Item): Item {
+  const urls = (item.kind === "url" && /^[^{[]*?(?=[,;|]\d)/.exec(item.text)) || [];
+  return { ...item, rivals: [...(item.rivals ?? []), ...urls] };
+}
+
+/**
+ * An option takes all words after it, so in `--tag prices URL` the URL arrives as a tag. It stays one, because some sites
+ * tag pages with their paths, and is purged as a URL too.
+ */
+function urlsAfter(option: string, values: readonly string[], whole: (text: string) => string): StrayUrl[] {
+  return values
+    .slice(1)
+    .filter((text) => BEGINNING.test(text))
+    .map((text) => {
+      const read = scopesOfArguments([text], "url", whole);
+      if (read.kind === "invalid")
+        return { text, scopes: [], warning: `only a value of ${option}, and not purged as a URL: ${read.detail}` };
+      const warning = `${quoted(text)} follows ${option}, and is purged as a URL too. Write URLs before the options`;
+      return { text, scopes: read.scopes, warning };
+    });
+}
+
+interface StrayUrl {
+  readonly text: string;
+  readonly scopes: readonly Listed[];
+  readonly warning: string;
+}
+
+/** Merges options and list; there are no scopes with `--everything`. `whole` completes a path. */
+export function gatherScopes(
+  { url = [], prefix = [], tag = [], host = [], everything = false, notEtag = [] }: ScopeOptions,
+  listed: readonly Listed[] | undefined,
+  whole: (text: string) => string,
+): GatheredScopes {
+  const [urls, prefixes] = [scopesOfArguments(url, "url", whole), scopesOfArguments(prefix, "prefix", whole)];
+  if (urls.kind === "invalid") return urls;
+  if (prefixes.kind === "invalid") return prefixes;
+  const strays = [...urlsAfter("--tag", tag, whole), ...urlsAfter("--not-etag", everything ? [] : notEtag, whole)];
+  const taken = new Set(strays.filter(({ scopes }) => scopes.length > 0).map(({ text }) => text));
+  // A URL with a comma cannot be a tag, and the API would refuse the whole purge for it.
+  const tags = tag.filter((text) => !taken.has(text) || parseTagScope(text).kind === "scope");
+  const scopes: Listed[] = [
+    ...[urls, ...strays, prefixes].flatMap((one) => one.scopes).map(({ kind, value }) => ({ kind, value })),
+    ...tags.map((value) => ({ kind: "tag", value }) as const),
+    ...host.map((value) => ({ kind: "host", value }) as const),
+    ...(listed ?? []),
+  ];
+  if (everything && scopes.length > 0) return invalid("--everything includes all other scopes: use it alone");
+  const warnings = [...urls.warnings, ...prefixes.warnings, ...strays.map(({ warning }) => warning)];
+  if (everything || scopes.length > 0) return { kind: "scopes", scopes, warnings };
+  if (listed !== undefined) return invalid("the list is empty, so nothing was purged");
+  return invalid(
+    "give URLs, --prefix, --tag, --host or --everything, or a list with --file FILE (- is standard input)",
+  );
+}
+
+/** `2 URLs, tag release-7`: a purge's scopes on one line. */
+export function describeScopes(scopes: ScopeFields & { readonly everything?: boolean }): string {
+  if (scopes.everything) return "everything";
+  const part = (values: readonly string[], one: string, many: string): string[] => {
+    if (values.length === 0) return [];
+    return [values.length === 1 ? `${one} ${values[0]}` : `${values.length} ${many}`];
+  };
+  return [
+    ...part(scopes.urls, "URL", "URLs"),
+    ...part(scopes.prefixes, "prefix", "prefixes"),
+    ...part(scopes.tags, "tag", "tags"),
+    ...part(scopes.hosts, "host", "hosts"),
+  ].join(", ");
+}

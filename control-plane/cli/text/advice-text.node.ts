@@ -1,0 +1,16 @@
+// The section "What to do" of a command's output: the advisor's advice, and the remedies that are the same on every site.
+
+import { type Advice, adviceLines } from "../../../config/runtime/advice.ts";
+import type { Terminal } from "../terminal.node.ts";
+import { withOwnColoursOnly } from "./colours.node.ts";
+
+/** Its lines, after an empty one; none if there is nothing to do. */
+export function whatToDo(
+  advice: readonly Advice[] | undefined,
+  remedies: readonly string[],
+  { colours }: Pick<Terminal, "colours">,
+): string[] {
+  const tried = adviceLines(advice ?? []).map((line) => (/^\S/.test(line) ? colours.bold(line) : line));
+  const lines = [...tried, ...(tried.length > 0 && remedies.length > 0 ? [""] : []), ...remedies];
+  return lines.length === 0 ? [] : ["", "What to do:", ...lines.map((line) => line && withOwnColoursOnly(`  ${line}`))];
+}

@@ -1,0 +1,78 @@
+// Formats the comparison of two latency runs: each series' percentiles before and now, with the interval of the change.
+
+import { millis } from "../../../config/runtime/units.ts";
+import type { QuantileChange, RunComparison } from "../../latency/compare/compare.ts";
+import type { SlowdownLimit } from "../../latency/compare/gate.ts";
+import { formatMillis } from "../../latency/text.ts";
+import type { Terminal } from "../terminal.node.ts";
+import { drawTable, right } from "./table.node.ts";
+
+/** `before` describes the earlier run: a file and its date. */
+export function comparisonText({ changes, lost }: RunComparison, before: string, terminal: Terminal): string {
+  const { colours } = terminal;
+  if (changes.length === 0) return `Nothing can be compared with ${before}: the runs have no place in common.`;
+  const table = drawTable(
+    ["PLACE", "", "", right("BEFORE"), right("NOW"), right("CHANGE"), "BETWEEN"],
+    changes.map((change, index) => {
+      const previous = changes[index - 1];
+      const isNewPlace = change.place !== previous?.place;
+      const paint = { slower: colours.red, faster: colours.green, unclear: (text: string) => text }[change.verdict];
+      return [
+        isNewPlace ? colours.bold(change.place) : "",
+        isNewPlace || change.kind !== previous?.kind ? change.kind : "",
+        `p${change.percentile}`,
+        formatMillis(millis(change.before)),
+        formatMillis(millis(change.after)),
+        paint(percent(change.after / change.before)),
+        `${rangeOf(change)}${change.verdict === "unclear" ? "" : paint(`  ${change.verdict}`)}`,
+      ];
+    }),
+    terminal,
+  );
+  return [
+    `Compared with ${before}:`,
+    "",
+    table,
+    "",
+    ...summaryOf(changes),
+    ...lost.map(({ place, kind }) => colours.yellow(`Note: ${place} ${kind} has no times in this run.`)),
+  ].join("\n");
+}
+
+function summaryOf(changes: readonly QuantileChange[]): string[] {
+  // Without any range a great change would look the same as none.
+  if (changes.every(({ least, most }) => least === null && most === null)) {
+    return ["The runs have too few samples to tell a change from chance: measure both with more (--samples)."];
+  }
+  const clear = changes.filter(({ verdict }) => verdict !== "unclear").length;
+  return [
+    clear === 0 ? "No clear change." : `${clear} of ${changes.length} changes are clear.`,
+    "All true changes are within their ranges with a probability of 95 %, if nothing but chance differs between the runs.",
+  ];
+}
+
+/** `-3 % to +12 %`; a missing end is `?`. */
+function rangeOf({ least, most }: QuantileChange): string {
+  const [from, to] = [least, most].map((end) => (end === null ? "?" : percent(end.after / end.before)));
+  return `${from} to ${to}`;
+}
+
+/** The ratio 1.12 as `+12 %`. */
+export function percent(ratio: number): string {
+  const change = Math.round((ratio - 1) * 100);
+  return `${change > 0 ? "+" : ""}${change} %`;
+}
+
+/** Why the gate fails: the limit, and what exceeds it. */
+export const slowdownText = ({ text }: SlowdownLimit, changes: readonly QuantileChange[]): string =>
+  `Slower than ${text} allows: ${changes
+    .map(({ place, kind, percentile, before, after }) => {
+      const times = `${formatMillis(millis(before))} to ${formatMillis(millis(after))} ms`;
+      return `${place} ${kind} p${percentile} (${times})`;
+    })
+    .join(", ")}.`;
+
+/** Why a slowdown proves nothing: the measuring machine was busier. Both are shares of its processors. */
+export const busierText = (before: number, after: number): string =>
+  `This machine's processors were ${Math.round(after * 100)} % busy, and ${Math.round(before * 100)} % before, which may be the ` +
+  "reason. Measure again while it has less to do.";

@@ -1,0 +1,124 @@
+// Formats versions of the configuration: what a file would change, how a change spreads, and the history.
+
+import type { ConfigState, Preview } from "../../api/rollout/schemas.ts";
+import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
+import type { Difference } from "../../operations/config-differences.ts";
+import type { Unapplied } from "../../operations/settings-file.node.ts";
+import type { Terminal } from "../terminal.node.ts";
+import { formatShare } from "./measures.ts";
+import { drawTable } from "./table.node.ts";
+
+/** Differences that `config diff` prints, and characters of each value: a list of redirects may have megabytes. */
+const SHOWN_DIFFERENCES = 500;
+const DIFFERENCE_CHARACTERS = 4_096;
+
+type Colours = Pick<Terminal, "colours">;
+
+export function differencesText(version: string, found: readonly Difference[], { colours }: Colours): string {
+  if (found.length === 0) return `No differences from version ${version}, which the regions use.`;
+  const cut = (text: string): string =>
+    text.length <= DIFFERENCE_CHARACTERS ? text : `${text.slice(0, DIFFERENCE_CHARACTERS)}... (--json has all of it)`;
+  const side = (sign: string, value: unknown): string[] =>
+    value === undefined ? [] : [`  ${sign} ${cut(JSON.stringify(value))}`];
+  const lines = found
+    .slice(0, SHOWN_DIFFERENCES)
+    .flatMap(({ path, from, to }) => [
+      colours.bold(path),
+      ...side("-", from).map(colours.red),
+      ...side("+", to).map(colours.green),
+    ]);
+  const more = found.length - SHOWN_DIFFERENCES;
+  return [...lines, ...(more > 0 ? [`${more} more differences: --json lists all.`] : [])].join("\n");
+}
+
+/** A line for each kind of setting that a file has, and that no version changes. */
+export function unappliedText({ needsDeployment, notCompared }: Unapplied): string[] {
+  const remedy = "a deployment, or a restart of the local run";
+  return [
+    needsDeployment && `The file differs from the running CDN in ${needsDeployment.join(", ")}. That needs ${remedy}.`,
+    notCompared &&
+      `This CDN has an earlier release, so these were not compared: ${notCompared.join(", ")}. ` +
+        `A change of them needs ${remedy}.`,
+  ].filter((line) => line !== undefined);
+}
+
+export function previewText({ checked, changed }: Preview, terminal: Colours): string {
+  if (checked === 0) return "There have been no requests in the last minutes: name URLs with --urls FILE.";
+  const count = `${changed.length} of ${checked} URLs would change.`;
+  if (changed.length === 0) return count;
+  const rows = changed.flatMap(({ url, changes }) => changes.map(({ of, from, to }) => [url, of, from, to]));
+  return `${drawTable(["URL", "WHAT", "FROM", "TO"], rows, terminal)}\n\n${count}`;
+}
+
+/** How far a change is, in one line. */
+export function progressText({ trial, regions, version, versions, changes }: ConfigState): string {
+  if (trial !== undefined) {
+    const { counted } = trial;
+    const start = `${trial.region} tries ${trial.version} for ${trial.seconds} s`;
+    const lost = regions.find(({ region, state }) => region === trial.region && state === "unreachable");
+    if (lost !== undefined) return `${start}, but ${lost.reason}`;
+    if (counted === undefined) return start;
+    const { region, others } = counted;
+    if (region.requests === 0) {
+      const remedy = "Without traffic: npx meridian config rollback, then config apply --canary none";
+      return `${start}: no requests yet, and it needs ${ROLLOUT_LIMITS.trialRequests}. ${remedy}`;
+    }
+    const errors = (ratio: number | null): string => (ratio === null ? "no requests" : `${formatShare(ratio)} errors`);
+    return `${start}: ${region.requests} requests, ${errors(region.errorRatio)}; other regions: ${errors(others.errorRatio)}`;
+  }
+  const changing = regions.filter(({ state }) => state === "changing").map(({ region }) => region);
+  const inForceAt = regions.flatMap((region) => region.inForceAt ?? []).sort();
+  const at = `${inForceAt.at(-1)?.slice(11, 19)} UTC`;
+  if (changing.length > 0) {
+    const start = `${changing.join(" ")} ${changing.length === 1 ? "changes" : "change"} to ${version}`;
+    return inForceAt.length === 0 ? start : `${start}, which all requests will use from ${at} on`;
+  }
+  const [last] = changes;
+  const isRolledBack =
+    last?.reason !== undefined && last.version !== changes[1]?.version && changes[1]?.isTrial === true;
+  const comment = versions.find(({ id }) => id === version)?.comment;
+  const named = comment === undefined ? version : `${version} (${comment})`;
+  const without = regions.filter(({ state }) => state !== "in-force");
+  return [
+    isRolledBack
+      ? `Rolled back to ${version}: ${last.region} tried ${changes[1]?.version}, but ${last.reason}`
+      : `Every region uses ${named}${inForceAt.length === 0 ? "" : ` for all requests since ${at}`}${without.length === 0 ? "" : ", except:"}`,
+    ...without.map(({ region, state, reason }) => {
+      const later = state === "unreachable" ? "; it follows once it is back" : "";
+      return `  ${region}: ${reason}${later}`;
+    }),
+  ].join("\n");
+}
+
+export function historyText(state: ConfigState, terminal: Colours): string {
+  const { versions, changes, version } = state;
+  const present = progressText({ ...state, changes: [] });
+  if (versions.length === 0) return `${present}, the compiled configuration. No other version was applied.`;
+  const minute = (at: string): string => `${at.slice(0, 10)} ${at.slice(11, 19)}`;
+  return [
+    present,
+    "",
+    drawTable(
+      ["VERSION", "WRITTEN (UTC)", "BY", "MADE FROM", "COMMENT"],
+      versions.map(({ id, at, by, replaces, comment = "" }) => [
+        id === version ? terminal.colours.bold(id) : id,
+        minute(at),
+        by,
+        replaces,
+        comment,
+      ]),
+      terminal,
+    ),
+    "",
+    drawTable(
+      ["FROM (UTC)", "REGION", "USED", "BECAUSE"],
+      changes.map(({ at, region, version: used, by, reason, isTrial }) => [
+        minute(at),
+        region,
+        used,
+        reason ?? (isTrial ? `${by} had it tried` : `${by} applied it`),
+      ]),
+      terminal,
+    ),
+  ].join("\n");
+}

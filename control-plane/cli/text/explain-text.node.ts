@@ -1,0 +1,234 @@
+// Formats an explanation: from the client's place to the edge, the region, the shard, the shield and the origin, then the cache
+// key and the rules that apply. It computes nothing: the edge has.
+
+import type { Advice } from "../../../config/runtime/advice.ts";
+import { explainCause, generalRemedyOf } from "../../../config/runtime/causes.ts";
+import type { LiveRegion, StoredVariant } from "../../../config/runtime/explanation.ts";
+import { bytes, millis } from "../../../config/runtime/units.ts";
+import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import type { ApiExplanation } from "../../api/observe/explanation.ts";
+import type { Terminal } from "../terminal.node.ts";
+import { whatToDo } from "./advice-text.node.ts";
+import { formatAge, formatBytes, formatCount, formatDuration, formatPlace } from "./measures.ts";
+import { drawTable, right } from "./table.node.ts";
+
+export function explanationText(explanation: ApiExplanation, now: number, terminal: Terminal): string {
+  const { colours } = terminal;
+  const { client, regions, shard, shield, origin, otherOrigins = [], excluded = [], rules, cause } = explanation;
+  const [first, ...others] = regions;
+  const steps: [string, string][] = [
+    [
+      "client",
+      `${formatPlace(client.coordinates)}${client.country === undefined ? "" : `, ${client.country}`} (known from: ${client.source})${client.dataCentre === undefined ? "" : `, arrives at ${client.dataCentre}`}`,
+    ],
+    [
+      "route",
+      `${explanation.route}, ${explanation.mode === "cache" || cause !== undefined ? "which caches" : "which forwards everything and stores nothing"}`,
+    ],
+  ];
+  if (cause !== undefined) {
+    const why = `${cause}: ${explainCause(cause).text}. ${generalRemedyOf(cause) ?? ""}`;
+    steps.push(["private", colours.yellow(why.trimEnd())]);
+  }
+  const { edgeAnswer } = explanation;
+  if (edgeAnswer !== undefined) {
+    const { status, reason, text } = edgeAnswer;
+    steps.push(["answer", colours.yellow(`${status} from the edge itself (${reason}): ${text}`)]);
+  }
+  // The control API leaves the shard out if no cache can answer.
+  const isDirect = first !== undefined && shard === undefined;
+  if (explanation.edge !== undefined && !isDirect) steps.push(["edge", explanation.edge.text]);
+  if (isDirect) {
+    steps.push(["region", "none: the edge sends it straight to the origin"]);
+  } else if (first) {
+    const name = REGIONS[first.region].name;
+    steps.push(["region", `${colours.bold(first.region)}, ${name}: ${distance(first)}, ${why(first, now)}`]);
+  } else {
+    steps.push([
+      "region",
+      colours.red("none may serve it: residency and drains exclude every region, so the response is an error"),
+    ]);
+  }
+  if (shard) {
+    const part = explanation.key === undefined ? "which forwards it" : `the key's owner in ring ${shard.ring}`;
+    const isMoving = shard.earlierIndex !== undefined && shard.earlierIndex !== shard.index;
+    const earlier = isMoving ? `; it asks shard ${shard.earlierIndex}, the owner before, for what it lacks` : "";
+    steps.push(["shard", `${shard.index} of ${shard.region}, ${part}${earlier}`]);
+  }
+  if (shield) {
+    const same = shard?.region === shield.region && shard.index === shield.index;
+    steps.push([
+      "shield",
+      `${shield.index} of ${shield.region}${same ? ", the same shard" : ""}: only it contacts the origin${explanation.key === undefined ? "" : " for this key"}`,
+    ]);
+  }
+  steps.push(["origin", `${origin.name}, ${origin.url}`]);
+  if (explanation.originPath !== undefined) steps.push(["rewritten", explanation.originPath]);
+  for (const other of otherOrigins) steps.push(["if it fails", `${other.name}, ${other.url}`]);
+  steps.push(["key", explanation.key ?? "none: it is never stored"]);
+  if (explanation.varyWithheld) {
+    const fields = explanation.varyWithheld.join(", ");
+    const what = `${fields}: responses of this route vary by it, but the origin does not receive it.`;
+    steps.push(["withheld", colours.yellow(what)]);
+  }
+  const lines = [`${explanation.method} ${colours.bold(explanation.url)}`, "", ...steps.map(step(terminal))];
+  if (explanation.live) return [...lines, "", storedText(explanation.live, explanation.advice, terminal)].join("\n");
+  if (others.length > 0 && !isDirect) {
+    const rows = others.map((region) => [region.region, distance(region), why(region, now, "the next nearest")]);
+    lines.push("", "If that region is lost, in this order:", drawTable(["REGION", "AWAY", "WHY"], rows, terminal));
+  }
+  if (excluded.length > 0 && !isDirect)
+    lines.push("", ...excluded.map(({ region, because }) => EXCLUDED[because](region)));
+  lines.push("", "Rules of the route:", ...ruleLines(rules).map(step(terminal)));
+  return [...lines, ...whatToDo(explanation.advice, [], terminal)].join("\n");
+}
+
+const step =
+  ({ colours }: Terminal) =>
+  ([name, text]: readonly [string, string]): string =>
+    `  ${colours.dim(name.padEnd(12))}${text}`;
+
+const distance = ({ distanceKm, rttMillis, rttSource }: ApiExplanation["regions"][number]): string =>
+  `${formatCount(Math.round(distanceKm))} km, ${formatDuration(millis(rttMillis))} round trip, ${KNOWN_BY[rttSource]}`;
+
+const KNOWN_BY = { measured: "as measured", published: "by published times", distance: "by distance" } as const;
+
+const EXCLUDED = {
+  drained: (region: RegionId) => `${region} gets no requests: it is drained (npx meridian region undrain ${region}).`,
+  residency: (region: RegionId) => `${region} gets no requests: the route's residency excludes it.`,
+} as const;
+
+const AVOIDED = { lost: "it did not answer", slow: "its responses were many times slower than usual" } as const;
+
+/** Words the API's reason for a region's rank; `nearest` differs for regions after the first. */
+function why({ reason, avoided }: ApiExplanation["regions"][number], now: number, nearest = "the nearest"): string {
+  if (avoided !== undefined) {
+    const age = formatAge(millis(now - Date.parse(avoided.since)));
+    return `asked last for ${age} by the edge that explains this, because ${AVOIDED[avoided.because]}`;
+  }
+  switch (reason) {
+    case "nearest":
+      return nearest;
+    case "preferred":
+      return "preferred by the route";
+    case "fallback-unhealthy":
+      return "failed recently, so tried last";
+    default:
+      return reason;
+  }
+}
+
+function ruleLines(rules: ApiExplanation["rules"]): [string, string][] {
+  const lines: [string, string][] = [
+    ["key", asText(rules.key)],
+    ["ttl", asText(rules.ttl)],
+  ];
+  if (rules.residency) lines.push(["residency", `${rules.residency.join(", ")} only these may store it`]);
+  if (rules.unknownCookies) lines.push(["cookies", `unknownCookies ${rules.unknownCookies}`]);
+  lines.push(["cut off", rules.whenCutOff]);
+  return lines;
+}
+
+const isOff = (value: unknown): boolean =>
+  value === undefined || value === false || (typeof value === "object" && Object.keys(value ?? {}).length === 0);
+
+/** `query {"only":["v"]}, queryOrder sort`: the configuration's own names and values, without what is off or empty. */
+const asText = (rules: Readonly<Record<string, unknown>>): string => {
+  const parts = Object.entries(rules).flatMap(([name, value]) =>
+    isOff(value) ? [] : [`${name} ${typeof value === "string" ? value : JSON.stringify(value)}`],
+  );
+  return parts.length === 0 ? "as the origin says" : parts.join(", ");
+};
+
+const COLUMNS = [
+  "REGION",
+  "STATE",
+  "STORED",
+  right("AGE"),
+  right("FRESH FOR"),
+  right("SIZE"),
+  "FOR REQUESTS WITH",
+  "TAGS",
+] as const;
+/** Tags in the table; `--json` has all of them. */
+const SHOWN_TAGS = 3;
+
+/** No shard takes part in these, so none remembers them. */
+const PASSING: readonly LiveRegion["next"]["outcome"][] = ["bypass", "edge"];
+const WHY_NOT_STORED =
+  "If clients have requested it, a response's Meridian-Request-Id tells why it was not stored: npx meridian explain ID";
+
+/**
+ * Formats what each region has stored for a URL: a table with a row for each stored response, the purges that affect
+ * them, and what the next request to each region would get.
+ */
+function storedText(live: readonly LiveRegion[], advice: readonly Advice[] | undefined, terminal: Terminal): string {
+  const { colours } = terminal;
+  const rows = live.flatMap((region) => {
+    const name = [region.region, region.drained ? `${region.state}, drained` : region.state];
+    if (region.stored.length === 0) return [[...name, "-", "-", "-", "-", "-", "-"]];
+    return region.stored.map((variant, index) => [...(index === 0 ? name : ["", ""]), ...cellsOf(variant)]);
+  });
+  const width = Math.max(...live.map(({ region }) => region.length));
+  const next = live.map(({ region, next }) => `  ${colours.bold(region.padEnd(width))}  ${next.text}`);
+  const remedies = new Set(live.flatMap(({ next: { cause } }) => (cause && generalRemedyOf(cause)) ?? []));
+  const toDo = whatToDo(advice, [...remedies], terminal);
+  const learned = live.flatMap(({ region, learned }) =>
+    learnedLines(learned).map((line) => `  ${region.padEnd(width)}  ${line}`),
+  );
+  const purges = purgeLines(live);
+  return [
+    drawTable(COLUMNS, rows, terminal),
+    "",
+    "The next request would get:",
+    ...next,
+    ...(learned.length === 0 ? [] : ["", "Cookies and credentials, compared with the shared response:", ...learned]),
+    ...toDo,
+    ...(toDo.length > 0 ||
+    live.some(({ stored, next }) => stored.length > 0 || next.cause !== undefined || PASSING.includes(next.outcome))
+      ? []
+      : ["", WHY_NOT_STORED]),
+    ...(purges.length === 0 ? [] : ["", "Purges that match a stored response:", ...purges]),
+  ].join("\n");
+}
+
+const LEARNED = { harmless: "no difference", suspect: "another response", compared: "still being compared" } as const;
+
+const learnedLines = (learned: LiveRegion["learned"]): string[] =>
+  (["suspect", "compared", "harmless"] as const).flatMap((kind) => {
+    const names = learned?.[kind].map((name) => (name.endsWith("=") ? `cookie ${name.slice(0, -1)}` : name)) ?? [];
+    return names.length === 0 ? [] : `${LEARNED[kind]}: ${names.join(", ")}`;
+  });
+
+const cellsOf = ({ tiers, ageSeconds, freshSeconds, bytes: length, selectedBy, tags }: StoredVariant): string[] => [
+  tiers.join(", "),
+  formatAge(millis(ageSeconds * 1000)),
+  freshSeconds > 0 ? formatAge(millis(freshSeconds * 1000)) : `stale for ${formatAge(millis(-freshSeconds * 1000))}`,
+  length === undefined ? "?" : formatBytes(bytes(length)),
+  Object.entries(selectedBy)
+    .map(([name, value]) => (value === "" ? `no ${name}` : `${name}: ${value}`))
+    .join("; ") || "any headers",
+  [...tags.slice(0, SHOWN_TAGS), ...(tags.length > SHOWN_TAGS ? [`and ${tags.length - SHOWN_TAGS} more`] : [])].join(
+    ", ",
+  ) || "-",
+];
+
+/** One line for each purge, with the regions whose responses are older and those whose responses are newer. */
+function purgeLines(live: readonly LiveRegion[]): string[] {
+  const found = new Map<string, { readonly name: string; readonly older: Set<string>; readonly newer: Set<string> }>();
+  for (const { region, stored } of live) {
+    for (const { id, scope, soft, known } of stored.flatMap(({ purges }) => purges)) {
+      const name = `${id} (${soft ? "soft, " : ""}${scope})`;
+      const lists = found.get(name) ?? { name, older: new Set(), newer: new Set() };
+      found.set(name, lists);
+      lists[known ? "newer" : "older"].add(region);
+    }
+  }
+  return [...found.values()].map(({ name, older, newer }) => {
+    const parts = [
+      ...(older.size === 0 ? [] : [`affects ${[...older].join(", ")}`]),
+      ...(newer.size === 0 ? [] : [`older than the response in ${[...newer].join(", ")}`]),
+    ];
+    return `  ${name}: ${parts.join("; ")}`;
+  });
+}

@@ -1,0 +1,103 @@
+// Formats a latency report as a table for the terminal, with notes for the reader. Numbers are the report's own.
+
+import { millis } from "../../../config/runtime/units.ts";
+import { completeness } from "../../latency/notes.ts";
+import { PROBE_KINDS, type ProbeKind } from "../../latency/plan.ts";
+import type { ConnectionPhases, LatencyReport, PlaceReport } from "../../latency/report.ts";
+import { formatHits, formatMillis, formatSources, formatTimings, middleOf } from "../../latency/text.ts";
+import type { Terminal } from "../terminal.node.ts";
+import { drawTable, right } from "./table.node.ts";
+
+export function latencyText(report: LatencyReport, terminal: Terminal): string {
+  const { colours } = terminal;
+  const table = drawTable(
+    [
+      "PLACE",
+      "REGION",
+      "",
+      ...["HITS", "P50", "P90", "P99", "MIN", "MAX", "N", "ERR"].map(right),
+      "HITS FROM",
+      "PARTS (P50)",
+    ],
+    report.places.flatMap((place) => rowsOf(place, terminal)),
+    terminal,
+  );
+  const lines = [`${colours.bold(report.url)}  time to first byte in milliseconds`, "", table, ""];
+  const verdict = verdictOf(report);
+  if (verdict !== undefined && completeness(report.places) !== "none") lines.push(verdict);
+  const [first, rest] = [middleOf(report, "first"), middleOf(report, "warm")];
+  if (first !== undefined && rest !== undefined) {
+    const [one, others] = [formatMillis(millis(first)), formatMillis(millis(rest))];
+    lines.push(
+      `In the median place, a visit's first request takes ${one} ms, and the rest of its page ${others} ms each (p50).`,
+    );
+  }
+  if (report.clients === "globalping") {
+    const probes = "Each time is of one Globalping probe, from its request on a new connection to the first byte.";
+    return [...lines, probes, ...report.notes.map((note) => colours.yellow(`Note: ${note}`))].join("\n");
+  }
+  lines.push(
+    "cold: a URL never requested before; warm: the same URL again" +
+      (report.directUrl === undefined ? "." : `; direct: ${report.directUrl} without Meridian.`),
+  );
+  if (first !== undefined) {
+    lines.push("first: the warm URL after a pause that ends the edge's default lease, like a visit's first request.");
+  }
+  lines.push(
+    report.perSecond === undefined
+      ? "Each is from writing the request on an open connection to the response's head, without connecting."
+      : `Each is from when the request was due, ${report.perSecond} a second in all, to the response's head.`,
+  );
+  if (report.newConnection !== undefined) lines.push(phasesText(report.newConnection));
+  for (const note of report.notes) lines.push(colours.yellow(`Note: ${note}`));
+  return lines.join("\n");
+}
+
+function rowsOf(place: PlaceReport, { colours }: Terminal): string[][] {
+  const paint: Record<ProbeKind, (text: string) => string> = {
+    cold: colours.cyan,
+    warm: colours.green,
+    first: colours.magenta,
+    direct: colours.dim,
+  };
+  const rows: string[][] = [];
+  for (const kind of PROBE_KINDS) {
+    const series = place.series[kind];
+    if (!series) continue;
+    const times = series.timeToFirstByte;
+    const first = rows.length === 0;
+    rows.push([
+      first ? colours.bold(place.name) : "",
+      first ? (place.region ?? "-") : "",
+      paint[kind](kind),
+      formatHits(kind, series),
+      paint[kind](formatMillis(times?.p50)),
+      ...[times?.p90, times?.p99, times?.min, times?.max].map(formatMillis),
+      String(series.count),
+      series.errors === 0 ? "0" : colours.red(String(series.errors)),
+      formatSources(series),
+      colours.dim(formatTimings(series)),
+    ]);
+  }
+  return rows;
+}
+
+/** A client's first request, phase by phase. */
+function phasesText({ count, ...phases }: ConnectionPhases): string {
+  const names = { lookup: "DNS", tcp: "TCP", tls: "TLS", firstByte: "first byte", lastByte: "last byte" } as const;
+  const parts = Object.entries(names).flatMap(([phase, name]) => {
+    const time = phases[phase as keyof typeof names];
+    return time === undefined ? [] : [`${name} ${formatMillis(time)}`];
+  });
+  return `A first request from this machine, on a new connection: ${parts.join(", ")} (medians of ${count}).`;
+}
+
+/** The summary for the median place; undefined if there is nothing to compare. */
+function verdictOf(report: LatencyReport): string | undefined {
+  const warm = middleOf(report, "warm");
+  const direct = middleOf(report, "direct");
+  if (warm === undefined || direct === undefined || warm === 0 || direct === 0) return undefined;
+  const ratio =
+    warm <= direct ? `${(direct / warm).toFixed(1)} times as fast` : `${(warm / direct).toFixed(1)} times as slow`;
+  return `In the median place, a warm response is ${ratio} as one from the origin without Meridian (p50).`;
+}

@@ -1,0 +1,31 @@
+// The result of a prefetch or a refill for people: how much is warm, and how much is not. The commands add the reason
+// for each URL.
+
+import { bytes } from "../../../config/runtime/units.ts";
+import type { PrefetchResult } from "../../api/prefetch/lines.ts";
+import { LIST_LIMITS } from "../../lists/limits.ts";
+import { formatBytes } from "./measures.ts";
+
+/** So many URLs in so many regions, in words. */
+export const extentOf = (urls: number, regions: number): string =>
+  `${urls} ${urls === 1 ? "URL" : "URLs"} in ${regions} ${regions === 1 ? "region" : "regions each"}`;
+
+/** A result for people, without its failures. */
+export function resultLines(result: PrefetchResult): string[] {
+  const { urls, regions, warm, alreadyWarm, unstored, passedOver, failed, omitted } = result;
+  const read = formatBytes(bytes(result.bytes));
+  const lines = [`${warm} warm (${alreadyWarm} already were), ${read} read; ${extentOf(urls, regions)}.`];
+  if (unstored > 0) lines.push(`${unstored} answered but not stored: the origin or the route forbids it.`);
+  const why = result.skipped
+    ? "gone, moved or no longer shared. Later refills leave these out"
+    : "the route stores nothing, or is restricted to other regions";
+  if (passedOver > 0) lines.push(`${passedOver} skipped: ${why}.`);
+  if (failed > 0) lines.push(`${failed} failed.`);
+  if (omitted > 0) {
+    const most = LIST_LIMITS.listItems;
+    lines.push(
+      `At least ${omitted} left out: one prefetch takes about ${most} URLs. Give an index's sitemaps one by one.`,
+    );
+  }
+  return lines;
+}

@@ -1,0 +1,14 @@
+/// <reference path="../../../config/typescript/cli-progress.d.ts" />
+// A progress bar on standard error. It is erased once it stops, so that only results remain.
+
+import cliProgress from "cli-progress";
+
+/** `activity`: the word before the bar. */
+export const progressBar = (activity: string) =>
+  new cliProgress.SingleBar({
+    format: `${activity}  {bar}  {percentage} %  {value} of {total}  {eta_formatted} left`,
+    barsize: 30,
+    hideCursor: true,
+    clearOnComplete: true,
+    stream: process.stderr,
+  });

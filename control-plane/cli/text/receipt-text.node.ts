@@ -1,0 +1,150 @@
+// Formats a purge's receipt: its scopes, its state, and each region's progress. It claims no more than the receipt:
+// `applied` is never written as "done everywhere for good".
+
+import type { z } from "zod";
+import { bytes, type Millis, millis } from "../../../config/runtime/units.ts";
+import type { dryRunSchema, receiptPageSchema, receiptSchema } from "../../api/schemas.ts";
+import type { PurgeProof } from "../../operations/purge-proof.ts";
+import { describeScopes } from "../purge-scopes.ts";
+import type { Terminal } from "../terminal.node.ts";
+import { formatAge, formatBytes, formatCount, formatDuration } from "./measures.ts";
+import { shellWord } from "./shell-word.ts";
+import { drawTable, right } from "./table.node.ts";
+
+export type ApiReceipt = z.output<typeof receiptSchema>;
+
+/**
+ * Milliseconds between two of the receipt's instants. They come from different hubs' clocks, so it can be off by their
+ * skew.
+ */
+const elapsed = (from: string, to: string): Millis => millis(Math.max(0, Date.parse(to) - Date.parse(from)));
+
+/** Follows the scopes of a purge that spares. */
+export const EXCEPT_IMMUTABLE = ", except immutable files";
+
+const whatOf = ({ scopes, keepImmutable }: Pick<ApiReceipt, "scopes" | "keepImmutable">): string =>
+  describeScopes(scopes) + (keepImmutable ? EXCEPT_IMMUTABLE : "");
+
+/** The receipt in full. */
+export function receiptText(receipt: ApiReceipt, terminal: Terminal): string {
+  const { colours } = terminal;
+  const { keepImmutable } = receipt;
+  const lines = [
+    `${colours.bold(receipt.id)}  ${stateText(receipt.state, terminal)}  ${receipt.soft ? "soft" : "hard"} purge of ${whatOf(receipt)}`,
+    `accepted ${receipt.acceptedAt} by the hub of ${receipt.hub}, requested by ${receipt.by}${receipt.reason === undefined ? "" : ` (${receipt.reason})`}`,
+    ...settleText(receipt),
+    "",
+    drawTable(
+      ["REGION", "STATE", right("APPLIED AFTER"), right("ENTRIES"), ...(keepImmutable ? [right("SPARED")] : []), ""],
+      receipt.regions.map((region) => [
+        region.region,
+        stateText(region.state, terminal),
+        region.appliedAt === undefined ? "" : formatDuration(elapsed(receipt.acceptedAt, region.appliedAt)),
+        region.entries === undefined ? "" : formatCount(region.entries),
+        ...(keepImmutable ? [region.spared === undefined ? "" : formatCount(region.spared)] : []),
+        region.reason ?? "",
+      ]),
+      terminal,
+    ),
+  ];
+  // A mistyped URL is a valid purge, too.
+  const isWidened = receipt.warnings?.some(({ code }) => code === "widened");
+  if (!isWidened && receipt.regions.every(({ entries, spared }) => entries === 0 && !spared)) {
+    const url = receipt.scopes.urls[0] ?? "URL";
+    lines.push(
+      "",
+      `Nothing in memory matched it. To see what is stored for a URL:  npx meridian explain ${shellWord(url)} --live`,
+    );
+  }
+  if (receipt.missing.length > 0)
+    lines.push("", colours.yellow(`Not known to have it yet: ${receipt.missing.join(", ")}.`));
+  if (receipt.completeBy !== undefined && receipt.state !== "complete")
+    lines.push("", `Complete by ${receipt.completeBy} at the latest.`);
+  if (receipt.detail !== undefined) lines.push("", receipt.detail);
+  return lines.join("\n");
+}
+
+/** Which responses are not stored for a while, if the purge waits for its origin. */
+function settleText({ settleSeconds, minVersion }: ApiReceipt): readonly string[] {
+  if (!settleSeconds) return [];
+  const { notEtags = [], lastModified } = minVersion ?? {};
+  const kept = [
+    ...(notEtags.length === 0 ? [] : [`has an ETag other than ${notEtags.join(", ")}`]),
+    ...(lastModified === undefined ? [] : [`was modified since ${lastModified}`]),
+  ];
+  const unless = kept.length === 0 ? "" : `, unless the response ${kept.join(" and ")}`;
+  return [`responses fetched in the first ${settleSeconds} s are forwarded without being stored${unless}`];
+}
+
+/** Receipts, one per line. */
+export function receiptListText(page: z.output<typeof receiptPageSchema>, now: number, terminal: Terminal): string {
+  if (page.purges.length === 0) return "No purges.";
+  const table = drawTable(
+    ["PURGE", "STATE", right("AGO"), right("APPLIED IN"), "BY", "WHAT"],
+    page.purges.map((receipt) => [
+      receipt.id,
+      stateText(receipt.state, terminal) + (receipt.soft ? " (soft)" : ""),
+      formatAge(millis(now - Date.parse(receipt.acceptedAt))),
+      receipt.appliedAt === undefined ? "-" : formatDuration(elapsed(receipt.acceptedAt, receipt.appliedAt)),
+      receipt.by,
+      shorten(describeScopes(receipt.scopes), 60) + (receipt.keepImmutable ? EXCEPT_IMMUTABLE : ""),
+    ]),
+    terminal,
+  );
+  return page.cursor === undefined ? table : `${table}\n\nMore: npx meridian purge list --cursor ${page.cursor}`;
+}
+
+/** The entries that a dry run matched. */
+export function dryRunText(dryRun: z.output<typeof dryRunSchema>, terminal: Terminal): string {
+  const size = formatBytes(bytes(dryRun.bytes));
+  const lines = [
+    `Nothing was purged. A ${dryRun.soft ? "soft" : "hard"} purge of ${describeScopes(dryRun.scopes)} would invalidate ${formatCount(dryRun.entries)} ${dryRun.entries === 1 ? "entry" : "entries"} (${size}).`,
+    ...(dryRun.spared === undefined
+      ? []
+      : [`It would spare ${formatCount(dryRun.spared)} immutable ${dryRun.spared === 1 ? "file" : "files"}.`]),
+    "",
+    drawTable(
+      ["REGION", right("ENTRIES"), right("SIZE"), ""],
+      dryRun.regions.map((region) => [
+        region.region,
+        region.entries === undefined ? "-" : formatCount(region.entries),
+        region.bytes === undefined ? "-" : formatBytes(bytes(region.bytes)),
+        region.reason ?? "",
+      ]),
+      terminal,
+    ),
+  ];
+  if (dryRun.missing.length > 0) {
+    lines.push("", terminal.colours.yellow(`Not counted, because they did not answer: ${dryRun.missing.join(", ")}.`));
+  }
+  return lines.join("\n");
+}
+
+/** Formats what is proven of a purge, and what is not. */
+export function proofText(proof: PurgeProof, terminal: Terminal): string {
+  const { colours } = terminal;
+  const hub = { "has it": colours.green, "lacks it": colours.red, silent: colours.yellow };
+  const table = drawTable(
+    ["REGION", "ITS HUB", "RECEIPT SAYS"],
+    proof.regions.map((one) => [one.region, hub[one.hub](one.hub), stateText(one.receipt, terminal)]),
+    terminal,
+  );
+  return [
+    `${colours.bold(proof.id)}  ${stateText(proof.state, terminal)}`,
+    "",
+    ...(proof.regions.length === 0 ? [] : [table, ""]),
+    "Proven:",
+    ...(proof.proven.length === 0 ? ["  nothing"] : proof.proven.map((line) => `  ${line}`)),
+    "Not proven:",
+    ...proof.notProven.map((line) => `  ${line}`),
+  ].join("\n");
+}
+
+/** A state of a purge, in its colour. */
+export function stateText(state: string, { colours }: Terminal): string {
+  if (state === "applied" || state === "complete") return colours.green(state);
+  return state === "partial" || state === "pending" ? colours.yellow(state) : state;
+}
+
+const shorten = (text: string, length: number): string =>
+  text.length <= length ? text : `${text.slice(0, length - 3)}...`;

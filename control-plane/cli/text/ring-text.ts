@@ -1,0 +1,25 @@
+// A region's shards in words, and a change under way.
+
+import type { z } from "zod";
+import { weightsOf } from "../../../config/runtime/world/places.ts";
+import type { regionSchema } from "../../api/schemas.ts";
+
+/** A region in an answer of the control API. */
+export type AnsweredRegion = z.output<typeof regionSchema>;
+
+export const weightsIn = ({ ring, shards }: AnsweredRegion): readonly number[] => ring?.weights ?? weightsOf(shards);
+
+/** `4 shards`, or `3 shards (weights 1,1,2)`. */
+export function namedShards(weights: readonly number[]): string {
+  const count = `${weights.length} ${weights.length === 1 ? "shard" : "shards"}`;
+  return weights.every((weight) => weight === 1) ? count : `${count} (weights ${weights.join()})`;
+}
+
+/** A region's shards, and a change under way. */
+export function ringText(region: AnsweredRegion): string {
+  const { id, ring } = region;
+  const now = `${id} has ${namedShards(weightsIn(region))}`;
+  if (ring?.next !== undefined) return `${now}, and ${namedShards(ring.next)} within seconds.`;
+  if (ring?.before === undefined) return `${now}.`;
+  return `${now}. Before ${ring.since} it had ${namedShards(ring.before)}, whose responses move when they are requested.`;
+}

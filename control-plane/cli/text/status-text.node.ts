@@ -1,0 +1,195 @@
+// Formats the state of the whole deployment on one screen: its regions with their traffic, whether the hubs agree, and
+// the latest purges.
+
+import type { z } from "zod";
+import { bytes, millis } from "../../../config/runtime/units.ts";
+import { findingsOf, type HealthFacts, regionsBehind } from "../../api/observe/findings.ts";
+import type { receiptPageSchema, regionListSchema, statsSchema } from "../../api/schemas.ts";
+import { type BusyRegion, busyRegions } from "../../cost/busy-regions.ts";
+import type { RegionStatus } from "../../local/admin.node.ts";
+import { type CheckedVersion, earlierDefaultsLines } from "../../operations/earlier-defaults.node.ts";
+import { type CommandFailure, describeFailure } from "../../operations/failure.ts";
+import { type UndeployedProtection, undeployedLines } from "../../operations/protection/undeployed-protection.node.ts";
+import type { Terminal } from "../terminal.node.ts";
+import { formatAge, formatBytes, formatCount, formatDuration, formatShare } from "./measures.ts";
+import { receiptListText } from "./receipt-text.node.ts";
+import { ringText } from "./ring-text.ts";
+import { drawTable, right } from "./table.node.ts";
+
+/** The screen's data; a part that could not be fetched is its failure. */
+export interface Status {
+  readonly regions: z.output<typeof regionListSchema>;
+  readonly stats: z.output<typeof statsSchema> | CommandFailure;
+  readonly purges: z.output<typeof receiptPageSchema> | CommandFailure;
+  /** The launcher's report of processes and links, for a run on this machine. */
+  readonly local?: readonly RegionStatus[];
+  /** The version in use, if it has defaults of an earlier release. */
+  readonly earlierDefaults?: CheckedVersion;
+  /** The version in use, if it may be stricter than the deployed configuration. */
+  readonly undeployedProtection?: UndeployedProtection;
+}
+
+type ListedRegion = z.output<typeof regionListSchema>["regions"][number];
+
+export function statusText(status: Status, now: number, terminal: Terminal): string {
+  const { regions, stats, purges, local = [], earlierDefaults, undeployedProtection } = status;
+  const cdn = status.local === undefined ? "deployment" : "local-run";
+  const traffic = "kind" in stats ? undefined : stats;
+  const rows = regions.regions.map((region) => {
+    const numbers = traffic?.regions.find((one) => one.region === region.id);
+    const counts =
+      numbers?.reachable === true
+        ? [
+            formatCount(numbers.requests),
+            formatShare(numbers.hitRatio),
+            numbers.timeToFirstByteMillis.p50 === null
+              ? "-"
+              : formatDuration(millis(numbers.timeToFirstByteMillis.p50)),
+            formatCount(numbers.entries),
+            formatBytes(bytes(numbers.entryBytes)),
+          ]
+        : ["-", "-", "-", "-", "-"];
+    return [
+      region.id,
+      `${region.city}, ${region.country}`,
+      stateText(region, terminal),
+      String(region.shards),
+      ...counts,
+    ];
+  });
+  const table = drawTable(
+    [
+      "REGION",
+      "PLACE",
+      "STATE",
+      right("SHARDS"),
+      right("REQUESTS"),
+      right("HITS"),
+      right("P50"),
+      right("ENTRIES"),
+      right("HELD"),
+    ],
+    rows,
+    terminal,
+  );
+  const lines = [table, ""];
+  for (const region of regions.regions) if (region.reason !== undefined) lines.push(`${region.id}: ${region.reason}`);
+  for (const region of regions.regions) if (region.ring?.next ?? region.ring?.before) lines.push(ringText(region));
+  lines.push(...findingLines(regions, now, terminal), ...localLines(local, terminal));
+  lines.push(...findingLines({ reports: traffic?.regions }, now, terminal));
+  for (const busy of traffic ? busyRegions(regions.regions, traffic) : []) {
+    // A local run has no limit of connections.
+    if (busy.kind === "requests" || cdn === "deployment") lines.push(terminal.colours.yellow(busyText(busy)));
+  }
+  if (earlierDefaults) lines.push(...earlierDefaultsLines(earlierDefaults).map(terminal.colours.yellow));
+  if (undeployedProtection) lines.push(...undeployedLines(undeployedProtection, cdn).map(terminal.colours.yellow));
+  lines.push(traffic ? totalText(traffic.total) : `No numbers: ${describeFailure(stats as CommandFailure).join(" ")}`);
+  lines.push(...(traffic ? hitLines(traffic.total) : []), agreementText(regions.regions), "");
+  lines.push(
+    "kind" in purges ? `No purges: ${describeFailure(purges).join(" ")}` : receiptListText(purges, now, terminal),
+  );
+  return lines.join("\n");
+}
+
+function busyText({ id, kind, load, needed }: BusyRegion): string {
+  const step = `add shards: npx meridian region shards ${id} ${needed}`;
+  if (kind === "requests") return `${id}: its shards get about ${load} requests a second. If that lasts, ${step}`;
+  return (
+    `${id}: its misses need about ${load} connections at once, so some may not be cached. ` +
+    `If that lasts, and npx meridian doctor finds a limit of connections, ${step}`
+  );
+}
+
+/** Lost regions, cut links, and origins that fail or are slow. */
+export function findingLines(facts: HealthFacts, now: number, { colours }: Terminal): readonly string[] {
+  const age = (at: string): string => formatAge(millis(now - Date.parse(at)));
+  return findingsOf(facts).flatMap((finding) => {
+    switch (finding.kind) {
+      case "lost": {
+        const { region, heardAt, heardBy } = finding;
+        const last = heardAt === undefined ? "" : `; ${heardBy} last heard from it ${age(heardAt)} ago`;
+        return colours.red(`${region} is lost: no other region can reach it${last}.`);
+      }
+      case "cut": {
+        const { from, to, since } = finding;
+        return colours.yellow(`The link ${from} -> ${to} is cut: ${to} has not answered ${from} for ${age(since)}.`);
+      }
+      case "down":
+        return colours.red(
+          `The origin ${finding.origin} is down: its latest requests from ${finding.regions.join(", ")} failed.`,
+        );
+      case "errors":
+        return colours.yellow(
+          `The origin ${finding.origin} gives errors: many recent requests from ${finding.regions.join(", ")} got a 5xx or no answer.`,
+        );
+      case "slow":
+        return finding.regions.map(({ region, affected, shards }) =>
+          colours.yellow(
+            `${region}: ${finding.origin} is slower than usual, and gets fewer requests at a time from ${affected} of the ${shards} shards that use it.`,
+          ),
+        );
+      default:
+        // The table of regions shows which are unreachable or joining.
+        return [];
+    }
+  });
+}
+
+/** Processes that are not up, and cut links, which the regions themselves can only infer from silence. */
+function localLines(local: readonly RegionStatus[], { colours }: Terminal): readonly string[] {
+  const away: Partial<Record<RegionStatus["state"], string>> = {
+    down: "was stopped; start it with: npx meridian region start",
+    restarting: "crashed and is being restarted",
+    failed: "crashed too often and is not restarted; start it with: npx meridian region start",
+  };
+  return local.flatMap(({ region, state, cut }) => {
+    const words = away[state];
+    const process =
+      words === undefined
+        ? []
+        : [colours.red(`${region}: its process ${words}${words.endsWith("start") ? ` ${region}` : ""}`)];
+    const links = cut.map((to) =>
+      colours.yellow(`The link from ${region} to ${to} is cut; heal it with: npx meridian region heal ${region} ${to}`),
+    );
+    return [...process, ...links];
+  });
+}
+
+const totalText = (total: z.output<typeof statsSchema>["total"]): string =>
+  `${formatCount(total.requests)} requests in total, ${formatShare(total.hitRatio)} of the cacheable ones served without the origin; ` +
+  `the origin answered ${formatCount(total.originRequests)} and failed ${formatCount(total.originFailures)}.` +
+  (total.originFailovers === 0 ? "" : ` For ${formatCount(total.originFailovers)}, another origin answered.`);
+
+/** Where hits were answered; no line without any. */
+function hitLines({ hitsFrom }: z.output<typeof statsSchema>["total"]): string[] {
+  const { edge = 0, confirmed = 0, region = 0 } = hitsFrom ?? {};
+  const hits = edge + confirmed + region;
+  if (hits === 0) return [];
+  return [
+    `Of the hits, ${formatShare(edge / hits)} came from an edge alone, ${formatShare(confirmed / hits)} from an edge's copy ` +
+      `that a shard confirmed, and ${formatShare(region / hits)} from a region.`,
+  ];
+}
+
+function stateText(region: ListedRegion, { colours }: Terminal): string {
+  const drained = region.drained ? ", drained" : "";
+  switch (region.status) {
+    case "up":
+      return region.drained ? colours.yellow("live, drained") : colours.green("live");
+    case "joining":
+      return colours.yellow(`joining${drained}`);
+    case "unreachable":
+      return colours.red(`unreachable${drained}`);
+  }
+}
+
+/** Whether the hubs that answered have the same events, and which lack how many. */
+export function agreementText(regions: readonly ListedRegion[]): string {
+  const hubs = regions.filter(({ hub }) => hub);
+  if (hubs.length === 0) return "No hub answered.";
+  const behind = regionsBehind(regions).map(
+    ({ id, lacks }) => `${id} lacks ${lacks} ${lacks === 1 ? "event" : "events"}`,
+  );
+  if (behind.length > 0) return `The hubs do not have the same events yet: ${behind.join(", ")}.`;
+  return hubs.length === 1 ? "One hub answered." : `The ${hubs.length} hubs that answered have the same events.`;
+}

@@ -1,0 +1,114 @@
+// A month's bill: the expected requests, times what they cause, times the list prices. It leaves out what is free
+// (traffic, the Cache API) or small (storage of hubs and meters), and what purges cost: three requests for each region and shard.
+
+import { MiB } from "../../config/runtime/units.ts";
+import { OBJECT_GIGABYTES, PLAN_DOLLARS, PRICES, UNITS } from "./prices.ts";
+import { type Measured, type Ratios, ratiosAt } from "./ratios.ts";
+
+/** An average month, in seconds. */
+export const MONTH_SECONDS = (365.25 / 12) * 86_400;
+
+/**
+ * Processor time of the edge for one request, in milliseconds: an assumption on the safe side, because the platform's
+ * processors cannot be measured here.
+ */
+const EDGE_MILLIS = 2;
+
+/** The average size of a response: an assumption, as in `test/cost/`. */
+const RESPONSE_BYTES = 45_000;
+
+export interface Traffic {
+  /** Client requests a month. */
+  readonly requests: number;
+  readonly regions: number;
+  /** Shards in each region. */
+  readonly shards: number;
+  /** The share of requests whose response is stored in the client's region, 0 to 1. */
+  readonly hits: number;
+  /** Disk for stored responses in each shard. */
+  readonly shelfMiB: number;
+}
+
+export interface Item {
+  readonly name: string;
+  readonly amount: number;
+  readonly unit: keyof typeof UNITS;
+  readonly dollars: number;
+}
+
+export interface Bill {
+  readonly items: readonly Item[];
+  /** With the plan's price, in dollars. */
+  readonly total: number;
+}
+
+/** What the tiers do in a month. */
+export interface TierUsage {
+  /** Client requests by where they are answered. A miss goes on to the shield or the origin. */
+  readonly answered: Readonly<Record<"edge" | "shard" | "miss", number>>;
+  /** Requests to Durable Objects by their purpose. */
+  readonly objectRequests: Readonly<
+    Record<"responses" | "confirmations" | "renewals" | "shields" | "hubs" | "counts", number>
+  >;
+}
+
+const ratiosOf = ({ requests, regions, shards, hits }: Traffic, measured: readonly Measured[]): Ratios =>
+  ratiosAt(measured, { regions, shards, perRegion: requests / MONTH_SECONDS / regions, hits });
+
+/** What the tiers do in a month of `traffic`, by what was `measured`. */
+export function tierUsageOf(traffic: Traffic, measured: readonly Measured[]): TierUsage {
+  const { edgeHits, shard, confirmations, lease, shield, hub, meter, alarm } = ratiosOf(traffic, measured);
+  const monthly = (perThousand: number): number => Math.round((traffic.requests * perThousand) / 1000);
+  const hits = monthly(1000 * traffic.hits);
+  const edge = Math.min(hits, monthly(edgeHits));
+  return {
+    answered: { edge, shard: hits - edge, miss: monthly(1000) - hits },
+    objectRequests: {
+      responses: monthly(shard - confirmations),
+      confirmations: monthly(confirmations),
+      renewals: monthly(lease),
+      shields: monthly(shield),
+      hubs: monthly(hub),
+      counts: monthly(meter + alarm),
+    },
+  };
+}
+
+/** The bill for a month of `traffic`, by what was `measured`. */
+export const billOf = (traffic: Traffic, measured: readonly Measured[]): Bill =>
+  billBy(traffic, ratiosOf(traffic, measured));
+
+/** The same if no Durable Object ever sleeps. Slow clients and downloads keep objects awake, and were not measured. */
+export const alwaysAwakeBill = (traffic: Traffic, measured: readonly Measured[]): Bill =>
+  billBy(traffic, { ...ratiosOf(traffic, measured), activeSeconds: Number.MAX_VALUE });
+
+function billBy(traffic: Traffic, ratios: Ratios): Bill {
+  const { requests, regions, shards, shelfMiB } = traffic;
+  const thousands = requests / 1000;
+  const { shard, lease, shield, hub, meter, alarm } = ratios;
+  // Each region has its shards, a hub and a meter, and none is billed for more than all the time.
+  const activeSeconds = Math.min(thousands * ratios.activeSeconds, regions * (shards + 2) * MONTH_SECONDS);
+  return priced({
+    workerRequests: requests,
+    workerMillis: requests * EDGE_MILLIS,
+    objectRequests: thousands * (shard + lease + shield + hub + meter + alarm),
+    objectDuration: activeSeconds * OBJECT_GIGABYTES,
+    rowsWritten: thousands * ratios.rowsWritten,
+    rowsRead: thousands * ratios.rowsRead,
+    // At most: a site that is smaller than the shards' disks stores less.
+    storedBytes: Math.min(regions * shards * shelfMiB * MiB, requests * RESPONSE_BYTES),
+  });
+}
+
+/** The bill for the same traffic with the platform's own cache in front of a Worker, which runs for misses only. */
+export const platformCacheBill = ({ requests, hits }: Pick<Traffic, "requests" | "hits">): Bill =>
+  priced({ workerRequests: requests, workerMillis: requests * (1 - hits) * EDGE_MILLIS });
+
+function priced(amounts: Partial<Record<keyof typeof PRICES, number>>): Bill {
+  const items = Object.entries(PRICES).map(([key, { name, dollars, unit, included, billed }]) => {
+    const amount = Math.round(amounts[key as keyof typeof PRICES] ?? 0);
+    const units = Math.max(0, amount - included) / UNITS[unit];
+    return { name, amount, unit, dollars: (billed === "rounded-up" ? Math.ceil(units) : units) * dollars };
+  });
+  return { items, total: items.reduce((sum, { dollars }) => sum + dollars, PLAN_DOLLARS) };
+}

@@ -1,0 +1,67 @@
+// Which regions get more requests than their shards should, by the answers of `GET /v1/regions` and `GET /v1/stats`.
+// It takes the average of the last minute, so that a short burst counts for little. The statistics do not count the
+// requests of shards, so they are estimated: from a region's clients, or for a shield from its requests to origins.
+// A miss is taken to hold a connection for the median time of the origin's responses. The mean would include long
+// polls, which pass no shard.
+
+import type { z } from "zod";
+import { millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { statsSchema } from "../api/schemas.ts";
+import { connectionsFor, shardsFor, shardsForConnections } from "./needed-shards.ts";
+
+type Stats = z.output<typeof statsSchema>;
+type Report = Stats["regions"][number];
+
+const JUDGED_SECONDS = 60;
+
+/** A region that needs more shards than it has. */
+export interface BusyRegion {
+  readonly id: RegionId;
+  /** What its shards have too many of: requests a second, or connections at once. */
+  readonly kind: "requests" | "connections";
+  readonly load: number;
+  readonly needed: number;
+}
+
+/** The regions that need more shards. One that lacks still more for its connections is listed for both reasons. */
+export function busyRegions(
+  regions: readonly { readonly id: RegionId; readonly shards: number }[],
+  stats: Pick<Stats, "at" | "regions" | "total">,
+): readonly BusyRegion[] {
+  const since = Date.parse(stats.at) - 1000 * JUDGED_SECONDS;
+  return regions.flatMap(({ id, shards }) => {
+    const report = stats.regions.find(({ region }) => region === id);
+    if (report === undefined) return [];
+    const { requests, misses } = ratesOfShards(report, since);
+    // A shield may have no clients of its own, and earlier releases report no time.
+    const waitFor = millis(report.originMedianMillis ?? stats.total.originMedianMillis ?? 0);
+    const [perSecond, atOnce] = [Math.round(requests), Math.round(connectionsFor(misses, waitFor))];
+    const byRequests: BusyRegion = { id, kind: "requests", load: perSecond, needed: shardsFor(perSecond) };
+    const byConnections: BusyRegion = { id, kind: "connections", load: atOnce, needed: shardsForConnections(atOnce) };
+    const reasons = byConnections.needed > byRequests.needed ? [byRequests, byConnections] : [byRequests];
+    return reasons.filter(({ needed }) => needed > shards);
+  });
+}
+
+/** Requests a second that a region's shards get, and that they send to a shield or an origin. */
+function ratesOfShards(report: Report, since: number): { readonly requests: number; readonly misses: number } {
+  const recent = report.series.filter(({ at }) => Date.parse(at) >= since);
+  const sum = (name: "requests" | "originRequests"): number => recent.reduce((all, one) => all + one[name], 0);
+  const { cacheable, edgeHits } = sharesOf(report);
+  // Edges send the requests that are not cacheable straight to the origin.
+  const fetches = sum("originRequests") - sum("requests") * (1 - cacheable);
+  const missed = recent.reduce((all, { requests, hitRatio }) => all + requests * cacheable * (1 - (hitRatio ?? 1)), 0);
+  return {
+    requests: Math.max(sum("requests") * (cacheable - edgeHits), fetches) / JUDGED_SECONDS,
+    misses: Math.max(missed, fetches) / JUDGED_SECONDS,
+  };
+}
+
+/** Shares of all requests that a region has counted. Without a hit, any cacheable request stands for all. */
+function sharesOf({ requests, hitRatio, hitsFrom }: Report): { readonly cacheable: number; readonly edgeHits: number } {
+  if (hitRatio === null) return { cacheable: 0, edgeHits: 0 };
+  if (hitsFrom === undefined || hitRatio === 0) return { cacheable: 1, edgeHits: 0 };
+  const hits = hitsFrom.edge + hitsFrom.confirmed + hitsFrom.region;
+  return { cacheable: hits / hitRatio / requests, edgeHits: hitsFrom.edge / requests };
+}

@@ -1,0 +1,266 @@
+// A deployment to an account: what can be refused is refused before the upload. Afterwards it removes routes that are
+// left over, and checks that each host reaches the new version. Every step can be repeated, and every failure says what
+// is live. It never prints or replaces a secret that is set. A new admin token is shown before the upload, so that no
+// interruption can lose it.
+
+import { randomBytes } from "node:crypto";
+import * as z from "zod";
+import { whyNoCertificate } from "../../config/deployment/origin-reach.ts";
+import { type PublicRoute, ROUTES_VARIABLE, siteRoutes } from "../../config/deployment/public-routes.ts";
+import type { Config } from "../../config/schema/schema.ts";
+import { REQUIRED_SECRETS, secretsNeeded } from "../../config/schema/secrets.ts";
+import { EXIT, type ExitCode } from "../cli/exit-codes.ts";
+import type { Terminal } from "../cli/terminal.node.ts";
+import { withDocumentPaths } from "../package/locations.node.ts";
+import { type Account, LOG_IN, openAccount, type PlatformAnswer } from "./account.node.ts";
+import { arrivalPorts } from "./arrival.node.ts";
+import { type SoughtDeployment, targetsOf, verdictOn } from "./arrival.ts";
+import { accountHosts, removeLeftOver } from "./attachments.node.ts";
+import { type AccountHosts, conflictsIn, leftOver } from "./attachments.ts";
+import { describeMissingSecrets } from "./deploy-checks.ts";
+import { routesVariable } from "./host-checks.ts";
+import { makeToken } from "./new-token.node.ts";
+import { entrancesOf, namedHosts, originKind, type PlatformSettings, publicRoutes } from "./platform-settings.ts";
+import { isAttended, whyDomainsAreUnsafe, whyWorkersDevOpens } from "./side-effects.node.ts";
+import { upload } from "./upload.node.ts";
+import { describeFailure, describeToken, type LiveWorker, wayBack } from "./what-is-live.ts";
+
+/** For a first deployment. Cloudflare goes on accepting the site's purges. */
+const MOVE_PURGES =
+  "Purges that are sent to Cloudflare now succeed and remove nothing. Send them to Meridian: docs/deploying.md";
+
+/** What is to be deployed. */
+export interface Publication {
+  readonly config: Config;
+  readonly settings: PlatformSettings;
+  /** Whether the deployment's own secrets are created where they are missing. */
+  readonly newSecrets: boolean;
+}
+
+type Output = Pick<Terminal, "out" | "err">;
+
+/** The options of `wrangler deploy` for an environment. */
+export function wranglerOptions(settings: PlatformSettings): string[] {
+  const routes = routesVariable(settings);
+  return [
+    "--env",
+    settings.environment ?? "",
+    ...(routes === undefined ? [] : ["--var", `${ROUTES_VARIABLE}:${routes}`]),
+  ];
+}
+
+/** Deploys, and checks the result. */
+export async function publish(wanted: Publication, output: Output): Promise<ExitCode> {
+  // Cloudflare's own CI names the Worker by this variable.
+  const name = process.env.WRANGLER_CI_OVERRIDE_NAME ?? wanted.settings.name ?? "";
+  const settings = { ...wanted.settings, name };
+  const fail = (lines: readonly string[]): ExitCode => {
+    for (const line of lines) output.err(line);
+    return EXIT.failed;
+  };
+  const account = await openAccount(settings);
+  if (!("call" in account)) return fail([...account, "Nothing was deployed."]);
+  const read = await liveWorker(account, name);
+  if (read.kind === "failed") {
+    const advice = read.codes.length === 0 ? [] : LOG_IN;
+    return fail([
+      `Cloudflare did not describe the Worker ${name}: ${read.detail}.`,
+      ...advice,
+      "Nothing was deployed.",
+    ]);
+  }
+  const before = read.value;
+  const { hosts: hostsBefore, obstacles } = await inspect(account, { ...wanted, settings }, before);
+  if (obstacles.length > 0) return fail([...obstacles, "Nothing was deployed."]);
+
+  const secrets = wanted.newSecrets ? createSecrets(before, output) : {};
+  const result = await upload(account.id, wranglerOptions(settings), secrets);
+  if (result.kind === "failed") {
+    const again = await liveWorker(account, name);
+    const after = again.kind === "value" ? again.value : undefined;
+    const token = "API_TOKENS" in secrets ? [describeToken(after)] : [];
+    return fail([...describeFailure(result.code, { before, after }, settings), ...token]);
+  }
+
+  const { hosts, faults } = await settleRoutes(
+    account,
+    settings,
+    { hosts: hostsBefore, wasLive: before.migration !== undefined },
+    output,
+  );
+  const devNames = result.targets.filter((target) => /^https:\/\/[^/]+\.workers\.dev$/.test(target));
+  const routes: PublicRoute[] = [
+    ...publicRoutes(settings),
+    ...leftOver(hosts, settings).filter(() => isLeftToDashboard(settings)),
+    ...devNames.map((pattern) => ({ pattern, kind: "domain" }) as const),
+  ];
+  const checked = await checkArrival(routes, wanted, { worker: name, version: result.version, hosts }, output);
+  const problems = [...faults, ...checked.faults];
+  const token = "API_TOKENS" in secrets ? ["Keep the admin token above: it is not shown again."] : [];
+  const back = wayBack(before, settings);
+  if (back.length === 0)
+    back.push(withDocumentPaths("There is no version to roll back to. To take Meridian off a host: docs/deploying.md"));
+  if (problems.length > 0) {
+    const repeat = "Correct that, and repeat the same command.";
+    return fail([
+      `Version ${result.version} is live, but:`,
+      ...problems.map((line) => `  ${line}`),
+      repeat,
+      ...token,
+      ...back,
+    ]);
+  }
+  const doubt =
+    checked.unverified === 0
+      ? ""
+      : " Open the hosts that are not verified in a browser: their responses must have Meridian-Request-Id.";
+  const purges = before.migration === undefined ? [withDocumentPaths(MOVE_PURGES)] : [];
+  for (const line of [`Deployed version ${result.version}.${doubt}`, ...purges, ...token, ...back]) output.out(line);
+  return EXIT.done;
+}
+
+/** The account's hosts, and the lines that say why nothing may be uploaded. */
+async function inspect(
+  account: Account,
+  wanted: Publication,
+  before: LiveWorker,
+): Promise<{ readonly hosts: AccountHosts; readonly obstacles: readonly string[] }> {
+  const { config, settings } = wanted;
+  const { routes, controlHost } = entrancesOf(settings, config);
+  // No origin may keep Meridian from being taken off a site.
+  const origins = siteRoutes(routes, controlHost).length === 0 ? [] : Object.entries(config.origins);
+  const certified = origins.filter(([name]) => originKind(name, settings) === "certificate");
+  const servers = certified.map(([, { url }]) => new URL(url).hostname);
+  const hosts = await accountHosts(account, settings, servers);
+  const proxied = hosts.records.filter(({ isProxied }) => isProxied).map(({ name }) => name);
+  const obstacles = [
+    ...missingSecrets(wanted, before),
+    ...conflictsIn(hosts, settings),
+    ...certified.flatMap(([, origin]) => whyNoCertificate(origin, proxied) ?? []).map(({ detail }) => `${detail}.`),
+    ...(isAttended(process) ? [] : await whyDomainsAreUnsafe(account, settings, hosts)),
+    // A first deployment without routes has no other name.
+    ...(before.migration === undefined ? [] : await whyWorkersDevOpens(account, settings, hosts)),
+  ];
+  return { hosts, obstacles };
+}
+
+function missingSecrets({ config, settings, newSecrets }: Publication, { secrets }: LiveWorker): string[] {
+  const present = [...secrets, ...(newSecrets ? REQUIRED_SECRETS : [])];
+  const needed = new Set([...secretsNeeded(config), ...(settings.secrets?.required ?? [])]);
+  const missing = [...needed].filter((name) => !present.includes(name));
+  return missing.length === 0 ? [] : describeMissingSecrets(missing, settings.environment);
+}
+
+/** Those of the deployment's own secrets that are not set. */
+function createSecrets({ secrets: present }: LiveWorker, output: Output): Record<string, string> {
+  const secrets: Record<string, string> = {};
+  const kept = REQUIRED_SECRETS.filter((name) => present.includes(name));
+  if (kept.length > 0) output.err(`Already set, and kept: ${kept.join(", ")}.`);
+  if (!kept.includes("CLUSTER_KEY")) secrets.CLUSTER_KEY = randomBytes(32).toString("base64url");
+  if (kept.includes("API_TOKENS")) return secrets;
+  const { token, record } = makeToken({ name: "admin", scopes: ["admin"] });
+  output.out(`The admin token of this deployment, shown only once: ${token}`);
+  return { ...secrets, API_TOKENS: JSON.stringify([record]) };
+}
+
+const listsRoutes = ({ routes, route }: PlatformSettings): boolean => routes !== undefined || route !== undefined;
+
+/** wrangler's way to keep the routes in the dashboard. */
+const isLeftToDashboard = (settings: PlatformSettings): boolean =>
+  !listsRoutes(settings) && settings.workers_dev === false;
+
+/** Makes the Worker's routes those of the file. A file without any list removes nothing. */
+async function settleRoutes(
+  account: Account,
+  settings: PlatformSettings,
+  { hosts: before, wasLive }: { readonly hosts: AccountHosts; readonly wasLive: boolean },
+  output: Output,
+): Promise<{ readonly hosts: AccountHosts; readonly faults: readonly string[] }> {
+  const uploaded = await accountHosts(account, settings);
+  if (isLeftToDashboard(settings)) return { hosts: uploaded, faults: [] };
+  const { hosts, refusals } = listsRoutes(settings)
+    ? await removeLeftOver(account, settings, uploaded)
+    : {
+        hosts: uploaded,
+        refusals: ["wrangler.toml has no routes: list it there, or write routes = [] and workers_dev = false"],
+      };
+  const remaining = leftOver(hosts, settings).map(({ pattern }) => pattern);
+  const reason = refusals.length === 0 ? "" : ` (${[...new Set(refusals)].join("; ")})`;
+  const faults = remaining.map(
+    (pattern) =>
+      `${pattern} is not removed and still leads to Meridian${reason}. Cloudflare's dashboard can remove it.`,
+  );
+  for (const { pattern, kind } of leftOver(before, settings).filter((one) => !remaining.includes(one.pattern))) {
+    const gap = hosts.gaps.find((one) => one.kind === kind);
+    if (gap === undefined) output.out(`Removed ${pattern}, which wrangler.toml does not list.`);
+    else faults.push(`${pattern} may still lead to Meridian: Cloudflare did not list the ${kind}s (${gap.detail}).`);
+  }
+  // wrangler has replaced all of a kind that the file lists.
+  const gap = hosts.gaps.find(({ kind }) => !publicRoutes(settings).some((route) => route.kind === kind));
+  if (gap !== undefined && faults.length === 0 && listsRoutes(settings)) {
+    const doubt = `A ${gap.kind} that wrangler.toml no longer lists may still lead to Meridian: Cloudflare did not list the ${gap.kind}s (${gap.detail}).`;
+    if (gap.kind === "route" && gap.where === "anywhere" && wasLive) faults.push(doubt);
+    else output.err(`warning: ${doubt}`);
+  }
+  return { hosts, faults };
+}
+
+async function checkArrival(
+  routes: readonly PublicRoute[],
+  { config, settings }: Publication,
+  sought: SoughtDeployment,
+  output: Output,
+): Promise<{ readonly faults: readonly string[]; readonly unverified: number }> {
+  const targets = targetsOf(routes, namedHosts(config), entrancesOf(settings, config).controlHost);
+  const ports = arrivalPorts();
+  if (targets.length > 0) output.err("Checking the hosts. A new route or certificate may take two minutes.");
+  const faults: string[] = [];
+  let unverified = 0;
+  await Promise.all(
+    targets.map(async (target) => {
+      const verdict = await verdictOn(target, sought, ports);
+      if (verdict.kind === "reached") return output.out(`${target.name} reaches this deployment.`);
+      if (verdict.kind === "wrong") return void faults.push(`${target.name}: ${verdict.cause}.`);
+      unverified += 1;
+      output.err(`warning: ${target.name} is not verified: ${verdict.cause}.`);
+    }),
+  );
+  return { faults, unverified };
+}
+
+// What an account has of a Worker: its secrets' names, its last migration and the versions that serve. `deploy` reads
+// this before and after wrangler runs, because wrangler activates the code before it sets the routes.
+
+/** The codes by which wrangler recognizes a Worker that does not exist. */
+const NOT_FOUND = [10007, 10090];
+
+const secretsShape = z.array(z.object({ name: z.string() }));
+const serviceShape = z.object({
+  default_environment: z.object({ script: z.object({ migration_tag: z.string().nullish() }) }),
+});
+const deploymentsShape = z.object({
+  deployments: z.array(z.object({ versions: z.array(z.object({ version_id: z.string() })) })),
+});
+
+/** The Worker with this name. */
+async function liveWorker({ id, call }: Account, name: string): Promise<PlatformAnswer<LiveWorker>> {
+  const [secrets, service, listed] = await Promise.all([
+    call(`/accounts/${id}/workers/scripts/${name}/secrets`, secretsShape),
+    call(`/accounts/${id}/workers/services/${name}`, serviceShape),
+    call(`/accounts/${id}/workers/scripts/${name}/deployments`, deploymentsShape),
+  ]);
+  if (secrets.kind === "failed") {
+    const none = { exists: false, secrets: [], migration: undefined, versions: [] };
+    return secrets.codes.some((code) => NOT_FOUND.includes(code)) ? { kind: "value", value: none } : secrets;
+  }
+  if (service.kind === "failed") return service;
+  if (listed.kind === "failed") return listed;
+  const value = {
+    exists: true,
+    secrets: secrets.value.map((secret) => secret.name),
+    migration: service.value.default_environment.script.migration_tag ?? undefined,
+    // The first is the latest.
+    versions: listed.value.deployments[0]?.versions.map((version) => version.version_id) ?? [],
+  };
+  return { kind: "value", value };
+}

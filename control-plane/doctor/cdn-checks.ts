@@ -1,0 +1,197 @@
+// Checks a running CDN, deployed or local, by the reports of its nodes (`GET /v1/diagnosis`). On a single machine, all
+// regions are in one place and may share memory, which is not a fault.
+
+import { RELAY_ADVICE } from "../../config/runtime/purge-methods.ts";
+import type { DiagnosedNode, Diagnosis } from "../api/observe/diagnosis.ts";
+import type { TopsAnswer } from "../api/observe/top.ts";
+import { type CommandFailure, describeFailure } from "../operations/failure.ts";
+import { type CheckResult, ok, problem, warning } from "./check-result.ts";
+
+export interface CdnFacts {
+  readonly diagnosis: Diagnosis;
+  /** `machine`: a local run or `wrangler dev`. */
+  readonly runsOn: "machine" | "platform";
+}
+
+type AnsweringNode = DiagnosedNode & Required<Pick<DiagnosedNode, "facts" | "roundTripMillis" | "clockAheadMillis">>;
+
+/** The result without a diagnosis. `named`: whether the user or a run's record names a control API. */
+export function checkReach(failure: CommandFailure, named: boolean): CheckResult {
+  if (!named && failure.kind === "unreachable") {
+    return ok("CDN", "none runs on this machine; to check a deployment, give its control API: --api URL");
+  }
+  const [detail = "", ...advice] = describeFailure(failure);
+  return problem("CDN", detail, advice.join(" "));
+}
+
+/** The results for a diagnosis. */
+export function checkCdn(facts: CdnFacts): CheckResult[] {
+  const { diagnosis, runsOn } = facts;
+  const answering = diagnosis.nodes.filter((node): node is AnsweringNode => node.facts !== undefined);
+  const regions = [...new Set(diagnosis.nodes.map(({ region }) => region))];
+  const each = regions.map((region) => checkRegion(region, diagnosis.nodes));
+  const general = [checkSecrets(facts)];
+  if (answering.length === 0) return [...each, ...general];
+  return [
+    ...each,
+    ...(runsOn === "platform" ? [checkPlaces(answering)] : []),
+    checkVersions(diagnosis, answering),
+    ...general,
+    checkIsolates(facts, answering),
+    checkClocks(answering),
+    checkProcessor(facts, answering),
+    checkCacheApi(facts),
+  ];
+}
+
+/** A warning if purges were sent to the site's address in the last minutes. Anybody can send one, so it is no problem. */
+export function checkRefusedPurges({ refusedPurges = [] }: Pick<TopsAnswer, "refusedPurges">): CheckResult[] {
+  const [first] = refusedPurges;
+  if (first === undefined) return [];
+  const methods = [...new Set(refusedPurges.map(({ name }) => name.split(" ", 1)[0]))].join(", ");
+  const detail = `requests with ${methods} were refused and purged nothing, such as ${first.name}`;
+  return [warning("purges", detail, RELAY_ADVICE)];
+}
+
+const nameOf = ({ kind, region, index }: DiagnosedNode): string =>
+  index === undefined ? `${kind} of ${region}` : `${kind} ${index} of ${region}`;
+
+/** Counts of equal values, the most frequent first. */
+function tally(values: readonly string[]): readonly (readonly [value: string, count: number])[] {
+  const counts = new Map<string, number>();
+  for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
+  return [...counts].sort(([, a], [, b]) => b - a);
+}
+
+const median = (values: readonly number[]): number =>
+  [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
+
+function checkRegion(region: string, all: readonly DiagnosedNode[]): CheckResult {
+  const nodes = all.filter((node) => node.region === region);
+  const silent = nodes.filter(({ reason }) => reason !== undefined);
+  const check = `region ${region}`;
+  if (silent.length > 0) {
+    const reasons = tally(silent.map(({ reason = "" }) => reason)).map(([reason]) => reason);
+    const which = silent.length === nodes.length ? "none of its nodes answers" : silent.map(nameOf).join(", ");
+    return problem(check, `${which}: ${reasons.join(", ")}`, "See what the others know of it: npx meridian status");
+  }
+  const distance = Math.round(median(nodes.map(({ roundTripMillis = 0 }) => roundTripMillis)));
+  const places = tally(nodes.flatMap(({ facts }) => facts?.colo ?? [])).map(([colo]) => colo);
+  const where = places.length === 0 ? "" : `, in ${places.join(", ")}`;
+  return ok(check, `${nodes.length} nodes answer; round trip from the control API ${distance} ms${where}`);
+}
+
+/** Two regions in the same data centre store the same responses twice. */
+function checkPlaces(nodes: readonly AnsweringNode[]): CheckResult {
+  const hubs = nodes.filter(({ kind, facts }) => kind === "hub" && facts.colo !== undefined);
+  if (hubs.length === 0) return ok("places", "unknown: the platform did not say where the nodes run");
+  const shared = tally(hubs.map(({ facts }) => facts.colo ?? "")).filter(([, count]) => count > 1);
+  if (shared.length === 0) return ok("places", "every region runs in a data centre of its own");
+  const list = shared.map(([colo]) => {
+    const regions = hubs.filter(({ facts }) => facts.colo === colo).map(({ region }) => region);
+    return `${regions.join(" and ")} in ${colo}`;
+  });
+  return warning(
+    "places",
+    `regions share a data centre: ${list.join("; ")}`,
+    "Configure one of them only: each caches its own copy",
+  );
+}
+
+function checkVersions({ edge }: Diagnosis, nodes: readonly AnsweringNode[]): CheckResult {
+  const versions = tally([edge, ...nodes.map(({ facts }) => facts)].map(({ version }) => version ?? "none"));
+  const [first] = versions;
+  if (versions.length === 1) {
+    return ok("versions", first?.[0] === "none" ? "none, as in every local run" : `${first?.[0]} everywhere`);
+  }
+  const list = versions.map(([version, count]) => `${version} (${count} nodes)`).join(", ");
+  return warning(
+    "versions",
+    `several run: ${list}`,
+    "This is usual for minutes after a deployment. If it lasts, deploy again: npx meridian deploy",
+  );
+}
+
+function checkSecrets({ diagnosis: { missingSecrets }, runsOn }: CdnFacts): CheckResult {
+  if (missingSecrets.length === 0) return ok("secrets", "all set");
+  return problem(
+    "secrets",
+    `not set: ${missingSecrets.join(", ")}`,
+    runsOn === "platform"
+      ? `Set each: npx meridian wrangler secret put ${missingSecrets[0]}`
+      : "Set each in the environment of npx meridian up, or in .dev.vars for wrangler dev",
+  );
+}
+
+/** An isolate has 128 MB. Objects may share it with each other, and perhaps with the Worker that serves clients. */
+function checkIsolates({ diagnosis, runsOn }: CdnFacts, nodes: readonly AnsweringNode[]): CheckResult {
+  const isolates = tally(nodes.map(({ facts }) => facts.isolate));
+  const detail = `${nodes.length} nodes in ${isolates.length} ${isolates.length === 1 ? "isolate" : "isolates"}`;
+  const isSharedWithEdge = isolates.some(([isolate]) => isolate === diagnosis.edge.isolate);
+  if (runsOn === "machine" || !isSharedWithEdge) return ok("memory of nodes", detail);
+  return warning(
+    "memory of nodes",
+    `${detail}, which the edge uses too: 128 MB for all of them`,
+    "memoryMiB has room for both. Lower it if regions lose what they cached",
+  );
+}
+
+/** Beyond this difference, times in receipts and logs visibly contradict each other. */
+const CLOCK_TOLERANCE_MILLIS = 1_000;
+
+/** Each lease is measured by a single clock, so a difference between clocks breaks no guarantee. */
+function checkClocks(nodes: readonly AnsweringNode[]): CheckResult {
+  const wrong = nodes.filter(
+    ({ clockAheadMillis, roundTripMillis }) =>
+      Math.abs(clockAheadMillis) > CLOCK_TOLERANCE_MILLIS + roundTripMillis / 2,
+  );
+  if (wrong.length > 0) {
+    const list = wrong.map((node) => `${nameOf(node)} by ${Math.round(node.clockAheadMillis)} ms`).join(", ");
+    return warning("clocks", `ahead of the control API's: ${list}`, "Compare times in receipts and logs with care");
+  }
+  const stand = nodes.filter(({ facts }) => facts.clock === "stands").length;
+  return ok("clocks", `agree; ${stand} of ${nodes.length} stand still during a computation`);
+}
+
+/** Ten times the duration of the computation on an idle processor. */
+const SLOW_COMPUTATION_MILLIS = 200;
+
+function checkProcessor({ runsOn }: CdnFacts, nodes: readonly AnsweringNode[]): CheckResult {
+  const took = Math.round(median(nodes.map(({ facts }) => facts.computationMillis)));
+  const detail = `a computation that usually takes 10 to 30 ms took ${took} ms`;
+  if (took < SLOW_COMPUTATION_MILLIS) return ok("processor", detail);
+  return warning(
+    "processor",
+    detail,
+    runsOn === "machine"
+      ? "Stop other programs, or run fewer regions"
+      : "Run this again later: the platform is busy where most nodes are",
+  );
+}
+
+/** Only edges use the Cache API. The one that was tried took the request for the control API. */
+function checkCacheApi({ diagnosis: { edge, nodes }, runsOn }: CdnFacts): CheckResult {
+  const effect = "data centres have no cache, and more requests travel to a region";
+  if (runsOn === "platform" && edge.version === undefined) {
+    const advice = 'Add version_metadata.binding = "VERSION" to wrangler.toml, and deploy again';
+    return warning("cache API", `is not used, because the script does not know its version: ${effect}`, advice);
+  }
+  // Each node has tried it too, and one late overwrite refutes the assumption.
+  if ([edge, ...nodes.map(({ facts }) => facts)].some((facts) => facts?.cacheOverwrite === "late"))
+    return warning(
+      "cache API",
+      "does not show an overwrite at once: after a POST, its data centre may serve the old page until its lease ends",
+      "Remove edgeLeaseSeconds from routes whose pages visitors edit. Purges and other routes are not affected",
+    );
+  if (edge.cacheApi === "works") {
+    const overwrite = edge.cacheOverwrite === undefined ? "" : ", and its writer sees an overwrite at once";
+    return ok("cache API", `keeps what an edge caches in its data centre${overwrite}`);
+  }
+  return warning(
+    "cache API",
+    `keeps nothing on the control API's host; where it does not work, ${effect}`,
+    runsOn === "platform"
+      ? "It needs a host of your own zone that is not behind Access. For the site's hosts, see meridian_edge_store_calls_total"
+      : "Check that the disk with the state folder is not full",
+  );
+}

@@ -1,0 +1,56 @@
+// Whether a configuration is valid, and which errors and warnings a deployment of it would cause. A local run only
+// needs a valid one.
+
+import type { Config } from "../../config/schema/schema.ts";
+import { checkDeployment, remedyText } from "../deploy/deploy-checks.ts";
+import { checkPlatform } from "../deploy/platform-checks.ts";
+import type { PlatformSettings } from "../deploy/platform-settings.ts";
+import type { CdnFacts } from "./cdn-checks.ts";
+import { type CheckResult, ok, problem, warning } from "./check-result.ts";
+
+/** The configuration, or its errors: a heading and a line for each. */
+export type ConfigurationFacts =
+  | {
+      readonly kind: "loaded";
+      readonly config: Config;
+      readonly settings: PlatformSettings;
+      readonly notices?: readonly string[];
+    }
+  | { readonly kind: "unusable"; readonly lines: readonly string[] };
+
+/** `runsOn`: where the CDN runs that the command checks. Only a deployment gets a deployment's warnings. */
+export function checkConfiguration(facts: ConfigurationFacts, runsOn: CdnFacts["runsOn"] = "platform"): CheckResult[] {
+  if (facts.kind === "unusable") {
+    const [heading = "", ...faults] = facts.lines;
+    const detail = faults.length === 0 ? heading : faults.map((line) => line.trim()).join("; ");
+    return [problem("configuration", detail, "Correct it: npx meridian up and npx meridian deploy refuse it")];
+  }
+  const { config, settings, notices = [] } = facts;
+  const { routes, origins, regions } = config;
+  const size = { routes: routes.length, origins: Object.keys(origins).length, regions: Object.keys(regions).length };
+  const valid = [
+    ok("configuration", `valid (routes: ${size.routes}, origins: ${size.origins}, regions: ${size.regions})`),
+    ...notices.map((notice) => warning("configuration", notice, "Correct it in the configuration file")),
+  ];
+  if (runsOn === "machine") return [...valid, ok("deployment", "not checked; npx meridian deploy --dry-run does that")];
+  const findings = [...checkDeployment(config, settings), ...checkPlatform(settings, config)];
+  // The other checks of a deployment come after this one.
+  if (findings.some(({ severity }) => severity === "example")) {
+    return [
+      ...valid,
+      warning("deployment", "the configuration has the example origin", "Describe your site: npx meridian init URL"),
+    ];
+  }
+  if (findings.length === 0) return [...valid, ok("deployment", "nothing to correct first")];
+  return [
+    ...valid,
+    ...findings.map((finding) => {
+      const { severity, path, detail } = finding;
+      const advice =
+        severity === "warning"
+          ? "Decide before you deploy"
+          : "Correct it before you deploy: npx meridian deploy refuses it";
+      return warning("deployment", `${path} ${detail}`, [advice, ...remedyText(finding)].join("\n"));
+    }),
+  ];
+}

@@ -1,0 +1,18 @@
+// Reads a configuration and the settings of wrangler.toml.
+
+import { processMachine } from "../deploy/deploy.node.ts";
+import { loadConfiguration, noticesOf, ownOrExample } from "../local/prepare/configuration.node.ts";
+import { shown } from "../package/locations.node.ts";
+import { wranglerFile } from "../package/wrangler-file.node.ts";
+import type { ConfigurationFacts } from "./configuration-checks.ts";
+
+/** `file`: the project's own configuration by default. */
+export async function configurationFacts(file: string = ownOrExample()): Promise<ConfigurationFacts> {
+  const loaded = await loadConfiguration(file);
+  if (loaded.kind === "unusable") return loaded;
+  try {
+    return { ...loaded, notices: noticesOf(loaded), settings: processMachine.settings(undefined) };
+  } catch (error) {
+    return { kind: "unusable", lines: [`${shown(wranglerFile())} cannot be read: ${(error as Error).message}`] };
+  }
+}

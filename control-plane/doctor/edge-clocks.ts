@@ -1,0 +1,40 @@
+// Judges whether the clocks of a data centre differ by less than shared long leases assume. Each reading was taken
+// between its request and its answer, so this machine's own clock only has to run steadily.
+
+import { LIMITS } from "../../config/limits.ts";
+import type { EdgeClock } from "../api/observe/diagnosis.ts";
+import { type CheckResult, ok, problem, warning } from "./check-result.ts";
+
+/** An edge's clock, and when it was requested and received by this machine's. */
+export interface ClockReading extends EdgeClock {
+  readonly sentAt: number;
+  readonly receivedAt: number;
+}
+
+const CHECK = "clocks of edges";
+const ONLY_LONG_LEASES = "It matters only for routes with edgeLeaseSeconds";
+
+/** `readings`: those that succeeded. */
+export function checkEdgeClocks(readings: readonly ClockReading[]): CheckResult {
+  const pairs = readings.flatMap((one) =>
+    readings
+      .filter(({ colo, isolate }) => colo === one.colo && isolate !== one.isolate)
+      .map((other) => ({ one, other })),
+  );
+  const unsettled = (reason: string): CheckResult =>
+    warning(CHECK, `could not be settled, because ${reason}`, `Run this again. ${ONLY_LONG_LEASES}`);
+  if (readings.length === 0) return unsettled("no edge told its time");
+  if (pairs.length === 0) return unsettled("no two isolates of one data centre answered");
+  const least = Math.max(...pairs.map(({ one, other }) => one.now - other.now - (one.receivedAt - other.sentAt)));
+  const most = Math.max(...pairs.map(({ one, other }) => one.now - other.now - (one.sentAt - other.receivedAt)));
+  const assumed = LIMITS.dataCentreSkewMillis;
+  if (least > assumed)
+    return problem(
+      CHECK,
+      `differ by at least ${Math.floor(least)} ms in one data centre, where Meridian assumes at most ${assumed}`,
+      "Remove edgeLeaseSeconds from all routes: with it, an edge may serve an old page after its purge is complete",
+    );
+  if (most > assumed) return unsettled(`the answers were slow: they may differ by ${Math.ceil(most)} ms`);
+  const isolates = new Set(pairs.map(({ one }) => one.isolate)).size;
+  return ok(CHECK, `differ by at most ${Math.ceil(most)} ms among ${isolates} isolates; ${assumed} are allowed`);
+}

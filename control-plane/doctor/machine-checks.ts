@@ -1,0 +1,91 @@
+// Whether this machine can run Meridian and its tests.
+
+import type { Bytes } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { regionsThatFit } from "../local/prepare/region-count.ts";
+import { type CheckResult, ok, problem, warning } from "./check-result.ts";
+
+/** What only a clone needs: its scripts and tests use them. */
+export interface CloneFacts {
+  /** npm's version; undefined if npm does not run. */
+  readonly npm: string | undefined;
+  /** How the installed packages differ from the lockfile; undefined if they do not. */
+  readonly packageFault: string | undefined;
+  /** The browser for tests of pages; undefined if there is none. */
+  readonly browser: string | undefined;
+}
+
+export interface NeededPort {
+  readonly port: number;
+  readonly purpose: string;
+}
+
+export interface MachineFacts {
+  /** The running version of Node. */
+  readonly node: string;
+  /** The ports that a local run needs and another program uses. Absent if the command checks another CDN. */
+  readonly takenPorts?: readonly NeededPort[] | undefined;
+  /** The local run's front door, while it runs. */
+  readonly frontDoor?: string | undefined;
+  readonly availableMemory: Bytes;
+  /** The setting; absent without a valid configuration. */
+  readonly memoryMiB?: number | undefined;
+  /** The configured regions that do not run yet. */
+  readonly regions: readonly RegionId[];
+  /** Absent for the installed package. */
+  readonly clone?: CloneFacts;
+}
+
+const LEAST_NODE = 24;
+const LEAST_NPM = 10;
+
+export const checkMachine = (facts: MachineFacts): CheckResult[] => [
+  checkNode(facts),
+  ...(facts.clone ? [checkNpm(facts.clone), checkPackages(facts.clone)] : []),
+  ...(facts.takenPorts ? [checkPorts(facts)] : []),
+  checkMemory(facts),
+  ...(facts.clone ? [checkBrowser(facts.clone)] : []),
+];
+
+const checkNode = ({ node }: MachineFacts): CheckResult =>
+  Number.parseInt(node, 10) >= LEAST_NODE
+    ? ok("node", node)
+    : problem("node", `${node}; ${LEAST_NODE} or newer is needed`, "Use npx meridian, which fetches one");
+
+function checkNpm({ npm }: CloneFacts): CheckResult {
+  const advice = `Install npm ${LEAST_NPM} or newer; npm start and npm test need it`;
+  if (npm === undefined) return problem("npm", "cannot be run", advice);
+  return Number.parseInt(npm, 10) >= LEAST_NPM ? ok("npm", npm) : warning("npm", `${npm} is old`, advice);
+}
+
+const checkPackages = ({ packageFault }: CloneFacts): CheckResult =>
+  packageFault === undefined
+    ? ok("packages", "as in the lockfile")
+    : problem("packages", `not as in the lockfile: ${packageFault}`, "Install them: npm ci");
+
+function checkPorts({ takenPorts = [], frontDoor }: MachineFacts): CheckResult {
+  const run = frontDoor === undefined ? "a local run" : `the run at ${frontDoor}`;
+  if (takenPorts.length === 0) return ok("ports", `no other program has those of ${run}`);
+  const list = takenPorts.map(({ port, purpose }) => `${port} (${purpose})`).join(", ");
+  const otherwise = frontDoor === undefined ? ", or use others: npx meridian up --port 9787" : "";
+  return warning(
+    "ports",
+    `used by other programs: ${list}`,
+    `Stop the program that uses them (lsof -i :${takenPorts[0]?.port} shows it)${otherwise}`,
+  );
+}
+
+function checkMemory({ availableMemory, memoryMiB, regions }: MachineFacts): CheckResult {
+  const { leftOut } = regionsThatFit(regions, availableMemory, memoryMiB);
+  if (leftOut.length === 0) return ok("memory", "enough for every configured region");
+  return warning(
+    "memory",
+    `not enough for every region: npx meridian up would leave out ${leftOut.join(" ")}`,
+    "Stop other programs, or choose the regions: npx meridian up --regions weur,enam,apac",
+  );
+}
+
+const checkBrowser = ({ browser }: CloneFacts): CheckResult =>
+  browser === undefined
+    ? warning("browser", "none: tests of the dashboard are skipped", "Install one: npm run browser")
+    : ok("browser", browser);

@@ -1,0 +1,76 @@
+// Gathers the facts about this machine.
+
+import { exec, execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { REGION_IDS, type RegionId } from "../../config/runtime/world/regions.ts";
+import { isFree } from "../local/prepare/free-ports.node.ts";
+import { DEFAULT_FRONT_DOOR, portPlan } from "../local/prepare/ports.ts";
+import { usableMemory } from "../local/prepare/usable-memory.node.ts";
+import type { RunRecord } from "../local/state/state-files.ts";
+import { IS_CLONE, PROJECT } from "../package/locations.node.ts";
+import type { CloneFacts, MachineFacts, NeededPort } from "./machine-checks.ts";
+
+const runProgram = promisify(execFile);
+
+/**
+ * `configured`: the configuration's regions. `run`: the local run; "none" before one; "other" for a CDN of which this
+ * folder has no record, such as a deployment.
+ */
+export async function machineFacts(
+  configured: readonly RegionId[],
+  run: RunRecord | "none" | "other",
+): Promise<MachineFacts> {
+  const record = typeof run === "string" ? undefined : run;
+  return {
+    node: process.versions.node,
+    takenPorts: run === "other" ? undefined : await taken(record ? portsOfStoppedRegions(record) : defaultPorts()),
+    frontDoor: record?.frontDoor,
+    availableMemory: usableMemory(),
+    regions: configured.filter((region) => record?.regions[region] === undefined),
+    ...(IS_CLONE && { clone: await cloneFacts() }),
+  };
+}
+
+async function cloneFacts(): Promise<CloneFacts> {
+  // Imported here, because the browser's driver is not installed with the package.
+  const { findBrowser } = await import("./find-browser.node.ts");
+  const [npm, packageFault] = await Promise.all([npmVersion(), findPackageFault()]);
+  return { npm, packageFault, browser: findBrowser() };
+}
+
+/** On Windows, npm needs a shell. */
+const npmVersion = (): Promise<string | undefined> =>
+  promisify(exec)("npm --version").then(
+    ({ stdout }) => stdout.trim(),
+    () => undefined,
+  );
+
+/** Runs the same check as `npm start`. */
+const findPackageFault = (): Promise<string | undefined> =>
+  runProgram(process.execPath, [".ci/install-if-missing.mjs", "--check"], { cwd: PROJECT.folder }).then(
+    () => undefined,
+    ({ stdout, message }: { readonly stdout?: string; readonly message: string }) => stdout?.trim() || message,
+  );
+
+/** A run holds all its other ports itself. */
+const portsOfStoppedRegions = ({ regions, admin }: RunRecord): NeededPort[] =>
+  Object.entries(regions)
+    // While the run starts, its regions have no pid either.
+    .filter(([, { pid }]) => pid === undefined && admin !== undefined)
+    .map(([region, { edge }]) => ({ port: Number(new URL(edge).port), purpose: `edge of ${region}` }));
+
+function defaultPorts(): NeededPort[] {
+  const { frontDoor, control, exampleOrigin, exampleCopy, edges } = portPlan(DEFAULT_FRONT_DOOR);
+  return [
+    { port: control, purpose: "control API" },
+    { port: frontDoor, purpose: "front door" },
+    { port: exampleOrigin, purpose: "example origin" },
+    { port: exampleCopy, purpose: "copy of the example origin" },
+    ...REGION_IDS.map((region) => ({ port: edges[region], purpose: `edge of ${region}` })),
+  ];
+}
+
+async function taken(ports: readonly NeededPort[]): Promise<NeededPort[]> {
+  const free = await Promise.all(ports.map(({ port }) => isFree(port)));
+  return ports.filter((_, index) => free[index] === false);
+}

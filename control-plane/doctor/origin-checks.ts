@@ -1,0 +1,73 @@
+// Whether an origin answers, and whether another cache answers for it. Purges do not reach that cache, and Meridian
+// distrusts its hits only for a minute after a purge (edge/shard/purges/settling.ts). Also whether the origin relies
+// on fields that a deployment does not receive.
+
+import { coversHost, type PublicRoute } from "../../config/deployment/public-routes.ts";
+import { lossText, lostFields } from "../../config/runtime/lost-fields.ts";
+import { signOfCache } from "../../config/runtime/sign-of-cache.ts";
+import type { ConnectionFault } from "../site/connection-faults.ts";
+import { type CheckResult, ok, problem, warning } from "./check-result.ts";
+
+export interface OriginFacts {
+  readonly name: string;
+  readonly url: string;
+  /** Why it cannot be reached, or the fields of its answers to repeated requests, by lower-case name. */
+  readonly answers:
+    | { readonly fault: string; readonly advice?: string }
+    | { readonly fields: readonly Readonly<Record<string, string>>[] };
+}
+
+/** What to do about an origin that gives no response. */
+export function adviceForFault({
+  advice = "Start it, or correct its url in the configuration",
+}: Pick<ConnectionFault, "advice">): string {
+  if (!advice.includes("NODE_EXTRA_CA_CERTS")) return advice;
+  return "Set NODE_EXTRA_CA_CERTS to the PEM file of its certificate or CA, for npx meridian up and for this command. A deployment needs a certificate that the platform trusts";
+}
+
+/**
+ * The results for origins that are servers: one for each, and a warning for each field that it must replace. `routes`
+ * are those of wrangler.toml.
+ */
+export const checkOrigins = (origins: readonly OriginFacts[], routes: readonly PublicRoute[] = []): CheckResult[] =>
+  origins.flatMap((origin) => [checkOwnHost(origin, routes) ?? checkOrigin(origin), ...checkFields(origin)]);
+
+/** From here, the site's own name leads to Meridian or to the zone's cache. A deployment's requests pass both. */
+function checkOwnHost({ name, url, answers }: OriginFacts, routes: readonly PublicRoute[]): CheckResult | undefined {
+  if ("fault" in answers || !routes.some((route) => coversHost(route, new URL(url).hostname))) return undefined;
+  // Another cache shows only in responses that come from neither.
+  const signs = answers.fields
+    .filter((fields) => fields["meridian-request-id"] === undefined && fields["cf-cache-status"] !== "HIT")
+    .flatMap((fields) => signOfCache({ get: (field) => fields[field] }) ?? []);
+  return signs.every((sign) => sign.startsWith("cf-"))
+    ? ok(`origin ${name}`, `${url} answers, and is the site's own name`)
+    : undefined;
+}
+
+function checkFields({ name, url, answers }: OriginFacts): CheckResult[] {
+  if ("fault" in answers) return [];
+  return lostFields(answers.fields.map((fields) => ({ get: (field) => fields[field] }))).map((loss) => {
+    const { finding, advice } = lossText(loss);
+    return warning(`origin ${name} ${loss.kind}`, `${url} ${finding}`, advice);
+  });
+}
+
+export function checkOrigin({ name, url, answers }: OriginFacts): CheckResult {
+  const check = `origin ${name}`;
+  if ("fault" in answers) {
+    return problem(check, `${url} cannot be reached: ${answers.fault}`, adviceForFault(answers));
+  }
+  if (answers.fields.some((fields) => "meridian-request-id" in fields))
+    return ok(check, `${url} leads to Meridian from this machine, so only the deployment can ask the server`);
+  const sign = answers.fields
+    .map((fields) => signOfCache({ get: (field) => fields[field] }))
+    .find((found) => found !== undefined);
+  if (sign === undefined) return ok(check, `${url} answers, and no cache in front of it`);
+  // Only from outside does a request pass the cache of the Worker's own zone.
+  const unless = sign.startsWith("cf-") ? ", unless it is in the Worker's own zone" : "";
+  return warning(
+    check,
+    `${url} is behind a cache (${sign}), which purges do not reach${unless}`,
+    "Let that cache bypass Meridian's requests. Otherwise purge it first: a minute after a purge, Meridian caches whatever that cache returns",
+  );
+}

@@ -1,0 +1,59 @@
+// Requests a page and a file twice from each origin. If there is a cache in front of it, the second response comes from
+// there. Then it requests a few pages that the first one leads to, since a site may tag only its articles or products.
+
+import { bucketRedirect } from "../../config/runtime/bucket-redirect.ts";
+import type { Config, Origin } from "../../config/schema/schema.ts";
+import { isExampleOrigin } from "../local/prepare/effective-config.ts";
+import { crawl, someOfEachKind } from "../site/crawl.ts";
+import { fetchResponse } from "../site/fetch-response.node.ts";
+import { pathAndQuery, type SeenResponse } from "../site/response.ts";
+import type { OriginFacts } from "./origin-checks.ts";
+
+/** Linked pages that `doctor` and `deploy` request from each origin, to see in which fields it sends tags. */
+export const ORIGIN_PAGES = 6;
+
+/** The facts of all origins except the example, which runs only with the CDN. */
+export const originFacts = (origins: Config["origins"]): Promise<OriginFacts[]> =>
+  Promise.all(
+    Object.entries(origins)
+      .filter(([, origin]) => !isExampleOrigin(origin))
+      .map(async ([name, origin]) => ({ name, url: origin.url, answers: await askOrigin(origin) })),
+  );
+
+/**
+ * A page and a file: by default some caches store only URLs with the extension of a static file, whatever the status.
+ */
+const PROBED = ["/", "/favicon.ico"];
+
+async function askOrigin({ url, host = "client", s3 }: Origin): Promise<OriginFacts["answers"]> {
+  const ask = (path: string) => fetchResponse({ server: url, path, fields: host === "client" ? {} : { host } });
+  const site = new URL(host === "client" ? url : `${new URL(url).protocol}//${host}`);
+  const fields: SeenResponse["fields"][] = [];
+  const probed = new Map<string, SeenResponse>();
+  for (const path of PROBED.flatMap((each) => [each, each])) {
+    const response = await ask(path);
+    if (!("status" in response)) return { fault: response.clause, advice: response.advice };
+    const redirect = s3 && bucketRedirect(response.status, { get: (name) => response.fields[name] }, s3.region);
+    if (redirect) return redirectFault(redirect.region);
+    fields.push(response.fields);
+    probed.set(path, response);
+  }
+  await crawl(new URL(site.origin), {
+    mostUrls: 1 + ORIGIN_PAGES,
+    linksOf: "every-page",
+    choose: (links) => someOfEachKind(links, { pages: ORIGIN_PAGES, files: 0, feeds: 0 }),
+    async visit(step) {
+      const path = pathAndQuery(step.url);
+      const response = probed.get(path) ?? (await ask(path));
+      if (!("status" in response)) return "stop";
+      if (!probed.has(path)) fields.push(response.fields);
+      return { response, hosts: [site.host] };
+    },
+  });
+  return { fields };
+}
+
+const redirectFault = (region: string | undefined): OriginFacts["answers"] => ({
+  fault: `the bucket redirects to ${region === undefined ? "another address" : `the region ${region}`}`,
+  advice: `Put ${region ?? "the bucket's region"} into the origin's url and s3.region`,
+});

@@ -1,0 +1,354 @@
+// Judges a deployment's probes of its platform (config/runtime/node/probe-facts.ts). Each check settles one thing that the
+// platform's documentation leaves open. If the observations allow two explanations, the check says that it could not be
+// settled, and why. That is a warning, never `ok`.
+
+import { LIMITS } from "../../config/limits.ts";
+import { lossText, lostFields } from "../../config/runtime/lost-fields.ts";
+import {
+  PROBE_REQUESTS,
+  type ProbedClock,
+  type ProbedReply,
+  type ProbedResponse,
+  type ProbedUrl,
+  type ProbeFault,
+  type UrlProbe,
+} from "../../config/runtime/node/probe-facts.ts";
+import type { Origin } from "../../config/schema/schema.ts";
+import type { Probes } from "../api/observe/diagnosis.ts";
+import { type CommandFailure, describeFailure, OLDER_RELEASE } from "../operations/failure.ts";
+import { type CheckResult, ok, problem, warning } from "./check-result.ts";
+import { type ClockReading, checkEdgeClocks } from "./edge-clocks.ts";
+
+/** The `Accept-Encoding` of the command line's requests (client.node.ts). The platform's own value differs. */
+const SENT_CODINGS = "identity";
+
+/** The place in `PROBE_REQUESTS` of the one request that accepts codings. */
+const CODED_REQUEST = PROBE_REQUESTS.length - 1;
+
+/** The origin's own answers to `PROBE_REQUESTS`, and to a GET without its secret; or why it was not asked. */
+export type DirectReplies =
+  | { readonly replies: readonly ProbedReply[]; readonly withoutSecret?: ProbedReply }
+  | ProbeFault;
+
+interface AskedUrl extends ProbedUrl {
+  readonly settings: Origin;
+  readonly direct: DirectReplies;
+}
+
+export type PlatformFacts =
+  | { readonly kind: "failed"; readonly failure: CommandFailure }
+  /** `urls` are in the order of those in `probes`. */
+  | {
+      readonly kind: "probed";
+      readonly probes: Probes;
+      readonly urls: readonly AskedUrl[];
+      readonly clocks: readonly ClockReading[];
+    };
+
+/** A URL with what an object of the CDN received for it. */
+type SeenUrl = AskedUrl & UrlProbe;
+
+const AGAIN = "Run this again";
+const ANOTHER_PAGE = "Name a page that works, and links to a static file: --url URL";
+
+const unsettled = (check: string, reason: string, advice: string = AGAIN): CheckResult =>
+  warning(check, `could not be settled, because ${reason}`, advice);
+
+/** One result for each question; those about origins once for each origin that was asked. */
+export function checkProbes(facts: PlatformFacts): CheckResult[] {
+  if (facts.kind === "failed") {
+    const { failure } = facts;
+    if (failure.kind === "problem" && failure.problem.code === "not-found")
+      return [unsettled("platform", "the CDN has no probes", OLDER_RELEASE)];
+    return [unsettled("platform", `the probes failed: ${describeFailure(failure)[0]}`)];
+  }
+  const { probes } = facts;
+  const urls = facts.urls.map((url, index): SeenUrl => {
+    const seen = probes.urls[index] ?? { fault: "no result" };
+    return { ...url, ...("fault" in seen ? { replies: [seen] } : seen) };
+  });
+  const origins = [...new Set(urls.map(({ origin }) => origin))];
+  return [
+    checkClock(probes),
+    checkEdgeClocks(facts.clocks),
+    checkDepth(probes),
+    checkCalls(probes),
+    checkFetches(probes),
+    checkCodings(probes),
+    ...(urls.length === 0 ? [unsettled("origin fetches", "no page of the site is known", ANOTHER_PAGE)] : []),
+    ...origins.flatMap((name) =>
+      checkOrigin(
+        name,
+        urls.filter(({ origin }) => origin === name),
+      ),
+    ),
+  ];
+}
+
+/** Shorter times say more about the runtime than about waiting. */
+const MEASURABLE_MILLIS = 20;
+
+/** The probe's timers are due after 1 and 2 ms. A reading up to this may be theirs. */
+const HELD_MILLIS = 5;
+
+/** A slow call makes the time that has passed look longer. So one trial in which the clock caught up is enough. */
+function checkClock({ clock }: Probes): CheckResult {
+  const check = "late timers";
+  if (clock === undefined) return unsettled(check, "the CDN has no such probe", OLDER_RELEASE);
+  if ("fault" in clock) return unsettled(check, `a probe failed: ${clock.fault}`);
+  const trials = clock.filter(({ passedMillis }) => passedMillis >= MEASURABLE_MILLIS);
+  const [first] = trials;
+  if (first === undefined) return unsettled(check, "the clock did not show the time of a computation");
+  const isStuck = ({ afterTimerMillis }: ProbedClock): boolean => afterTimerMillis <= HELD_MILLIS;
+  const shown = ({ afterTimerMillis, passedMillis }: ProbedClock): string =>
+    `it showed ${afterTimerMillis} of ${passedMillis} ms`;
+  if (trials.length === clock.length && trials.every(isStuck))
+    return problem(
+      check,
+      `hold an object's clock back, and it does not catch up: ${shown(first)}`,
+      "Under load, a purge may be reported as complete too early. Report this to Meridian's maintainers",
+    );
+  const caughtUp = trials.find(({ afterTimerMillis, passedMillis }) => afterTimerMillis >= passedMillis / 2);
+  if (caughtUp === undefined || trials.some(isStuck))
+    return unsettled(check, `the clock caught up only in part: ${shown(trials.find(isStuck) ?? first)}`);
+  return trials.some(({ inTimerMillis }) => inTimerMillis <= HELD_MILLIS)
+    ? ok(check, `hold an object's clock back, and it catches up: ${shown(caughtUp)}`)
+    : ok(check, "do not hold an object's clock back");
+}
+
+/** The documented limit, for which Meridian's calls are designed. */
+const DOCUMENTED_DEPTH = 16;
+
+/** The platform's errors for a chain that is too long: its exception, or the page of error 1019. */
+const isTooDeep = (error: string): boolean => /depth limit|recursed|loop limit|\b1019\b/i.test(error);
+
+function checkDepth({ chain, roundTrips }: Probes): CheckResult {
+  const check = "call depth";
+  if ("fault" in chain) return unsettled(check, `a probe failed: ${chain.fault}`);
+  if ("fault" in roundTrips) return unsettled(check, `a probe failed: ${roundTrips.fault}`);
+  const other = [chain.error, roundTrips.error].find((error) => error !== undefined && !isTooDeep(error));
+  if (other !== undefined) return unsettled(check, `a call failed for another reason: ${other}`);
+  if (chain.error === undefined && roundTrips.error === undefined)
+    return ok(check, `no limit up to ${chain.reached} invocations`);
+  const limit = `a chain ${chain.error === undefined ? "can have at least" : "ends after"} ${chain.reached} invocations`;
+  const detail =
+    roundTrips.error === undefined
+      ? `${limit}, and depth does not add up between objects`
+      : `${limit}, and depth adds up between objects: ${roundTrips.reached} round trips use it up`;
+  if (chain.reached >= DOCUMENTED_DEPTH) return ok(check, detail);
+  return warning(
+    check,
+    `${detail}. Meridian is designed for ${DOCUMENTED_DEPTH}`,
+    "Each Worker in front of Meridian takes one. Remove those if the log has errors about the depth limit",
+  );
+}
+
+const MORE_SHARDS =
+  "If cold pages are slow or stay uncached, give the origin's shield region more shards (docs/origins.md)";
+
+function checkCalls({ callsAtOnce }: Probes): CheckResult {
+  const check = "connections to objects";
+  if (typeof callsAtOnce !== "number") return unsettled(check, `a probe failed: ${callsAtOnce.fault}`);
+  if (callsAtOnce >= LIMITS.probeBurst) return ok(check, `calls to objects do not count: ${callsAtOnce} wait at once`);
+  return warning(check, `calls to objects count, and a whole object has ${callsAtOnce} at once`, MORE_SHARDS);
+}
+
+/** A request that has waited for a connection takes about twice as long as the fastest one. */
+function checkFetches({ fetchMillis }: Probes): CheckResult {
+  const check = "connections to origins";
+  if ("fault" in fetchMillis)
+    return unsettled(check, `the requests were not timed: ${fetchMillis.fault}`, ANOTHER_PAGE);
+  const times = fetchMillis.toSorted((a, b) => a - b);
+  const [fastest = 0] = times;
+  const took = `${times.length} requests at once took ${fastest} to ${times.at(-1)} ms`;
+  if (fastest < MEASURABLE_MILLIS)
+    return unsettled(
+      check,
+      `the origin is too fast: ${took}`,
+      "Nothing to do: a limit costs little with such an origin",
+    );
+  const prompt = times.filter((time) => time < 1.5 * fastest).length;
+  const late = times.filter((time) => time >= 1.75 * fastest).length;
+  if (prompt > 6) return ok(check, `a whole object has more than 6: ${took}`);
+  if (prompt < 6 || prompt + late < times.length) return unsettled(check, `the origin's times vary: ${took}`);
+  return warning(check, `a whole object has 6, unless the origin itself takes 6 at a time: ${took}`, MORE_SHARDS);
+}
+
+function checkCodings({ acceptEncoding: { field = "", client } }: Probes): CheckResult {
+  const check = "Accept-Encoding";
+  if (field === SENT_CODINGS) return ok(check, "arrives as the client sent it");
+  const rewritten = `is rewritten to "${field}"`;
+  if (client === SENT_CODINGS) return ok(check, `${rewritten}, and cf.clientAcceptEncoding has the client's value`);
+  return warning(
+    check,
+    `${rewritten}, and cf.clientAcceptEncoding ${client === undefined ? "is missing" : `is "${client}"`}: a client may get a range of a compressed file that it cannot read`,
+    "Serve files that clients read in ranges without compression, at the origin and in the route",
+  );
+}
+
+const responsesIn = (replies: readonly ProbedReply[]): ProbedResponse[] => replies.filter((reply) => "status" in reply);
+const directOf = ({ direct }: SeenUrl): ProbedResponse[] => ("fault" in direct ? [] : responsesIn(direct.replies));
+const whyNotDirect = (urls: readonly SeenUrl[]): string | undefined =>
+  urls.map(({ direct }) => ("fault" in direct ? direct.fault : undefined)).find((fault) => fault !== undefined);
+const outcomeOf = (reply: ProbedReply | undefined): string =>
+  reply !== undefined && "status" in reply ? `status ${reply.status}` : (reply?.fault ?? "nothing");
+
+function checkOrigin(name: string, all: readonly SeenUrl[]): CheckResult[] {
+  const host = all.slice(0, 1).flatMap((url) => checkHost(`host of ${name}`, url) ?? []);
+  const check = `fetches from ${name}`;
+  if (all.some(({ replies }) => responsesIn(replies).some(({ fields }) => "meridian-request-id" in fields))) {
+    const advice = "Give the origin a name that is no custom domain of this Worker, or use a route in its own zone";
+    return [...host, problem(check, "are answered by Meridian, not by the origin", advice)];
+  }
+  const urls = all.filter(({ replies }) => outcomeOf(replies[0]) === "status 200");
+  if (urls.length > 0) {
+    const checks = [
+      checkCache(`cache before ${name}`, urls),
+      checkTags(`Cache-Tag of ${name}`, urls),
+      checkEntityTags(`ETag of ${name}`, urls),
+    ];
+    // The check of the cache reports an earlier fault.
+    const reached = urls.filter(({ replies }) => responsesIn(replies).length >= CODED_REQUEST);
+    return [...host, ...checks, ...(reached.length > 0 ? [checkCompression(`compression of ${name}`, reached)] : [])];
+  }
+  const got = all.map(({ path, replies }) => `${outcomeOf(replies[0])} for ${path}`).join(", ");
+  return [...host, unsettled(check, `an object gets ${got}`, ANOTHER_PAGE)];
+}
+
+function checkCache(check: string, urls: readonly SeenUrl[]): CheckResult {
+  const advice =
+    "In the origin's zone, add a Cache Rule that bypasses the cache for Meridian's requests. In the Worker's own zone, a compatibility_date from 2025-04-02 on is enough";
+  for (const url of urls) {
+    // A miss counts too: the cache has looked, and may answer next time.
+    const states = responsesIn(url.replies).map(({ fields }) => fields["cf-cache-status"] ?? "");
+    const state = states.findLast((each) => /^(?:HIT|MISS|EXPIRED|STALE|UPDATING|REVALIDATED)$/i.test(each));
+    if (state !== undefined) {
+      const detail = `Cloudflare's cache takes part in fetches of ${url.path} (CF-Cache-Status: ${state}), and purges do not reach it`;
+      return problem(check, detail, advice);
+    }
+  }
+  for (const url of urls) {
+    for (const [index, { name }] of PROBE_REQUESTS.slice(0, CODED_REQUEST).entries()) {
+      const [got, own] = [url.replies[index], directOf(url)[index]];
+      if (got === undefined || "fault" in got) return unsettled(check, `${name} of ${url.path} got ${outcomeOf(got)}`);
+      // Without the origin's own answer, only HEAD has a status that is known to be right.
+      const expected = own?.status ?? (name === "HEAD" && got.status === 403 ? 200 : got.status);
+      if (got.status === expected) continue;
+      const detail = `${name} of ${url.path} gets ${got.status} in an object instead of ${expected}: something on the way changes it`;
+      return warning(check, detail, advice);
+    }
+  }
+  // By default the cache ignores pages, so they prove nothing.
+  const file = urls.find(({ path }) =>
+    /\.(?:css|js|png|jpe?g|gif|svg|webp|avif|ico|woff2?|pdf|mp4)(?:\?|$)/i.test(path),
+  );
+  if (file === undefined)
+    return unsettled(check, "no static file was found, which that cache would keep", ANOTHER_PAGE);
+  return ok(check, `Cloudflare's cache takes no part in GET, HEAD and a range of ${file.path}`);
+}
+
+function checkTags(check: string, urls: readonly SeenUrl[]): CheckResult {
+  const hasTags = ({ fields }: ProbedResponse): boolean => "cache-tag" in fields;
+  if (urls.some(({ replies }) => responsesIn(replies).some(hasTags))) return ok(check, "reaches Durable Objects");
+  const sent = urls.flatMap(directOf).filter(hasTags);
+  if (sent.length > 0) {
+    const losses = lostFields(sent.map(({ fields }) => ({ get: (field) => fields[field] })));
+    const loss = losses.find(({ kind }) => kind === "tags");
+    if (loss === undefined) return ok(check, "is removed on the way, but the same tags are in another header");
+    return problem(check, `is removed on the way: a purge of "${loss.example}" removes nothing`, lossText(loss).advice);
+  }
+  const reason = whyNotDirect(urls);
+  if (reason === undefined) return ok(check, `is not sent for ${urls.map(({ path }) => path).join(" and ")}`);
+  const advice = "If the origin sends it, it is removed: send the tags in Surrogate-Key";
+  return unsettled(check, `none arrives, and ${reason}`, advice);
+}
+
+function checkEntityTags(check: string, urls: readonly SeenUrl[]): CheckResult {
+  const compared = urls.flatMap((url) => {
+    const [first, second] = directOf(url).map(({ fields }) => fields.etag);
+    const got = responsesIn(url.replies)[0]?.fields.etag;
+    return first !== undefined && first === second ? [{ path: url.path, sent: first, got }] : [];
+  });
+  const changed = compared.find(({ sent, got }) => sent !== got);
+  if (changed !== undefined) {
+    return warning(
+      check,
+      `${changed.sent} of ${changed.path} ${changed.got === undefined ? "is removed" : `arrives as ${changed.got}`}: large files need a strong tag for segments, and revalidation needs the origin's own`,
+      changed.sent.endsWith('"')
+        ? 'Turn on "Respect Strong ETags" in a Cache Rule, or turn off Email Obfuscation, Automatic HTTPS Rewrites and Rocket Loader'
+        : "Let the origin put it in double quotes",
+    );
+  }
+  if (compared.length > 0) return ok(check, `arrives unchanged for ${compared.map(({ path }) => path).join(" and ")}`);
+  const reason = whyNotDirect(urls);
+  if (reason === undefined) return unsettled(check, "the origin sends no constant one", ANOTHER_PAGE);
+  // The platform weakens and removes tags, but makes no strong ones.
+  const strong = urls.filter(({ replies }) => responsesIn(replies)[0]?.fields.etag?.startsWith('"'));
+  if (strong.length > 0) return ok(check, `arrives strong for ${strong.map(({ path }) => path).join(" and ")}`);
+  return unsettled(check, `no strong one arrives, and ${reason}`, "Compare it with a response at the origin's machine");
+}
+
+/** A response's coding, and what segments need. */
+function arrivalOf({ fields }: ProbedResponse): string {
+  const { "content-encoding": coding, "content-length": length, etag } = fields;
+  const tag = etag === undefined ? "no" : etag.startsWith('"') ? "a strong" : "a weak";
+  return `${coding === undefined ? "uncompressed" : `in ${coding}`} with ${length === undefined ? "no" : "a"} length and ${tag} ETag`;
+}
+
+const isCoded = ({ fields }: ProbedResponse): boolean => "content-encoding" in fields;
+const allowsSegments = ({ fields }: ProbedResponse): boolean =>
+  "content-length" in fields && fields.etag?.startsWith('"') === true;
+
+/** What arrives for a request that accepts codings, as a fill does, and what that costs. A file says more than a page. */
+function checkCompression(check: string, urls: readonly SeenUrl[]): CheckResult {
+  const seen = urls.flatMap((url) => {
+    const responses = responsesIn(url.replies);
+    const [plain, got] = [responses[0], responses[CODED_REQUEST]];
+    return plain && got?.status === 200 ? [{ path: url.path, plain, got, sent: directOf(url)[CODED_REQUEST] }] : [];
+  });
+  const chosen = seen.findLast(({ got }) => isCoded(got)) ?? seen.at(-1);
+  if (chosen === undefined) {
+    const replies = urls[0]?.replies ?? [];
+    return replies.length === CODED_REQUEST
+      ? unsettled(check, "the CDN has no such probe", OLDER_RELEASE)
+      : unsettled(check, `a GET that accepts codings got ${outcomeOf(replies.at(-1))}`);
+  }
+  const { path, plain, got, sent } = chosen;
+  const isChanged = sent !== undefined && arrivalOf(sent) !== arrivalOf(got);
+  const arrives = `${path} arrives ${arrivalOf(got)}${isChanged ? `, but the origin sends it ${arrivalOf(sent)}` : ""}`;
+  if (!isCoded(got)) return ok(check, arrives);
+  const each = `${arrives}. Each coding costs an origin request`;
+  if (allowsSegments(got)) return ok(check, each);
+  if (allowsSegments(plain)) return ok(check, `${each}, and such a file above 8 MiB is cached uncompressed`);
+  const uncached = `${each}, and such a response above 8 MiB is not cached: for identity it arrives ${arrivalOf(plain)}`;
+  if (!isCoded(plain)) return ok(check, uncached);
+  return warning(check, uncached, "Let the origin, and any proxy before it, respect Accept-Encoding: identity");
+}
+
+/** Compares requests with and without `resolveOverride`. Undefined for an origin that does not need it. */
+function checkHost(check: string, { override, direct, settings, clientHost }: SeenUrl): CheckResult | undefined {
+  if (override === undefined) return undefined;
+  const [first, second] = override.with;
+  const own = new URL(settings.url).hostname;
+  const host = settings.host === "client" ? clientHost : settings.host;
+  const traitsOf = (reply: ProbedReply | undefined): (string | undefined)[] => {
+    const fields = reply !== undefined && "fields" in reply ? reply.fields : {};
+    return [outcomeOf(reply), fields["content-type"], fields.location, fields.etag?.replace(/^W\/|"/g, "")];
+  };
+  const [traits, again] = [traitsOf(first), traitsOf(second)];
+  if (traits[0] !== again[0]) return unsettled(check, `equal requests got ${traits[0]} and ${again[0]}`);
+  const lost = [first, override.without].find((reply) => reply === undefined || "fault" in reply);
+  if (lost !== undefined) return unsettled(check, `a request got ${outcomeOf(lost)}`);
+  /** Only traits that are the same in both responses count. The platform may have removed a tag. */
+  const differs = (reply: ProbedReply): boolean =>
+    traitsOf(reply).some((trait, at) => traits[at] !== undefined && traits[at] === again[at] && trait !== traits[at]);
+  const advice = `Both ${host} and ${own} must be proxied names in the Worker's zone. Otherwise remove host`;
+  if (differs(override.without)) return ok(check, `takes effect: requests for ${host} go to ${own}`);
+  const atOrigin = "fault" in direct ? undefined : direct.withoutSecret;
+  const isElsewhere = atOrigin !== undefined && "status" in atOrigin && differs(atOrigin);
+  if (isElsewhere) {
+    const detail = `has no effect: requests, and any secret, go to the address of ${host} instead of ${own}`;
+    return problem(check, detail, advice);
+  }
+  return unsettled(check, `${host} and ${own} answer alike (${traits[0]})`, advice);
+}

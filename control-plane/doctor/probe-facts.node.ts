@@ -1,0 +1,83 @@
+// Has a CDN probe its platform, for a page and a file that the site's comparison has found. Then it sends the same
+// requests to the origin itself, so that the platform's changes can be told from the origin's own behaviour.
+
+import { LIMITS } from "../../config/limits.ts";
+import { FILL_AGENT } from "../../config/runtime/browser-fields.ts";
+import { PROBE_REQUESTS, type ProbedReply, type ProbedUrl } from "../../config/runtime/node/probe-facts.ts";
+import { ROUTES } from "../api/routes.ts";
+import type { ApiClient } from "../operations/client.node.ts";
+import { CLI_LIMITS } from "../operations/limits.ts";
+import { fetchResponse } from "../site/fetch-response.node.ts";
+import { mediaTypeOf } from "../site/response.ts";
+import type { ClockReading } from "./edge-clocks.ts";
+import type { DirectReplies, PlatformFacts } from "./probe-checks.ts";
+import { hostAtOrigin, type ObservedUrl } from "./site/observation.ts";
+import type { SiteFacts } from "./site/site-checks.ts";
+
+/** Readings of edges' clocks. They are requested at once, so each has its own connection and may reach another machine. */
+const CLOCK_READINGS = 16;
+
+/** What the CDN's probes and this machine see. */
+export async function platformFacts(client: ApiClient, site: SiteFacts): Promise<PlatformFacts> {
+  const chosen = site.kind === "observed" ? chooseUrls(site.urls) : [];
+  const answer = await client.ask(
+    ROUTES.probes,
+    { body: { urls: chosen.map(probedUrlOf) } },
+    { timeoutMillis: CLI_LIMITS.diagnosisMillis },
+  );
+  if (answer.kind === "failed") return answer;
+  const urls = [];
+  for (const url of chosen)
+    urls.push({ ...probedUrlOf(url), settings: url.plan.origin, direct: await askDirectly(url) });
+  return { kind: "probed", probes: answer.value, urls, clocks: await readClocks(client) };
+}
+
+async function readClocks(client: ApiClient): Promise<ClockReading[]> {
+  const read = async (): Promise<ClockReading[]> => {
+    const sentAt = performance.now();
+    const answer = await client.ask(ROUTES.edgeClock, {});
+    return answer.kind === "answer" ? [{ ...answer.value, sentAt, receivedAt: performance.now() }] : [];
+  };
+  return (await Promise.all(Array.from({ length: CLOCK_READINGS }, read))).flat();
+}
+
+/** For each origin a page, with tags if there is one, and then a file. If nothing works, the first URL. */
+function chooseUrls(urls: readonly ObservedUrl[]): ObservedUrl[] {
+  const hasTags = ({ direct }: ObservedUrl): number => Number(direct[0][0]?.fields["cache-tag"] !== undefined);
+  const chosen = new Map<string, ObservedUrl>();
+  for (const kind of ["page", "file"]) {
+    for (const url of urls.toSorted((a, b) => hasTags(b) - hasTags(a))) {
+      const [[response]] = url.through;
+      const key = `${url.plan.route.origin} ${kind}`;
+      if (response?.status !== 200 || chosen.has(key)) continue;
+      if ((mediaTypeOf(response) === "text/html") === (kind === "page")) chosen.set(key, url);
+    }
+  }
+  return chosen.size === 0 ? urls.slice(0, 1) : [...chosen.values()].slice(0, LIMITS.probedUrls);
+}
+
+/** The CDN adds the origin's secret itself. */
+function probedUrlOf({ url, plan }: ObservedUrl): ProbedUrl {
+  const fields = Object.entries(plan.originFields).filter(([name]) => name !== plan.origin.secretHeader?.name);
+  return { origin: plan.route.origin, path: plan.originPath, clientHost: url.host, fields: Object.fromEntries(fields) };
+}
+
+async function askDirectly(observed: ObservedUrl): Promise<DirectReplies> {
+  const { origin, originPath: path, originFields, notDirect } = observed.plan;
+  if (notDirect !== undefined) return { fault: notDirect.reason };
+  const ask = async (request: (typeof PROBE_REQUESTS)[number], added: ProbedUrl["fields"]): Promise<ProbedReply> => {
+    const fields = { "user-agent": FILL_AGENT, ...added, ...request.fields, host: hostAtOrigin(observed) };
+    const response = await fetchResponse({ server: origin.url, path, fields, method: request.method });
+    return "status" in response ? response : { fault: response.clause };
+  };
+  const replies: ProbedReply[] = [];
+  for (const request of PROBE_REQUESTS) {
+    const reply = await ask(request, originFields);
+    if ("fault" in reply) return reply;
+    if ("cf-ray" in reply.fields || "meridian-request-id" in reply.fields)
+      return { fault: "this machine reaches the origin only through Cloudflare" };
+    replies.push(reply);
+  }
+  if (origin.host === undefined) return { replies };
+  return { replies, withoutSecret: await ask(PROBE_REQUESTS[0], probedUrlOf(observed).fields) };
+}

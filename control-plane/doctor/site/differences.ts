@@ -1,0 +1,216 @@
+// How a URL's responses through Meridian differ from the origin's own, and which setting mends that. A difference
+// counts only in something that the origin answers alike before and after the visits through Meridian. Changes that the
+// route's actions ask for are no differences. Of status, redirect, type, language and content only the first difference
+// is reported, because the later ones follow from it.
+
+import { explainCause } from "../../../config/runtime/causes.ts";
+import { parseSetCookie } from "../../site/cookie-jar.ts";
+import { languageOf } from "../../site/page-facts.ts";
+import { isThrottled, mediaTypeOf, pathAndQuery, redirectTarget, type SeenResponse } from "../../site/response.ts";
+import { type CheckResult, problem, warning } from "../check-result.ts";
+import { headerAdvice, onRoute, privateHeaders, variantAdvice, variationsOf } from "./header-advice.ts";
+import { missCauseOf, withoutDoctor } from "./misses.ts";
+import {
+  type Aspect,
+  hostsOfSite,
+  type ObservedUrl,
+  type SeenVisit,
+  type SideVisits,
+  stableValue,
+} from "./observation.ts";
+import { departureFrom, patternOf, type TextPattern, wordsOf } from "./stable-text.ts";
+
+const VISITORS = [0, 1] as const;
+
+/** Whether both sides have answered all visits, and with the page itself. */
+export const isComparable = ({ direct, through, faults }: ObservedUrl): boolean =>
+  (faults.direct ?? faults.through) === undefined &&
+  direct[0].length > 0 &&
+  ![...direct, ...through].flat().some(isThrottled);
+
+/** The differences of a URL; their details do not name it. */
+export function differencesOf(observed: ObservedUrl): CheckResult[] {
+  if (!isComparable(observed)) return [];
+  const status = statusDifference(observed);
+  if (status !== undefined) return [status];
+  const isSuccess = observed.through.flat().every(({ status }) => status < 300);
+  const response = isSuccess
+    ? (typeDifference(observed) ??
+      languageDifference(observed) ??
+      sharedContent(observed) ??
+      contentDifference(observed))
+    : redirectDifference(observed);
+  return [response, corsDifference(observed), ...cookieDifferences(observed)].filter((found) => found !== undefined);
+}
+
+/** A response through Meridian whose aspect is not the one that its visitor gets directly. */
+function changeOf(
+  { direct, through }: ObservedUrl,
+  aspect: Aspect,
+): { readonly text: string; readonly response: SeenResponse } | undefined {
+  for (const visitor of VISITORS) {
+    if (stableValue(direct[visitor], aspect) === undefined) continue;
+    for (const [round, response] of through[visitor].entries()) {
+      const [expected, found] = [aspect(direct[visitor][round] ?? response), aspect(response)];
+      // What only the very first request got is the origin's own start, not its way with new visitors.
+      const isConfirmed = direct.flat().filter((each) => aspect(each) === expected).length > 1;
+      if (found !== expected && isConfirmed)
+        return { text: `${expected} directly, but ${found} through Meridian`, response };
+    }
+  }
+  return undefined;
+}
+
+/** Whether the response was cached before the comparison began, so that the origin may have changed it since. */
+const wasCached = ({ through: [[first]] }: ObservedUrl): boolean =>
+  first !== undefined && missCauseOf(first) === undefined;
+
+/** A purge if a response from before the comparison is one that the origin now sends to nobody; otherwise a setting. */
+function adviceFor(observed: ObservedUrl, aspect: Aspect): string {
+  const { direct, through, varied } = observed;
+  const current = new Set([...direct.flat(), ...varied.map(({ response }) => response)].map(aspect));
+  if (wasCached(observed) && through.flat().some((response) => !current.has(aspect(response))))
+    return "The cached response is probably outdated. Remove it with npx meridian purge URL, then run this again";
+  return settingFor(observed, aspect);
+}
+
+/** The setting for an aspect that depends on a part of the request which shared fills do not send. */
+function settingFor(observed: ObservedUrl, aspect: Aspect): string {
+  const byHeader = headerAdvice(observed, aspect);
+  if (byHeader !== undefined) return byHeader;
+  const [first, second] = observed.direct.map((visits) => stableValue(visits, aspect));
+  const cookies = [...(observed.direct[0].at(-1)?.cookies.keys() ?? [])];
+  // The visitors differ in their headers too.
+  const isByHeader = variationsOf(observed, aspect).some(({ response }) => aspect(response) === second);
+  if (first !== second && cookies.length > 0 && !isByHeader) {
+    return `It depends on a cookie (${cookies.join(", ")}): list that in bypassCookies or key.cookies ${onRoute(observed)}, or let the origin send ${privateHeaders(observed)}`;
+  }
+  const purge = wasCached(observed) ? "The cached response may be outdated: npx meridian purge URL. " : "";
+  return `${purge}If the origin reads a part of the request that it is not sent, add that to key.query, key.cookies or variantHeaders ${onRoute(observed)}. Also check what it does with X-Forwarded-Host and X-Forwarded-Proto`;
+}
+
+function statusDifference(observed: ObservedUrl): CheckResult | undefined {
+  const aspect: Aspect = ({ status }) => `status ${status}`;
+  const change = changeOf(observed, aspect);
+  if (change === undefined) return undefined;
+  const cause = missCauseOf(change.response);
+  if (cause?.startsWith("origin-")) {
+    const { text, advice = "" } = explainCause(cause);
+    return problem("site status", `${change.text}: ${text}`, withoutDoctor(advice));
+  }
+  return problem("site status", change.text, adviceFor(observed, aspect));
+}
+
+function redirectDifference(observed: ObservedUrl): CheckResult | undefined {
+  const { url, plan } = observed;
+  // Meridian maps the targets of a rewritten path back, so they are meant to differ.
+  if (plan.originPath !== pathAndQuery(url) || isSetByRoute(observed, "location")) return undefined;
+  const aspect: Aspect = (response) => {
+    const [path = "nowhere", ...query] = wordsOf(redirectTarget(response, url)?.href ?? "", hostsOfSite(observed));
+    // Values may belong to a session, as the `state` of a login does.
+    const parameters = query.map((pair) => pair.replace(/=(?:.{16,}|.*\*.*)/, "=*")).sort();
+    return `to ${path}${query.length > 0 ? "?" : ""}${parameters.join("&")}`;
+  };
+  const change = changeOf(observed, aspect);
+  return change && problem("site redirects", `redirects ${change.text}`, adviceFor(observed, aspect));
+}
+
+function isSetByRoute({ plan }: ObservedUrl, field: string): boolean {
+  const { remove = [], set = {}, add = {} } = plan.route.actions?.response ?? {};
+  return [...remove, ...Object.keys({ ...set, ...add })].some((name) => name.toLowerCase() === field);
+}
+
+function typeDifference(observed: ObservedUrl): CheckResult | undefined {
+  if (isSetByRoute(observed, "content-type")) return undefined;
+  const aspect: Aspect = (response) => mediaTypeOf(response) || "none";
+  const change = changeOf(observed, aspect);
+  if (change === undefined) return undefined;
+  // A picture in another format still shows.
+  const severity = mediaTypeOf(change.response).startsWith("image/") ? warning : problem;
+  return severity("site content type", `Content-Type ${change.text}`, adviceFor(observed, aspect));
+}
+
+function languageDifference(observed: ObservedUrl): CheckResult | undefined {
+  if (isSetByRoute(observed, "content-language")) return undefined;
+  const aspect: Aspect = (response) => languageOf(response) ?? "none";
+  const change = changeOf(observed, aspect);
+  return change && problem("site language", `language ${change.text}`, adviceFor(observed, aspect));
+}
+
+function corsDifference(observed: ObservedUrl): CheckResult | undefined {
+  const field = "access-control-allow-origin";
+  if (observed.plan.route.actions?.cors !== undefined || isSetByRoute(observed, field)) return undefined;
+  // Only the second visitor sends Origin.
+  const change = changeOf({ ...observed, through: [[], observed.through[1]] }, ({ fields }) => fields[field] ?? "none");
+  const advice = `${variantAdvice(observed, "Origin")}; or set actions.cors`;
+  return change && problem("site CORS", `Access-Control-Allow-Origin ${change.text}`, advice);
+}
+
+const bodyOf: Aspect = ({ body }) => body;
+
+/** Nothing is masked here: a token that stays with its visitor is not a nonce, and must not be shared. */
+function sharedContent(observed: ObservedUrl): CheckResult | undefined {
+  const [first, second] = observed.direct.map((visits) => stableValue(visits, bodyOf));
+  const [one, other] = observed.through.map((visits) => visits.at(-1)?.body);
+  if (first === undefined || second === undefined || first === second || one !== other) return undefined;
+  const detail = "two visitors get their own content directly, but the same through Meridian";
+  return problem("site content", detail, settingFor(observed, bodyOf));
+}
+
+/** What each returning visitor's content is directly; undefined where it is too large or changes too much. */
+export function contentPatterns(observed: ObservedUrl): (TextPattern | undefined)[] {
+  const { direct, through } = observed;
+  if ([...direct, ...through].flat().some(({ isWhole }) => !isWhole)) return [undefined, undefined];
+  const samples = direct.map((visits) => visits.slice(1).map(({ body }) => wordsOf(body, hostsOfSite(observed))));
+  // A visitor has another session on each side, so with cookies only what both visitors get is expected.
+  const hasSessions = direct.flat().some(({ cookies }) => cookies.size > 0);
+  return samples.map((own) => patternOf(hasSessions ? samples.flat() : own));
+}
+
+function contentDifference(observed: ObservedUrl): CheckResult | undefined {
+  const words = ({ body }: SeenResponse): string[] => wordsOf(body, hostsOfSite(observed));
+  for (const [visitor, pattern] of contentPatterns(observed).entries()) {
+    const last = observed.through[visitor]?.at(-1);
+    const departure = pattern && last && departureFrom(pattern, words(last));
+    if (departure === undefined) continue;
+    const detail = `content "${departure.expected}" directly, but "${departure.found}" through Meridian`;
+    const advice = adviceFor(observed, (response) => words(response).join(" "));
+    return (wasCached(observed) ? warning : problem)("site content", detail, advice);
+  }
+  return undefined;
+}
+
+function cookieDifferences(observed: ObservedUrl): CheckResult[] {
+  const { direct, through, plan } = observed;
+  const names = new Set(direct.flat().flatMap(({ setCookies }) => setCookies.map((line) => parseSetCookie(line).name)));
+  const uncached = `Let the origin send ${privateHeaders(observed)} with the cookie, or give the URL a route with mode: "bypass"`;
+  return [...names].flatMap((name) => {
+    const has = (visit: SeenVisit | undefined): boolean => visit?.cookies.has(name) === true;
+    if (VISITORS.some((visitor) => has(direct[visitor][0]) && !has(through[visitor][0]))) {
+      const advice = isSetByRoute(observed, "set-cookie")
+        ? `Take Set-Cookie out of actions.response ${onRoute(observed)}`
+        : uncached;
+      return problem(
+        "site cookies",
+        `a new visitor gets the cookie ${name} directly, but not through Meridian`,
+        advice,
+      );
+    }
+    // Two visitors may get the same time of their visit by chance.
+    const shared = sharedValues(through, name).filter((value) => !/^\d{10,13}$|\d(?::|%3A)\d\d(?::|%3A)\d/.test(value));
+    if (shared.length === 0 || sharedValues(direct, name).length > 0) return [];
+    const advice =
+      plan.route.storeSetCookie === "never" ? uncached : `Set storeSetCookie: "never" ${onRoute(observed)}`;
+    return problem(
+      "site cookies",
+      `two visitors share the cookie ${name} through Meridian, but get their own directly`,
+      advice,
+    );
+  });
+}
+
+/** The values of a cookie that both visitors have had. */
+function sharedValues(side: SideVisits, name: string): string[] {
+  const [first = [], second = []] = side.map((visits) => visits.flatMap(({ cookies }) => cookies.get(name) ?? []));
+  return first.filter((value) => second.includes(value));
+}

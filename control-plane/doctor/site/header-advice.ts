@@ -1,0 +1,52 @@
+// Names the request header by which an origin chooses its response. The evidence is the origin's own answers to
+// requests that differ in one header. A header that the origin or the route already declares is never blamed.
+
+import { FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
+import { selectDirectives } from "../../../edge/http/targeted.ts";
+import { targetsOf } from "../../../edge/http/terms.ts";
+import { fieldsOf, variesBy } from "../../site/response.ts";
+import { type Aspect, type ObservedUrl, stableValue } from "./observation.ts";
+
+/** Where a setting belongs. */
+export const onRoute = ({ plan }: ObservedUrl): string => `on the route ${plan.route.name}`;
+
+/** How to get a cached response for each value of a header. */
+export const variantAdvice = (observed: ObservedUrl, header: string): string =>
+  `Set variantHeaders: ["${header}"] ${onRoute(observed)}, or let the origin send Vary: ${header}`;
+
+/** The headers that keep a response out of all caches. `Cache-Control` is not enough if one for CDNs overrides it. */
+export function privateHeaders({ direct, plan }: ObservedUrl): string {
+  const isOverridden = direct.flat().some((visit) => selectDirectives(fieldsOf(visit), targetsOf(plan.route)).targeted);
+  return `Cache-Control: private${isOverridden ? " and Meridian-CDN-Cache-Control: private" : ""}`;
+}
+
+/** The probes whose header changes an aspect of the first visitor's response. */
+export function variationsOf({ direct, varied }: ObservedUrl, aspect: Aspect): ObservedUrl["varied"] {
+  const usual = stableValue(direct[0], aspect);
+  return usual === undefined ? [] : varied.filter(({ response }) => aspect(response) !== usual);
+}
+
+/** The remedy for an aspect that depends on an undeclared header; undefined if none was found. */
+export function headerAdvice(observed: ObservedUrl, aspect: Aspect): string | undefined {
+  const found = variationsOf(observed, aspect).find(({ header }) => !isDeclared(observed, header));
+  if (found === undefined) return undefined;
+  if (found.header !== "User-Agent") return variantAdvice(observed, found.header);
+  if (found.value === FILL_AGENT)
+    return `Meridian fetches shared responses with User-Agent: ${FILL_AGENT}. Let the origin treat that as a browser, or change it with actions.request.set ${onRoute(observed)}`;
+  return `Set key.device ${onRoute(observed)}, and let the origin read Meridian-Device; or set variantHeaders: ["User-Agent"]`;
+}
+
+/** The headers, in lower case, on which an aspect depends without being declared. Undefined if none was found. */
+export function neededHeaders(observed: ObservedUrl, aspect: Aspect): string[] | undefined {
+  const names = variationsOf(observed, aspect)
+    .filter(({ header }) => !isDeclared(observed, header))
+    .map(({ header }) => header.toLowerCase());
+  return names.length === 0 ? undefined : [...new Set(names)];
+}
+
+function isDeclared({ plan: { route }, direct }: ObservedUrl, header: string): boolean {
+  // Meridian makes no variants for `Vary: User-Agent`.
+  const vary = header === "User-Agent" ? [] : direct[0].slice(-1).flatMap(variesBy);
+  const names = [...vary, ...(route.variantHeaders ?? []), ...route.key.headers];
+  return names.some((name) => name.toLowerCase() === header.toLowerCase());
+}

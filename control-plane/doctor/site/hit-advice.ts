@@ -1,0 +1,54 @@
+// What the advisor learns from the doctor's visits. They show more than visitors' requests do: whether a body changes by
+// itself, and which header the origin needs. The origin's own responses are used, because a route may change headers.
+
+import type { Advice } from "../../../config/runtime/advice.ts";
+import type { Route } from "../../../config/schema/schema.ts";
+import { adviseOnProbes, type Probe, type ProbedSite } from "../../../edge/advice/probes.ts";
+import { probeOf } from "../../site/probe.ts";
+import { neededHeaders } from "./header-advice.ts";
+import { changesByItself, isAboutChanges, missCauseOf, outlineOf } from "./misses.ts";
+import type { ObservedUrl, SeenVisit } from "./observation.ts";
+
+/** What the control API has said about the site. */
+export interface KnownSite extends Pick<ProbedSite, "traffic"> {
+  /** The routes in use. */
+  readonly routes: readonly Route[];
+  /** The time of the CDN's latest purge, if it remembers one. */
+  readonly lastPurgeAt?: string | undefined;
+  /** Visitors' cookies with which pages have differed. */
+  readonly differingCookies?: readonly { readonly route: string; readonly name: string }[] | undefined;
+}
+
+/** The advice on what returning guests have missed. */
+export const hitAdvice = (urls: readonly ObservedUrl[], site: KnownSite): Advice[] =>
+  adviseOnProbes(
+    urls.flatMap((observed) => probesOf(observed, site)),
+    { routes: site.routes, isPurged: site.lastPurgeAt !== undefined, traffic: site.traffic },
+  );
+
+function probesOf(observed: ObservedUrl, { differingCookies = [] }: KnownSite): Probe[] {
+  const { url, direct, through, plan } = observed;
+  const isUnsteady = changesByItself(observed);
+  const probe = (visit: SeenVisit, cause: string): Probe => ({
+    ...probeOf(url.href, visit.sent, visit),
+    cause,
+    isUnsteady,
+    isDelivered: direct.some((visits) => visits.length === 0),
+    needs: neededHeaders(observed, outlineOf) ?? (isUnsteady ? undefined : neededHeaders(observed, ({ body }) => body)),
+  });
+  const ofGuests = ([0, 1] as const).flatMap((guest): Probe[] => {
+    const last = through[guest].at(-1);
+    // The edge's own answers are no misses.
+    if (last?.fields["cache-status"] === undefined) return [];
+    const cause = missCauseOf(last) ?? "hit";
+    if (isAboutChanges(cause, observed)) return [];
+    const [first = last, ...later] = direct[guest].length > 0 ? direct[guest] : through[guest];
+    return [{ ...probe(first, "new"), isFirstVisit: true }, probe(later.at(-1) ?? first, cause)];
+  });
+  // The guests have no unknown cookie unless the site sets one, but visitors do.
+  const cookies = differingCookies.filter(({ route }) => route === plan.route.name).map(({ name }) => `${name}=1`);
+  const latest = direct[0].at(-1);
+  if (!isUnsteady || cookies.length === 0 || latest === undefined) return ofGuests;
+  const cookie = [latest.sent.cookie ?? [], cookies].flat().join("; ");
+  return [...ofGuests, probe({ ...latest, sent: { ...latest.sent, cookie } }, "cookie")];
+}

@@ -1,0 +1,100 @@
+// Judges what a logged-in user, the first visitor, and a guest got. The origin's own responses show which words belong
+// to one of the two. Through Meridian, the user must get the user's words, and the guest must not. A result never quotes
+// a response, because that may be private. A cookie that changes no page proves nothing, and is reported as such.
+
+import { anyOf } from "../../../edge/route/match-route.ts";
+import { mediaTypeOf, pathAndQuery, type SeenResponse } from "../../site/response.ts";
+import { type CheckResult, ok, problem, warning } from "../check-result.ts";
+import { isComparable } from "./differences.ts";
+import { onRoute, privateHeaders } from "./header-advice.ts";
+import { missCauseOf } from "./misses.ts";
+import { hostsOfSite, type ObservedUrl } from "./observation.ts";
+import { wordsOf } from "./stable-text.ts";
+
+export type LoginFacts =
+  | { readonly kind: "not-compared"; readonly reason: string; readonly advice: string }
+  /** `names`: those of the given cookies. */
+  | { readonly kind: "observed"; readonly names: readonly string[]; readonly urls: readonly ObservedUrl[] };
+
+const CHECK = "site login";
+const ANOTHER_PAGE = "Copy the cookie anew from a logged-in browser, or name a page that shows the login with --url";
+
+/** Whether the origin has treated the cookie as a login on a URL that was compared. */
+export const isLoginCompared = (facts: LoginFacts): boolean =>
+  facts.kind === "observed" && facts.urls.some((observed) => isComparable(observed) && isPersonal(observed));
+
+/** The problems and the gaps; if there are none, a summary. */
+export function checkLogin(facts: LoginFacts): CheckResult[] {
+  const notCompared = (reason: string, advice: string): CheckResult =>
+    warning(CHECK, `not compared as a logged-in user: ${reason}`, advice);
+  if (facts.kind === "not-compared") return [notCompared(facts.reason, facts.advice)];
+  const findings = facts.urls.flatMap((observed) => {
+    const path = pathAndQuery(observed.url);
+    if (!isComparable(observed)) return notCompared(`${path} was not answered, or met a rate limit`, "Run this again");
+    return faultsOf(observed, facts.names).map((fault) => ({ ...fault, detail: `${path}: ${fault.detail}` }));
+  });
+  if (findings.length > 0) return findings;
+  const personal = facts.urls.filter(isPersonal).map(({ url }) => pathAndQuery(url));
+  if (personal.length === 0) return [notCompared("the origin answers alike with and without the cookie", ANOTHER_PAGE)];
+  return [ok(CHECK, `${personal.join(", ")}: the logged-in user and a guest each get their own response`)];
+}
+
+function wordsIn(response: SeenResponse, observed: ObservedUrl): ReadonlySet<string> {
+  const { status, fields, body } = response;
+  return new Set([`status ${status}`, ...wordsOf(`${fields.location ?? ""} ${body}`, hostsOfSite(observed))]);
+}
+
+/** The words that the origin always sends to one visitor, and never to the other. */
+function ownWords(observed: ObservedUrl, visitor: 0 | 1): string[] {
+  const samples = (index: number) => observed.direct[index]?.map((response) => wordsIn(response, observed)) ?? [];
+  const [own, others] = [samples(visitor), samples(1 - visitor)];
+  return [...(own[0] ?? [])].filter(
+    (word) => own.every((all) => all.has(word)) && !others.some((all) => all.has(word)),
+  );
+}
+
+const isPersonal = (observed: ObservedUrl): boolean => ownWords(observed, 0).length + ownWords(observed, 1).length > 0;
+
+function faultsOf(observed: ObservedUrl, names: readonly string[]): CheckResult[] {
+  const { direct, through } = observed;
+  const [ofUser, ofGuest] = [ownWords(observed, 0), ownWords(observed, 1)];
+  const count = (words: readonly string[], response: SeenResponse): number => {
+    const found = wordsIn(response, observed);
+    return words.filter((word) => found.has(word)).length;
+  };
+  const faults: CheckResult[] = [];
+  // An outdated page may have a few of the user's words by chance.
+  if (through[1].some((response) => count(ofUser, response) > ofUser.length / 2)) {
+    const advice = `Purge it now: npx meridian purge URL. Let the origin send ${privateHeaders(observed)} to logged-in users. ${loginAdvice(observed, names)}`;
+    faults.push(problem(CHECK, "a guest gets the logged-in user's response through Meridian", advice));
+  }
+  const hasStatus = (visitor: 0 | 1, response: SeenResponse): boolean =>
+    direct[visitor].some(({ status }) => status === response.status);
+  const wrong = through[0].find(
+    (response) =>
+      !hasStatus(0, response) ||
+      (ofUser.length > 0 ? count(ofUser, response) < ofUser.length : count(ofGuest, response) > 0),
+  );
+  if (wrong === undefined) return faults;
+  const isGuests = isPersonal(observed) && hasStatus(1, wrong) && count(ofUser, wrong) === 0;
+  const other = hasStatus(0, wrong) ? "other content than directly" : `status ${wrong.status}, unlike directly,`;
+  const advice =
+    missCauseOf(wrong) === undefined
+      ? loginAdvice(observed, names)
+      : `The origin itself sent it. Check whether it ties a login to the client's address or to X-Forwarded-Host, and the actions ${onRoute(observed)}`;
+  const detail = `the logged-in user gets ${isGuests ? "the guests' response" : other} through Meridian`;
+  return [...faults, problem(CHECK, detail, advice)];
+}
+
+/** The setting that keeps a logged-in user away from the cached response. */
+function loginAdvice(observed: ObservedUrl, names: readonly string[]): string {
+  const { ignoreCookies = [], storePersonal } = observed.plan.route;
+  const ignored = ignoreCookies.filter((pattern) => names.some(anyOf([pattern])));
+  const cookie = names.length === 1 ? names[0] : "the login's cookie";
+  if (ignored.length > 0)
+    return `Take ${ignored.join(", ")} out of ignoreCookies ${onRoute(observed)}: a login must not be listed there`;
+  if (storePersonal === "explicit") return `Remove storePersonal ${onRoute(observed)}`;
+  if (observed.direct.flat().some((response) => /^(?:image|font)\/|css|javascript/.test(mediaTypeOf(response))))
+    return 'Logged-in users share cached files with guests, so give this URL a route with mode: "bypass"';
+  return `List ${cookie} in bypassCookies ${onRoute(observed)}`;
+}

@@ -1,0 +1,33 @@
+// The cookies with which `doctor` visits a site as a logged-in user. Their values are secrets: no error repeats them,
+// and they are removed from responses before anything is quoted from those.
+
+import { bareValue } from "../../operations/bare-value.ts";
+import type { SeenResponse } from "../../site/response.ts";
+
+/** A name as in RFC 6265 section 4.1.1, and a value that is more than the padding of a bare base64 token. */
+const PAIR = /^[\w!#$%&'*+.^`|~:@[\]-]+=(?!=*$)[ -~]+$/;
+
+/** The `name=value` pairs of a `Cookie` header as a browser shows it; undefined if it is not one. */
+export function loginCookiesIn(text: string): readonly string[] | undefined {
+  const pieces = bareValue(text)
+    .replace(/^cookie:\s/i, "")
+    .split(";")
+    .map((piece) => piece.trim());
+  const pairs = pieces.filter((piece) => !/^(?:[^=]+=)?$/.test(piece));
+  return pairs.length > 0 && pairs.every((pair) => PAIR.test(pair)) ? pairs : undefined;
+}
+
+/** Shorter values, such as `1` or `en`, occur in any page. */
+const SECRET_LENGTH = 8;
+
+/** A response whose body and redirect do not contain the values of these pairs. */
+export function withoutSecrets(response: SeenResponse, pairs: readonly string[]): SeenResponse {
+  const secrets = pairs
+    .map((pair) => bareValue(pair.slice(pair.indexOf("=") + 1)))
+    .filter(({ length }) => length >= SECRET_LENGTH)
+    .flatMap((value) => [value, encodeURIComponent(value), new URLSearchParams(`v=${value}`).get("v") ?? value]);
+  const hidden = (text: string): string => secrets.reduce((rest, secret) => rest.replaceAll(secret, "HIDDEN"), text);
+  const { location } = response.fields;
+  const fields = { ...response.fields, ...(location !== undefined && { location: hidden(location) }) };
+  return { ...response, fields, body: hidden(response.body) };
+}

@@ -1,0 +1,143 @@
+// Why returning visitors miss the cache, as Meridian's `Cache-Status` says. The remedies are the advisor's
+// (hit-advice.ts), or else those that every site has (config/runtime/causes.ts). A miss without a remedy is intended.
+// Meridian cannot tell why two bodies differ, and names what the visitor sent. Equal requests to the origin can.
+
+import { type Advice, adviceBody, adviceHeading } from "../../../config/runtime/advice.ts";
+import { explainCause, generalRemedyOf, isAdvised } from "../../../config/runtime/causes.ts";
+import { mediaTypeOf, type SeenResponse, variesBy } from "../../site/response.ts";
+import { type CheckResult, ok, warning } from "../check-result.ts";
+import { type Aspect, type ObservedUrl, type SeenVisit, stableValue } from "./observation.ts";
+
+/** Meridian's members of `Cache-Status`, the one nearest to the origin first. */
+export function cacheStatusOf({ fields }: SeenResponse): string[] {
+  // Quoted keys may contain anything, and other caches have members of their own.
+  const unquoted = (fields["cache-status"] ?? "").replace(/"(?:[^"\\]|\\.)*"/g, "");
+  return unquoted.split(/,\s*/).filter((member) => member.startsWith("meridian-"));
+}
+
+/** Why a response did not come from the cache; undefined if it did, or from a fill that it shared. */
+export function missCauseOf(response: SeenResponse): string | undefined {
+  const members = cacheStatusOf(response);
+  if (members.some((member) => /;hit\b/.test(member))) return undefined;
+  const details = members.flatMap((member) => /;detail=([\w-]+)/.exec(member)?.[1] ?? []);
+  const detail = details.findLast((word) => word !== "shield-error");
+  const nearest = members.at(-1) ?? "";
+  if (/;fwd-status=5/.test(nearest) && !detail?.startsWith("origin-")) return "origin-error";
+  if (detail !== undefined || /;collapsed\b/.test(nearest)) return detail;
+  const reason = /;fwd=([\w-]+)/.exec(nearest)?.[1] ?? "bypass";
+  return reason === "uri-miss" ? "new" : reason;
+}
+
+/** The causes for which the visitors' last requests for a URL missed. */
+function lastCauses({ through }: ObservedUrl): string[] {
+  const causes = through.flatMap((visits) => {
+    const last = visits.at(-1);
+    // Errors are reported as such, and the edge's own answers are no misses.
+    if (last === undefined || last.status >= 400 || last.fields["cache-status"] === undefined) return [];
+    const cause = missCauseOf(last);
+    // A fill may end when its only client stops reading.
+    return cause === undefined || (!last.isWhole && (cause === "new" || cause === "partial")) ? [] : [cause];
+  });
+  return [...new Set(causes)];
+}
+
+/** Whether Meridian is still finding out if the visitors' cookies change the response. */
+export const isBeingCompared = (observed: ObservedUrl): boolean => lastCauses(observed).includes("compared");
+
+const needsHeader = (cause: string): boolean => cause === "fill-differs" || cause === "fill-fails";
+
+/** Whether the origin reads a header that shared fills lack, or would lack if the response were cached. */
+export function isMissingHeader(observed: ObservedUrl): boolean {
+  const causes = observed.direct[0].length > 0 ? lastCauses(observed) : [];
+  const [first, second] = observed.direct.map((visits) => stableValue(visits, ({ body }) => body));
+  const guestsDiffer = first !== undefined && second !== undefined && first !== second;
+  return causes.some((cause) => needsHeader(cause) || (guestsDiffer && isAdvised(cause)));
+}
+
+/** Whether the origin has answered two equal requests with different bodies. */
+export function changesByItself({ direct }: ObservedUrl): boolean {
+  const cookiesOf = (visit: SeenVisit | undefined): string => JSON.stringify([...(visit?.cookies ?? [])]);
+  return direct.some((visits) => {
+    // A request has the cookies that the visit before it left.
+    const requests = visits.slice(1).map((response, index) => ({ response, sent: cookiesOf(visits[index]) }));
+    const whole = requests.filter(({ response }) => response.isWhole && response.status < 300);
+    return whole.some((a) => whole.some((b) => a.sent === b.sent && a.response.body !== b.response.body));
+  });
+}
+
+/** Whether a changing body is all that the visits show for this cause: no header or setting gives another reason. */
+function isDueToChanges(cause: string, observed: ObservedUrl): boolean {
+  if (!changesByItself(observed)) return false;
+  const direct = observed.direct.flat();
+  const isAlike = (aspect: Aspect): boolean => new Set(direct.map(aspect)).size === 1;
+  switch (cause) {
+    case "compared":
+    case "cross-origin":
+      return isAlike(outlineOf) && isAlike(({ fields }) => fields["access-control-allow-origin"] ?? "");
+    case "cookie": {
+      const variesByCookie = direct.some((visit) => variesBy(visit).includes("cookie"));
+      return isAlike(outlineOf) && !variesByCookie && observed.plan.route.unknownCookies !== "origin";
+    }
+    case "fill-differs":
+      return observed.varied.every(({ response }) => direct.some((one) => outlineOf(one) === outlineOf(response)));
+    default:
+      return false;
+  }
+}
+
+/** Whether returning guests get hits. The second one may miss because the body changes by itself. */
+export function hasHits(observed: ObservedUrl): boolean {
+  return observed.through.every((visits, visitor) => {
+    const last = visits.at(-1);
+    const cause = last && missCauseOf(last);
+    return last !== undefined && (cause === undefined || (visitor === 1 && isDueToChanges(cause, observed)));
+  });
+}
+
+/** Whether a miss is due to a body that changes by itself, and no setting for cookies would help. */
+export const isAboutChanges = (cause: string, observed: ObservedUrl): boolean =>
+  (cause === "fill-differs" || cause === "cross-origin") && isDueToChanges(cause, observed);
+
+const CHANGES = "the body changes by itself between equal requests, as with a nonce or a timing";
+const STEADY = "Let the origin send the same body each time";
+
+/** A cause's general advice for the reader of the doctor's report, who has just run that command. */
+export const withoutDoctor = (advice: string): string =>
+  advice
+    .replace(/npx meridian doctor asks every origin/, "npx meridian tail --status 5xx shows how its requests fail")
+    .replaceAll("npx meridian doctor", "this report");
+
+/** The advisor's advice as a result. */
+export const adviceResult = (advice: Advice): CheckResult =>
+  warning("site cache", adviceHeading(advice), adviceBody(advice).join("\n"));
+
+/** A result for each cause for which a guest's last request missed, unless it is among the causes of `advice`. */
+export function missesOf(observed: ObservedUrl, advice: readonly Advice[]): CheckResult[] {
+  const { route } = observed.plan;
+  const hasAdvice = (cause: string): boolean =>
+    advice.some((one) => one.route === route.name && one.causes.includes(cause));
+  const causes = lastCauses(observed);
+  const results = causes.flatMap((cause) => {
+    if (cause === "fill-differs" && isAboutChanges(cause, observed))
+      return warning("site cache", `${CHANGES}, so it is not shared`, STEADY);
+    if (isAboutChanges(cause, observed))
+      return warning(
+        "site cache",
+        `${CHANGES}, so scripts of other sites get no hits`,
+        `${STEADY}, or set actions.cors`,
+      );
+    if (hasAdvice(cause) || cause === "compared") return [];
+    const detail = `no hit on the route ${route.name} (${cause}): ${explainCause(cause).text}`;
+    const remedy = generalRemedyOf(cause);
+    return remedy === undefined ? ok("site cache", detail) : warning("site cache", detail, withoutDoctor(remedy));
+  });
+  const isUnnoticed =
+    causes.length === 0 && (route.unknownCookies ?? "compare") === "compare" && changesByItself(observed);
+  const isCached = observed.through.flat().some((visit) => /;hit\b/.test(cacheStatusOf(visit).join()));
+  const note = ok("site cache", `${CHANGES}, so visitors with unknown cookies get no hits`);
+  return isUnnoticed && isCached && !hasAdvice("cookie") ? [note] : results;
+}
+
+/** What a fill has to agree in. */
+export const outlineOf: Aspect = (response) =>
+  `${response.status} ${mediaTypeOf(response)} ${response.fields.location?.replace(/\?.*/, "")}`;

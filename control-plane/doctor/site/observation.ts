@@ -1,0 +1,81 @@
+// What two visitors saw of a site, at its origin and through Meridian. `visits.ts` gathers these facts, and
+// `site-checks.ts` judges them. Each visitor requests a URL several times on each side, so that a judgement can tell
+// what Meridian changes from what changes by itself.
+
+import type { Destination } from "../../../config/runtime/browser-fields.ts";
+import type { Origin, Route } from "../../../config/schema/schema.ts";
+import type { ConnectionFault } from "../../site/connection-faults.ts";
+import type { SeenResponse } from "../../site/response.ts";
+
+/** A response, the fields of its request, and the cookies that its visitor has afterwards. */
+export interface SeenVisit extends SeenResponse {
+  readonly sent: Readonly<Record<string, string>>;
+  readonly cookies: ReadonlyMap<string, string>;
+}
+
+/** The visits of both visitors to one URL on one side, in order. From its second visit on, a visitor is returning. */
+export type SideVisits = readonly [first: readonly SeenVisit[], second: readonly SeenVisit[]];
+
+/** How the running CDN serves a URL. */
+export interface UrlPlan {
+  readonly route: Route;
+  readonly origin: Origin;
+  /** Path and query after the route's rewrites. */
+  readonly originPath: string;
+  /** Fields that the origin needs besides a browser's. */
+  readonly originFields: Readonly<Record<string, string>>;
+  /** Fields that its visitors send besides a browser's, with guessed values. One of them may be what fills lack. */
+  readonly visitorFields?: Readonly<Record<string, string>>;
+  /** Why the origin is not asked directly, and how to change that. Without advice, there is nothing to compare. */
+  readonly notDirect?: { readonly reason: string; readonly advice?: string };
+}
+
+/** The origin's response to the first visitor with another value of one header, or without that header. */
+export interface VariedResponse {
+  readonly header: string;
+  readonly value: string | undefined;
+  readonly response: SeenResponse;
+}
+
+export interface ObservedUrl {
+  /** As clients request it. */
+  readonly url: URL;
+  /** What they request it for. */
+  readonly destination: Destination;
+  readonly plan: UrlPlan;
+  readonly direct: SideVisits;
+  readonly through: SideVisits;
+  /** Why a side's visits ended early. */
+  readonly faults: { readonly direct?: ConnectionFault; readonly through?: ConnectionFault };
+  /** Empty unless there is something to explain. */
+  readonly varied: readonly VariedResponse[];
+}
+
+/** One property of a response, as text. */
+export type Aspect = (response: SeenResponse) => string;
+
+/** The value that all of a returning visitor's responses have, if there is one. */
+export function stableValue(visits: readonly SeenResponse[], aspect: Aspect): string | undefined {
+  const [value, ...others] = new Set(visits.slice(1).map(aspect));
+  return others.length === 0 ? value : undefined;
+}
+
+/** The `Host` that the origin gets for a URL. */
+export function hostAtOrigin({ url, plan: { origin } }: Pick<ObservedUrl, "url" | "plan">): string {
+  return origin.host === "client" ? url.host : (origin.host?.toLowerCase() ?? new URL(origin.url).host);
+}
+
+/** The hosts by which the site and its origin are known. */
+export function hostsOfSite(observed: Pick<ObservedUrl, "url" | "plan">): string[] {
+  const { hostname, port } = new URL(observed.plan.origin.url);
+  const seen = hostAtOrigin(observed);
+  // Servers join the name in `Host` with their own port, and have several names for this machine.
+  const names = [seen.replace(/:\d+$/, ""), ...(LOOPBACK.includes(hostname) ? LOOPBACK : [hostname])];
+  return [...new Set([observed.url.host, seen, ...names.map((name) => (port === "" ? name : `${name}:${port}`))])];
+}
+
+const LOOPBACK = ["localhost", "127.0.0.1", "[::1]", "0.0.0.0"];
+
+/** Whether another server than Meridian has answered at the site's address. */
+export const isServedElsewhere = ({ through: [[first]] }: ObservedUrl): boolean =>
+  first !== undefined && first.fields["meridian-request-id"] === undefined;

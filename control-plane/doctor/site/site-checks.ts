@@ -1,0 +1,258 @@
+// Judges a site with and without Meridian. Besides the differences between the two (`differences.ts`), some things are
+// wrong even if the origin does them directly, too: links, redirects and cookies that name the origin, and redirects
+// without an end. Whatever could not be compared is reported as such, and never counts as equal.
+
+import type { Advice } from "../../../config/runtime/advice.ts";
+import type { ConnectionFault } from "../../site/connection-faults.ts";
+import { parseSetCookie } from "../../site/cookie-jar.ts";
+import { linksOfPage } from "../../site/page-links.ts";
+import {
+  hostsIn,
+  isThrottled,
+  mediaTypeOf,
+  pathAndQuery,
+  redirectTarget,
+  type SeenResponse,
+} from "../../site/response.ts";
+import { type CheckResult, ok, problem, warning } from "../check-result.ts";
+import { adviceForFault } from "../origin-checks.ts";
+import { contentPatterns, differencesOf, isComparable } from "./differences.ts";
+import { hitAdvice, type KnownSite } from "./hit-advice.ts";
+import { longLifetimes } from "./lifetimes.ts";
+import { checkLogin, isLoginCompared, type LoginFacts } from "./login-checks.ts";
+import { adviceResult, hasHits, missesOf } from "./misses.ts";
+import { hostAtOrigin, hostsOfSite, isServedElsewhere, type ObservedUrl } from "./observation.ts";
+import { sharedTokens } from "./shared-tokens.ts";
+
+export type SiteFacts =
+  | { readonly kind: "not-compared"; readonly reason: string; readonly advice: string }
+  | (KnownSite & {
+      readonly kind: "observed";
+      /** What the guests saw. The first page comes first. */
+      readonly urls: readonly [ObservedUrl, ...ObservedUrl[]];
+      /** Absent unless a cookie was given. */
+      readonly login?: LoginFacts | undefined;
+      /** The findings on logins and forms, which need requests of their own. */
+      readonly forms: readonly CheckResult[];
+    });
+
+/** Whether the origin has sent content for a URL, not a redirect or an error, and Meridian has answered too. */
+const isComparedPage = (observed: ObservedUrl): boolean =>
+  observed.destination === "document" &&
+  isComparable(observed) &&
+  observed.direct[0].slice(1).every(({ status }) => status < 300);
+
+/** What was asked for and not compared: a page, or the login of a given cookie. Undefined if nothing is missing. */
+export function whatWasNotCompared(facts: SiteFacts): "page" | "login" | undefined {
+  if (facts.kind === "not-compared" || isServedElsewhere(facts.urls[0])) return "page";
+  // Guests may well be refused the page that the user has named.
+  if (facts.login !== undefined) return isLoginCompared(facts.login) ? undefined : "login";
+  return facts.urls.some(isComparedPage) ? undefined : "page";
+}
+
+/** What would give the site more hits. */
+export const adviceOnSite = (facts: SiteFacts): Advice[] =>
+  facts.kind === "observed" ? hitAdvice(facts.urls, facts) : [];
+
+/** A summary, advice against wrong pages, then each finding once, with the URLs that have it. */
+export function checkSite(facts: SiteFacts, advice: readonly Advice[] = adviceOnSite(facts)): CheckResult[] {
+  if (facts.kind === "not-compared") return [warning("site", `nothing was compared: ${facts.reason}`, facts.advice)];
+  const { urls } = facts;
+  if (isServedElsewhere(urls[0])) {
+    const remedy = "Point its DNS record at the Worker, or name the site with --url";
+    return [warning("site", `nothing was compared: ${urls[0].url.origin} is not served by Meridian`, remedy)];
+  }
+  const findings = grouped(urls, (observed) => [
+    ...gapsOf(observed),
+    ...loopFrom(observed, urls),
+    ...originNamesIn(observed),
+    ...refusedCookies(observed),
+    ...sharedTokens(observed),
+    ...differencesOf(observed),
+    ...(observed === urls.at(-1) && urls.slice(0, -1).every(lastTarget) ? deadEnd(observed, urls) : []),
+  ]);
+  const login = [...facts.forms, ...(facts.login === undefined ? [] : checkLogin(facts.login))];
+  return [
+    summaryOf(urls, [...findings, ...login]),
+    ...advice.filter((one) => one.preventsWrongPages).map(adviceResult),
+    ...findings,
+    ...login,
+    ...(findings.some(({ check }) => check === "site links") ? [] : unseenLinks(urls)),
+    ...advice.filter((one) => !one.preventsWrongPages).map(adviceResult),
+    ...grouped(urls, (observed) => missesOf(observed, advice)),
+    ...longLifetimes(urls, facts.lastPurgeAt),
+  ];
+}
+
+function summaryOf(urls: readonly [ObservedUrl, ...ObservedUrl[]], findings: readonly CheckResult[]): CheckResult {
+  const site = urls[0].url.origin;
+  const compared = urls.filter(isComparable).length;
+  const pages = urls.filter(isComparedPage);
+  if (pages.length === 0) {
+    const detail = `no page of ${site} was compared with its origin${compared > 0 ? ", only redirects, errors or files" : ""}`;
+    return warning("site", detail, "See below, or choose another first page with --url");
+  }
+  const hits = urls.filter(hasHits);
+  const hasContent = pages.some((page) => contentPatterns(page).some((pattern) => pattern !== undefined));
+  const equal = hasContent ? ": no difference" : ": equal headers, but no page's content could be compared";
+  const verdict = findings.every(({ severity }) => severity === "ok") ? equal : "";
+  const extent = `${compared} ${compared === 1 ? "URL" : "URLs"} of ${site}`;
+  return ok(
+    "site",
+    `compared ${extent} with the origin${verdict}; returning visitors get hits for ${hits.length} of ${urls.length}`,
+  );
+}
+
+function grouped(
+  urls: readonly ObservedUrl[],
+  judge: (observed: ObservedUrl) => readonly CheckResult[],
+): CheckResult[] {
+  const groups = new Map<string, { readonly result: CheckResult; readonly paths: Set<string> }>();
+  for (const observed of urls) {
+    for (const result of judge(observed)) {
+      const key = JSON.stringify(result);
+      const group = groups.get(key) ?? { result, paths: new Set() };
+      group.paths.add(pathAndQuery(observed.url));
+      groups.set(key, group);
+    }
+  }
+  return [...groups.values()].map(({ result, paths }) => ({
+    ...result,
+    detail: `${[...paths].join(", ")}: ${result.detail}`,
+  }));
+}
+
+/** What was not compared, and why. */
+function gapsOf(observed: ObservedUrl): CheckResult[] {
+  const { plan, faults, through } = observed;
+  const unanswered = (who: string, { clause }: ConnectionFault): string =>
+    `no complete response from ${who}: ${clause}`;
+  if (faults.direct !== undefined) {
+    // An origin may well accept connections from the CDN alone.
+    const severity = through.flat().some(({ status }) => status >= 500) ? problem : warning;
+    return [
+      severity("site", `not compared: ${unanswered(plan.origin.url, faults.direct)}`, adviceForFault(faults.direct)),
+    ];
+  }
+  if (faults.through !== undefined) {
+    const advice = faults.through.advice ?? "npx meridian tail shows whether the request arrives, and how it ends";
+    return [problem("site", unanswered("Meridian", faults.through), advice)];
+  }
+  if (plan.notDirect !== undefined) {
+    const { reason, advice } = plan.notDirect;
+    return [
+      advice === undefined ? ok("site", `not compared: ${reason}`) : warning("site", `not compared: ${reason}`, advice),
+    ];
+  }
+  if (!isComparable(observed)) {
+    return [
+      warning(
+        "site",
+        "not compared: a rate limit or a waiting room ended the comparison",
+        "Try again later, or raise that limit",
+      ),
+    ];
+  }
+  if (!contentPatterns(observed).includes(undefined)) return [];
+  return [ok("site content", "only the headers were compared: the content is large, or changes at the origin itself")];
+}
+
+const lastTarget = ({ through, url }: ObservedUrl): URL | undefined => redirectTarget(through[0].at(-1), url);
+
+const hostAdvice = ({ plan, url }: ObservedUrl): string =>
+  hostAtOrigin({ plan, url }) === url.host
+    ? `Make ${url.origin} the site's address in the origin's own settings, and let it trust X-Forwarded-Proto`
+    : `Set origins.${plan.route.origin}.host to "client", and make ${url.origin} the site's address in the origin's own settings`;
+
+function loopFrom(start: ObservedUrl, urls: readonly ObservedUrl[]): CheckResult[] {
+  let current = start;
+  for (let hops = 0; hops < urls.length; hops++) {
+    const target = lastTarget(current);
+    const next = urls.find(({ url }) => url.origin === target?.origin && pathAndQuery(url) === pathAndQuery(target));
+    if (next === start) return [problem("site redirects", "a redirect loop through Meridian", hostAdvice(start))];
+    // With a cookie from another step, the same URL may have another response.
+    if (next === undefined || next.through[0].at(-1)?.cookies.size !== start.through[0].at(-1)?.cookies.size) break;
+    current = next;
+  }
+  return [];
+}
+
+/** Links and redirects that lead visitors past the CDN. */
+function originNamesIn(observed: ObservedUrl): CheckResult[] {
+  const { url, plan, through } = observed;
+  const last = through[0].at(-1);
+  if (last === undefined) return [];
+  const redirect = lastTarget(observed);
+  const links = linksOfPage(last, url).map((link) => link.url);
+  const hosts = hostsOfSite(observed).filter((host) => host !== url.host);
+  const named = (redirect ? [redirect] : links).find(({ host }) => hosts.includes(host))?.host;
+  if (named === undefined) return redirect ? [] : originMentionsIn(observed, last, hosts);
+  const [check, what] = redirect ? ["site redirects", "the redirect names"] : ["site links", "links name"];
+  if (named === plan.origin.host && named !== new URL(plan.origin.url).host) {
+    const advice = `That is right once Meridian serves ${named}. Otherwise: ${hostAdvice(observed)}`;
+    return [warning(check, `${what} the origin's host ${named}, so visitors leave ${url.host}`, advice)];
+  }
+  return [problem(check, `${what} the origin ${named}, so visitors bypass Meridian`, hostAdvice(observed))];
+}
+
+/** URLs that no visitor clicks on the page: its canonical URL, a feed's entries, an address to copy, a `Link` header. */
+function originMentionsIn(observed: ObservedUrl, response: SeenResponse, hosts: readonly string[]): CheckResult[] {
+  const type = mediaTypeOf(response);
+  // Scripts and styles mention hosts such as localhost for other reasons.
+  const text = `${response.fields.link ?? ""} ${/html|xml|json/.test(type) ? response.body : ""}`;
+  const named = hostsIn(text).find((host) => hosts.includes(host));
+  if (named === undefined) return [];
+  const what = type === "text/html" ? "the canonical URL or another URL in the page names" : "URLs in it name";
+  const detail = `${what} the origin ${named}, so search engines, feed readers and copied addresses bypass Meridian`;
+  const advice = hostAdvice(observed);
+  const isSiteName = named === observed.plan.origin.host && named !== new URL(observed.plan.origin.url).host;
+  return [
+    warning(
+      "site links",
+      detail,
+      isSiteName ? `That is right once Meridian serves ${named}. Otherwise: ${advice}` : advice,
+    ),
+  ];
+}
+
+/** A site may make URLs from `Host` where no visit shows them. */
+function unseenLinks(urls: readonly ObservedUrl[]): CheckResult[] {
+  const page = urls.find((each) => isComparedPage(each) && hostAtOrigin(each) !== each.url.host);
+  if (page === undefined || page.plan.origin.host !== undefined) return [];
+  const detail = `none names the origin, but mails were not checked. The origin gets Host: ${hostAtOrigin(page)}; if it makes links from that, set origins.${page.plan.route.origin}.host to "client"`;
+  return [ok("site links", detail)];
+}
+
+/** Browsers refuse a cookie whose domain does not cover the site (RFC 6265 section 5.3). */
+function refusedCookies(observed: ObservedUrl): CheckResult[] {
+  const { url, through, plan } = observed;
+  const cookies = through.flat().flatMap(({ setCookies }) => setCookies.map(parseSetCookie));
+  return cookies.flatMap(({ name, attributes }) => {
+    const domain = attributes.get("domain")?.replace(/^\./, "").toLowerCase();
+    if (!domain || `.${url.hostname}`.endsWith(`.${domain}`)) return [];
+    const advice = `Let the origin omit the domain, or set origins.${plan.route.origin}.host to the site's name in ${domain}`;
+    return problem(
+      "site cookies",
+      `the cookie ${name} has Domain=${domain}, so browsers refuse it at ${url.host}`,
+      advice,
+    );
+  });
+}
+
+/** A first page that is an error, leaves the site or redirects to a URL that was not requested, so that equal responses prove little. */
+function deadEnd(observed: ObservedUrl, urls: readonly ObservedUrl[]): CheckResult[] {
+  const { url, plan, through } = observed;
+  const [last, target] = [through[0].at(-1), lastTarget(observed)];
+  const isReported =
+    observed.faults.direct !== undefined || [...differencesOf(observed), ...originNamesIn(observed)].length > 0;
+  if (last === undefined || isThrottled(last) || isReported) return [];
+  const advice = `Check url and host in origins.${plan.route.origin}: the origin gets Host: ${hostAtOrigin(observed)}. Or choose another first page with --url`;
+  if (target !== undefined && target.origin !== url.origin) {
+    return [warning("site redirects", `the first page redirects to ${target.origin}, away from ${url.origin}`, advice)];
+  }
+  if (target !== undefined && !urls.some((known) => pathAndQuery(known.url) === pathAndQuery(target))) {
+    const detail = `the first page redirects to ${pathAndQuery(target)}, which was not requested: it may be an action, or a limit was reached`;
+    return [warning("site redirects", detail, "If it changes nothing, name it with --url")];
+  }
+  return last.status < 400 ? [] : [warning("site status", `the first page has status ${last.status}`, advice)];
+}

@@ -1,0 +1,212 @@
+// Finds the site of a running CDN and walks it. Routes and origins come from the control API, because the file may
+// differ from what runs. A secret from this environment goes only to an origin for which the file or the local run
+// names it, so a control API cannot direct one elsewhere. The same holds for a logged-in user's cookie.
+
+import * as z from "zod";
+import { epochMillis } from "../../../config/runtime/units.ts";
+import { withFramework } from "../../../config/schema/frameworks.ts";
+import { originSchema } from "../../../config/schema/origin-schema.ts";
+import { type Config, type Origin, type Route, routeSchema } from "../../../config/schema/schema.ts";
+import type { TopsAnswer } from "../../api/observe/top.ts";
+import { ROUTES } from "../../api/routes.ts";
+import { isLoopback } from "../../cli/common-options.node.ts";
+import type { Terminal } from "../../cli/terminal.node.ts";
+import { originKind } from "../../deploy/platform-settings.ts";
+import type { RunRecord } from "../../local/state/state-files.ts";
+import type { ApiClient } from "../../operations/client.node.ts";
+import { fetchResponse } from "../../site/fetch-response.node.ts";
+import { pathAndQuery } from "../../site/response.ts";
+import type { ConfigurationFacts } from "../configuration-checks.ts";
+import { firstPathOf } from "../first-path.ts";
+import type { LoginFacts } from "./login-checks.ts";
+import { withoutSecrets } from "./login-cookie.ts";
+import { checkForms } from "./login-origin.ts";
+import { isServedElsewhere, type ObservedUrl, type UrlPlan } from "./observation.ts";
+import type { SiteFacts } from "./site-checks.ts";
+import { visitorFieldsFor } from "./visitor-fields.ts";
+import { type WalkPorts, walkAsGuests, walkAsUser } from "./walk.ts";
+
+export interface SiteSources {
+  readonly client: ApiClient;
+  readonly configuration: ConfigurationFacts;
+  /** The local run, if `client` is connected to it. */
+  readonly run: RunRecord | undefined;
+  /** The first page: an absolute URL, or a path. By default, that of the last route's origin. */
+  readonly page: string | undefined;
+  /** The `name=value` pairs of a logged-in user. */
+  readonly cookies?: readonly string[] | undefined;
+  readonly environment: Terminal["environment"];
+  /** What the CDN has seen of visitors. */
+  readonly tops?: TopsAnswer | undefined;
+}
+
+type RunningSettings = Pick<Config, "origins" | "routes">;
+
+/** What two visitors see of the site, or why it cannot be visited. */
+export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
+  const notCompared = (reason: string, advice = "Name a page of the site: --url URL"): SiteFacts => ({
+    kind: "not-compared",
+    reason,
+    advice,
+  });
+  const settings = await runningSettings(sources.client);
+  if (settings === undefined) {
+    return notCompared("the CDN's routes cannot be read", "npx meridian config diff shows why");
+  }
+  const door = await localDoor(sources);
+  const page = sources.page ?? firstPathOf(settings.routes.at(-1)?.origin ?? "", settings);
+  const start = URL.parse(page, door === undefined ? deployedSite(sources) : localSite(door, settings));
+  if (start === null) return notCompared("the site's address is unknown");
+  // A local run has no TLS.
+  if (door !== undefined) start.protocol = "http:";
+  const { cookies } = sources;
+  const ports: WalkPorts = {
+    cdn: door ?? start.origin,
+    plan: (url) => planOf(url, settings, sources),
+    get: async (request) => {
+      const response = await fetchResponse(request);
+      return "status" in response ? withoutSecrets(response, cookies ?? []) : response;
+    },
+    now: () => epochMillis(Date.now()),
+  };
+  const [first, ...others] = await walkAsGuests(start, ports);
+  if (first === undefined) return notCompared(`the CDN names no route for ${start}`);
+  const urls = [first, ...others] as const;
+  const isKnown = (origin: Origin): boolean =>
+    door !== undefined || inFile(sources).some(({ url }) => url === origin.url);
+  const login = cookies && (await loginFacts(cookies, urls, isKnown, ports));
+  const forms = await checkForms(urls, ports.get);
+  const purges = await sources.client.ask(ROUTES.purges, { query: { limit: "1" } });
+  const lastPurgeAt = purges.kind === "answer" ? purges.value.purges[0]?.acceptedAt : undefined;
+  const differingCookies = sources.tops?.cookies?.filter(({ different }) => different > 0);
+  const routes = settings.routes.map(withFramework);
+  return { kind: "observed", urls, login, routes, differingCookies, lastPurgeAt, forms, traffic: sources.tops };
+}
+
+/** `isKnown`: whether something on this machine names an origin, not only a remote control API. */
+async function loginFacts(
+  cookies: readonly string[],
+  ofGuests: readonly [ObservedUrl, ...ObservedUrl[]],
+  isKnown: (origin: Origin) => boolean,
+  ports: WalkPorts,
+): Promise<LoginFacts> {
+  const [first] = ofGuests;
+  const refusal =
+    first.through[0].length === 0 || isServedElsewhere(first)
+      ? { reason: "Meridian did not answer the guests", advice: "Correct that first" }
+      : whyNoCookie(first.url, first.plan, isKnown);
+  if (refusal !== undefined) return { kind: "not-compared", ...refusal };
+  const plan: WalkPorts["plan"] = async (url) => {
+    const found = await ports.plan(url);
+    return found && whyNoCookie(url, found, isKnown) === undefined ? found : undefined;
+  };
+  const names = cookies.map((pair) => pair.slice(0, pair.indexOf("=")));
+  return { kind: "observed", names, urls: await walkAsUser(cookies, ofGuests, { ...ports, plan }) };
+}
+
+/** Why a login must not be sent to the origin of a URL; undefined if it may. */
+export function whyNoCookie(
+  url: URL,
+  { route, origin, notDirect }: UrlPlan,
+  isKnown: (origin: Origin) => boolean,
+): { readonly reason: string; readonly advice: string } | undefined {
+  const anotherPage = "Choose another first page with --url";
+  if (notDirect !== undefined) return { advice: notDirect.advice ?? anotherPage, reason: notDirect.reason };
+  if (route.actions?.request?.remove?.some((name) => name.toLowerCase() === "cookie"))
+    return { reason: `the route ${route.name} removes Cookie, so its origin sees no login`, advice: anotherPage };
+  if (!isKnown(origin))
+    return {
+      reason: `the configuration file does not name ${origin.url}`,
+      advice: "Give the CDN's own file with --config",
+    };
+  const { protocol, hostname } = new URL(origin.url);
+  if (url.protocol === "https:" && protocol === "http:" && !isLoopback(hostname))
+    return { reason: `the cookie would travel to ${origin.url} unencrypted`, advice: "Give the origin an https URL" };
+  return undefined;
+}
+
+async function runningSettings(client: ApiClient): Promise<RunningSettings | undefined> {
+  const state = await client.ask(ROUTES.config, {});
+  if (state.kind === "failed") return undefined;
+  const version = await client.ask(ROUTES.version, { parameters: { id: state.value.version } });
+  if (version.kind === "failed") return undefined;
+  return runningSchema.safeParse(version.value).data;
+}
+
+const runningSchema = z.object({ origins: z.record(z.string(), originSchema), routes: z.array(routeSchema) });
+
+/** The front door of a CDN on this machine. */
+async function localDoor({ client, run }: SiteSources): Promise<string | undefined> {
+  if (run !== undefined) return run.frontDoor;
+  const { hostname, port } = new URL(client.api);
+  if (hostname === "control.localhost") return `http://localhost:${port}`;
+  if (!isLoopback(hostname)) return undefined;
+  // A run with another state folder has its front door at the next port. Its aliases confirm that the port is its own.
+  const door = `http://127.0.0.1:${Number(port) + 1}`;
+  const answer = await client.ask(ROUTES.explain, { query: { url: door.replace("127.0.0.1", "localhost") } });
+  return answer.kind === "answer" && answer.value.url === `${door}/` ? door : undefined;
+}
+
+/** The door itself, unless every route is for certain hosts. */
+function localSite(door: string, { routes }: RunningSettings): string {
+  if (routes.some(({ match }) => match.hosts === undefined)) return door;
+  const host = routes.flatMap(({ match }) => match.hosts ?? []).find((name) => !name.startsWith("*"));
+  return host === undefined ? door : `http://${host}:${new URL(door).port}`;
+}
+
+/** The first other host in wrangler.toml, if that file describes the deployment of this control API. */
+function deployedSite({ client, configuration }: SiteSources): string | undefined {
+  const routes = configuration.kind === "loaded" ? (configuration.settings.routes ?? []) : [];
+  const patterns = routes.map((route) => (typeof route === "string" ? route : route.pattern));
+  const hosts = patterns.map((pattern) => pattern.replace(/^https?:\/\//, "").replace(/\/.*/, ""));
+  const control = new URL(client.api).host;
+  const site = hosts.find((host) => host !== control && !host.includes("*"));
+  return site !== undefined && hosts.includes(control) ? `https://${site}` : undefined;
+}
+
+async function planOf(
+  url: URL,
+  { origins, routes }: RunningSettings,
+  sources: SiteSources,
+): Promise<UrlPlan | undefined> {
+  const answer = await sources.client.ask(ROUTES.explain, { query: { url: url.href } });
+  if (answer.kind === "failed") return undefined;
+  const {
+    edgeAnswer,
+    originPath = pathAndQuery(url),
+    origin: { name },
+  } = answer.value;
+  const [route, origin] = [routes.find((each) => each.name === answer.value.route), origins[name]];
+  if (route === undefined || origin === undefined) return undefined;
+  const visitorFields = visitorFieldsFor(url, sources.tops?.advice ?? []);
+  const plan = { route, origin, originPath, originFields: fieldsOfRoute(route, url), visitorFields };
+  const notDirect = (reason: string, advice?: string): UrlPlan => ({ ...plan, notDirect: { reason, advice } });
+  if (edgeAnswer !== undefined) return notDirect(`the route ${route.name} answers by itself (${edgeAnswer.reason})`);
+  const { configuration } = sources;
+  if (
+    origin.s3 !== undefined ||
+    (configuration.kind === "loaded" && originKind(name, configuration.settings) !== "server")
+  ) {
+    return notDirect(`only Meridian can reach the origin ${name}`);
+  }
+  const { secretHeader } = origin;
+  if (secretHeader === undefined) return plan;
+  const secret = mayGetSecret(origin, sources) ? sources.environment[secretHeader.secret] : undefined;
+  if (secret) return { ...plan, originFields: { ...plan.originFields, [secretHeader.name]: secret } };
+  const advice = `Set ${secretHeader.secret} in the environment of this command, and give the CDN's own file with --config`;
+  return notDirect(`the origin ${name} expects a secret`, advice);
+}
+
+/** The constant fields that a route adds, and the scheme for an origin that leaves TLS to the CDN. */
+function fieldsOfRoute({ actions }: Route, { protocol }: URL): UrlPlan["originFields"] {
+  const added = Object.entries({ ...actions?.request?.add, ...actions?.request?.set });
+  const constant = added.flatMap(([name, value]) => (typeof value === "string" ? [[name.toLowerCase(), value]] : []));
+  return { ...(protocol === "https:" && { "x-forwarded-proto": "https" }), ...Object.fromEntries(constant) };
+}
+
+const inFile = ({ configuration }: SiteSources): Origin[] =>
+  configuration.kind === "loaded" ? Object.values(configuration.config.origins) : [];
+
+const mayGetSecret = ({ url, secretHeader }: Origin, sources: SiteSources): boolean =>
+  sources.run !== undefined ||
+  inFile(sources).some((own) => own.url === url && own.secretHeader?.secret === secretHeader?.secret);

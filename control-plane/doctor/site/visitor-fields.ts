@@ -1,0 +1,23 @@
+// The headers that a URL's visitors send and its refused fills lack, for the doctor's own requests. The CDN keeps only
+// their names, so the values are guesses. That finds a header whose presence the origin demands, as against forgery.
+
+import type { Advice } from "../../../config/runtime/advice.ts";
+
+/** Each costs the origin one more request. */
+const MOST_FIELDS = 7;
+
+/** The doctor's guests send these anyway, or they tell an origin nothing. */
+const OF_BROWSERS = /^(?:sec-.*|accept(?:-language)?|user-agent|origin|priority|dnt|upgrade-insecure-requests)$/;
+
+/** The fields for `url`, from the advice of a running CDN. */
+export function visitorFieldsFor(url: URL, advice: readonly Advice[]): Readonly<Record<string, string>> {
+  const likely = new Map([
+    ["content-type", "application/json"],
+    ["x-requested-with", "XMLHttpRequest"],
+    ["referer", `${url.origin}/`],
+  ]);
+  const names = advice
+    .flatMap(({ paths, withheld = [] }) => (paths.includes(url.pathname) ? withheld : []))
+    .filter((name) => /^[\w-]+$/.test(name) && !OF_BROWSERS.test(name));
+  return Object.fromEntries(names.slice(0, MOST_FIELDS).map((name) => [name, likely.get(name) ?? "1"]));
+}

@@ -1,0 +1,179 @@
+// Requests one URL as two visitors, at the origin and through Meridian. Requests are GETs, one at a time, and go only to
+// the CDN and to the URL's configured origin. A URL usually costs 12 requests, and at most 37.
+
+import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
+import type { ConnectionFault } from "../../site/connection-faults.ts";
+import { CookieJar } from "../../site/cookie-jar.ts";
+import {
+  htmlOf,
+  isThrottled,
+  mediaTypeOf,
+  pathAndQuery,
+  pathOnly,
+  type SeenResponse,
+  type SiteRequest,
+} from "../../site/response.ts";
+import { differencesOf } from "./differences.ts";
+import { isBeingCompared, isMissingHeader } from "./misses.ts";
+import { hostAtOrigin, type ObservedUrl, type SeenVisit, type VariedResponse } from "./observation.ts";
+
+export interface VisitPorts {
+  /** Where the CDN accepts connections for the site. */
+  readonly cdn: string;
+  /** Follows no redirect, and never rejects. */
+  get(request: SiteRequest): Promise<SeenResponse | ConnectionFault>;
+  now(): EpochMillis;
+}
+
+/** A URL as clients request it, what they want it for, and how the CDN serves it. */
+export type PlannedUrl = Pick<ObservedUrl, "url" | "destination" | "plan">;
+
+type VisitSide = "direct" | "through";
+
+interface SiteVisitor {
+  readonly index: 0 | 1;
+  readonly language: string;
+  readonly agent: string;
+  /** It requests files and data as a page of another site would. */
+  readonly isCrossSite?: true;
+  readonly jars: Readonly<Record<VisitSide, CookieJar>>;
+}
+
+/** The two visitors of a comparison, who keep their cookies from one URL to the next. */
+export type VisitorPair = readonly [SiteVisitor, SiteVisitor];
+
+const agentOf = (system: string, product: string): string =>
+  `Mozilla/5.0 (${system}) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 ${product}/537.36 meridian-doctor`;
+const DESKTOP = { language: BROWSER_LANGUAGE, agent: agentOf("X11; Linux x86_64", "Safari") };
+const TELEPHONE = {
+  language: "de-DE,de;q=0.9,fr;q=0.8,es;q=0.7",
+  agent: agentOf("Linux; Android 10; K", "Mobile Safari"),
+};
+
+const emptyJars = (): SiteVisitor["jars"] => ({ direct: new CookieJar(), through: new CookieJar() });
+
+/** Two guests, whose browsers differ in language and device. */
+export const twoGuests = (): VisitorPair => [
+  { index: 0, ...DESKTOP, jars: emptyJars() },
+  { index: 1, ...TELEPHONE, isCrossSite: true, jars: emptyJars() },
+];
+
+/** A user with these `name=value` pairs, and a guest who differs in nothing else. */
+export function userAndGuest(cookies: readonly string[], now: EpochMillis): VisitorPair {
+  // Both sides use one session, so a value that the origin replaces on one side is needed on the other.
+  const jar = new CookieJar();
+  jar.receive(cookies, "/", now);
+  return [
+    { index: 0, ...DESKTOP, jars: { direct: jar, through: jar } },
+    { index: 1, ...DESKTOP, jars: emptyJars() },
+  ];
+}
+
+/**
+ * In a round, each visitor makes one request. The first on each side brings the cookies, and the third through Meridian
+ * should be a hit.
+ */
+const ROUNDS: readonly VisitSide[] = ["direct", "direct", "through", "through", "through"];
+/** Further rounds through Meridian while it still finds out whether the visitors' cookies matter. */
+const LEARNING_ROUNDS = 3;
+/** These show whether the origin's responses were equal only by chance. */
+const CONFIRMATION: readonly VisitSide[] = ["direct", "direct"];
+
+/** Changes of the first guest's request: to the second guest's value, or to that of a request whose response is shared. */
+const VARIATIONS: readonly (readonly [header: string, value?: string])[] = [
+  ["Accept-Language", TELEPHONE.language],
+  ["User-Agent", TELEPHONE.agent],
+  ["Accept"],
+  ["Accept-Language"],
+  ["Sec-Fetch-Dest"],
+  ["Sec-Fetch-Mode"],
+  ["User-Agent", FILL_AGENT],
+];
+
+/** What two guests see. If Meridian differs or cannot share the response, the origin is asked which header it reads. */
+export async function observeAsGuests(step: PlannedUrl, guests: VisitorPair, ports: VisitPorts): Promise<ObservedUrl> {
+  const { observed, play } = visitsTo(step, guests, ports);
+  await play(ROUNDS);
+  for (let round = 0; round < LEARNING_ROUNDS && isBeingCompared(observed); round++) await play(["through"]);
+  // The origin is asked again last, in case it has changed meanwhile.
+  await play(["direct"]);
+  // Meridian would be compared with itself.
+  if (observed.direct.flat().some(({ fields }) => "meridian-request-id" in fields)) {
+    const notDirect = { reason: "the origin's name leads to Meridian from this machine" };
+    return { ...observed, plan: { ...step.plan, notDirect }, direct: [[], []] };
+  }
+  if (differencesOf(observed).length === 0 && !isMissingHeader(observed)) return observed;
+  await play(CONFIRMATION);
+  const usual = requestOf(observed, guests[0], "direct", ports);
+  const varied: VariedResponse[] = [];
+  const ofVisitors = Object.keys(step.plan.visitorFields ?? {}).map((name) => [name] as const);
+  // An API such as CouchDB's answers browsers and fills alike, and differently only if a client asks for JSON.
+  const isData = step.destination === "document" && observed.direct[0].every((visit) => htmlOf(visit) === "");
+  const ofScripts = isData && isMissingHeader(observed) ? [["Accept", "application/json"] as const] : [];
+  for (const [header, value] of [...VARIATIONS, ...ofScripts, ...ofVisitors]) {
+    const { [header.toLowerCase()]: _, ...others } = usual.fields;
+    const fields = value === undefined ? others : { ...others, [header.toLowerCase()]: value };
+    const response = await ports.get({ ...usual, fields });
+    if (!("status" in response) || isThrottled(response)) break;
+    varied.push({ header, value, response });
+  }
+  return { ...observed, varied };
+}
+
+/** What the visitors of `userAndGuest` see. */
+export async function observeAsUser(step: PlannedUrl, visitors: VisitorPair, ports: VisitPorts): Promise<ObservedUrl> {
+  const { observed, play } = visitsTo(step, visitors, ports);
+  await play([...ROUNDS, "direct", ...CONFIRMATION]);
+  return observed;
+}
+
+/** An empty observation, and the function that adds rounds to it. */
+function visitsTo(
+  { url, plan, destination }: PlannedUrl,
+  visitors: VisitorPair,
+  ports: VisitPorts,
+): { readonly observed: ObservedUrl; readonly play: (rounds: readonly VisitSide[]) => Promise<void> } {
+  const visits: Record<VisitSide, [SeenVisit[], SeenVisit[]]> = { direct: [[], []], through: [[], []] };
+  const faults: Partial<Record<VisitSide, ConnectionFault>> = {};
+  const observed: ObservedUrl = { url, destination, plan, ...visits, faults, varied: [] };
+  const play = async (rounds: readonly VisitSide[]): Promise<void> => {
+    for (const side of rounds.filter((each) => each === "through" || plan.notDirect === undefined)) {
+      for (const visitor of visitors) {
+        if (faults[side] !== undefined || visits[side].flat().some(isThrottled)) break;
+        const request = requestOf(observed, visitor, side, ports);
+        const response = await ports.get(request);
+        if ("status" in response) {
+          visitor.jars[side].receive(response.setCookies, pathOnly(request.path), ports.now());
+          visits[side][visitor.index].push({ ...response, sent: request.fields, cookies: visitor.jars[side].values() });
+        } else faults[side] = response;
+      }
+    }
+  };
+  return { observed, play };
+}
+
+function requestOf(observed: ObservedUrl, visitor: SiteVisitor, side: VisitSide, { cdn }: VisitPorts): SiteRequest {
+  const {
+    url,
+    destination,
+    plan,
+    direct: [[first]],
+  } = observed;
+  const path = side === "direct" ? plan.originPath : pathAndQuery(url);
+  const isCors = visitor.isCrossSite && first?.status === 200 && mediaTypeOf(first) !== "text/html";
+  const analytics = `_ga=GA1.1.${visitor.index + 1}.1700000000`;
+  const fields = {
+    "user-agent": visitor.agent,
+    accept: BROWSER_ACCEPT[destination][0],
+    "accept-encoding": "gzip, deflate, br, zstd",
+    "accept-language": visitor.language,
+    "sec-fetch-dest": destination,
+    "sec-fetch-mode": destination === "document" ? "navigate" : "no-cors",
+    cookie: [analytics, ...visitor.jars[side].pairsFor(pathOnly(path))].join("; "),
+    ...plan.visitorFields,
+    ...(isCors && { origin: "https://other-site.example", "sec-fetch-mode": "cors" }),
+  };
+  if (side === "through") return { server: cdn, path, fields: { ...fields, host: url.host } };
+  return { server: plan.origin.url, path, fields: { ...fields, ...plan.originFields, host: hostAtOrigin(observed) } };
+}

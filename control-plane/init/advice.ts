@@ -1,0 +1,194 @@
+// The settings for a site, from a look at some of its responses. They are meant to work unedited. What only the site's
+// owner can know is a note, and what no setting can mend is a warning. A lifetime is given only to what is known to be
+// the same for all visitors: files, and the pages that WordPress shows to guests.
+
+import { isFromFileServer } from "../../config/runtime/file-server.ts";
+import { FRAMEWORKS, type Framework, withFramework } from "../../config/schema/frameworks.ts";
+import { whyReserved } from "../../config/schema/reserved-fields.ts";
+import type { ConfigInput } from "../../config/schema/schema.ts";
+import { type Route, routeSchema } from "../../config/schema/schema.ts";
+import { CAMPAIGN_PARAMETERS } from "../../edge/advice/forecast.ts";
+import { hasFormToken } from "../../edge/advice/form-token.ts";
+import { FILE_ENDINGS, isFile } from "../site/page-links.ts";
+import { cookieNamesOf, htmlOf, pathOnly, variesBy } from "../site/response.ts";
+import { isPrivate, purgeWarnings, saysHowLong } from "./lifetimes.ts";
+import { type OriginAdvice, originAdvice } from "./origin-advice.ts";
+import { type Recognized, recognize } from "./programs.ts";
+import { listed, type Seen } from "./seen.ts";
+import type { SiteSurvey } from "./survey.ts";
+
+type RouteInput = ConfigInput["routes"][number];
+
+/** A route, and sentences for the comment above it. */
+interface AdvisedRoute {
+  readonly route: RouteInput;
+  readonly notes: readonly string[];
+}
+
+/** The origin `site` and its routes, for a site that is made with the programs in `names`. */
+export interface Advice extends OriginAdvice, Pick<Recognized, "names"> {
+  readonly routes: readonly AdvisedRoute[];
+}
+
+/** The routes as the cache will have them. */
+export const routesInUse = ({ routes }: Advice): Route[] =>
+  routes.map(({ route }) => withFramework(routeSchema.parse(route)));
+
+/** Short enough for a site that does not purge yet. */
+const SHORT_LIFE_SECONDS = 300;
+/** A path does not prove a file: `/chart.js` may be JSON. The cache applies this lifetime by each response. */
+const FOR_FILES = { fileSeconds: SHORT_LIFE_SECONDS } as const;
+/** WordPress has not agreed to sharing its pages, so it has not said which cookies change them. */
+const FOR_WORDPRESS = { ttl: { defaultSeconds: SHORT_LIFE_SECONDS }, unknownCookies: "origin" } as const;
+/** Where its plugins answer for one visitor or one moment. No first page needs to link there. */
+const UNSHARED_IN_WORDPRESS: readonly string[] = [
+  ...["*.php", "/wp-admin/*", "/.well-known/*", "/api/*"],
+  ...["cart", "basket", "checkout", "account", "my-account", "health", "healthz", "status"].flatMap((name) => [
+    `/${name}`,
+    `/${name}/*`,
+  ]),
+];
+/** Parameters of campaigns do not change a page. */
+const KEY = { query: { except: CAMPAIGN_PARAMETERS } };
+
+/** The settings for a site. */
+export function adviceOn(survey: SiteSurvey): Advice {
+  const { seen } = survey;
+  const site = recognize(seen);
+  const isForge = site.programs.has("Gitea or Forgejo");
+  const origin = originAdvice(survey, site);
+  return {
+    ...origin,
+    routes: isForge ? routesForForge() : routesFor(survey, site.framework),
+    names: site.names,
+    warnings: [...origin.warnings, ...(isForge ? [] : purgeWarnings(seen, site))],
+  };
+}
+
+/** Gitea gives six hours to raw files, which no first page links to. */
+function routesForForge(): AdvisedRoute[] {
+  const match = { paths: ["/assets/*", "/avatars/*"] };
+  const why =
+    "The site gives raw files a lifetime of hours, and never purges. Without maxSeconds, guests would get them after a push, and after their repository has become private.";
+  return [
+    { route: { name: "files", match, origin: "site", key: KEY }, notes: ["These get another URL when they change."] },
+    { route: { name: "all", origin: "site", key: KEY, ttl: { maxSeconds: 0 } }, notes: [why] },
+  ];
+}
+
+function routesFor({ seen, byLanguage, hasOnlyFiles }: SiteSurvey, framework: Framework | undefined): AdvisedRoute[] {
+  const silent = seen.filter((one) => one.status === 200 && !saysHowLong(one));
+  const withToken = silent.filter((one) => hasFormToken(htmlOf(one)));
+  // A form on the first page is probably on every page.
+  const isSilentWordPress =
+    framework === "wordpress" && silent.some((one) => one === seen[0] && !withToken.includes(one));
+  const onDisk = isSilentWordPress ? [] : silent.filter(isPageOnDisk);
+  const hasSilentFiles = framework === "wordpress" || onDisk.length > 0 || silent.some(({ path }) => isFile(path));
+  // A private response is made from the whole request anyway. Next.js's middleware also acts on pages that were not
+  // seen.
+  const translated = byLanguage.filter((one) => framework === "next" || isSilentWordPress || mayBeStored(one));
+  const varying = otherVariants(seen, framework);
+  const cookies = hasOnlyFiles && ({ unknownCookies: "ignore" } as const);
+  const common = { origin: "site", key: KEY, ...cookies, ...(varying.length > 0 && { detectVary: true }) };
+  const preset = framework && { framework };
+  const pages = { ...common, ...preset, ...(translated.length > 0 && { variantHeaders: ["Accept-Language"] }) };
+  const routes: AdvisedRoute[] = [];
+  const add = (route: RouteInput, ...notes: readonly (string | false)[]): void =>
+    void routes.push({ route, notes: notes.filter((note) => note !== false) });
+  if (isSilentWordPress) {
+    add(
+      { name: "programs", match: { paths: ["/wp-json/*", "/wp-cron.php"] }, origin: "site", mode: "bypass" },
+      "The lifetime of pages does not suit these.",
+    );
+  }
+  if (hasSilentFiles || translated.length > 0) {
+    const built = framework === "next" ? ["/_next/static/*", "/_next/image"] : [];
+    const paths = [...built, ...FILE_ENDINGS.map((ending) => `*.${ending}`)];
+    add(
+      { name: "files", match: { paths }, ...common, ...preset, ...(hasSilentFiles && { ttl: FOR_FILES }) },
+      hasSilentFiles &&
+        "Files without a lifetime are shared for five minutes, so a personal one needs Cache-Control: private. If you purge after each change, raise fileSeconds.",
+      translated.length > 0 && "Files are stored once for all languages.",
+    );
+  }
+  routes.push(...routesOnDisk(onDisk, seen, pages));
+  if (isSilentWordPress) {
+    const paths = [...new Set([...UNSHARED_IN_WORDPRESS, ...withToken.map(exactPath)])];
+    add(
+      { name: "unshared", match: { paths }, ...pages },
+      "Carts, accounts, health checks and pages with a form's token get no lifetime. Add yours if they have other paths.",
+    );
+  }
+  const unknown = isSilentWordPress ? [] : silent.filter((one) => !isFile(one.path) && !onDisk.includes(one));
+  add(
+    { name: "all", ...pages, ...(isSilentWordPress && FOR_WORDPRESS) },
+    "Visitors with a common session cookie get their own pages. If your login cookie has an unusual name, add it to bypassCookies.",
+    hasOnlyFiles &&
+      "Every response was a file, and a file server reads no cookies: with unknownCookies, visitors who have some get cached pages at once. Remove it if a program answers other paths of this site.",
+    isSilentWordPress &&
+      "WordPress gives its pages no lifetime, so guests see a change after at most five minutes. With the plugin in docs/recipes.md they see it at once, and pages are stored for longer. Visitors with an unknown cookie get their pages from WordPress: npx meridian top names such cookies for ignoreCookies.",
+    framework === "next" &&
+      "Next.js lets caches store static pages until they are purged. Install the cache handler (control-plane/client/README.md), or purge after each build and revalidation.",
+    translated.length > 0 &&
+      `Responses depend on Accept-Language without saying so in Vary: ${listed(translated)}. variantHeaders keeps the languages apart.`,
+    varying.length > 0 && `Responses vary by ${varying.join(", ")}: detectVary stores each variant.`,
+    unknown.some(({ fields }) => fields["last-modified"] !== undefined) &&
+      "A static file without a lifetime is stored for a tenth of its age, at most a day: purge it after a change, or set ttl.fileSeconds.",
+    seen.some((one) => variesBy(one).includes("user-agent")) &&
+      "Responses vary by User-Agent, but Meridian stores one for all browsers. If telephones get other pages, set key.device.",
+  );
+  return routes;
+}
+
+const mayBeStored = (one: Seen): boolean =>
+  !isPrivate(one) && (saysHowLong(one) || one.fields["last-modified"] !== undefined);
+
+/** File servers know nothing of cookies. */
+const isPageOnDisk = (one: Seen): boolean =>
+  htmlOf(one) !== "" &&
+  isFromFileServer({ get: (name) => one.fields[name] }) &&
+  cookieNamesOf(one).length === 0 &&
+  !variesBy(one).includes("cookie");
+
+const exactPath = ({ path }: Seen): string => pathOnly(path).replaceAll("*", "%2A");
+
+/** Routes for pages that are files. If no other kind of page was seen, they also cover those with the same endings. */
+function routesOnDisk(
+  onDisk: readonly Seen[],
+  seen: readonly Seen[],
+  settings: Omit<RouteInput, "name">,
+): AdvisedRoute[] {
+  if (onDisk.length === 0) return [];
+  const isStatic = seen.every((one) => one.status !== 200 || htmlOf(one) === "" || isPageOnDisk(one));
+  const exact = [...new Set(onDisk.map(exactPath))];
+  const paths = isStatic ? ["*.html", ...exact.filter((path) => !path.endsWith(".html"))] : exact;
+  const pages = {
+    route: { name: "static-pages", match: { paths }, ...settings, ttl: FOR_FILES },
+    notes: ["These pages are files on the server, and have no lifetime either. Add the paths of others."],
+  };
+  // `fileSeconds` would also cache the plain text of `/health/`. A limit only shortens what the cache guesses anyway.
+  const folders = {
+    route: { name: "folders", match: { paths: ["*/"] }, ...settings, ttl: { maxSeconds: SHORT_LIFE_SECONDS } },
+    notes: ["Other pages that are files are cached for a tenth of their age, and here for at most five minutes."],
+  };
+  return isStatic && exact.some((path) => /.\/$/.test(path)) ? [pages, folders] : [pages];
+}
+
+/** Members of `Vary` that need no setting: they select variants by themselves, or have a note of their own. */
+const HANDLED = [
+  "*",
+  "accept",
+  "accept-encoding",
+  "accept-language",
+  "origin",
+  "cookie",
+  "authorization",
+  "user-agent",
+];
+
+/** The fields in `Vary` that Meridian sends to origins only if it is told to. */
+function otherVariants(seen: readonly Seen[], framework: Framework | undefined): readonly string[] {
+  const preset = framework === undefined ? [] : FRAMEWORKS[framework].variantHeaders;
+  const known = new Set([...HANDLED, ...preset.map((name) => name.toLowerCase())]);
+  return [...new Set(seen.flatMap(variesBy))].filter((name) => !known.has(name) && whyReserved(name) === undefined);
+}

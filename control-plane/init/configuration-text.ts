@@ -1,0 +1,60 @@
+// Advice as a TypeScript file, laid out as the project's formatter would. Comments quote the
+// site, so they are reduced to printable ASCII: a line separator in one would turn the rest into code.
+
+import { inline, member, spread } from "../../config/schema/written-route.ts";
+import { DEFAULT_SHARDS, shardsForMonth, USUAL_HITS } from "../cost/needed-shards.ts";
+import type { Advice } from "./advice.ts";
+
+const WIDTH = 120;
+const REGIONS: readonly string[] = ["wnam", "enam", "weur", "apac", "oc"];
+
+/** The text of the configuration, which imports `defineConfig` from `entry`, for so many `requests` a month. */
+export function configurationText(
+  { origin, originNotes, warnings, routes }: Advice,
+  entry = "meridian",
+  requests = 0,
+): string {
+  const place =
+    "`place` is a region near the server: it selects the shield, through which all regions fetch, and the distances of " +
+    "the local run. Without it, Meridian assumes wnam (Los Angeles).";
+  const members = Object.entries(origin).map(([name, value]) => member(name, value, "      "));
+  const written = routes.map(({ route, notes }) => `${comments(notes)}    ${spread(route, "    ")},\n`);
+  const shards = shardsForMonth({ requests, regions: REGIONS.length, hits: USUAL_HITS / 100 });
+  const regions = REGIONS.map((id) => `    ${id}: ${shards === DEFAULT_SHARDS ? "{}" : inline({ shards })},\n`);
+  return `// The configuration for ${origin.url}, from a look at its responses.
+// docs/settings.md lists all settings.
+
+import { defineConfig } from ${inline(entry)};
+
+export default defineConfig({
+  origins: {
+${comments([...warnings, ...originNotes, place])}    site: {
+${members.join("")}      // place: "weur",
+    },
+  },
+  // npx meridian status says when a region needs more shards (docs/operating.md#shards).
+  regions: {
+${regions.join("")}  },
+  // Each shard keeps 1 GiB on disk. A larger site gets more hits with more:
+  // shelfMiB: 4096,
+  // The first route that matches applies.
+  // With \`edgeLeaseSeconds: 30\` on a route, a visit's first page can come from the visitor's own data centre, too. The
+  // price: every purge is complete only after about 40 seconds (docs/caching.md#longer-leases).
+  routes: [
+${written.join("")}  ],
+});
+`;
+}
+
+function comments(notes: readonly string[]): string {
+  const paragraphs = notes.map((note) => {
+    const lines: string[] = [];
+    for (const word of note.replace(/[^ -~]/g, "?").split(" ")) {
+      const last = lines.at(-1);
+      if (last === undefined || last.length + word.length >= WIDTH) lines.push(`    // ${word}`);
+      else lines[lines.length - 1] = `${last} ${word}`;
+    }
+    return `${lines.join("\n")}\n`;
+  });
+  return paragraphs.join("    //\n");
+}

@@ -1,0 +1,76 @@
+// Finds the `Host` with which a server serves its site, by trying. Meridian rewrites fields but not bodies, so the
+// right one gives a page whose links do not lead past the CDN. The server's own name is preferred: it needs no setting,
+// and can always be deployed. Other names come from the server's redirects and from WordPress's link to its API.
+
+import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
+import { originSchema } from "../../config/schema/origin-schema.ts";
+import { CLI_LIMITS } from "../operations/limits.ts";
+import { resolved } from "../site/response.ts";
+import { type AskSite, mentions, redirectOf, type Seen } from "./seen.ts";
+
+/** A first page, the redirects that led to it, and the `Host` with which they were requested. */
+export interface FirstPage {
+  readonly host: string;
+  readonly page: Seen;
+  readonly redirects: readonly Seen[];
+}
+
+/** Whether a text can be an origin's fixed `host`. */
+export const isFixedHost = (text: string): boolean =>
+  text !== "client" && originSchema.shape.host.safeParse(text).success;
+
+/** Requests a page, and follows redirects within its host, such as that to a language. */
+async function visit(ask: AskSite, start: URL, host: string): Promise<FirstPage> {
+  const site = new URL(`${start.protocol}//${host}`);
+  // nginx joins the name in `Host` with the port on which it listens.
+  const own = [site.host, `${site.hostname}:${start.port}`];
+  const redirects: Seen[] = [];
+  let page = await ask(start.pathname + start.search, { host });
+  while (redirects.length < CLI_LIMITS.lookedAt) {
+    const next = redirectOf(page, site.origin);
+    if (next === undefined || !own.includes(next.host)) break;
+    // A site behind a proxy names its public scheme. It demands that scheme only if nothing else changes.
+    if (next.protocol !== site.protocol && next.pathname + next.search === page.path) break;
+    redirects.push(page);
+    page = await ask(next.pathname + next.search, { host });
+  }
+  return { host, page, redirects };
+}
+
+/** The visit with the best `Host`, or the first one if none gives a page. `given` is the user's choice, and final. */
+export async function findHost(ask: AskSite, start: URL, given?: string): Promise<FirstPage> {
+  const first = await visit(ask, start, given ?? start.host);
+  const visits = [first];
+  for (let last = first; given === undefined && visits.length < CLI_LIMITS.lookedAt; visits.push(last)) {
+    const host = suggestedHost(last, start);
+    if (host === undefined || !isFixedHost(host) || visits.some((earlier) => earlier.host === host)) break;
+    // A server may refuse a name by closing the connection.
+    const next = await visit(ask, start, host).catch(() => undefined);
+    if (next === undefined || !isSameSite(last, next, start)) break;
+    last = next;
+  }
+  return visits.findLast(({ page }) => page.status < 300) ?? first;
+}
+
+function suggestedHost({ host, page }: FirstPage, start: URL): string | undefined {
+  const site = `${start.protocol}//${host}`;
+  const isAddressHere = start.hostname === "127.0.0.1" || start.hostname === "[::1]";
+  if (page.status >= 400) return isAddressHere ? start.host.replace(start.hostname, "localhost") : undefined;
+  const target = redirectOf(page, site);
+  if (target !== undefined) return target.host;
+  const [, api] = /<([^<>]+)>; rel="https:\/\/api\.w\.org\/"/.exec(page.fields.link ?? "") ?? [];
+  return api === undefined ? undefined : resolved(api, site)?.host;
+}
+
+/**
+ * Whether the visit `next`, with a suggested host, is to the site of `last`. A redirect to another path at another host
+ * may lead to another site, such as a login service, and a server may answer for any name. The same site repeats the
+ * redirect under its own name, which is one of this machine or appears in its page.
+ */
+function isSameSite(last: FirstPage, next: FirstPage, { protocol }: URL): boolean {
+  const site = `${protocol}//${last.host}`;
+  const target = redirectOf(last.page, site);
+  if (target === undefined || target.pathname === new URL(site + last.page.path).pathname) return true;
+  const isNamed = isLoopback(target.hostname) || mentions(next.page, next.host);
+  return isNamed && next.redirects.some((one) => redirectOf(one, `${protocol}//${next.host}`)?.href === target.href);
+}

@@ -1,0 +1,44 @@
+// What Meridian's installation changes for the site in whose folder it is: its development server may serve
+// `.meridian/`, which holds the control token.
+
+import { existsSync, readdirSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { readTextLeniently } from "../../config/runtime/read-text.node.ts";
+import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
+import { viteBaseOf } from "./programs.ts";
+import type { AskSite } from "./seen.ts";
+import type { SiteSurvey } from "./survey.ts";
+
+/** A file of the project's folder that is always there with the token, and is no secret. */
+const HARMLESS = ".meridian/.gitignore";
+
+const IN_VITE =
+  'Add "**/.meridian/**" to server.fs.deny in Vite\'s settings. That list replaces the default, so repeat ".env", ".env.*" and the others.';
+
+/** A warning if the site's server serves `.meridian/` of `folder`, or if Vite would once it is started there. */
+export async function servedState(ask: AskSite, survey: SiteSurvey, folder: string): Promise<readonly string[]> {
+  const base = survey.seen.map(viteBaseOf).find((found) => found !== undefined);
+  const risk = "serves .meridian/, with the token that controls the local run";
+  if (await isServed(ask, survey, join(folder, HARMLESS), base)) {
+    const remedy = base === undefined ? "Deny that folder there, or install Meridian outside the served one." : IN_VITE;
+    return [`${survey.origin} ${risk}. ${remedy}`];
+  }
+  const settings = readdirSync(folder).find((name) => /^vite\.config\.[cm]?[jt]s$/.test(name));
+  if (base !== undefined || settings === undefined) return [];
+  // SvelteKit allows only its own folders.
+  const isClosed = /\.meridian|sveltekit/.test(readTextLeniently(join(folder, settings)));
+  return isClosed ? [] : [`Vite's development server ${risk}. ${IN_VITE}`];
+}
+
+async function isServed(ask: AskSite, { origin, host }: SiteSurvey, file: string, base?: string): Promise<boolean> {
+  if (!isLoopback(new URL(origin).hostname) || !existsSync(file)) return false;
+  // Vite also serves files by their whole path, even if a framework answers for the root.
+  const paths = [`/${HARMLESS}`, ...(base === undefined ? [] : [`${base}@fs${pathToFileURL(file).pathname}`])];
+  for (const path of paths) {
+    const answer = await ask(path, { host, accept: "*/*" }).catch(() => undefined);
+    // An application may answer every path with its page.
+    if (answer?.status === 200 && Number(answer.fields["content-length"]) === statSync(file).size) return true;
+  }
+  return false;
+}

@@ -1,0 +1,75 @@
+// What the cache's rules make of the lifetimes in a look, and the warning that follows if one is long and nothing purges.
+
+import { tagsIn } from "../../config/runtime/tag-fields.ts";
+import { configSchema, type Route, routeSchema } from "../../config/schema/schema.ts";
+import type { Directives } from "../../edge/http/cache-control.ts";
+import { type Lifetime, lifetimeOf } from "../../edge/http/freshness.ts";
+import { selectDirectives } from "../../edge/http/targeted.ts";
+import { ageAt, bornAt, policyOf, targetsOf } from "../../edge/http/terms.ts";
+import { longTimeText, staysOldForLong } from "../site/long-lifetimes.ts";
+import { titleOf } from "../site/page-facts.ts";
+import { fieldsOf, sentAt } from "../site/response.ts";
+import type { Recognized } from "./programs.ts";
+import { listed, type Seen } from "./seen.ts";
+
+/** A route without settings, on which only the origin's headers count. */
+const PLAIN_ROUTE = routeSchema.parse({ name: "plain", origin: "site" });
+const RETENTION_SECONDS = configSchema.shape.maxRetentionSeconds.parse(undefined);
+
+const directivesOf = (one: Seen): Directives => selectDirectives(fieldsOf(one), targetsOf(PLAIN_ROUTE)).directives;
+
+/** Whether a response forbids Meridian to store it. */
+export const isPrivate = (one: Seen): boolean => directivesOf(one).private || directivesOf(one).noStore;
+
+/** A response's lifetime on a route, and whether its `Age` shows that this has passed already. */
+export function lifetimeOn(route: Route, one: Seen): Lifetime & { readonly isUsedUp: boolean } {
+  const [fields, at, policy] = [fieldsOf(one), sentAt(one), policyOf(route, RETENTION_SECONDS)];
+  const head = { status: one.status, fields, bornAt: bornAt({ fields, requestAt: at, responseAt: at }) };
+  const lifetime = lifetimeOf(head, selectDirectives(fields, policy.targets), policy, one.path);
+  const age = ageAt(at, head.bornAt);
+  return { ...lifetime, isUsedUp: age > 0 && age >= lifetime.freshFor };
+}
+
+/** The seconds for which the origin lets Meridian answer without asking; undefined if it says nothing. */
+export function ownSeconds(one: Seen): number | undefined {
+  if (isPrivate(one) || directivesOf(one).noCache) return 0;
+  const { source, freshFor } = lifetimeOn(PLAIN_ROUTE, one);
+  return source === "origin" ? freshFor / 1000 : undefined;
+}
+
+/** Whether a response has a lifetime, or refuses one. */
+export const saysHowLong = (one: Seen): boolean => ownSeconds(one) !== undefined;
+
+/** Tags show that the site was prepared for purges. */
+const expectsPurges = (one: Seen): boolean => tagsIn(fieldsOf(one)).length > 0;
+
+/** Whether a site purges what it changes. Ghost does so with a header that Meridian obeys. */
+export const isPurgedByItself = (seen: readonly Seen[], names: readonly string[]): boolean =>
+  seen.some(expectsPurges) || names.includes("Ghost");
+
+/** Warnings about what would stay old for long after a change. */
+export function purgeWarnings(seen: readonly Seen[], { framework, names }: Recognized): readonly string[] {
+  if (isPurgedByItself(seen, names)) return [];
+  const good = seen.filter(({ status }) => status === 200);
+  const long = good.filter((one) => staysOldForLong(one.path, one, ownSeconds(one) ?? 0));
+  const byHand = "After a change, run: npx meridian purge --prefix /";
+  const warnings: string[] = [];
+  if (long.length > 0) {
+    const longest = longTimeText(Math.max(...long.map((one) => ownSeconds(one) ?? 0)));
+    const remedy = `${byHand} (docs/purging.md). Or limit the lifetime with ttl.maxSeconds on their route.`;
+    const own = [
+      framework === "next" && " Next.js purges by itself with the cache handler (control-plane/client/README.md).",
+      names.includes("MediaWiki") && " MediaWiki purges by itself through: npx meridian relay",
+    ];
+    warnings.push(
+      `Unless something purges them, these stay cached for up to ${longest}: ${listed(long)}. ${remedy}${own.find(Boolean) ?? ""}`,
+    );
+  }
+  // A listing leads to more files than a look can request.
+  if (good.some((one) => /^(?:Index of|Directory listing for) \//i.test(titleOf(one)))) {
+    warnings.push(
+      `A download without Cache-Control is cached for a tenth of its age, up to a day. ${byHand} (docs/purging.md). Or set ttl.fileSeconds on the last route.`,
+    );
+  }
+  return warnings;
+}

@@ -1,0 +1,62 @@
+// Decides whether a site is a file server or a bucket, which reads no cookies. Its routes may then ignore unknown ones.
+// Every response of the look has to show it, and any sign of a program beside the files counts against it. A wrong "no"
+// costs some hits, whereas a wrong "yes" gives the guests' page to a visitor whose cookie changes it.
+
+import { isFromFileServer } from "../../config/runtime/file-server.ts";
+import { elementsNamed, hasForm, hasLogin } from "../site/page-facts.ts";
+import { linksOfPage } from "../site/page-links.ts";
+import { cookieNamesOf, htmlOf, pathOnly, variesBy } from "../site/response.ts";
+import { isPrivate } from "./lifetimes.ts";
+import type { Seen } from "./seen.ts";
+
+/** No site has this file. An application that gives its first page for every path shows itself here. */
+const MISSING_PATH = "/meridian-init-missing";
+
+/** Headers with which S3 and its imitations, Google Cloud Storage and Azure answer. */
+const BUCKET_FIELDS: readonly string[] = ["x-amz-request-id", "x-goog-generation", "x-ms-blob-type"];
+
+const isFromBucket = ({ fields }: Seen): boolean => BUCKET_FIELDS.some((name) => fields[name] !== undefined);
+
+/** A folder, or a name with another ending than a script's. */
+const LIKE_A_FILE = /(?:\/|\.(?!php|aspx?|jsp|cgi|pl)\w+)$/i;
+
+/** No action is requested, so only its URL can show that a program answers it, as `/search` or `/vote.php` does. */
+function leadsToProgram(one: Seen): boolean {
+  const page = new URL(`http://relative.invalid${one.path}`);
+  return linksOfPage(one, page).some(
+    ({ url, isAction }) => isAction && url.host === page.host && !LIKE_A_FILE.test(url.pathname),
+  );
+}
+
+const showsProgram = (one: Seen): boolean =>
+  cookieNamesOf(one).length > 0 ||
+  variesBy(one).some((name) => name === "cookie" || name === "*") ||
+  isPrivate(one) ||
+  one.fields["x-powered-by"] !== undefined ||
+  hasLogin(one) ||
+  hasForm(one) ||
+  leadsToProgram(one) ||
+  /\bfetch\(|document\.cookie|["']\/api\//.test(htmlOf(one));
+
+function isFileOrFolder(one: Seen): boolean {
+  if (one.status === 200) return isFromBucket(one) || isFromFileServer({ get: (name) => one.fields[name] });
+  return one.fields.location?.endsWith(`${pathOnly(one.path)}/`) === true;
+}
+
+/** The pages of a single-page application are empty, and its scripts call a program that no look sees. */
+const isWholePage = (one: Seen): boolean =>
+  htmlOf(one) !== "" && (elementsNamed(one, "script").length === 0 || elementsNamed(one, "a").length > 0);
+
+/** Whether the site that gave `seen` serves only files. `tryTo` is used once, and only if all of `seen` agrees. */
+export async function servesOnlyFiles(
+  tryTo: (path: string) => Promise<Seen | undefined>,
+  seen: readonly Seen[],
+): Promise<boolean> {
+  if (!seen.every((one) => isFileOrFolder(one) && !showsProgram(one))) return false;
+  // One download says nothing about the rest of a server.
+  if (!seen.every(isFromBucket) && !seen.some(isWholePage)) return false;
+  const missing = await tryTo(MISSING_PATH);
+  if (missing === undefined || showsProgram(missing)) return false;
+  // A bucket that may not be listed answers 403.
+  return missing.status === 404 || (missing.status === 403 && isFromBucket(missing));
+}

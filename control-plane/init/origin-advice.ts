@@ -1,0 +1,191 @@
+// The settings of a site's origin: the name under which it is asked. Meridian does not rewrite bodies, so the site must
+// make its own addresses with the visitor's name. Programs compare a form's `Origin` with `Host`, with
+// `X-Forwarded-Host` or with their base URL, and no GET shows which. So a local server gets the visitor's `Host` if it
+// can: then all of them agree, and nothing is rewritten. Otherwise a warning says what to change in the site, and `init`
+// has to succeed again after that change. Invariant: only evidence makes a setting replace the public name in `Origin`.
+
+import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
+import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
+import { READS_FORWARDED_HOST } from "../../config/schema/frameworks.ts";
+import { originSchema } from "../../config/schema/origin-schema.ts";
+import type { ConfigInput } from "../../config/schema/schema.ts";
+import { hasForm, hasLogin } from "../site/page-facts.ts";
+import { namesOf } from "./naming.ts";
+import type { Recognized } from "./programs.ts";
+import { mentions, redirectOf, type Seen } from "./seen.ts";
+import type { SiteSurvey } from "./survey.ts";
+
+/** The origin `site`, sentences for the comment above it, and what the user has to change elsewhere. */
+export interface OriginAdvice {
+  readonly origin: ConfigInput["origins"][string];
+  readonly originNotes: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** The advice on a site's origin. */
+export function originAdvice(survey: SiteSurvey, site: Recognized): OriginAdvice {
+  const { origin: url, naming, seen } = survey;
+  const [host, originHeader] = [hostFor(survey, site), originHeaderFor(survey, site)];
+  const origin: OriginAdvice["origin"] = { url, ...(host && { host }), ...(originHeader && { originHeader }) };
+  const originNotes: string[] = [];
+  if (host === "client") {
+    const why = makesAddressesFromHost(survey, site)
+      ? "The site makes its addresses from the Host that it gets."
+      : "The site gets the visitor's Host, so that the Origin of its forms and WebSockets agrees with it.";
+    originNotes.push(
+      `${why} If a deployment cannot send that Host, npx meridian deploy says so (docs/origins.md#host-names).`,
+    );
+  } else if (host !== undefined) {
+    const later = isLoopback(new URL(`http://${host}`).hostname) ? " Change both before you deploy." : "";
+    originNotes.push(`The server knows the site as ${host}, so it gets that Host.${later}`);
+  }
+  if (originHeader === "site") {
+    const why = naming === "forwarded" ? "takes its name from X-Forwarded-Host" : "knows the CDN's address";
+    originNotes.push(`The site ${why}, so forms reach it under the public name.`);
+  }
+  const hasFixedLinks = naming === "fixed" && survey.namedIn === "links";
+  const ofAddresses = host === "client" && !hasFixedLinks ? [] : addressWarnings(survey, site);
+  const warnings = [...(ofAddresses.length > 0 ? ofAddresses : loginWarnings(survey))];
+  if (originHeader === "host") warnings.push(VERCEL);
+  const open = openQuestion(survey, site, origin);
+  if (open !== undefined) (open.isUrgent && warnings.length === 0 ? warnings : originNotes).push(open.text);
+  const { pathname, search } = new URL(survey.start);
+  if (pathname + search !== "/" && originSchema.shape.checkPath.safeParse(pathname + search).success) {
+    origin.checkPath = pathname + search;
+    originNotes.push("`checkPath` is the page at which this look began. npx meridian doctor begins there too.");
+  }
+  if (site.programs.has("Wagtail")) warnings.push(WAGTAIL);
+  if (seen.some(isFromCache)) {
+    originNotes.push(
+      "Another cache answers for this site. After a purge it may still return old responses: if you can, use the address of the server behind it.",
+    );
+  }
+  return { origin, originNotes, warnings };
+}
+
+const WAGTAIL =
+  "Before you give Wagtail's pages a lifetime, let it purge them through npx meridian relay (docs/migration.md#setting-up-the-site). It purges neither a page that becomes restricted nor a deleted document, so give /documents/* no lifetime.";
+
+const VERCEL =
+  'Vercel replaces X-Forwarded-Host, so originHeader: "host" sends forms under the site\'s name there, in deployments too. If you give a login the public name as its base URL, set "site", and add that name to serverActions.allowedOrigins.';
+
+/** Django's pages reveal nothing, but it makes the links of its mails from `Host`. */
+const makesAddressesFromHost = ({ naming, takesDoor }: SiteSurvey, { programs }: Recognized): boolean =>
+  naming === "host" || (naming === "relative" && takesDoor && programs.has("Django"));
+
+/** Whether the site is configured with this host. */
+const isConfiguredAs = ({ loginHost, seen }: SiteSurvey, host: string): boolean =>
+  loginHost === undefined ? seen.some((one) => mentions(one, host)) : loginHost === host;
+
+/** The front door's other name. The local run replaces it in `Origin`, so only a fixed `host` brings it to the site. */
+const aliasOf = (door: string): string => door.replace("127.0.0.1", "localhost");
+
+/** The origin's `host`. */
+function hostFor(survey: SiteSurvey, site: Recognized): string | undefined {
+  const { origin, host, door, naming, takesDoor, loginHost } = survey;
+  const own = new URL(origin).host;
+  if (host !== own) return host;
+  if (takesDoor && isConfiguredAs(survey, door)) return "client";
+  if (takesDoor && isConfiguredAs(survey, aliasOf(door))) return aliasOf(door);
+  // A site that is configured with its server's address accepts only that, and by default a local run sends it.
+  if (loginHost !== undefined && namesOf(origin).includes(loginHost)) return loginHost === own ? undefined : loginHost;
+  if (makesAddressesFromHost(survey, site)) return "client";
+  // A deployment cannot send the visitor's Host to every public server, and refuses a local one anyway.
+  const isFree = (naming === "relative" || naming === "forwarded") && isNoPublicName(origin);
+  return isFree && takesDoor && !survey.hasOnlyFiles ? "client" : undefined;
+}
+
+/** The origin's `originHeader`. */
+function originHeaderFor(survey: SiteSurvey, { framework }: Recognized): "host" | "site" | undefined {
+  const { host, door, naming, loginHost, seen } = survey;
+  if (isConfiguredAs(survey, door)) return host === door ? undefined : "site";
+  if (loginHost !== undefined || isConfiguredAs(survey, aliasOf(door))) return undefined;
+  if (naming === "forwarded") return "site";
+  return framework === "next" && seen.some(({ fields }) => fields["x-vercel-id"] !== undefined) ? "host" : undefined;
+}
+
+/** What to do about a login that is configured with another address than the CDN's. */
+function loginWarnings({ start, door, loginHost }: SiteSurvey): readonly string[] {
+  if (loginHost === undefined || [door, aliasOf(door)].includes(loginHost)) return [];
+  return [
+    `better-auth has ${loginHost} as its address, for logins and for the links in its mails. To try it here, set its baseURL to http://${door}, and run: npx meridian init ${start} --force`,
+  ];
+}
+
+/** What only the owner knows about the site's name. It is urgent if the look has seen something that depends on it. */
+function openQuestion(
+  survey: SiteSurvey,
+  site: Recognized,
+  origin: OriginAdvice["origin"],
+): { readonly text: string; readonly isUrgent: boolean } | undefined {
+  const { host, door, seen } = survey;
+  const isSettled = origin.originHeader !== undefined || [door, aliasOf(door)].includes(origin.host ?? "");
+  if (isSettled || survey.hasOnlyFiles || (origin.host === "client" && makesAddressesFromHost(survey, site)))
+    return undefined;
+  const hasAccounts = seen.some(hasLogin);
+  if (origin.host === "client") {
+    // By default a local run names an HTTPS server's scheme in `Origin`.
+    const also = survey.origin.startsWith("https:") ? ', and set originHeader: "site"' : "";
+    const text = `If the site has a base URL, set it to the public one (here http://${door})${also}. Until then it may refuse logins, and the links in its mails lead past the CDN.`;
+    return { text, isUrgent: hasAccounts };
+  }
+  const sent = origin.host ?? host;
+  const mails = `If the site makes the links in its mails from Host, they name ${sent}.`;
+  const base = `its base URL to the public one (here http://${door})`;
+  if (READS_FORWARDED_HOST.has(site.framework))
+    return {
+      text: `${mails} Set ${base}.`,
+      isUrgent: hasAccounts && origin.host === undefined && isNoPublicName(survey.origin),
+    };
+  return {
+    text: `${mails} Forms reach it under that name in a local run, and under the public name in a deployment. If the two differ, decide before you deploy: set ${base} and originHeader: "site", or set originHeader: "host" for a site that has no base URL.`,
+    isUrgent: origin.host === undefined && (hasAccounts || seen.some(hasForm)),
+  };
+}
+
+/** What to do about addresses that no setting can lead to the CDN. */
+function addressWarnings(survey: SiteSurvey, site: Recognized): string[] {
+  const { origin, start, host, door, naming, namedIn, seen } = survey;
+  if (naming === "refused") {
+    return [
+      `The site refuses requests with X-Forwarded-Host: ${door}. Add that host and the public name to the hosts that it allows (config.hosts in Rails, ALLOWED_HOSTS in Django).`,
+    ];
+  }
+  const remedy = `To try it here, set ${baseUrlSetting(site)} to http://${door}, and run: npx meridian init ${start} --force`;
+  const isFixed = naming === "fixed" || naming === "host";
+  if (isFixed && namedIn === "links") {
+    const [, port] = /^(?:localhost|127\.0\.0\.1):(\d+)$/.exec(host) ?? [];
+    // The origin's own port is taken.
+    if (port !== undefined && !namesOf(origin).includes(host)) {
+      return door.endsWith(`:${port}`)
+        ? []
+        : [`The site links to ${host}. Run Meridian there: npx meridian up --port ${port}`];
+    }
+    return [
+      `The site's pages link to ${host}, and Meridian does not rewrite pages: these links lead past the CDN unless it is deployed under that name. ${remedy}`,
+    ];
+  }
+  if (isFixed && isNoPublicName(origin)) {
+    return [
+      `The site writes its server's address, ${new URL(origin).host}, into canonical URLs, feeds or scripts, and probably into its mails. Meridian does not rewrite these. ${remedy}`,
+    ];
+  }
+  const own = `${new URL(origin).protocol}//${host}`;
+  const toTls = own.startsWith("http:") && seen.find((one) => redirectOf(one, own)?.origin === `https://${host}`);
+  return toTls ? [`The site redirects ${toTls.path} to HTTPS, and the local run has only HTTP. ${remedy}`] : [];
+}
+
+function baseUrlSetting({ programs, names }: Recognized): string {
+  if (programs.has("WordPress")) return "WP_HOME and WP_SITEURL in wp-config.php";
+  if (programs.has("Gitea or Forgejo")) return "ROOT_URL in app.ini";
+  return names.includes("MediaWiki") ? "$wgServer in LocalSettings.php" : "the site's base URL";
+}
+
+/** Whether visitors cannot know the site by its server's address. Any other name may be the public one. */
+function isNoPublicName(origin: string): boolean {
+  const { hostname } = new URL(origin);
+  return !hostname.includes(".") || isLoopback(hostname) || parseIpAddress(hostname) !== undefined;
+}
+
+const isFromCache = ({ fields }: Seen): boolean =>
+  fields.age !== undefined || /^(?:hit|stale)/i.test(fields["cf-cache-status"] ?? fields["x-cache"] ?? "");

@@ -1,0 +1,100 @@
+// Which programs make a site, by what they leave in its responses. A program that names itself needs no entry here.
+// The others are listed if they have a preset, if the advice depends on them, or if many sites are built with them.
+
+import type { Framework } from "../../config/schema/frameworks.ts";
+import { generatorOf } from "../site/page-facts.ts";
+import { cookieNamesOf, htmlOf } from "../site/response.ts";
+import type { Seen } from "./seen.ts";
+
+/** A response with the source of its page, because programs also show in scripts and comments. */
+type Sample = Seen & { readonly text: string };
+
+/** A program that `init` knows, and its preset. */
+export interface Program {
+  readonly name: string;
+  readonly framework?: Framework;
+  readonly made: (seen: Sample) => boolean;
+}
+
+/** Wagtail leaves its editor's keys in rich text, and the size of an image in its file name. */
+const isFromWagtail = ({ text }: Sample): boolean =>
+  /<(?:p|h\d|li) data-block-key="\w+"|Welcome to your new Wagtail site/.test(text) ||
+  /\/images\/[^"'\s/]+\.(?:[0-9a-f]{8}\.fill-\d+x\d+|(?:max|min)-\d+x\d+|(?:width|height)-\d+)[.-]/.test(text);
+
+/** A site's program is the first one that made one of its responses. */
+const PROGRAMS = [
+  {
+    name: "Next.js",
+    framework: "next",
+    made: ({ fields, text }) => /next\.js/i.test(fields["x-powered-by"] ?? "") || text.includes("/_next/"),
+  },
+  {
+    name: "WordPress",
+    framework: "wordpress",
+    made: ({ fields, text }) =>
+      /api\.w\.org/.test(fields.link ?? "") || /\/wp-(?:includes|content\/themes)\//.test(text),
+  },
+  {
+    name: "Inertia",
+    framework: "inertia",
+    made: ({ fields, text }) => /x-inertia/i.test(fields.vary ?? "") || /<div id="app" data-page=/.test(text),
+  },
+  {
+    name: "Rails",
+    framework: "rails",
+    made: ({ fields, text }) => fields["x-runtime"] !== undefined && text.includes("csrf-param"),
+  },
+  { name: "htmx", framework: "htmx", made: ({ text }) => /\shx-(?:get|post|boost)=/.test(text) },
+  { name: "Gitea or Forgejo", made: ({ text }) => /window\.config\s*=\s*\{\s*appUrl:/.test(text) },
+  { name: "Wagtail", made: isFromWagtail },
+  {
+    name: "Django",
+    made: (seen) =>
+      isFromWagtail(seen) ||
+      cookieNamesOf(seen).includes("csrftoken") ||
+      /name=["']csrfmiddlewaretoken/.test(seen.text) ||
+      /\/login\/\?next=\//.test(seen.fields.location ?? ""),
+  },
+  { name: "Nuxt", made: ({ text }) => text.includes('id="__nuxt"') },
+  { name: "SvelteKit", made: ({ text }) => text.includes("__sveltekit_") },
+  { name: "React Router", made: ({ text }) => text.includes("__reactRouterContext") },
+  { name: "Astro", made: ({ text }) => text.includes("/_astro/") },
+] as const satisfies readonly Program[];
+
+/** The known programs of a site. */
+export type Programs = ReadonlySet<(typeof PROGRAMS)[number]["name"]>;
+
+/** What a site is made with. */
+export interface Recognized {
+  readonly programs: Programs;
+  readonly framework: Framework | undefined;
+  /** For a person: the known programs, and those that name themselves on the first page. */
+  readonly names: readonly string[];
+}
+
+/** The programs that made these responses, of which the site's first page is the first. */
+export function recognize(responses: readonly Seen[]): Recognized {
+  const seen = responses.map((one) => ({ ...one, text: htmlOf(one) }));
+  const first = seen.slice(0, 1);
+  // A linked page may belong to another program, such as a blog beside a shop. WordPress's lifetime must not spread.
+  const found = PROGRAMS.filter(({ name, made }) => (name === "WordPress" ? first : seen).some(made));
+  const known = found.map(({ name }) => name);
+  const others = first.flatMap(ownNames).filter((own) => !known.some((name) => own.startsWith(name)));
+  const development = seen.some((one) => viteBaseOf(one) !== undefined) ? ["Vite's development server"] : [];
+  return {
+    programs: new Set(known),
+    framework: found.map((program: Program) => program.framework).find((preset) => preset !== undefined),
+    names: [...new Set([...known, ...development, ...others])],
+  };
+}
+
+/** The names in a page's generator tag, `X-Powered-By` and `Server`, without versions. */
+function ownNames(page: Seen): readonly string[] {
+  return [generatorOf(page), page.fields["x-powered-by"], page.fields.server].flatMap(
+    (text) => /^[a-z][\w.-]{0,30}(?: (?!v?\d)[a-z][\w.-]{0,30})?/i.exec(text ?? "")?.[0] ?? [],
+  );
+}
+
+/** The path below which Vite's development server serves this page's modules, if it does. */
+export const viteBaseOf = (page: Seen): string | undefined =>
+  /src="(\/(?:[\w-]+\/)*)@vite\/client"/.exec(htmlOf(page))?.[1];

@@ -1,0 +1,173 @@
+// A look at a site: its first page under the right `Host`, some of what that links to, and the same pages in other
+// languages. It collects facts, and advice.ts decides what follows from them. The number of requests is bounded.
+
+import { CLI_LIMITS } from "../operations/limits.ts";
+import { CookieJar } from "../site/cookie-jar.ts";
+import { crawl, someOfEachKind } from "../site/crawl.ts";
+import { elementsOf } from "../site/html.ts";
+import { languageOf } from "../site/page-facts.ts";
+import {
+  cookieNamesOf,
+  htmlOf,
+  type NoResponse,
+  pathAndQuery,
+  pathOnly,
+  redirectTarget,
+  sentAt,
+  variesBy,
+} from "../site/response.ts";
+import { type FirstPage, findHost } from "./find-host.ts";
+import { fixedLoginHost, namingOf, type SiteNaming } from "./naming.ts";
+import { servesOnlyFiles } from "./only-files.ts";
+import { type AskSite, redirectOf, type Seen } from "./seen.ts";
+
+/** How many linked pages `init` requests, each up to four times: enough for a site's main navigation. */
+const LOOKED_AT_PAGES = 12;
+/** All URLs of a look, with files and the targets of redirects. */
+const LOOKED_AT_URLS = 32;
+
+/** What a look has found. */
+export interface SiteSurvey extends SiteNaming {
+  readonly kind: "survey";
+  /** Scheme and host of the server. */
+  readonly origin: string;
+  /** The address that the user gave. */
+  readonly start: string;
+  /** The `Host` with which it serves the site. */
+  readonly host: string;
+  /** The host of the local run's front door. */
+  readonly door: string;
+  /** The first page comes first. */
+  readonly seen: readonly Seen[];
+  /** Responses that depend on `Accept-Language`, although their `Vary` does not say so. */
+  readonly byLanguage: readonly Seen[];
+  /** Whether everything shows that the site is a file server or a bucket. */
+  readonly hasOnlyFiles: boolean;
+  /** The only host from which the site accepts logins, if that could be found out. */
+  readonly loginHost: string | undefined;
+}
+
+/** Why a site has no page to look at, and what to do. */
+export interface NoSurvey {
+  readonly kind: "failed";
+  readonly reason: string;
+}
+
+/** Looks at the site whose first page is `start`. `host` is the user's choice of a `Host`. */
+export async function survey(ask: AskSite, start: URL, door: string, host?: string): Promise<SiteSurvey | NoSurvey> {
+  let visit: FirstPage;
+  try {
+    visit = await findHost(ask, start, host);
+  } catch (error) {
+    const { cause } = error as { readonly cause?: NoResponse };
+    if (cause === undefined) throw error;
+    const { code, clause, advice } = cause;
+    const remedy = ["ERR_TLS_CERT_ALTNAME_INVALID", "UND_ERR_SOCKET"].includes(code) ? NAME_IT : advice;
+    return { kind: "failed", reason: `${start.origin} cannot be looked at: ${clause}${remedy ? `. ${remedy}` : ""}` };
+  }
+  const { page } = visit;
+  const site = `${start.protocol}//${visit.host}`;
+  if (page.status >= 300) return { kind: "failed", reason: `${start.href} ${whyNoPage(page, site, start, host)}` };
+  const tryTo: Try = (path, fields) => ask(path, { host: visit.host, ...fields }).catch(() => undefined);
+  const { linked, feed } = await followLinks(tryTo, page, new URL(site + page.path));
+  const seen: Seen[] = [];
+  const byLanguage: Seen[] = [];
+  for (const first of [page, ...visit.redirects, ...linked]) {
+    const one = await withReturn(tryTo, first);
+    seen.push(one);
+    if (await hidesLanguage(tryTo, one)) byLanguage.push(one);
+  }
+  const names = { origin: start.origin, host: visit.host, door };
+  const bodies = [...seen.slice(1), ...(feed ? [feed] : [])].filter(({ status }) => status === 200);
+  const naming = await namingOf(ask, names, [page, ...bodies]);
+  const hasOnlyFiles = await servesOnlyFiles(tryTo, feed ? [...seen, feed] : seen);
+  const loginHost = hasOnlyFiles ? undefined : await fixedLoginHost(ask, visit.host, door);
+  return { kind: "survey", ...names, ...naming, start: start.href, seen, byLanguage, hasOnlyFiles, loginHost };
+}
+
+/** Like `AskSite`, for a request without which the look continues. */
+type Try = (...request: Parameters<AskSite>) => Promise<Seen | undefined>;
+
+/** The pages and files to which the first page leads, and its feed. */
+async function followLinks(tryTo: Try, page: Seen, pageUrl: URL): Promise<{ linked: Seen[]; feed: Seen | undefined }> {
+  const linked: Seen[] = [];
+  let feed: Seen | undefined;
+  await crawl(pageUrl, {
+    mostUrls: LOOKED_AT_URLS,
+    linksOf: "first-page",
+    choose: (links) => someOfEachKind(links, { pages: LOOKED_AT_PAGES, files: CLI_LIMITS.lookedAt, feeds: 1 }),
+    async visit({ url, destination }) {
+      const response = url.href === pageUrl.href ? page : await tryTo(pathAndQuery(url));
+      if (response === undefined) return "skip";
+      // A file server redirects a folder to its name with a slash, and may name its own port there.
+      const target = redirectTarget(response, url);
+      if (target?.pathname === `${url.pathname}/`) return { response, hosts: [target.host] };
+      if (destination === "empty") feed = response;
+      else if (response !== page) linked.push(response);
+      return { response, hosts: [url.host] };
+    },
+  });
+  return { linked, feed };
+}
+
+/** Requests a URL again with the cookies that it has set. Only that shows whether it sets them for every request. */
+async function withReturn(tryTo: Try, first: Seen): Promise<Seen> {
+  const [jar, path] = [new CookieJar(), pathOnly(first.path)];
+  jar.receive(first.setCookies, path, sentAt(first));
+  const cookie = jar.pairsFor(path).join("; ");
+  const response = cookie === "" || first.status !== 200 ? undefined : await tryTo(first.path, { cookie });
+  return response === undefined ? first : { ...first, returning: { cookie, response } };
+}
+
+const NAME_IT = "If the server knows the site by another name, give that to init: --host www.my-site.example";
+
+function whyNoPage(page: Seen, site: string, start: URL, given?: string): string {
+  const { status } = page;
+  const target = redirectOf(page, site);
+  if (target?.origin === site) return "redirects without end: give the address of a page";
+  if (target !== undefined) {
+    const redirect = `redirects to ${target.href}`;
+    if (given !== undefined && target.host !== given) return `${redirect}, which is not ${given}: leave --host out`;
+    const tls = `https://${start.hostname}${given === undefined ? "" : ` --host ${given}`}`;
+    return target.protocol === "https:" && target.host === new URL(site).host
+      ? `${redirect}: give the server's HTTPS address, such as ${tls}, or turn that redirect off`
+      : `${redirect}: if that is your site, give that address, or add --host ${target.host} if this server has it. If it is a login, give the address of a page that every visitor gets`;
+  }
+  if (status >= 500) return `answers ${status}: try again when the site works`;
+  const wanted = status === 401 || status === 403 ? "every visitor gets" : "exists";
+  return `answers ${status}: give the address of a page that ${wanted}. ${NAME_IT}`;
+}
+
+/** Asked for in addition to the translations that a page names. */
+const COMMON_LANGUAGES: readonly string[] = "de fr es pt it nl pl sv tr ru ar ja ko zh en".split(" ");
+
+/** Whether a page or redirect changes for a visitor who accepts every language but its own, without a `Vary` for it. */
+async function hidesLanguage(tryTo: Try, page: Seen): Promise<boolean> {
+  const isPage = page.status < 400 && (htmlOf(page) !== "" || page.fields.location !== undefined);
+  if (!isPage || variesBy(page).includes("accept-language")) return false;
+  const own = (languageOf(page)?.toLowerCase() ?? /\/([a-z]{2})\b/.exec(page.fields.location ?? "")?.[1] ?? "en").split(
+    "-",
+  )[0];
+  const tags = [
+    ...(page.fields.link?.match(/(?<=hreflang="?)[\w-]+/gi) ?? []),
+    ...elementsOf(page).flatMap(({ attributes }) => attributes.hreflang ?? []),
+  ];
+  const named = tags.flatMap((tag) => /^[a-z]{2,3}\b/.exec(tag.toLowerCase()) ?? []);
+  const others = [...new Set([...named.slice(0, CLI_LIMITS.lookedAt), ...COMMON_LANGUAGES])].filter(
+    (one) => one !== own,
+  );
+  const foreign = await tryTo(page.path, { "accept-language": others.join(",") });
+  if (foreign === undefined || foreign.status >= 400) return false;
+  const aspects: readonly ((seen: Seen) => unknown)[] = [
+    ({ status }) => status,
+    ({ fields }) => fields.location,
+    htmlOf,
+    languageOf,
+    (seen) => cookieNamesOf(seen).join(),
+  ];
+  const changed = aspects.filter((of) => of(foreign) !== of(page));
+  if (changed.length === 0) return false;
+  // A time or a nonce changes with every request.
+  const again = await tryTo(page.path);
+  return again !== undefined && changed.some((of) => of(again) === of(page));
+}

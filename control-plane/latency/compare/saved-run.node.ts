@@ -1,0 +1,59 @@
+// Runs that were saved with `meridian latency --save`, or as the output of `--json`: the same report. Only what a
+// comparison needs is checked, so that reports of later versions can be read.
+
+import { stat } from "node:fs/promises";
+import * as z from "zod";
+import { upgradeLatencyReport } from "../../../config/legacy/outputs.ts";
+import { parseJson } from "../../../config/runtime/parse-json.ts";
+import { readShape } from "../../../config/runtime/read-shape.ts";
+import { readText } from "../../../config/runtime/read-text.node.ts";
+import { MiB } from "../../../config/runtime/units.ts";
+import { LATENCY_LIMITS } from "../limits.ts";
+
+/** A saved run. The largest has 64 places with three series of 10,000 times. */
+const SAVED_RUN_BYTES = 32 * MiB;
+
+const series = z.object({
+  times: z.array(z.number().nonnegative()).max(LATENCY_LIMITS.latencySamples),
+  timeToFirstByte: z.object({ p50: z.number(), p90: z.number(), p99: z.number() }).optional(),
+});
+const savedRun = z.object({
+  v: z.literal(1),
+  url: z.string(),
+  startedAt: z.number(),
+  machineBusy: z.number(),
+  places: z
+    .array(
+      z.object({
+        name: z.string(),
+        series: z.object({
+          cold: series.optional(),
+          warm: series.optional(),
+          first: series.optional(),
+          direct: series.optional(),
+        }),
+      }),
+    )
+    .max(LATENCY_LIMITS.latencyPlaces),
+});
+
+export type SavedRun = z.output<typeof savedRun>;
+
+/** Reads a saved run. Throws if the file cannot be read or is no report, with a message for the user. */
+export async function readSavedRun(file: string): Promise<SavedRun> {
+  const refuse = (why: string): never => {
+    throw new Error(`${file} ${why}. Runs are saved with: npx meridian latency --save FILE`);
+  };
+  const size = await stat(file).then(
+    (found) => found.size,
+    (error: NodeJS.ErrnoException) =>
+      refuse(error.code === "ENOENT" ? "does not exist" : `cannot be read (${error.code})`),
+  );
+  if (size > SAVED_RUN_BYTES) refuse("is too large for a saved run");
+  const saved = readText(file);
+  if (saved.kind === "unreadable") throw new Error(saved.detail);
+  const json = parseJson(saved.text);
+  if (json === undefined) refuse("is not JSON");
+  const read = readShape(savedRun, upgradeLatencyReport(json));
+  return read.success ? read.data : refuse("is not a latency report");
+}

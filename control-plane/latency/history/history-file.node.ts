@@ -1,0 +1,32 @@
+// The history's file: `latency.jsonl` in the state folder, one line for each run. Lines are only appended, so that a
+// scheduled run and a manual one can write at the same time; a file beyond its limit loses its older half.
+
+import { mkdir, rename, stat, writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
+import { readTextLeniently } from "../../../config/runtime/read-text.node.ts";
+import { MiB } from "../../../config/runtime/units.ts";
+import { appendLines } from "../../local/state/append-lines.node.ts";
+
+/** The history of runs: a run from five places takes 1 KB, so this is a week of one every ten minutes. */
+const HISTORY_BYTES = 1 * MiB;
+
+/** Appends a line. Rejects with the system's error if the file cannot be written. */
+export async function appendToHistory(file: string, line: string, limit: number = HISTORY_BYTES): Promise<void> {
+  await mkdir(dirname(file), { recursive: true, mode: 0o700 });
+  appendLines(file, [line]);
+  if ((await stat(file)).size <= limit) return;
+  const text = readTextLeniently(file);
+  const newer = text.indexOf("\n", text.length - limit / 2) + 1;
+  await writeFile(`${file}.new`, text.slice(newer));
+  await rename(`${file}.new`, file);
+}
+
+/** The history's text; empty before the first run. */
+export async function readHistoryFile(file: string): Promise<string> {
+  try {
+    return readTextLeniently(file);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return "";
+    throw error;
+  }
+}

@@ -1,0 +1,124 @@
+// The history of measurements: each run's percentiles, and how the latest run compares with the earlier ones. A run
+// after an hour differs from the one before by more than chance within a run, so here the earlier runs themselves are
+// the yardstick.
+
+import * as z from "zod";
+import { parseJson } from "../../../config/runtime/parse-json.ts";
+import { readShape } from "../../../config/runtime/read-shape.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
+import { quantile } from "../compare/quantiles.ts";
+import { PROBE_KINDS, type ProbeKind } from "../plan.ts";
+import type { LatencyReport } from "../report.ts";
+
+const times = z.object({ p50: z.number(), p90: z.number(), p99: z.number(), errors: z.number() });
+const pastRun = z.object({
+  v: z.literal(1),
+  startedAt: z.number().transform(epochMillis),
+  url: z.string(),
+  /** Requests a second, if they were sent at a fixed rate: such times include waiting. */
+  perSecond: z.number().optional(),
+  places: z.array(
+    z.object({
+      name: z.string(),
+      series: z.object({
+        cold: times.optional(),
+        warm: times.optional(),
+        first: times.optional(),
+        direct: times.optional(),
+      }),
+    }),
+  ),
+});
+
+/** One run in the history. Times are milliseconds. */
+export type PastRun = z.output<typeof pastRun>;
+
+/** A report's line in the history, without the line's end. Series without an answer are left out. */
+export function historyLine({ v, startedAt, url, perSecond, places }: LatencyReport): string {
+  const run: PastRun = {
+    v,
+    startedAt,
+    url,
+    perSecond,
+    places: places.map(({ name, series }) => ({
+      name,
+      series: Object.fromEntries(
+        Object.entries(series).flatMap(([kind, { timeToFirstByte: found, errors }]) =>
+          found === undefined ? [] : [[kind, { p50: found.p50, p90: found.p90, p99: found.p99, errors }]],
+        ),
+      ),
+    })),
+  };
+  return JSON.stringify(run);
+}
+
+/** Reads the history. `skipped`: the numbers of lines that are no runs, for instance after a full disk. */
+export function readHistory(text: string): { readonly runs: readonly PastRun[]; readonly skipped: readonly number[] } {
+  const runs: PastRun[] = [];
+  const skipped: number[] = [];
+  for (const [index, line] of text.split("\n").entries()) {
+    if (line.trim() === "") continue;
+    const read = readShape(pastRun, parseJson(line));
+    if (read.success) runs.push(read.data);
+    else skipped.push(index + 1);
+  }
+  return { runs, skipped };
+}
+
+/** How one series of one URL developed. */
+export interface LatencyTrend {
+  readonly url: string;
+  readonly perSecond?: number;
+  readonly place: string;
+  readonly kind: ProbeKind;
+  /** The p50 of each run in milliseconds, oldest first. */
+  readonly p50: readonly number[];
+  readonly latestP90: number;
+  /** The median of the earlier runs' p50; absent for a single run. */
+  readonly usualP50?: number;
+  /**
+   * `slower`: than each of the runs before, which are at least nineteen. By chance that is true of one run in twenty at
+   * most, however much runs differ from each other. `faster` likewise. `too-few`: fewer runs before.
+   */
+  readonly latest: "usual" | "slower" | "faster" | "too-few";
+}
+
+/** So many earlier runs make the latest one the slowest by chance in one case of twenty. */
+const EARLIER_RUNS = 19;
+
+/** The trend of every series that the latest run of its URL has, over its last `most` runs. */
+export function trendsOf(runs: readonly PastRun[], most: number): LatencyTrend[] {
+  const groups = Map.groupBy(runs, ({ url, perSecond }) => `${url} ${perSecond}`);
+  return [...groups.values()].flatMap((group) => {
+    const last = group.at(-1) as PastRun;
+    return last.places.flatMap(({ name, series }) =>
+      PROBE_KINDS.flatMap((kind): LatencyTrend[] => {
+        const latest = series[kind];
+        if (latest === undefined) return [];
+        const p50 = group
+          .flatMap(({ places }) => places.find((place) => place.name === name)?.series[kind]?.p50 ?? [])
+          .slice(-most);
+        const earlier = p50.slice(0, -1).sort((a, b) => a - b);
+        return [
+          {
+            url: last.url,
+            perSecond: last.perSecond,
+            place: name,
+            kind,
+            p50,
+            latestP90: latest.p90,
+            ...(earlier.length === 0 ? {} : { usualP50: quantile(earlier, 0.5) }),
+            latest: judge(latest.p50, earlier),
+          },
+        ];
+      }),
+    );
+  });
+}
+
+/** `earlier` is sorted. */
+function judge(latest: number, earlier: readonly number[]): LatencyTrend["latest"] {
+  if (earlier.length < EARLIER_RUNS) return "too-few";
+  if (latest > (earlier.at(-1) as number)) return "slower";
+  return latest < (earlier[0] as number) ? "faster" : "usual";
+}

@@ -1,0 +1,168 @@
+// Executes a plan of probes: several at a time, each after the answer to another one, or at a fixed rate (`load.ts`).
+// If edges have copies, visits follow: only a pause shows what a request costs without a lease.
+// It decides neither the order (`plan.ts`) nor what the answers mean (`observation.ts`, `summary.ts`, `notes.ts`).
+
+import { randomBytes } from "node:crypto";
+import { cpus } from "node:os";
+import { MEASURING_AGENT } from "../../config/runtime/metrics/measuring-agent.ts";
+import { epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
+import { processClock } from "./clock.node.ts";
+import { LATENCY_LIMITS } from "./limits.ts";
+import { ConnectionPool, type LoadClock, sendAtRate } from "./load.ts";
+import { measureNewConnections } from "./new-connection.node.ts";
+import { notesOn } from "./notes.ts";
+import type { ProbePlace } from "./places.ts";
+import { coldPath, type Probe, type ProbeKind, planProbes, planVisits } from "./plan.ts";
+import { Prober } from "./probe.node.ts";
+import type { LatencyReport } from "./report.ts";
+import { Collector } from "./summary.ts";
+
+/** The pause before each round of visits: longer than an edge's default lease. */
+const VISIT_PAUSE_MILLIS = 1_100;
+/**
+ * For a fixed rate there are as many connections as requests in this time, so that an answer may take as long before
+ * it holds up another request, and so that servers do not close them as idle.
+ */
+const LATENCY_CONNECTION_SECONDS = 2;
+/** Connections for a fixed rate: more would be a test of how many the server accepts. */
+const LATENCY_CONNECTIONS = 256;
+
+export interface MeasureOptions {
+  /** Scheme, host and port of the CDN. */
+  readonly origin: string;
+  /** The same for the origin, without the CDN. */
+  readonly directOrigin?: string;
+  /** Path with optional query, the same on both. */
+  readonly path: string;
+  readonly places: readonly ProbePlace[];
+  /** `placed`: requests name a place; `here`: `places` has only `HERE`. */
+  readonly clients: "placed" | "here";
+  readonly samples: number;
+  /** Concurrent probes. More finish sooner but distort the measurement. Ignored with `perSecond`. */
+  readonly concurrency: number;
+  /**
+   * Requests a second over all places and kinds, whatever their answers take, instead of the next one after each
+   * answer.
+   */
+  readonly perSecond?: number;
+  /** For the fixed rate and for the pauses between visits; the process's by default. */
+  readonly clock?: LoadClock;
+  /** Called after every probe, including those of round 0. The total grows if visits follow. */
+  readonly onProgress: (done: number, total: number) => void;
+}
+
+/** Measures. Failed probes are part of the report; it never rejects for them. */
+export async function measure(options: MeasureOptions): Promise<LatencyReport> {
+  const { origin, directOrigin, path, perSecond, clock = processClock() } = options;
+  const kinds: ProbeKind[] = directOrigin === undefined ? ["cold", "warm"] : ["cold", "warm", "direct"];
+  const plan = planProbes({ places: options.places.length, kinds, samples: options.samples, random: Math.random });
+  const collector = new Collector(options.places);
+  const run = randomBytes(6).toString("hex");
+  const startedAt = epochMillis(Date.now());
+  const machineBusy = watchProcessors();
+  const concurrency =
+    perSecond === undefined
+      ? options.concurrency
+      : Math.min(LATENCY_CONNECTIONS, perSecond * LATENCY_CONNECTION_SECONDS);
+  const connectionsTo = (target: string, share: number): Prober[] =>
+    Array.from({ length: Math.ceil(concurrency * share) }, () => new Prober(target));
+  // With a fixed rate each kind gets its share of the requests, and of the connections.
+  const toCdn = connectionsTo(origin, perSecond === undefined ? 1 : 2 / kinds.length);
+  const toOrigin = directOrigin === undefined ? [] : connectionsTo(directOrigin, perSecond === undefined ? 1 : 1 / 3);
+  const cdn = new ConnectionPool(toCdn);
+  const direct = new ConnectionPool(toOrigin);
+
+  let done = 0;
+  let total = plan.length;
+  const make = async (probe: Probe, dueAt?: Millis): Promise<void> => {
+    const from = options.places[probe.place]?.from;
+    const headers: Record<string, string> = { "user-agent": MEASURING_AGENT };
+    if (options.clients === "placed" && from !== undefined) headers["meridian-from"] = from;
+    const target = probe.kind === "cold" ? coldPath(path, `${run}-${probe.sequence}`) : path;
+    const result = await (probe.kind === "direct" ? direct : cdn).lend(async (connection) => {
+      // Otherwise the pace of the rounds would decide whether the edge still has a lease. Another connection may reach
+      // another isolate, which has its own.
+      if (probe.kind === "warm" && perSecond === undefined) await connection.probe(target, headers);
+      return connection.probe(target, headers, dueAt);
+    });
+    collector.add(probe, result);
+    options.onProgress(++done, total);
+  };
+  if (perSecond === undefined) {
+    await inLanes(plan, concurrency, make);
+    const samples = collector.hasCopies ? Math.min(options.samples, LATENCY_LIMITS.latencyVisits) : 0;
+    total += samples * options.places.length;
+    for (const round of planVisits({ places: options.places.length, samples, random: Math.random })) {
+      await clock.until(millis(clock.now() + VISIT_PAUSE_MILLIS));
+      await inLanes(round, concurrency, make);
+    }
+  } else {
+    // Every connection is opened before the first counted request, since the others are measured on open ones.
+    await Promise.all(
+      [...toCdn, ...toOrigin].map((connection) => connection.probe(path, { "user-agent": MEASURING_AGENT })),
+    );
+    await inLanes(
+      plan.filter(({ round }) => round === 0),
+      options.concurrency,
+      make,
+    );
+    await sendAtRate(
+      plan.filter(({ round }) => round > 0),
+      perSecond,
+      clock,
+      make,
+    );
+  }
+  await Promise.all([...toCdn, ...toOrigin].map((connection) => connection.close()));
+  const url = new URL(`${origin}${path}`);
+  const newConnection = await measureNewConnections(url);
+
+  const report = {
+    v: 1 as const,
+    url: url.href,
+    directUrl: directOrigin === undefined ? undefined : new URL(`${directOrigin}${path}`).href,
+    startedAt,
+    tookMillis: millis(Date.now() - startedAt),
+    samples: options.samples,
+    concurrency,
+    perSecond,
+    machineBusy: machineBusy(),
+    newConnection,
+    clients: options.clients,
+    places: collector.reports(),
+  };
+  return { ...report, notes: notesOn(report) };
+}
+
+/** Makes the probes in their order, so many at a time. */
+async function inLanes(plan: readonly Probe[], lanes: number, make: (probe: Probe) => Promise<void>): Promise<void> {
+  let next = 0;
+  const lane = async (): Promise<void> => {
+    for (let probe = plan[next++]; probe !== undefined; probe = plan[next++]) await make(probe);
+  };
+  await Promise.all(Array.from({ length: Math.min(lanes, plan.length) }, lane));
+}
+
+/**
+ * The result returns the share of this machine's processor time that any process has used since this call: 0 to 1. A
+ * local run shares the processors with the prober, and a busy machine makes every answer late, so a comparison must
+ * know it.
+ */
+function watchProcessors(): () => number {
+  const before = processorTimes();
+  return () => {
+    const after = processorTimes();
+    const all = after.all - before.all;
+    return all === 0 ? 0 : Math.round((1 - (after.idle - before.idle) / all) * 100) / 100;
+  };
+}
+
+function processorTimes(): { readonly idle: number; readonly all: number } {
+  let idle = 0;
+  let all = 0;
+  for (const { times } of cpus()) {
+    idle += times.idle;
+    for (const time of Object.values(times)) all += time;
+  }
+  return { idle, all };
+}

@@ -1,0 +1,84 @@
+// What a client's first request takes, phase by phase, over a connection of its own: name lookup, TCP, TLS, first byte,
+// last byte. Node's sockets report each phase. The probes of the table use open connections, so they contain none of
+// the first three.
+
+import http from "node:http";
+import https from "node:https";
+import { MEASURING_AGENT } from "../../config/runtime/metrics/measuring-agent.ts";
+import { type Millis, millis } from "../../config/runtime/units.ts";
+import { quantile } from "./compare/quantiles.ts";
+import { LATENCY_LIMITS } from "./limits.ts";
+import type { ConnectionPhases } from "./report.ts";
+
+/** Connections opened to measure their phases: enough for a median, and few for a server that limits them. */
+const NEW_CONNECTIONS = 10;
+
+/** One connection's phases: each is the time from the end of the phase before it. Absent if there was none. */
+type PhaseTimes = Partial<Record<keyof Omit<ConnectionPhases, "count">, Millis>>;
+
+/**
+ * Requests `url` over several new connections, one after another, and returns each phase's median. Undefined if all
+ * fail.
+ */
+export async function measureNewConnections(url: URL): Promise<ConnectionPhases | undefined> {
+  const all: PhaseTimes[] = [];
+  for (let made = 0; made < NEW_CONNECTIONS; made++) {
+    const times = await connectOnce(url);
+    // Whatever fails here fails for the table's probes too, which report it.
+    if (times === undefined) break;
+    all.push(times);
+  }
+  if (all.length === 0) return undefined;
+  const median = (phase: keyof PhaseTimes): Partial<Record<typeof phase, Millis>> => {
+    const times = all.flatMap((each) => each[phase] ?? []).sort((a, b) => a - b);
+    return times.length === 0 ? {} : { [phase]: millis(Math.round(quantile(times, 0.5) * 1000) / 1000) };
+  };
+  return {
+    count: all.length,
+    ...median("lookup"),
+    ...median("tcp"),
+    ...median("tls"),
+    ...median("firstByte"),
+    ...median("lastByte"),
+  };
+}
+
+function connectOnce(url: URL): Promise<PhaseTimes | undefined> {
+  return new Promise((resolve) => {
+    const times: PhaseTimes = {};
+    let last = performance.now();
+    const end = (phase: keyof PhaseTimes): void => {
+      const now = performance.now();
+      times[phase] = millis(now - last);
+      last = now;
+    };
+    const options = {
+      // No agent: neither a connection nor a TLS session of an earlier request is used again.
+      agent: false,
+      headers: { "user-agent": MEASURING_AGENT },
+      timeout: LATENCY_LIMITS.probeTimeoutMillis,
+    };
+    const request = (url.protocol === "https:" ? https : http).get(url, options, (response) => {
+      end("firstByte");
+      let received = 0;
+      const timer = setTimeout(() => response.destroy(), LATENCY_LIMITS.probeBodyMillis);
+      response.on("data", (chunk: Buffer) => {
+        received += chunk.length;
+        if (received > LATENCY_LIMITS.probeBodyBytes) response.destroy();
+      });
+      response.on("end", () => end("lastByte"));
+      response.on("error", () => undefined);
+      response.on("close", () => {
+        clearTimeout(timer);
+        resolve(times);
+      });
+    });
+    request.on("socket", (socket) => {
+      socket.once("lookup", () => end("lookup"));
+      socket.once("connect", () => end("tcp"));
+      socket.once("secureConnect", () => end("tls"));
+    });
+    request.on("timeout", () => request.destroy());
+    request.on("error", () => resolve(undefined));
+  });
+}

@@ -1,0 +1,228 @@
+// The report as one self-contained HTML page: its content security policy forbids every request and script, and all
+// foreign text (names, errors, URLs) is escaped. Numbers are the report's own.
+
+import { millis } from "../../config/runtime/units.ts";
+import { LATENCY_LIMITS } from "./limits.ts";
+import { drawMap, type Outline, SPEED_BOUNDS, speedOf } from "./map.ts";
+import { completeness } from "./notes.ts";
+import { PROBE_KINDS, type ProbeKind } from "./plan.ts";
+import type { LatencyReport, PlaceReport, Series } from "./report.ts";
+import { escapeHtml, formatHits, formatMillis, formatSources, formatTimings, middleOf } from "./text.ts";
+
+/** The page's parts, besides the report. */
+export interface PageParts {
+  readonly style: string;
+  readonly outline: Outline;
+  /** The size of the box that `outline` was drawn for. */
+  readonly map: { readonly width: number; readonly height: number };
+}
+
+const POLICY = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'";
+
+/** The whole page. */
+export function drawPage(report: LatencyReport, parts: PageParts): string {
+  const unplaced = report.places.filter((place) => place.place === undefined && place.from !== undefined);
+  return `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="color-scheme" content="light dark">
+<meta http-equiv="Content-Security-Policy" content="${POLICY}">
+<title>Latency of ${escapeHtml(report.url)}</title>
+<style>${parts.style}</style>
+</head>
+<body>
+<header>
+<p class="eyebrow">Meridian &middot; latency</p>
+<h1>${escapeHtml(report.url)}</h1>
+<p class="lead">${escapeHtml(subtitle(report))}</p>
+</header>
+<main>
+${tiles(report)}
+${report.places.some((place) => place.place) ? mapSection(report, parts, unplaced) : ""}
+<section>
+<h2>Time to first byte</h2>
+<p class="key">${PROBE_KINDS.filter((kind) => report.places.some((place) => place.series[kind]))
+    .map((kind) => `<span><i class="${kind}"></i>${kind}</span>`)
+    .join(
+      "",
+    )}<span class="parts"><i class="part-50"></i>to p50 <i class="part-90"></i>to p90 <i class="part-99"></i>to p99</span></p>
+${chart(report)}
+</section>
+<section>
+<h2>Numbers</h2>
+<div class="scroll">${table(report)}</div>
+<p class="small">Milliseconds. A hit comes from the edge, is the edge&rsquo;s copy that the region has confirmed, or comes from the region. &ldquo;Parts&rdquo; are the medians of what each tier reports in <code>Server-Timing</code>.</p>
+</section>
+${report.notes.length === 0 ? "" : `<section><h2>Notes</h2><ul>${report.notes.map((note) => `<li>${escapeHtml(note)}</li>`).join("")}</ul></section>`}
+${method(report)}
+</main>
+<footer>Land from Natural Earth (public domain) by world-atlas. This page makes no requests.</footer>
+<script type="application/json" id="report">${JSON.stringify(report, withoutTimes).replaceAll("<", "\\u003c")}</script>
+</body>
+</html>
+`;
+}
+
+function subtitle(report: LatencyReport): string {
+  const date = new Date(report.startedAt).toISOString().replace("T", " ").slice(0, 16);
+  const places = report.places.length === 1 ? "1 place" : `${report.places.length} places`;
+  const failures = { all: "", some: ", some probes failed", none: ", no probe was answered" }[
+    completeness(report.places)
+  ];
+  return `${date} UTC, ${places}, ${report.samples} samples of each kind${failures}`;
+}
+
+/** Medians over the places. */
+function tiles(report: LatencyReport): string {
+  const [cold, warm, first, direct] = PROBE_KINDS.map((kind) => middleOf(report, kind));
+  const tile = (className: string, value: string, label: string) =>
+    `<div class="tile ${className}"><strong>${value}</strong><span>${label}</span></div>`;
+  const time = (value: number) => `${formatMillis(millis(value))}<small> ms</small>`;
+  const shown: string[] = [];
+  if (warm !== undefined) shown.push(tile("warm", time(warm), "warm: already in a cache"));
+  if (first !== undefined) shown.push(tile("first", time(first), "first: a visit&rsquo;s first request"));
+  if (cold !== undefined) shown.push(tile("cold", time(cold), "cold: all the way to the origin"));
+  if (direct !== undefined) shown.push(tile("direct", time(direct), "direct: the origin without Meridian"));
+  if (warm !== undefined && direct !== undefined && warm > 0) {
+    const [ratio, word] = warm <= direct ? [direct / warm, "faster"] : [warm / direct, "slower"];
+    shown.push(tile("ratio", `${ratio.toFixed(1)}<small> &times;</small>`, `${word} warm than direct`));
+  }
+  return `<div class="tiles">${shown.join("")}</div><p class="small">p50 of the median place.</p>`;
+}
+
+function mapSection(report: LatencyReport, parts: PageParts, unplaced: readonly PlaceReport[]): string {
+  const bounds = [...SPEED_BOUNDS.map((bound) => `to ${bound} ms`), "more"];
+  const missing =
+    unplaced.length === 0
+      ? ""
+      : `<p class="small">Not on the map, since where they are is not known here: ${escapeHtml(unplaced.map((place) => place.name).join(", "))}.</p>`;
+  return `<section>
+<h2>Places and their regions</h2>
+<p class="key">${bounds.map((bound, index) => `<span><i class="speed-${index}"></i>${bound}</span>`).join("")}<span><i class="region-key"></i>region</span></p>
+${drawMap(parts.outline, report.places, parts.map.width, parts.map.height)}
+<p class="key places">${report.places.map(placeInKey).join("")}</p>
+<p class="small">Each line goes from a place to the region that answered it; its colour is the place&rsquo;s warm p50.</p>${missing}
+</section>`;
+}
+
+/** On a narrow screen, this stands in for the place's label on the map. */
+function placeInKey({ name, place, region, series }: PlaceReport): string {
+  const warm = series.warm?.timeToFirstByte?.p50;
+  if (place === undefined || warm === undefined) return "";
+  const text = `${name}: ${formatMillis(warm)} ms${region === undefined ? "" : ` from ${region}`}`;
+  return `<span><i class="speed-${speedOf(warm)}"></i>${escapeHtml(text)}</span>`;
+}
+
+/** For each place a bar for each kind of probe: solid up to p50, lighter up to p90, lightest up to p99. */
+function chart({ places }: LatencyReport): string {
+  const kinds = PROBE_KINDS.filter((kind) => places.some((place) => place.series[kind]?.timeToFirstByte));
+  const longest = Math.max(
+    1,
+    ...places.flatMap(({ series }) => kinds.map((kind) => series[kind]?.timeToFirstByte?.p99 ?? 0)),
+  );
+  // The axis has at most six round steps, whose labels fit a telephone.
+  const power = 10 ** Math.floor(Math.log10(longest / 6));
+  const step = power * ([1, 2, 5].find((factor) => 6 * factor * power >= longest) ?? 10);
+  const steps = Math.ceil(longest / step);
+  const bar = (kind: ProbeKind, times: Series["timeToFirstByte"]): string => {
+    if (!times) return `<div class="bar"></div>`;
+    const ends = (["p50", "p90", "p99"] as const).map((name) => ({ name, value: times[name] }));
+    const title = `${kind}: ${ends.map(({ name, value }) => `${name} ${formatMillis(value)}`).join(", ")} ms`;
+    const parts = ends.map(
+      ({ name, value }) =>
+        `<i class="${kind} ${name}" style="width:${((100 * value) / (steps * step)).toFixed(2)}%"></i>`,
+    );
+    return `<div class="bar" title="${title}">${parts.join("")}</div>`;
+  };
+  const rows = places.map(
+    ({ name, series }) =>
+      `<span>${escapeHtml(name)}</span><div class="bars">${kinds.map((kind) => bar(kind, series[kind]?.timeToFirstByte)).join("")}</div>`,
+  );
+  const ticks = Array.from({ length: steps + 1 }, (_, index) => `<span>${Number((index * step).toFixed(1))}</span>`);
+  return `<div class="chart" style="--steps:${steps}" role="img" aria-label="The table below as bars">${rows.join("")}
+<div class="axis">${ticks.join("")}</div><p class="small">time to first byte, milliseconds</p></div>`;
+}
+
+function table(report: LatencyReport): string {
+  const head = [
+    "Place",
+    "Region",
+    "",
+    "Hits",
+    "p50",
+    "p90",
+    "p99",
+    "min",
+    "max",
+    "mean",
+    "Answers",
+    "Errors",
+    "Hits from",
+    "Parts",
+  ];
+  const rows = report.places.flatMap((place) => {
+    const present = PROBE_KINDS.flatMap((kind) => {
+      const series = place.series[kind];
+      return series ? [{ kind, series }] : [];
+    });
+    return present.map(({ kind, series }, index) => row(place, kind, series, index === 0 ? present.length : 0));
+  });
+  const heads = head.map(
+    (text) => `<th scope="col"${text === "Region" || text === "Hits" ? ' class="aside"' : ""}>${text}</th>`,
+  );
+  return `<table><thead><tr>${heads.join("")}</tr></thead><tbody>${rows.join("")}</tbody></table>`;
+}
+
+/** One series; the place's own cells are in the first of its `rowsOfPlace` rows and span them. */
+function row(place: PlaceReport, kind: ProbeKind, series: Series, rowsOfPlace: number): string {
+  const times = series.timeToFirstByte;
+  const lead =
+    rowsOfPlace === 0
+      ? ""
+      : `<th scope="rowgroup" rowspan="${rowsOfPlace}">${escapeHtml(place.name)}</th><td class="aside" rowspan="${rowsOfPlace}">${escapeHtml(place.region ?? "-")}</td>`;
+  const numbers = [times?.p50, times?.p90, times?.p99, times?.min, times?.max, times?.mean].map(formatMillis);
+  const counts = [String(series.count), String(series.errors)];
+  return (
+    `<tr${rowsOfPlace === 0 ? "" : ' class="first"'}>${lead}<td class="kind"><i class="${kind}"></i>${kind}</td>` +
+    `<td class="number aside">${formatHits(kind, series)}</td>` +
+    [...numbers, ...counts].map((text) => `<td class="number">${text}</td>`).join("") +
+    `<td class="timings">${unbroken(formatSources(series))}</td>` +
+    `<td class="timings">${unbroken(formatTimings(series))}</td></tr>`
+  );
+}
+
+/** A list such as `edge 3.1, origin 74` whose lines break only at its commas. */
+const unbroken = (list: string): string => escapeHtml(list).replace(/[^ ][^,]*,?/g, "<span>$&</span>");
+
+function method(report: LatencyReport): string {
+  const direct =
+    report.directUrl === undefined
+      ? ""
+      : `<dt>direct</dt><dd>The same request to the origin, <code>${escapeHtml(report.directUrl)}</code>, without Meridian in between.</dd>`;
+  const visits = report.places.some(({ series }) => series.first)
+    ? `<dt>first</dt><dd>The warm URL after a pause that ends the edge&rsquo;s default lease, like a visit&rsquo;s first request. These are measured after the other kinds, at most ${LATENCY_LIMITS.latencyVisits} from each place.</dd>`
+    : "";
+  const placed =
+    report.clients === "placed"
+      ? "Each probe named its place (<code>Meridian-From</code>); a local Meridian then emulates the distances to its data centre and its region."
+      : report.clients === "here"
+        ? "All probes came from the machine that measured, by its own address."
+        : "The probes are Globalping&rsquo;s, in networks of these countries.";
+  return `<section>
+<h2>How this was measured</h2>
+<dl>
+<dt>time to first byte</dt><dd>From ${report.perSecond === undefined ? "writing the request to an open, idle connection" : `when the request was due (${report.perSecond} a second in all)`} until the response&rsquo;s head has been read. It includes the round trip, but not connecting or TLS.</dd>
+<dt>cold</dt><dd>A URL never requested before: <code>meridian-probe</code> with a new value is added to the query. It passes through every tier to the origin.</dd>
+<dt>warm</dt><dd>The same URL repeatedly${report.perSecond === undefined ? ", each time right after a request that is not counted, like the rest of a page" : ""}.</dd>
+${visits}${direct}
+<dt>order</dt><dd>Rounds, each with every place and kind once in a new random order, so that drift during the measurement affects all alike. ${report.concurrency} ${report.concurrency === 1 ? "probe" : "probes"} at a time, ${(report.tookMillis / 1000).toFixed(0)} seconds in all.</dd>
+<dt>places</dt><dd>${placed}</dd>
+<dt>percentiles</dt><dd>By nearest rank, for each place and kind.</dd>
+</dl>
+</section>`;
+}
+
+/** The single times are for comparisons: the page shows percentiles only, and would be megabytes long. */
+const withoutTimes = (key: string, value: unknown): unknown => (key === "times" ? [] : value);

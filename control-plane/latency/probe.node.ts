@@ -1,0 +1,103 @@
+// One request, timed. The clock starts when undici begins to write the request to an open, idle connection and stops
+// when the response's head has been parsed, so it excludes connecting, TLS and waiting for a free connection, and
+// includes the server's work, the round trip and this process's own dispatch. Redirects are not followed. The body is
+// read and discarded, so that the connection can be reused.
+
+import { Client, type Dispatcher } from "undici";
+import { type Millis, millis } from "../../config/runtime/units.ts";
+import { connectionFault } from "../site/connection-faults.ts";
+import { LATENCY_LIMITS } from "./limits.ts";
+import { observe } from "./observation.ts";
+import type { ProbeFailure, ProbeResult } from "./summary.ts";
+
+/** How long a probe waits for a response's head, and how much of its body it reads. */
+export type ProbeLimits = Readonly<Record<"probeTimeoutMillis" | "probeBodyBytes" | "probeBodyMillis", number>>;
+
+/** One connection to one origin, for successive probes. */
+export class Prober {
+  readonly #client: Client;
+  readonly #limits: ProbeLimits;
+
+  constructor(origin: string, limits: ProbeLimits = LATENCY_LIMITS) {
+    this.#limits = limits;
+    this.#client = new Client(origin, {
+      // One probe at a time: a pipelined one would wait for its predecessor.
+      pipelining: 1,
+      headersTimeout: limits.probeTimeoutMillis,
+      bodyTimeout: limits.probeTimeoutMillis,
+      connect: { timeout: 10_000 },
+    });
+  }
+
+  /**
+   * Requests `path` (with its query) and measures the time to first byte, from writing the request or, if given, from
+   * `dueAt` on the clock of `performance.now()`. Never rejects.
+   */
+  probe(path: string, headers: Readonly<Record<string, string>>, dueAt?: Millis): Promise<ProbeResult> {
+    return new Promise((resolve) => {
+      let started = 0;
+      let head: ProbeResult | undefined;
+      let received = 0;
+      let isCut = false;
+      let timer: NodeJS.Timeout | undefined;
+      const cut = (controller: Dispatcher.DispatchController): void => {
+        isCut = true;
+        controller.abort(new Error("the body is longer than a probe reads"));
+      };
+      const handler: Dispatcher.DispatchHandler = {
+        onRequestStart: () => {
+          started = dueAt ?? performance.now();
+        },
+        onResponseStart: (controller, status, fields) => {
+          // Ignore interim responses (103): only the final head is measured.
+          if (status < 200) return;
+          head =
+            status < 300
+              ? { kind: "answered", observation: observe(status, fields), timeToFirstByte: since(started) }
+              : refused(status, fields.location);
+          timer = setTimeout(() => cut(controller), this.#limits.probeBodyMillis);
+        },
+        onResponseData: (controller, chunk) => {
+          received += chunk.length;
+          if (received > this.#limits.probeBodyBytes) cut(controller);
+        },
+        onResponseEnd: () => {
+          clearTimeout(timer);
+          if (head?.kind === "answered") resolve({ ...head, timeToLastByte: since(started) });
+          else resolve(head ?? { kind: "failed", reason: "no response" });
+        },
+        onResponseError: (_controller, error) => {
+          clearTimeout(timer);
+          // A body that the probe cut off counts as measured; one that broke off by itself counts as failed.
+          resolve(head !== undefined && isCut ? head : failed(error));
+        },
+      };
+      this.#client.dispatch({ method: "GET", path, headers: { ...headers } }, handler);
+    });
+  }
+
+  async close(): Promise<void> {
+    await this.#client.destroy();
+  }
+}
+
+const since = (started: number): Millis => millis(performance.now() - started);
+
+function refused(status: number, location: string | string[] | undefined): ProbeFailure {
+  const target = Array.isArray(location) ? location[0] : location;
+  return { kind: "failed", reason: `status ${status}`, status, location: target };
+}
+
+function failed(error: Error): ProbeFailure {
+  const code = "code" in error && typeof error.code === "string" ? error.code : "";
+  const fault = connectionFault(code, error.message);
+  const reason = SHORT.get(code) ?? fault.clause;
+  return { kind: "failed", reason, fault };
+}
+
+/** The report's words for common faults. */
+const SHORT: ReadonlyMap<string, string> = new Map([
+  ["ECONNREFUSED", "connection refused"],
+  ["ENOTFOUND", "host name not found"],
+  ["UND_ERR_HEADERS_TIMEOUT", "no response in time"],
+]);

@@ -1,0 +1,97 @@
+// The types of a latency report, which `--json` prints and the table and the page show. Times are milliseconds with
+// three decimals, from writing the request to an open connection until the response's head has been read, without
+// connecting.
+
+import type { HitSource } from "../../config/runtime/metrics/hit-source.ts";
+import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
+import type { Coordinates } from "../../config/runtime/world/regions.ts";
+import type { ProbeKind } from "./plan.ts";
+
+/** Percentiles and extremes of one series. */
+export interface LatencyDistribution {
+  readonly p50: Millis;
+  readonly p90: Millis;
+  readonly p99: Millis;
+  readonly min: Millis;
+  readonly max: Millis;
+  readonly mean: Millis;
+}
+
+/** All counted probes of one kind from one place. */
+export interface Series {
+  /** Answered probes, without errors. */
+  readonly count: number;
+  readonly errors: number;
+  /** Errors by message, most frequent first; at most five. */
+  readonly errorKinds: Readonly<Record<string, number>>;
+  /** Absent if no probe was answered. */
+  readonly timeToFirstByte?: LatencyDistribution;
+  /** The median time until the whole body has arrived; absent if no body was read whole. */
+  readonly timeToLastByteP50?: Millis;
+  /**
+   * Every counted time to first byte, in the order of the answers, so that a later run can be compared with this one.
+   */
+  readonly times: readonly Millis[];
+  /** Answers by cache result: `hit`, `stale hit`, `revalidated`, `miss`, `bypass`, `unknown`. */
+  readonly outcomes: Readonly<Record<string, number>>;
+  /** Its hits by where they were answered. Absent if there were none. */
+  readonly hitsFrom?: Readonly<Record<HitSource, number>>;
+  /** Answers by serving region, if they named one. */
+  readonly regions: Readonly<Record<string, number>>;
+  readonly statuses: Readonly<Record<string, number>>;
+  /** The median of each tier's part in `Server-Timing`, in milliseconds. `shard` is 0 if edges answered alone. */
+  readonly serverTimingP50: Readonly<Record<string, Millis>>;
+}
+
+/**
+ * The phases of a first request over a new connection: medians in milliseconds, each from the end of the phase before
+ * it.
+ */
+export interface ConnectionPhases {
+  /** How many connections were opened. */
+  readonly count: number;
+  /** Looking up the host's address; absent if the URL has an address. */
+  readonly lookup?: Millis;
+  readonly tcp?: Millis;
+  readonly tls?: Millis;
+  readonly firstByte?: Millis;
+  /** Absent if no body was read whole. */
+  readonly lastByte?: Millis;
+}
+
+export interface PlaceReport {
+  readonly name: string;
+  /** The value of `Meridian-From`; absent for "here". */
+  readonly from?: string;
+  readonly place?: Coordinates;
+  /** The region that answered most of its probes through the CDN. */
+  readonly region?: string;
+  /** `direct` is absent if the origin was not measured; `first` at a fixed rate, or if no edge had a copy. */
+  readonly series: Readonly<Partial<Record<ProbeKind, Series>>>;
+}
+
+export interface LatencyReport {
+  readonly v: 1;
+  /** The measured URL, and the origin's if it was measured too. */
+  readonly url: string;
+  readonly directUrl?: string;
+  readonly startedAt: EpochMillis;
+  readonly tookMillis: Millis;
+  readonly samples: number;
+  /** Connections: how many probes could run at a time. */
+  readonly concurrency: number;
+  /** Set if requests were sent at a fixed rate. Then times count from when each request was due. */
+  readonly perSecond?: number;
+  /** The share of this machine's processors that was in use meanwhile, by any process: 0 to 1. */
+  readonly machineBusy: number;
+  /** From this machine to `url`. Absent if no connection could be opened. */
+  readonly newConnection?: ConnectionPhases;
+  /**
+   * `placed`: each probe named its place; `here`: all came from this machine's own address; `globalping`: they came
+   * from Globalping's probes in other countries.
+   */
+  readonly clients: "placed" | "here" | "globalping";
+  readonly places: readonly PlaceReport[];
+  /** Caveats for the reader, in whole sentences. */
+  readonly notes: readonly string[];
+}

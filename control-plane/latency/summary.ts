@@ -1,0 +1,183 @@
+// Aggregates observations into a report. It keeps every time, since a comparison with another run needs them.
+// `notes.ts` interprets the numbers.
+
+import type { HitSource } from "../../config/runtime/metrics/hit-source.ts";
+import { type Millis, millis } from "../../config/runtime/units.ts";
+import type { ConnectionFault } from "../site/connection-faults.ts";
+import { quantile } from "./compare/quantiles.ts";
+import type { CacheOutcome, Observation } from "./observation.ts";
+import type { ProbePlace } from "./places.ts";
+import { PROBE_KINDS, type Probe, type ProbeKind } from "./plan.ts";
+import type { LatencyDistribution, PlaceReport, Series } from "./report.ts";
+
+/** The result of one probe. */
+export type ProbeResult =
+  | {
+      readonly kind: "answered";
+      readonly observation: Observation;
+      readonly timeToFirstByte: Millis;
+      /** Absent if the probe did not read the whole body. */
+      readonly timeToLastByte?: Millis;
+    }
+  | ProbeFailure;
+
+/**
+ * Only a response with a 2xx status is an answer: the time of an error page or a redirect says nothing about the site.
+ */
+export interface ProbeFailure {
+  readonly kind: "failed";
+  readonly reason: string;
+  /** Set if there was no response. */
+  readonly fault?: ConnectionFault;
+  /** Set if there was a response with another status. */
+  readonly status?: number;
+  /** The target of a redirect, as the response has it. */
+  readonly location?: string;
+}
+
+interface LatencyTally {
+  errors: number;
+  /** In milliseconds, in the order of the answers. */
+  readonly times: Millis[];
+  readonly lastByte: Millis[];
+  readonly timings: Map<string, Millis[]>;
+  readonly errorKinds: Map<string, number>;
+  readonly outcomes: Map<string, number>;
+  hitsFrom?: Record<HitSource, number>;
+  readonly regions: Map<string, number>;
+  readonly statuses: Map<string, number>;
+}
+
+/** Collects a run's results. Results of round 0 are not counted. */
+export class Collector {
+  readonly #places: readonly ProbePlace[];
+  readonly #tallies = new Map<string, LatencyTally>();
+
+  constructor(places: readonly ProbePlace[]) {
+    this.#places = places;
+  }
+
+  add(probe: Probe, result: ProbeResult): void {
+    if (probe.round === 0) return;
+    const tally = this.#tally(probe.place, probe.kind);
+    if (result.kind === "failed") {
+      tally.errors++;
+      increment(tally.errorKinds, result.reason);
+      return;
+    }
+    const { observation } = result;
+    tally.times.push(rounded(result.timeToFirstByte));
+    if (result.timeToLastByte !== undefined) tally.lastByte.push(rounded(result.timeToLastByte));
+    increment(tally.outcomes, outcomeName(observation.outcome));
+    const { outcome } = observation;
+    if (outcome.kind === "hit") {
+      tally.hitsFrom ??= { edge: 0, confirmed: 0, region: 0 };
+      tally.hitsFrom[outcome.tier === "edge" ? "edge" : outcome.confirmed ? "confirmed" : "region"]++;
+    }
+    increment(tally.statuses, String(observation.status));
+    if (observation.region !== undefined) increment(tally.regions, observation.region);
+    for (const [tier, milliseconds] of Object.entries(observation.timings)) {
+      const times = tally.timings.get(tier) ?? [];
+      tally.timings.set(tier, times);
+      times.push(millis(milliseconds));
+    }
+  }
+
+  /** Whether any edge had a copy of the warm URL. */
+  get hasCopies(): boolean {
+    return this.#places.some((_place, index) => {
+      const { edge = 0, confirmed = 0 } = this.#tallies.get(`${index} warm`)?.hitsFrom ?? {};
+      return edge + confirmed > 0;
+    });
+  }
+
+  /** The report of each place, in the order of the places. */
+  reports(): PlaceReport[] {
+    return this.#places.map((place, index) => {
+      const series: Partial<Record<ProbeKind, Series>> = {};
+      const regions = new Map<string, number>();
+      for (const kind of PROBE_KINDS) {
+        const tally = this.#tallies.get(`${index} ${kind}`);
+        if (!tally) continue;
+        series[kind] = seriesOf(tally);
+        if (kind !== "direct") for (const [region, count] of tally.regions) increment(regions, region, count);
+      }
+      const region = ranked(regions)[0]?.[0];
+      return { ...place, region, series };
+    });
+  }
+
+  #tally(place: number, kind: ProbeKind): LatencyTally {
+    const key = `${place} ${kind}`;
+    let tally = this.#tallies.get(key);
+    if (!tally) {
+      tally = {
+        errors: 0,
+        times: [],
+        lastByte: [],
+        timings: new Map(),
+        errorKinds: new Map(),
+        outcomes: new Map(),
+        regions: new Map(),
+        statuses: new Map(),
+      };
+      this.#tallies.set(key, tally);
+    }
+    return tally;
+  }
+}
+
+function seriesOf({ times, lastByte, ...tally }: LatencyTally): Series {
+  return {
+    count: times.length,
+    errors: tally.errors,
+    errorKinds: Object.fromEntries(ranked(tally.errorKinds).slice(0, 5)),
+    ...(times.length === 0 ? {} : { timeToFirstByte: distribution(times) }),
+    ...(lastByte.length === 0 ? {} : { timeToLastByteP50: medianOf(lastByte) }),
+    times,
+    outcomes: Object.fromEntries(ranked(tally.outcomes)),
+    ...(tally.hitsFrom && { hitsFrom: { ...tally.hitsFrom } }),
+    regions: Object.fromEntries(ranked(tally.regions)),
+    statuses: Object.fromEntries(ranked(tally.statuses)),
+    serverTimingP50: {
+      ...(tally.timings.has("edge") && { shard: millis(0) }),
+      ...Object.fromEntries([...tally.timings].map(([tier, values]) => [tier, medianOf(values)])),
+    },
+  };
+}
+
+function distribution(times: readonly Millis[]): LatencyDistribution {
+  const sorted = [...times].sort((a, b) => a - b);
+  const percentile = (percentage: number): Millis => millis(quantile(sorted, percentage / 100));
+  const sum = sorted.reduce((total, time) => total + time, 0);
+  return {
+    p50: percentile(50),
+    p90: percentile(90),
+    p99: percentile(99),
+    min: percentile(0),
+    max: percentile(100),
+    mean: rounded(millis(sum / sorted.length)),
+  };
+}
+
+const medianOf = (values: readonly Millis[]): Millis =>
+  millis(
+    quantile(
+      [...values].sort((a, b) => a - b),
+      0.5,
+    ),
+  );
+
+/** To whole microseconds: a clock's further digits are noise. */
+const rounded = (value: Millis): Millis => millis(Math.round(value * 1000) / 1000);
+
+function outcomeName(outcome: CacheOutcome): string {
+  return outcome.kind === "hit" && outcome.stale ? "stale hit" : outcome.kind;
+}
+
+function increment(counts: Map<string, number>, name: string, by = 1): void {
+  counts.set(name, (counts.get(name) ?? 0) + by);
+}
+
+const ranked = (counts: ReadonlyMap<string, number>): [string, number][] =>
+  [...counts].sort((a, b) => b[1] - a[1] || (a[0] < b[0] ? -1 : 1));

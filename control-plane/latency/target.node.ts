@@ -1,0 +1,55 @@
+// Looks at a target before it is measured: whether it answers at all, and whether it accepts a place from the client. A
+// target that does not answer usefully is reported with its reason, instead of a table without times.
+
+import { MEASURING_AGENT } from "../../config/runtime/metrics/measuring-agent.ts";
+import { LATENCY_LIMITS } from "./limits.ts";
+import { Prober } from "./probe.node.ts";
+import type { ProbeFailure } from "./summary.ts";
+
+/** Timeout for the first look at a target, which a person waits for. */
+const INSPECT_TIMEOUT_MILLIS = 15_000;
+
+/**
+ * `placed`: the deployment uses the place that a request names. `here`: it uses the client's address. `unusable`: no
+ * request got a response with a 2xx status; `failure` is the first one's.
+ */
+export type MeasurementTarget =
+  | { readonly kind: "placed" }
+  | { readonly kind: "here" }
+  | { readonly kind: "unusable"; readonly failure: ProbeFailure };
+
+/** Places on opposite sides of the earth: Tokyo, Johannesburg, Ashburn. */
+const FAR_APART = ["35.68,139.69", "-26.2,28.05", "39.04,-77.49"];
+
+/**
+ * Probes `path` from three places. If they are answered from different regions, the deployment accepts places. One with
+ * a single region cannot be distinguished from one that uses addresses, and counts as `here`.
+ */
+export async function inspectTarget(
+  origin: string,
+  path: string,
+  timeoutMillis: number = INSPECT_TIMEOUT_MILLIS,
+): Promise<MeasurementTarget> {
+  // At once, so that a silent target is reported after one timeout.
+  const results = await Promise.all(
+    FAR_APART.map(async (from) => {
+      const prober = new Prober(origin, { ...LATENCY_LIMITS, probeTimeoutMillis: timeoutMillis });
+      const result = await prober.probe(path, { "user-agent": MEASURING_AGENT, "meridian-from": from });
+      await prober.close();
+      return result;
+    }),
+  );
+  const regions = new Set<string>();
+  let answers = 0;
+  let failure: ProbeFailure | undefined;
+  for (const result of results) {
+    if (result.kind === "failed") {
+      failure ??= result;
+      continue;
+    }
+    answers++;
+    if (result.observation.region !== undefined) regions.add(result.observation.region);
+  }
+  if (answers === 0 && failure !== undefined) return { kind: "unusable", failure };
+  return { kind: regions.size > 1 ? "placed" : "here" };
+}

@@ -1,0 +1,53 @@
+// Formats numbers and names for the table and the page, and escapes them for HTML.
+
+import { HIT_SOURCES } from "../../config/runtime/metrics/hit-source.ts";
+import type { Millis } from "../../config/runtime/units.ts";
+import { hitShare } from "./notes.ts";
+import type { ProbeKind } from "./plan.ts";
+import type { LatencyReport, Series } from "./report.ts";
+
+/** Safe as text and as a quoted attribute's value. */
+export const escapeHtml = (text: string): string =>
+  text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
+
+/** A time in milliseconds, with one decimal below 100: `0.4`, `12.3`, `204`; a dash for none. */
+export const formatMillis = (value: Millis | undefined): string => {
+  if (value === undefined) return "-";
+  return value < 99.95 ? value.toFixed(1) : String(Math.round(value));
+};
+
+/** A series' hits in percent; `-` without a cache, `?` without Cache-Status. */
+export function formatHits(kind: ProbeKind, series: Series): string {
+  if (kind === "direct" || series.count === 0) return "-";
+  const share = hitShare(series);
+  return share === undefined ? "?" : `${Math.round(share * 100)} %`;
+}
+
+/** Where a series' hits were answered: `edge 28, region 2`. */
+export const formatSources = ({ hitsFrom }: Series): string =>
+  HIT_SOURCES.flatMap((source) => (hitsFrom?.[source] ? [`${source} ${hitsFrom[source]}`] : [])).join(", ");
+
+/** The p50 of the median place; undefined if no place has answers of this kind. */
+export const middleOf = ({ places }: LatencyReport, kind: ProbeKind): number | undefined =>
+  median(places.flatMap((place) => place.series[kind]?.timeToFirstByte?.p50 ?? []));
+
+/** The tiers in the order of a request. */
+const TIERS = ["edge", "route", "shard", "shield", "origin"];
+/** Other tiers come last. */
+const rank = (name: string): number => (TIERS.includes(name) ? TIERS.indexOf(name) : TIERS.length);
+
+/** `edge 3.1, shield 80, origin 74`: each tier's median part, as the responses report it. */
+export const formatTimings = (series: Series): string =>
+  Object.entries(series.serverTimingP50)
+    .sort(([a], [b]) => rank(a) - rank(b))
+    .map(([tier, value]) => `${tier} ${formatMillis(value)}`)
+    .join(", ");
+
+/** The middle value (the mean of the two middle ones); undefined for none. */
+function median(values: readonly number[]): number | undefined {
+  if (values.length === 0) return undefined;
+  const sorted = [...values].sort((a, b) => a - b);
+  const upper = Math.floor(sorted.length / 2);
+  const lower = sorted.length % 2 === 0 ? upper - 1 : upper;
+  return ((sorted[lower] as number) + (sorted[upper] as number)) / 2;
+}

@@ -1,0 +1,46 @@
+// The client of a launcher's endpoint (admin.node.ts).
+
+import { once } from "node:events";
+import { get } from "node:http";
+import { upgradeLauncherAnswer } from "../../config/legacy/outputs.ts";
+import type { LauncherAnswer } from "./admin.node.ts";
+import { LOCAL_LIMITS } from "./limits.ts";
+
+/** How long the command line waits for the launcher to describe its run. */
+const LAUNCHER_MILLIS = 5_000;
+
+/** The endpoint of a launcher, and the admin token that it requires. */
+export interface LauncherAddress {
+  readonly admin: string;
+  readonly token: string | undefined;
+}
+
+/**
+ * Sends a request to a launcher. Rejects with the launcher's own words if it refuses, and with advice if there is no
+ * answer. Changes may take as long as the start of a region.
+ */
+export async function askLauncher(
+  { admin, token = "" }: LauncherAddress,
+  method: "GET" | "POST",
+  path: string,
+): Promise<LauncherAnswer> {
+  const most = method === "GET" ? LAUNCHER_MILLIS : LOCAL_LIMITS.regionStartMillis;
+  const init = { method, headers: { Authorization: `Bearer ${token}` }, signal: AbortSignal.timeout(most) };
+  const answer = await fetch(`${admin}${path}`, init).catch(() => undefined);
+  if (answer === undefined) throw new Error(`the launcher at ${admin} does not answer: start it with npx meridian up`);
+  const body = upgradeLauncherAnswer(await answer.json()) as LauncherAnswer & { readonly detail?: string };
+  if (!answer.ok) throw new Error(body.detail ?? `the launcher answered ${answer.status} to ${path}`);
+  return body;
+}
+
+/**
+ * Gives a run the timeouts of a deployment (config/runtime/waits.ts), until the returned function is called or this process
+ * ends.
+ */
+export async function beginExperiment({ admin, token = "" }: LauncherAddress): Promise<() => void> {
+  const request = get(`${admin}/experiment`, { headers: { Authorization: `Bearer ${token}` }, agent: false });
+  const [response] = await once(request, "response");
+  // A launcher that stops meanwhile fails the next call.
+  for (const part of [request, response]) part.on("error", () => undefined);
+  return () => void request.destroy();
+}

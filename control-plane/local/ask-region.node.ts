@@ -1,0 +1,112 @@
+// The launcher's own requests to a region's control API: its health, and the drained regions. Failures are values,
+// since regions are stopped and started.
+
+import { createHmac } from "node:crypto";
+import { TOKEN_IMPORT_PATH } from "../../config/legacy/tokens.ts";
+import type { Millis } from "../../config/runtime/units.ts";
+import { WAITS_PATH, type Waits } from "../../config/runtime/waits.ts";
+import { isRegionId, type RegionId } from "../../config/runtime/world/regions.ts";
+import type { Refusal, TokenCommand } from "../hub/commands.ts";
+import { coversAll, type Vector } from "../purge/vector.ts";
+
+/** Shows a region that a command comes from the launcher. */
+const macOf = (clusterKey: string, command: string): string =>
+  createHmac("sha256", clusterKey).update(command).digest("base64url");
+
+/**
+ * Whether the region behind a control port is healthy: its API answers, and its hub accepts purges. Otherwise the
+ * reason.
+ */
+export async function askHealth(controlPort: number): Promise<"well" | { readonly lacks: string }> {
+  try {
+    const answer = await fetch(`http://127.0.0.1:${controlPort}/v1/health`);
+    const said = await answer.text();
+    if (answer.status >= 500) return { lacks: `its control API answers ${answer.status}` };
+    const { status, detail } = JSON.parse(said) as { readonly status?: string; readonly detail?: string };
+    return status === "degraded" ? { lacks: detail ?? "its hub accepts no purges" } : "well";
+  } catch (error) {
+    // No answer, or not the API's: the caller retries.
+    return { lacks: `its control API does not answer (${(error as Error).message})` };
+  }
+}
+
+/** What the launcher reads of a region in `GET /v1/regions`. */
+interface ListedRegion {
+  readonly id?: string;
+  readonly drained?: boolean;
+  readonly hub?: { readonly vector: Vector };
+}
+
+async function askRegions(port: number, token: string): Promise<readonly ListedRegion[] | undefined> {
+  try {
+    const answer = await fetch(`http://127.0.0.1:${port}/v1/regions`, {
+      headers: { Authorization: `Bearer ${token}` },
+    });
+    const { regions } = (await answer.json()) as { regions?: ListedRegion[] };
+    return Array.isArray(regions) ? regions : undefined;
+  } catch {
+    // The region is stopping, or its API is down: the caller tries the next one.
+    return undefined;
+  }
+}
+
+/** The drained regions according to the control API behind `port`; undefined if it does not answer. */
+export async function askDrained(port: number, token: string): Promise<ReadonlySet<RegionId> | undefined> {
+  const regions = await askRegions(port, token);
+  const ids = regions?.flatMap(({ id, drained }) => (drained === true && id !== undefined ? [id] : []));
+  return ids && new Set(ids.filter(isRegionId));
+}
+
+/** The regions whose hubs lack an event that another hub has. A hub that does not answer is not among them. */
+export async function askBehind(port: number, token: string): Promise<readonly string[]> {
+  const regions = (await askRegions(port, token)) ?? [];
+  const lacks = (own: Vector): boolean => regions.some(({ hub }) => hub !== undefined && !coversAll(own, hub.vector));
+  return regions.flatMap(({ id = "", hub }) => (hub !== undefined && lacks(hub.vector) ? [id] : []));
+}
+
+/**
+ * Sets the clock of the region behind `controlPort` so much ahead of the machine's. False if the region does not do it;
+ * rejects if it is down.
+ */
+export async function sendClock(controlPort: number, clusterKey: string, ahead: Millis): Promise<boolean> {
+  const mac = macOf(clusterKey, `clock ${ahead}`);
+  const answer = await fetch(`http://127.0.0.1:${controlPort}/clock?ahead=${ahead}&mac=${mac}`, { method: "POST" });
+  await answer.body?.cancel();
+  return answer.ok;
+}
+
+/** Sets how the region behind `controlPort` waits for other nodes. Rejects if it is down. */
+export async function sendWaits(controlPort: number, clusterKey: string, waits: Waits): Promise<void> {
+  const query = new URLSearchParams({ waits, mac: macOf(clusterKey, `waits ${waits}`) });
+  const answer = await fetch(`http://127.0.0.1:${controlPort}${WAITS_PATH}?${query}`, { method: "POST" });
+  await answer.body?.cancel();
+}
+
+/** Sends a command of config/runtime/node/reload.ts, and returns the answer; undefined if the region is down. */
+export async function sendReload(
+  controlPort: number,
+  clusterKey: string,
+  path: string,
+  value = "",
+): Promise<string | undefined> {
+  const query = new URLSearchParams({ value, mac: macOf(clusterKey, `${path} ${value}`) });
+  const answer = fetch(`http://127.0.0.1:${controlPort}${path}?${query}`, { method: "POST" });
+  return answer.then((response) => response.text()).catch(() => undefined);
+}
+
+/** Has the hub behind `controlPort` create a token, and returns its refusal, if any. Rejects if it gives no answer. */
+export async function sendToken(
+  controlPort: number,
+  clusterKey: string,
+  token: TokenCommand,
+): Promise<Refusal | undefined> {
+  const command = JSON.stringify(token);
+  const mac = macOf(clusterKey, `token ${command}`);
+  const query = new URLSearchParams({ command, mac });
+  const answer = await fetch(`http://127.0.0.1:${controlPort}${TOKEN_IMPORT_PATH}?${query}`, { method: "POST" });
+  if (!answer.headers.get("content-type")?.includes("json")) {
+    throw new Error(`the token ${token.name} could not be imported (status ${answer.status}): start again`);
+  }
+  const body = await answer.json();
+  return answer.ok ? undefined : (body as Refusal);
+}

@@ -1,0 +1,406 @@
+// A run: its regions, links, doors and the example origin, the operations on it, and its stop. It maintains the
+// regions' states for the doors (live, drained or down) and the record of the run on disk, and supervises every
+// process: one that exits by itself is restarted, one that was stopped stays stopped.
+
+import type { IncomingMessage, Server } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
+import { LIMITS } from "../../config/limits.ts";
+import type { Millis } from "../../config/runtime/units.ts";
+import type { Waits } from "../../config/runtime/waits.ts";
+import type { Coordinates, RegionId } from "../../config/runtime/world/regions.ts";
+import type { Controls, RegionStatus } from "./admin.node.ts";
+import { askBehind, askDrained, askHealth, sendClock, sendWaits } from "./ask-region.node.ts";
+import { closeDoor } from "./door/door.node.ts";
+import type { Door } from "./door/nearest.ts";
+import { closePool } from "./door/pool.node.ts";
+import type { Handed } from "./door/proxy.node.ts";
+import type { LaunchEvent } from "./events.ts";
+import type { ExampleOrigin } from "./example-origin.node.ts";
+import type { Link } from "./link/link.node.ts";
+import { Cables, type LinkEnd, linkName } from "./link/links.node.ts";
+import type { OriginWay } from "./link/origin-ways.node.ts";
+import type { StartedFrom } from "./prepare/effective-config.ts";
+import type { LocalRegion } from "./region.node.ts";
+import type { RegionRecord, RunRecord } from "./state/state-files.ts";
+import type { StateFolder } from "./state/state-folder.node.ts";
+import { isAlive, limitWrites } from "./supervision/processes.node.ts";
+import type { SupervisionNews } from "./supervision/restart-policy.ts";
+import { RunWaits } from "./supervision/run-waits.ts";
+import { type Child, Supervised } from "./supervision/supervised.node.ts";
+
+/** How long a started region may take to join before clients are admitted regardless. */
+const REGION_GREETING_MILLIS = 10_000;
+
+/** A run's addresses: URLs without a trailing slash. */
+export interface Addresses {
+  readonly frontDoor: string;
+  readonly control: string;
+  readonly direct: string;
+  readonly admin: string;
+}
+
+interface Parts {
+  readonly folder: StateFolder;
+  readonly token: string;
+  readonly waits?: Waits | undefined;
+  readonly onEvent: (event: LaunchEvent) => void;
+}
+
+/** A participating region. */
+interface Member {
+  readonly place: Coordinates;
+  readonly process: LocalRegion;
+  readonly supervised: Supervised;
+  /** The faults that were caused in its process. They end with it. */
+  readonly faults: Set<ProcessFault>;
+}
+
+type ProcessFault = "frozen" | "disk-full" | "wrong-clock";
+
+/** Created by `launch`. Every method may be called at any time; after `stop` nothing runs. */
+export class Cluster implements Controls {
+  readonly #parts: Parts;
+  readonly #regions = new Map<RegionId, Member>();
+  readonly #supervised = new Map<Child, Supervised>();
+  #drained: ReadonlySet<RegionId> = new Set();
+  readonly #startedAt = new Date().toISOString();
+  #stopped: Promise<void> | undefined;
+  #recorded: Promise<void> = Promise.resolve();
+  readonly waits: RunWaits;
+  cables = new Cables(new Map());
+  ways: readonly OriginWay[] = [];
+  servers: Server[] = [];
+  /** The servers that only the regions call. */
+  receivers: Server[] = [];
+  startedFrom: StartedFrom | undefined;
+  origin: ExampleOrigin | undefined;
+  distantOrigin: RunRecord["distantOrigin"];
+  addresses: Addresses = { frontDoor: "", control: "", direct: "", admin: "" };
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.waits = new RunWaits({
+      fixed: parts.waits,
+      hasFault: () => this.#hasFault(),
+      listening: () => this.listening().map(({ id }) => id),
+      send: (region, waits) => this.#sendWaits(region, waits),
+    });
+  }
+
+  get token(): string {
+    return this.#parts.token;
+  }
+  get stateFolder(): string {
+    return this.#parts.folder.path;
+  }
+  get frontDoor(): string {
+    return this.addresses.frontDoor;
+  }
+  get control(): string {
+    return this.addresses.control;
+  }
+  get isStopping(): boolean {
+    return this.#stopped !== undefined;
+  }
+
+  /** The edges' own addresses. */
+  get edges(): Readonly<Partial<Record<RegionId, string>>> {
+    return Object.fromEntries(this.regions().map(({ region, edge }) => [region, edge]));
+  }
+
+  /** One region's process. Throws if it is not in this run. */
+  region(id: RegionId): LocalRegion {
+    const found = this.#regions.get(id);
+    if (found === undefined) throw new Error(`region ${id} is not in this run`);
+    return found.process;
+  }
+
+  /** The link from `from` to `to`. Throws if there is none. */
+  link(from: RegionId, to: LinkEnd): Link {
+    const found = this.cables.links.get(linkName(from, to));
+    if (found === undefined) throw new Error(`there is no link from ${from} to ${to} in this run`);
+    return found;
+  }
+
+  add(place: Coordinates, process: LocalRegion): void {
+    const supervised = this.supervise(process, process.id);
+    this.#regions.set(process.id, { place, process, supervised, faults: new Set() });
+  }
+
+  /**
+   * Supervises a process: restarts it whenever it exits by itself, until the run stops. The caller still calls `start`.
+   */
+  supervise(child: Child, region?: RegionId): Supervised {
+    const supervised = new Supervised(child, (news) => this.#heard(child.name, region, news));
+    this.#supervised.set(child, supervised);
+    return supervised;
+  }
+
+  /** Called when a supervised process has exited by itself. */
+  lost(child: Child, why: string): void {
+    if (!this.isStopping) this.#supervised.get(child)?.lost(why);
+  }
+
+  async startRegions(): Promise<void> {
+    await Promise.all([...this.#regions.values()].map(({ supervised }) => supervised.start()));
+  }
+
+  /** Stops all regions and their links, so that others can be added. Their state on disk is kept. */
+  async removeRegions(): Promise<void> {
+    const members = [...this.#regions.values()];
+    await Promise.all(members.map(({ supervised }) => supervised.stop()));
+    for (const { process } of members) this.#supervised.delete(process);
+    this.#regions.clear();
+    await this.#disconnect();
+  }
+
+  /** The regions whose processes can answer. */
+  listening(): LocalRegion[] {
+    return [...this.#regions.values()].filter(isListening).map(({ process }) => process);
+  }
+
+  /** The regions' state for the doors. */
+  doors(): Door[] {
+    return [...this.#regions].map(([region, { place }]) => ({ region, place, state: this.#doorOf(region) }));
+  }
+
+  regions(): RegionStatus[] {
+    return [...this.#regions].map(([region, { process }]) => ({
+      region,
+      state: this.#stateOf(region),
+      edge: `http://127.0.0.1:${process.options.ports.edge}`,
+      ...(process.pid === undefined ? {} : { pid: process.pid }),
+      cut: this.cables.cutFrom(region),
+    }));
+  }
+
+  /** Stops a region at once, like a power failure, until it is started again. Its state is kept. */
+  stopRegion(region: RegionId): Promise<boolean> {
+    this.#regions.get(region)?.faults.clear();
+    return this.#change(region, (supervised) => supervised.stop());
+  }
+
+  startRegion(region: RegionId): Promise<boolean> {
+    return this.#change(region, async (supervised) => {
+      await supervised.start();
+      await this.greetRegions();
+    });
+  }
+
+  /** Stops every process of the run, within LIMITS.stopMillis. */
+  stop(): Promise<void> {
+    this.#stopped ??= this.#end();
+    return this.#stopped;
+  }
+
+  /** Stops a region's process, which keeps its connections, or lets it continue. */
+  freeze(region: RegionId, signal: "SIGSTOP" | "SIGCONT"): boolean {
+    const pid = this.#regions.get(region)?.process.pid;
+    if (pid === undefined) return false;
+    if (process.platform === "win32") throw new Error("Windows cannot freeze a process: use kill or isolate instead");
+    process.kill(pid, signal);
+    this.#note(region, "frozen", signal === "SIGSTOP" ? "begun" : "ended");
+    return true;
+  }
+
+  async limitDisk(region: RegionId, disk: "full" | "free"): Promise<boolean> {
+    const pid = this.#regions.get(region)?.process.pid;
+    if (pid === undefined) return false;
+    await limitWrites(pid, disk === "full" ? "none" : "any");
+    this.#note(region, "disk-full", disk === "full" ? "begun" : "ended");
+    return true;
+  }
+
+  async setClock(region: RegionId, ahead: Millis): Promise<boolean> {
+    const options = this.#regions.get(region)?.process.options;
+    if (options === undefined) return false;
+    const isSet = await sendClock(options.ports.control, options.bindings.CLUSTER_KEY ?? "", ahead);
+    if (isSet) this.#note(region, "wrong-clock", ahead === 0 ? "ended" : "begun");
+    return isSet;
+  }
+
+  #note(region: RegionId, fault: ProcessFault, change: "begun" | "ended"): void {
+    const faults = this.#regions.get(region)?.faults;
+    if (change === "begun") faults?.add(fault);
+    else faults?.delete(fault);
+  }
+
+  #hasFault(): boolean {
+    const isFaulty = ({ process, faults }: Member): boolean => process.pid === undefined || faults.size > 0;
+    const links = [...this.cables.links.values()];
+    return [...this.#regions.values()].some(isFaulty) || links.some(({ state }) => state !== "whole");
+  }
+
+  async #sendWaits(region: RegionId, waits: Waits): Promise<void> {
+    if (!this.#regions.has(region)) return;
+    const { ports, bindings } = this.region(region).options;
+    await sendWaits(ports.control, bindings.CLUSTER_KEY ?? "", waits).catch(() => undefined);
+  }
+
+  /** Reports a process's change, and updates the record of the run. */
+  #heard(name: string, region: RegionId | undefined, news: SupervisionNews): void {
+    if (this.isStopping) return;
+    this.#parts.onEvent(supervisionEvent(name, region, news));
+    if (region !== undefined) {
+      if (news.kind === "lost") this.#regions.get(region)?.faults.clear();
+      void (news.kind === "restarted" ? this.greetRegions() : this.waits.announce());
+    }
+    void this.record();
+  }
+
+  /** Called for each request through the control door: a successful drain changes the front door's targets. */
+  hearControl = (request: IncomingMessage, handed: Handed): void => {
+    const isDrain = request.method === "POST" && /^\/v1\/regions\/[^/]+\/(un)?drain/.test(request.url ?? "");
+    if (isDrain && handed.kind === "answered" && handed.status < 300) void this.#learnDrained();
+  };
+
+  /**
+   * Checks every region's health, so that its hub runs and has joined before clients arrive. Reports those that are not
+   * healthy.
+   */
+  async greetRegions(): Promise<void> {
+    await this.waits.announce();
+    const live = [...this.#regions.values()].filter(({ process }) => process.pid !== undefined);
+    const deadline = performance.now() + REGION_GREETING_MILLIS;
+    await Promise.all(
+      live.map(async ({ process }) => {
+        const health = async () => askHealth(process.options.ports.control);
+        let state = await health();
+        while (state !== "well" && performance.now() < deadline && process.pid !== undefined && !this.isStopping) {
+          await sleep(100);
+          state = await health();
+        }
+        if (state === "well" || process.pid === undefined || this.isStopping) return;
+        const text = `${process.name} is not healthy: ${state.lacks}; until it is, purges go through the other regions' hubs`;
+        this.#parts.onEvent({ kind: "notice", text });
+      }),
+    );
+    await this.#learnDrained();
+  }
+
+  /**
+   * Waits until every hub has the events of all others. A hub may join with a purge of everything, which would
+   * otherwise reach some region after its first visitors, and empty its cache.
+   */
+  async untilHubsAgree(): Promise<void> {
+    const [first] = this.#regions.values();
+    const deadline = performance.now() + REGION_GREETING_MILLIS;
+    while (first !== undefined && this.#regions.size > 1 && !this.isStopping) {
+      const isLast = performance.now() > deadline;
+      const behind = await askBehind(first.process.options.ports.control, this.token);
+      if (behind.length === 0) return;
+      if (isLast) return this.#parts.onEvent({ kind: "notice", text: `still catching up: ${behind.join(" ")}` });
+      await sleep(50);
+    }
+  }
+
+  /** Rewrites `run.json`. Writes are sequential, so that the last state remains. */
+  record(): Promise<void> {
+    const write = (): Promise<void> | undefined => (this.isStopping ? undefined : this.#record());
+    const failed = ({ message }: Error): void =>
+      this.#parts.onEvent({ kind: "notice", text: `the record of this run could not be written: ${message}` });
+    this.#recorded = this.#recorded.then(write).catch(failed);
+    return this.#recorded;
+  }
+
+  async #record(): Promise<void> {
+    const { origin, addresses, distantOrigin, startedFrom } = this;
+    const regions = this.regions().map(({ region, edge, pid }): [RegionId, RegionRecord] => {
+      const control = `http://127.0.0.1:${this.region(region).options.ports.control}`;
+      const { sign } = this.region(region);
+      return [region, { edge, control, sign, ...(pid === undefined ? {} : { pid }) }];
+    });
+    await this.#parts.folder.writeRun({
+      v: 1,
+      launcherPid: process.pid,
+      startedAt: this.#startedAt,
+      frontDoor: addresses.frontDoor,
+      control: addresses.control,
+      ...(addresses.direct === "" ? {} : { direct: addresses.direct }),
+      ...(addresses.admin === "" ? {} : { admin: addresses.admin }),
+      ...(distantOrigin && { distantOrigin }),
+      ...(startedFrom && { startedFrom }),
+      ...(origin?.pid === undefined ? {} : { exampleOrigin: { url: origin.url, pid: origin.pid } }),
+      regions: Object.fromEntries(regions),
+    });
+  }
+
+  /** A region's state for the doors. */
+  #doorOf(region: RegionId): Door["state"] {
+    if (this.#regions.get(region)?.process.pid === undefined) return "down";
+    return this.#drained.has(region) ? "drained" : "live";
+  }
+
+  /** A region's state for its user: one that is down may be restarting, or have failed. */
+  #stateOf(region: RegionId): RegionStatus["state"] {
+    const supervision = this.#regions.get(region)?.supervised.state;
+    if (supervision === "failed") return "failed";
+    if (supervision === "waiting" || supervision === "starting") return "restarting";
+    return this.#doorOf(region);
+  }
+
+  async #change(region: RegionId, action: (supervised: Supervised) => Promise<void>): Promise<boolean> {
+    const found = this.#regions.get(region);
+    if (found === undefined) return false;
+    await action(found.supervised);
+    await this.record();
+    return true;
+  }
+
+  /** Reads the drained regions from the control API; keeps the previous ones if no region answers. */
+  async #learnDrained(): Promise<void> {
+    for (const { process } of this.#regions.values()) {
+      if (process.pid === undefined) continue;
+      const drained = await askDrained(process.options.ports.control, this.token);
+      if (drained === undefined) continue;
+      this.#drained = drained;
+      return;
+    }
+  }
+
+  async #disconnect(): Promise<void> {
+    const links = [this.cables, ...this.ways].flatMap((part) => [...part.links.values()]);
+    await Promise.all([...links.map((link) => link.close()), ...this.receivers.splice(0).map(closeDoor)]);
+  }
+
+  async #end(): Promise<void> {
+    const processes = [...this.#regions.values()].map(({ process }) => process);
+    const pids = processes.flatMap(({ pid }) => (pid === undefined ? [] : [pid]));
+    const all = Promise.all([
+      ...this.servers.map(closeDoor),
+      ...[...this.#supervised.values()].map((supervised) => supervised.stop()),
+      this.#disconnect(),
+    ]);
+    closePool();
+    const inTime = await Promise.race([all.then(() => true), sleep(LIMITS.stopMillis, false, { ref: false })]);
+    if (!inTime) for (const pid of pids.filter(isAlive)) process.kill(pid, "SIGKILL");
+    await this.#recorded;
+    await this.#parts.folder.removeRun();
+  }
+}
+
+const isListening = ({ process, faults }: Member): boolean => process.pid !== undefined && !faults.has("frozen");
+
+/**
+ * The event for the process `name`, which exited by itself, was restarted or has failed; `region` if it belongs to one.
+ */
+function supervisionEvent(name: string, region: RegionId | undefined, news: SupervisionNews): LaunchEvent {
+  switch (news.kind) {
+    case "lost": {
+      const text = `${name} is lost: ${news.why}; it is restarted in ${news.pause / 1000} s`;
+      return region === undefined
+        ? { kind: "process", process: name, state: "lost", text }
+        : { kind: "region-lost", region, text };
+    }
+    case "restarted":
+      return { kind: "process", process: name, state: "restarted", text: `${name} is running again` };
+    case "failed": {
+      const advice =
+        region === undefined
+          ? "stop Meridian and start it again"
+          : `start it again: npx meridian region start ${region}`;
+      const text = `${name} was lost ${news.losses} times in a row and stays down: ${news.why}. Once that is fixed, ${advice}`;
+      return { kind: "process", process: name, state: "failed", text };
+    }
+  }
+}

@@ -1,0 +1,290 @@
+// A door: a server on 127.0.0.1 that forwards requests (proxy.node.ts), and answers with a problem (RFC 9457, RFC 9209)
+// if no target accepts one. Each door chooses its targets. Invariants: a faulty exchange fails alone and never stops
+// the process; field bytes pass unchanged, since they are opaque (RFC 9110 section 5.5); connections and heads have
+// limits (../limits.ts), and beyond them the client gets an error.
+//
+// Doors run in the launcher's process, not in a Worker. A Worker takes more processor time for a request, sees no
+// client's address, and gets a target in absolute form with its host replaced by Host.
+
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from "node:http";
+import type { AddressInfo, Socket } from "node:net";
+import type { Duplex } from "node:stream";
+import { printable } from "../../../config/runtime/printable.ts";
+import { PURGE_NOT_HERE, PURGE_REFUSAL } from "../../../config/runtime/purge-methods.ts";
+import { KiB } from "../../../config/runtime/units.ts";
+import { lingerAfterAnswer } from "../link/early-answer.node.ts";
+import { PortInUse } from "../prepare/free-ports.node.ts";
+import type { Gate } from "./gate.node.ts";
+import { type Handed, hand, handUpgrade, type ProxyPassage } from "./proxy.node.ts";
+import { abandonedPurge, purgeIn, type UnseenPurge } from "./refused-purges.node.ts";
+import { requestTarget } from "./request-target.ts";
+
+/** How long a connection beyond `DOOR_CONNECTIONS` may take to read its refusal. */
+const REFUSED_CONNECTION_MILLIS = 1_000;
+/**
+ * A request's line and fields at a door: more than `REQUEST_FIELD_BYTES` and a URL, so that the edge rejects excess
+ * itself, and less than the 128 KiB that workerd reads of a head.
+ */
+export const DOOR_REQUEST_HEAD_BYTES = 112 * KiB;
+/**
+ * Client connections of a door; more get 503, and beyond the second value are closed. Each takes a file descriptor,
+ * and another while its request is at a region.
+ */
+export const DOOR_CONNECTIONS = 12_288;
+const DOOR_CONNECTIONS_REFUSED = 1_024;
+
+export interface DoorOptions {
+  /** The door's name in `Proxy-Status`. */
+  readonly name: string;
+  readonly choose: (request: IncomingMessage) => ProxyPassage;
+  readonly gate?: Gate | undefined;
+  /** Called with the outcome of each request. */
+  readonly onHanded?: (request: IncomingMessage, handed: Handed) => void;
+  /** Called with the door's port for each purge that Node cannot parse, or whose sender has left. */
+  readonly onUnseenPurge?: (purge: UnseenPurge, port: number) => void;
+  /** Clients' connections at once; DOOR_CONNECTIONS by default. */
+  readonly connections?: number;
+}
+
+/** Makes a door; `listen` opens it. */
+export function createDoor(options: DoorOptions): Server {
+  const { name, gate, connections = DOOR_CONNECTIONS } = options;
+  /** Connections beyond the limit, which were already answered. */
+  const refused = new WeakSet<Duplex>();
+  const notePurge = (purge: UnseenPurge | undefined): void => {
+    const address = server.address() as AddressInfo | null;
+    if (purge !== undefined && address !== null) options.onUnseenPurge?.(purge, address.port);
+  };
+  const server: Server = createServer(
+    // No timeout, because of uploads and event streams: the far end has its own. Only WebSocket handshakes are
+    // upgrades; other requests that offer one get a plain answer (RFC 9110 section 7.8).
+    {
+      requestTimeout: 0,
+      noDelay: true,
+      maxHeaderSize: DOOR_REQUEST_HEAD_BYTES,
+      // `requestTarget` refuses a request without Host, with an explanation.
+      requireHostHeader: false,
+      shouldUpgradeCallback: ({ method, headers }) =>
+        method === "GET" && headers.upgrade?.toLowerCase() === "websocket" && "sec-websocket-key" in headers,
+    },
+    async (request, response) => {
+      if (refused.has(request.socket)) return;
+      // Connections may break at any time; release what belongs to them.
+      request.on("error", () => response.destroy());
+      response.on("error", () => response.destroy());
+      lingerAfterAnswer(request, response);
+      try {
+        const passage = passageOf(request, options);
+        if (passage.kind === "refused") refuse(response, problemOf(name, 400, passage.detail));
+        else if (passage.kind === "server") response.writeHead(204, { Allow: METHODS }).end();
+        else {
+          const handed = await handThrough(request, response, passage, options);
+          if (handed.kind === "refused") {
+            const { status, reason, lost } = handed;
+            refuse(response, problemOf(name, status, reason, lost && "lost-on-the-way"));
+          }
+          if (handed.kind === "abandoned") notePurge(abandonedPurge(request));
+          options.onHanded?.(request, handed);
+        }
+      } catch (error) {
+        console.error(printable(`${name}: ${(error as Error).stack}`));
+        refuse(response, problemOf(name, 502, "The door failed to handle this request; its log has the cause."));
+      }
+    },
+  );
+  // Forward every field: by default Node silently drops those beyond 2,000.
+  server.maxHeadersCount = 0;
+  let open = 0;
+  server.on("connection", (socket: Socket) => {
+    // Node writes a head as UTF-8 where it flushes it by itself, which would encode the bytes of fields a second time.
+    socket.setDefaultEncoding("latin1");
+    open += 1;
+    socket.once("close", () => {
+      open -= 1;
+    });
+    if (open <= connections) return;
+    refused.add(socket);
+    const detail = `This door accepts at most ${connections} connections.`;
+    socket.on("error", () => socket.destroy());
+    socket.end(wireOf(problemOf(name, 503, detail, "too-many-connections")));
+    setTimeout(() => socket.destroy(), REFUSED_CONNECTION_MILLIS).unref();
+  });
+  // Beyond this, connections are closed unanswered: each answer takes a file descriptor.
+  server.maxConnections = connections + DOOR_CONNECTIONS_REFUSED;
+  server.on("clientError", (error: NodeJS.ErrnoException & { rawPacket?: Buffer }, socket: Socket) => {
+    const purge = error.code === "HPE_INVALID_METHOD" ? purgeIn(error.rawPacket) : undefined;
+    notePurge(purge);
+    // Only a fault before the first answer can be answered, and only if the connection is still open.
+    if (!socket.writable || error.code === "ECONNRESET" || refused.has(socket)) socket.destroy();
+    else if (purge === undefined) socket.end(wireOf(faultOf(name, error)));
+    else socket.end(wireOf(problemOf(name, 405, PURGE_REFUSAL, PURGE_NOT_HERE), [`Allow: ${METHODS}`]));
+  });
+  server.on("connect", (_request, socket: Duplex) => {
+    socket.on("error", () => socket.destroy());
+    socket.end(wireOf(problemOf(name, 405, "This door does not support tunnels."), [`Allow: ${METHODS}`]));
+  });
+  server.on("upgrade", async (request: IncomingMessage, socket: Duplex, head: Buffer) => {
+    if (refused.has(socket)) return;
+    socket.on("error", () => socket.destroy());
+    while (gate?.opening) await gate.opening;
+    try {
+      const passage = passageOf(request, options);
+      if (passage.kind !== "passage") {
+        socket.end(
+          wireOf(
+            problemOf(name, 400, passage.kind === "refused" ? passage.detail : "A WebSocket request must have a path."),
+          ),
+        );
+        return;
+      }
+      const handed = await handUpgrade(request, socket, head, passage);
+      if (handed.kind === "refused") socket.end(wireOf(problemOf(name, handed.status, handed.reason)));
+      options.onHanded?.(request, handed);
+    } catch (error) {
+      console.error(printable(`${name}: ${(error as Error).stack}`));
+      socket.destroy();
+    }
+  });
+  return server;
+}
+
+/**
+ * Like `hand`, once the gate is open. A request that outlasts the gate's patience, such as a long poll, loses its region.
+ * If it may be repeated, it goes to the restarted ones.
+ */
+async function handThrough(
+  request: IncomingMessage,
+  response: ServerResponse,
+  passage: ProxyPassage,
+  { gate, choose }: DoorOptions,
+): Promise<Handed> {
+  if (gate === undefined) return hand(request, response, passage);
+  for (let isLate = gate.opening !== undefined; ; isLate = true) {
+    while (gate.opening) await gate.opening;
+    if (response.destroyed) return { kind: "abandoned" };
+    const { targets, onSilent } = isLate ? choose(request) : passage;
+    const { closings } = gate;
+    gate.pass(request, response);
+    const handed = await hand(request, response, { ...passage, targets, onSilent });
+    if (handed.kind !== "refused" || handed.status !== 503 || gate.closings === closings) return handed;
+  }
+}
+
+const METHODS = "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS";
+
+/** Where a request goes, once its target is understood. A target in absolute form becomes a path and a Host. */
+function passageOf(
+  request: IncomingMessage,
+  options: DoorOptions,
+):
+  | (ProxyPassage & { readonly kind: "passage" })
+  | { readonly kind: "server" }
+  | { readonly kind: "refused"; readonly detail: string } {
+  const { method = "GET", url = "/", rawHeaders, socket } = request;
+  const hosts = rawHeaders.filter((_, index) => index % 2 === 1 && rawHeaders[index - 1]?.toLowerCase() === "host");
+  const target = requestTarget(url, hosts, socket.localPort ?? 80);
+  if (target.kind === "bad") return { kind: "refused", detail: target.detail };
+  if (target.kind === "server")
+    return method === "OPTIONS" ? target : { kind: "refused", detail: "Only OPTIONS may have the target `*`." };
+  request.url = target.path;
+  const passage = options.choose(request);
+  const { fields = [] } = passage;
+  const isSet = fields.some(([name]) => name.toLowerCase() === "host");
+  if (target.host === undefined || isSet) return { ...passage, kind: "passage" };
+  return { ...passage, kind: "passage", fields: [...fields, ["Host", target.host]] };
+}
+
+/** A problem that the door itself reports. */
+interface DoorProblem {
+  readonly status: number;
+  readonly fields: readonly (readonly [name: string, value: string])[];
+  readonly body: string;
+}
+
+const CODES: Readonly<Record<number, readonly [code: string, proxyError: string]>> = {
+  400: ["bad-request", "http_request_error"],
+  405: ["method-not-here", "http_request_error"],
+  408: ["request-timeout", "http_request_error"],
+  431: ["fields-too-large", "http_request_error"],
+  502: ["bad-answer", "http_protocol_error"],
+  503: ["unreachable", "destination_unavailable"],
+};
+
+/** Error types of problems that share their status with more usual ones, by their code. */
+const SPECIAL_ERRORS = {
+  "too-many-connections": "connection_limit_reached",
+  "lost-on-the-way": "connection_terminated",
+  [PURGE_NOT_HERE]: "http_request_error",
+} as const;
+
+function problemOf(name: string, status: number, detail: string, special?: keyof typeof SPECIAL_ERRORS): DoorProblem {
+  const [usualCode, usualError] = CODES[status] ?? ["failed", "proxy_internal_error"];
+  const title = STATUS_CODES[status] ?? "Failed";
+  const problem = { type: "about:blank", title, status, code: special ?? usualCode, detail };
+  const proxyError = special === undefined ? usualError : SPECIAL_ERRORS[special];
+  return {
+    status,
+    body: `${JSON.stringify(problem)}\n`,
+    fields: [
+      ["Content-Type", "application/problem+json"],
+      ["Cache-Control", "no-store"],
+      ["Proxy-Status", `${name}; error=${proxyError}`],
+      // Otherwise the rest of an unread body would be parsed as the next request.
+      ["Connection", "close"],
+      ...(status === 503 ? [["Retry-After", "1"] as const] : []),
+    ],
+  };
+}
+
+/** The problem for a request that could not be parsed. */
+function faultOf(name: string, { code = "" }: NodeJS.ErrnoException): DoorProblem {
+  if (code === "HPE_HEADER_OVERFLOW") {
+    const detail = `The request line and headers exceed ${DOOR_REQUEST_HEAD_BYTES} bytes.`;
+    return problemOf(name, 431, detail);
+  }
+  if (code === "ERR_HTTP_REQUEST_TIMEOUT") return problemOf(name, 408, "The request's headers did not arrive in time.");
+  return problemOf(name, 400, `The request is not valid HTTP (${code}).`);
+}
+
+function wireOf({ status, fields, body }: DoorProblem, more: readonly string[] = []): Buffer {
+  const lines = [
+    `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
+    ...fields.map(([name, value]) => `${name}: ${value}`),
+    ...more,
+  ];
+  return Buffer.from(`${lines.join("\r\n")}\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`);
+}
+
+function refuse(response: ServerResponse, { status, fields, body }: DoorProblem): void {
+  // After the answer has begun, a fault can only be signalled by closing the connection.
+  if (response.headersSent || response.destroyed) {
+    response.destroy();
+    return;
+  }
+  response.writeHead(status, fields.flat());
+  response.end(body);
+}
+
+/** Opens a server on 127.0.0.1. Returns its port. Throws `PortInUse` if the port is unavailable. */
+export async function openOn(server: Server, port: number, purpose = "door"): Promise<number> {
+  // With Node's default of 511, most clients of a crowd would have to connect again, after pauses that double.
+  server.listen({ port, host: "127.0.0.1", backlog: DOOR_CONNECTIONS });
+  try {
+    await once(server, "listening");
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw code === "EADDRINUSE" || code === "EACCES" ? new PortInUse(port, purpose) : error;
+  }
+  const address = server.address();
+  return typeof address === "object" && address !== null ? address.port : port;
+}
+
+/** Closes a server and every connection to it. */
+export async function closeDoor(server: Server): Promise<void> {
+  if (!server.listening) return;
+  const closed = once(server, "close");
+  server.close();
+  server.closeAllConnections();
+  await closed;
+}

@@ -1,0 +1,168 @@
+// The three doors of a local run: the front door, which sends clients to a data centre as anycast would; the control
+// door, which stays up while one region is; and the direct door, which leads to the origin without the CDN.
+// Distances are those of a connection that is already open: setting one up costs no extra round trip here.
+
+import { createHmac, createSecretKey, type KeyObject, randomUUID } from "node:crypto";
+import type { IncomingMessage, Server } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  CLIENT_FIELD,
+  formatClientAssertion,
+  SCHEME_FIELD,
+  schemeNamed,
+  signedText,
+} from "../../../config/runtime/node/client-assertion.ts";
+import { DATA_CENTRE_FIELD } from "../../../config/runtime/node/emulated-edges.ts";
+import { type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import type { Waits } from "../../../config/runtime/waits.ts";
+import { nearestDataCentre } from "../../../config/runtime/world/data-centres.ts";
+import { roundTrip } from "../../../config/runtime/world/distance.ts";
+import type { Coordinates, RegionId } from "../../../config/runtime/world/regions.ts";
+import { LOCAL_LIMITS } from "../limits.ts";
+import { createDoor } from "./door.node.ts";
+import type { Gate } from "./gate.node.ts";
+import { type Atlas, type Door, nearestFirst, placeClient } from "./nearest.ts";
+import type { Handed, ProxyField, ProxyTarget } from "./proxy.node.ts";
+import { purgeCounter } from "./refused-purges.node.ts";
+import { PROBE_PAUSE_MILLIS, RegionQueue } from "./region-queue.ts";
+import { untilCaughtUp } from "./sign-of-life.node.ts";
+
+/** The doors' view of the run; read for each request, because regions come and go. */
+export interface Surroundings {
+  readonly atlas: Atlas;
+  readonly doors: () => readonly Door[];
+  readonly waits: () => Waits;
+  readonly edgePort: (region: RegionId) => number;
+  readonly controlPort: (region: RegionId) => number;
+  readonly clusterKey: string;
+  /** Only in a run that can be reloaded. */
+  readonly gates?: { readonly front: Gate; readonly control: Gate } | undefined;
+  /** Whether distances are emulated. */
+  readonly distances: "emulated" | "none";
+  /** `claimed`: the front door asserts https for a client that asks for it. Only for tests. */
+  readonly schemes?: "claimed" | undefined;
+}
+
+const now = (): EpochMillis => epochMillis(Date.now());
+
+const roundTripOf = (surroundings: Surroundings, from: Coordinates, to: Coordinates | undefined): Millis =>
+  surroundings.distances === "none" || to === undefined ? millis(0) : roundTrip(from, to);
+
+const placeOf = (request: IncomingMessage, surroundings: Surroundings): Coordinates => {
+  const from = request.headers["meridian-from"];
+  return placeClient(Array.isArray(from) ? from[0] : from, surroundings.atlas).place;
+};
+
+/** Fields reserved for Meridian's own processes: a door removes them from every client's request. */
+const INTERNAL = ["meridian-internal-*"];
+
+/**
+ * The front door: leads to the client's nearest data centre, whose edge runs in the process of the nearest live region,
+ * and asserts the client's address under the cluster key. `onHanded` is called after each request.
+ */
+export function createFrontDoor(
+  surroundings: Surroundings,
+  onHanded?: (request: IncomingMessage, handed: Handed) => void,
+): Server {
+  const clusterKey = createSecretKey(surroundings.clusterKey, "utf8");
+  /** Until when each unresponsive port is tried last; at most one entry per region. */
+  const silentUntil = new Map<number, number>();
+  const isSilent = ({ port }: ProxyTarget): boolean => (silentUntil.get(port) ?? 0) > Date.now();
+  /** By port, as well. */
+  const queues = new Map<number, RegionQueue>();
+  const queueOf = (port: number): RegionQueue => {
+    const probe = () => untilCaughtUp({ host: "127.0.0.1", port });
+    const queue = queues.get(port) ?? new RegionQueue(now, probe, () => sleep(PROBE_PAUSE_MILLIS));
+    queues.set(port, queue);
+    return queue;
+  };
+  return createDoor({
+    name: "meridian-front-door",
+    gate: surroundings.gates?.front,
+    choose: (request) => {
+      const place = placeOf(request, surroundings);
+      // An edge delays only the start of a message, so a WebSocket goes to the region's own, over the whole distance.
+      const centre = request.headers.upgrade?.toLowerCase() === "websocket" ? undefined : nearestDataCentre(place);
+      const targets = nearestFirst(place, surroundings.doors())
+        .map((door): ProxyTarget => {
+          const port = surroundings.edgePort(door.region);
+          const roundTrip = roundTripOf(surroundings, place, (centre ?? door).place);
+          return { host: "127.0.0.1", port, queue: queueOf(port), roundTrip };
+        })
+        .sort((a, b) => Number(isSilent(a)) - Number(isSilent(b)));
+      const onSilent = ({ port }: ProxyTarget): void => {
+        silentUntil.set(port, Date.now() + LOCAL_LIMITS.silentEdgeMillis);
+      };
+      const address = request.socket.remoteAddress ?? "127.0.0.1";
+      const scheme = surroundings.schemes === "claimed" ? schemeNamed(request.headers[SCHEME_FIELD]) : undefined;
+      const proof = (): ProxyField => [CLIENT_FIELD, signClient(clusterKey, address, Date.now(), scheme)];
+      const fields: ProxyField[] = centre === undefined ? [] : [[DATA_CENTRE_FIELD, centre.code]];
+      return { targets, fields, proof, drop: INTERNAL, ...(surroundings.waits() === "as-deployed" && { onSilent }) };
+    },
+    onUnseenPurge: purgeCounter(),
+    ...(onHanded && { onHanded }),
+  });
+}
+
+/** The control API's door: any live region's, nearest to home first. `onHanded` is called after each request. */
+export function createControlDoor(
+  surroundings: Surroundings,
+  onHanded: (request: IncomingMessage, handed: Handed) => void,
+): Server {
+  return createDoor({
+    name: "meridian-control-door",
+    gate: surroundings.gates?.control,
+    choose: () => ({
+      targets: nearestFirst(surroundings.atlas.home, surroundings.doors()).map((door) => ({
+        host: "127.0.0.1",
+        port: surroundings.controlPort(door.region),
+        roundTrip: millis(0),
+      })),
+      drop: INTERNAL,
+    }),
+    onHanded,
+  });
+}
+
+/** The direct door's target. */
+export interface DirectOrigin {
+  readonly url: URL;
+  /** The `Host` that the origin gets; by default that of `url`. */
+  readonly host?: string | undefined;
+  /** Absent when the origin's place is unknown: then nothing is added to its real distance. */
+  readonly place: Coordinates | undefined;
+}
+
+/** The door to the origin without the CDN, at the client's own distance. */
+export function createDirectDoor(surroundings: Surroundings, origin: () => DirectOrigin): Server {
+  return createDoor({
+    name: "meridian-direct-door",
+    choose: (request) => {
+      const { url, host = url.host, place } = origin();
+      const secure = url.protocol === "https:";
+      const roundTrip = roundTripOf(surroundings, placeOf(request, surroundings), place);
+      return {
+        targets: [{ host: url.hostname, port: Number(url.port || (secure ? 443 : 80)), secure, roundTrip }],
+        fields: [["Host", host]],
+        drop: [...INTERNAL, "meridian-from"],
+      };
+    },
+  });
+}
+
+/**
+ * The value of `Meridian-Internal-Client` for a client at `address`, signed at `nowMillis`. Edges verify it
+ * (config/runtime/node/client-assertion.ts).
+ */
+export function signClient(
+  clusterKey: KeyObject | string,
+  address: string,
+  nowMillis: number,
+  scheme?: "http" | "https",
+): string {
+  // A dual-stack socket reports IPv4 clients as mapped IPv6 addresses; a zone has no meaning beyond this machine.
+  const plain = address.replace(/^::ffff:(?=\d+\.)/i, "").replace(/%.*$/, "");
+  const assertion = { address: plain, timestampMillis: nowMillis, nonce: randomUUID(), scheme };
+  const signature = createHmac("sha256", clusterKey).update(signedText(assertion)).digest("base64url");
+  return formatClientAssertion(assertion, signature);
+}

@@ -1,0 +1,72 @@
+// Places a client of the local front door, and orders the regions as anycast would for it: the live, undrained region
+// at the least emulated distance first, then the fallbacks. Residency and preferences are the edge's decision: like the
+// network that it emulates, the front door has no routes.
+
+import { roundTrip } from "../../../config/runtime/world/distance.ts";
+import { parseIpAddress } from "../../../config/runtime/world/ip-address.ts";
+import { parseMeridianFrom } from "../../../config/runtime/world/meridian-from.ts";
+import { type Coordinates, REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
+
+/** A region's state for the front door. */
+export interface Door {
+  readonly region: RegionId;
+  readonly place: Coordinates;
+  readonly state: "live" | "drained" | "down";
+}
+
+/**
+ * The regions to try for a client at `place`, nearest first. Drained ones come last, since a drained region still
+ * answers when no other does; regions that are down are left out. Equal distances follow the fixed order of regions.
+ */
+export function nearestFirst(place: Coordinates, doors: readonly Door[]): Door[] {
+  const rank = (door: Door): number => (door.state === "drained" ? 1 : 0);
+  return doors
+    .filter((door) => door.state !== "down")
+    .sort(
+      (a, b) =>
+        rank(a) - rank(b) ||
+        roundTrip(place, a.place) - roundTrip(place, b.place) ||
+        REGION_IDS.indexOf(a.region) - REGION_IDS.indexOf(b.region),
+    );
+}
+
+/** The geographic data for placing a client. */
+export interface Atlas {
+  /** A country's representative place (ISO 3166 code, capitals), if known. */
+  readonly country: (code: string) => Coordinates | undefined;
+  /** An address's place, if known: its own, or its country's. Called only for public addresses. */
+  readonly address: (address: string) => Coordinates | undefined;
+  /** The place of clients that name none. */
+  readonly home: Coordinates;
+}
+
+/** How a client was placed. `unknown`: its place could not be read or found, so it is at home. */
+export interface ClientPlace {
+  readonly kind: "country" | "address" | "coordinates" | "home" | "unknown";
+  readonly place: Coordinates;
+}
+
+/**
+ * Places a client by its `Meridian-From` field (a country, an address or `lat,long`), else at the launcher's home. It
+ * never refuses a request: for an unreadable or unknown place the client is at home with the kind `unknown`. The edge
+ * receives the field too, and may refuse it.
+ */
+export function placeClient(field: string | undefined, atlas: Atlas): ClientPlace {
+  if (field === undefined || field.trim() === "") return { kind: "home", place: atlas.home };
+  const from = parseMeridianFrom(field);
+  switch (from.kind) {
+    case "coordinates":
+      return { kind: "coordinates", place: from.coordinates };
+    case "country":
+      return found("country", atlas.country(from.country), atlas);
+    case "address": {
+      const lookup = parseIpAddress(from.address)?.lookup;
+      return found("address", lookup === undefined ? undefined : atlas.address(lookup), atlas);
+    }
+    case "invalid":
+      return { kind: "unknown", place: atlas.home };
+  }
+}
+
+const found = (kind: "country" | "address", place: Coordinates | undefined, atlas: Atlas): ClientPlace =>
+  place === undefined ? { kind: "unknown", place: atlas.home } : { kind, place };

@@ -1,0 +1,207 @@
+// Which requests the front door sends to a region, and which wait at the door. A region is one process, and it
+// processes every request that it was sent, even if the client has left meanwhile: it notices that only once it has no
+// other work. So a region with too many requests would work for nobody, until long after the load has ended. At the
+// door, a request whose client leaves costs nothing. **Decided: only a few requests at a time may need the process.**
+// Requests that wait for an origin do not count. The door recognizes them by a probe that is sent after them: once the
+// process has answered it, it has done for them what it could. So the door neither measures how fast a region is, nor
+// limits how many requests wait for a slow origin.
+//
+// The queue refuses nobody: an overload makes a run slow. Requests take their turns in order, unless clients are leaving.
+//
+// Many requests for one URL that wait for an origin are a *crowd*. They pile up at the door because they arrive at
+// once, and one fill answers all. So they wait in a queue of their own, after all others.
+
+import { between, type EpochMillis } from "../../../config/runtime/units.ts";
+
+/**
+ * Requests that may need a region's process at the same time: enough that it always has work, and so few that it
+ * answers the last one long before its client leaves.
+ */
+export const REGION_REQUESTS = 8;
+/**
+ * A request that has waited longer than this is late, and comes last while clients are leaving. Requests to a shard may
+ * queue for as long (`queuedMillis`).
+ */
+export const REGION_QUEUE_MILLIS = 600;
+/** Clients are leaving for this long after one has given up a late request. In an overload, the next one has by then. */
+export const LEAVING_MILLIS = 3_000;
+/**
+ * A probe costs as much as several hits. So it waits while answers free slots: until a pause of this length passes
+ * without one, but for no more than so many pauses.
+ */
+export const PROBE_PAUSE_MILLIS = 5;
+export const PROBE_PAUSES = 20;
+/**
+ * A probe that takes longer frees fewer slots, down to one. The process is then busy with requests that have come back
+ * from a wait, and with further ones its responses would outlive their leases.
+ */
+export const PROMPT_PROBE_MILLIS = 25;
+/** So many requests for one URL that wait for an origin are a crowd. Hits rarely wait, and never so many. */
+const CROWD_REQUESTS = 64;
+/**
+ * Requests of a crowd that a region gets before it answers one; the others wait at the door, without a second
+ * connection. It is as many as an edge sends straight to an origin, so long polls are not held back.
+ */
+export const CROWD_PARKED_REQUESTS = 4_096;
+
+/** What a request does next. `left`: it has left the queue before its turn. */
+export type Turn = "send" | "left";
+
+export interface QueueSlot {
+  /** Never rejects. */
+  readonly turn: Promise<Turn>;
+  /**
+   * Must be called when the client leaves or the request fails. That frees no slot at the region, which processes the
+   * request anyway.
+   */
+  readonly leave: () => void;
+  /** Must be called when the region has answered. */
+  readonly answered: () => void;
+}
+
+interface Queued {
+  readonly url: string;
+  readonly since: EpochMillis;
+  readonly resolve: (turn: Turn) => void;
+}
+
+/** The requests for one URL, once one of them has waited for an origin. */
+interface OfOneUrl {
+  /** Those that the region has, and that do not need its process. */
+  readonly parked: Set<Queued>;
+  /** Those of a crowd that wait at the door, oldest first. */
+  readonly waiting: Queued[];
+}
+
+/** The requests of one door to one region. */
+export class RegionQueue {
+  readonly #now: () => EpochMillis;
+  readonly #probe: () => Promise<void>;
+  readonly #pause: () => Promise<void>;
+  /** Requests that were sent, and may still need the process; false once their client has left. */
+  readonly #sent = new Map<Queued, boolean>();
+  /** Oldest first; at most one for each connection of the door. */
+  #waiting: Queued[] = [];
+  /** URLs with parked requests, and those of crowds. */
+  readonly #urls = new Map<string, OfOneUrl>();
+  readonly #crowds = new Map<string, OfOneUrl>();
+  /** When a client last gave up a late request. */
+  #leftAt: EpochMillis | undefined;
+  #isProbing = false;
+  /** Whether an answer has freed a slot since the last probe or pause began. */
+  #isMoving = false;
+
+  /**
+   * `probe` resolves once the process has done what it can for the requests that it was sent, or is gone. `pause` waits
+   * for PROBE_PAUSE_MILLIS.
+   */
+  constructor(now: () => EpochMillis, probe: () => Promise<void>, pause: () => Promise<void>) {
+    this.#now = now;
+    this.#probe = probe;
+    this.#pause = pause;
+  }
+
+  /** Queues a request. */
+  enter(url: string): QueueSlot {
+    const { promise: turn, resolve } = Promise.withResolvers<Turn>();
+    const queued: Queued = { url, since: this.#now(), resolve };
+    (this.#crowds.get(url)?.waiting ?? this.#waiting).push(queued);
+    this.#advance();
+    let isAnswered = false;
+    return {
+      turn,
+      leave: () => {
+        if (isAnswered) return;
+        if (isLate(queued, this.#now())) this.#leftAt = this.#now();
+        for (const waiting of [this.#waiting, this.#crowds.get(url)?.waiting ?? []]) {
+          const index = waiting.indexOf(queued);
+          if (index >= 0) waiting.splice(index, 1);
+        }
+        if (this.#sent.has(queued)) this.#sent.set(queued, false);
+        resolve("left");
+        if (this.#unpark(queued)) this.#advance();
+      },
+      answered: () => {
+        isAnswered = true;
+        this.#isMoving ||= this.#sent.has(queued);
+        if (this.#sent.delete(queued) || this.#unpark(queued)) this.#advance();
+      },
+    };
+  }
+
+  #advance(): void {
+    const now = this.#now();
+    // If the oldest came first then, all would be late, and their clients about to leave.
+    const areLeaving = this.#leftAt !== undefined && between(this.#leftAt, now) <= LEAVING_MILLIS;
+    while (this.#sent.size < REGION_REQUESTS) {
+      const waiting = this.#nextQueue();
+      const [next] = waiting?.splice(areLeaving ? Math.max(0, firstTimely(waiting, now)) : 0, 1) ?? [];
+      if (next === undefined) break;
+      this.#sent.set(next, true);
+      next.resolve("send");
+    }
+    for (const [url, { parked, waiting }] of this.#crowds)
+      if (parked.size < CROWD_REQUESTS && waiting.length === 0) this.#crowds.delete(url);
+    if (this.#nextQueue() !== undefined && !this.#isProbing) void this.#waitForProcess();
+  }
+
+  /** The queue whose turn it is; undefined if no request may be sent. */
+  #nextQueue(): Queued[] | undefined {
+    if (this.#waiting.length > 0) return this.#waiting;
+    for (const { waiting, parked } of this.#crowds.values())
+      if (waiting.length > 0 && parked.size < CROWD_PARKED_REQUESTS) return waiting;
+    return undefined;
+  }
+
+  #park(queued: Queued): void {
+    const { url } = queued;
+    const ofUrl = this.#urls.get(url) ?? this.#crowds.get(url) ?? { parked: new Set(), waiting: [] };
+    this.#urls.set(url, ofUrl);
+    ofUrl.parked.add(queued);
+    if (ofUrl.parked.size < CROWD_REQUESTS || this.#crowds.has(url)) return;
+    this.#crowds.set(url, ofUrl);
+    for (const other of this.#waiting) if (other.url === url) ofUrl.waiting.push(other);
+    this.#waiting = this.#waiting.filter((other) => other.url !== url);
+  }
+
+  /** Whether the request was parked. */
+  #unpark(queued: Queued): boolean {
+    const ofUrl = this.#urls.get(queued.url);
+    if (ofUrl === undefined || !ofUrl.parked.has(queued)) return false;
+    ofUrl.parked.delete(queued);
+    if (ofUrl.parked.size === 0) this.#urls.delete(queued.url);
+    return true;
+  }
+
+  async #waitForProcess(): Promise<void> {
+    this.#isProbing = true;
+    for (let pauses = 0; this.#isMoving && pauses < PROBE_PAUSES; pauses += 1) {
+      this.#isMoving = false;
+      await this.#pause();
+    }
+    this.#isMoving = false;
+    const before = [...this.#sent.keys()];
+    const sentAt = this.#now();
+    await this.#probe();
+    this.#isProbing = false;
+    const freed = Math.ceil(REGION_REQUESTS * (PROMPT_PROBE_MILLIS / Math.max(1, between(sentAt, this.#now()))));
+    for (const queued of before.filter((sent) => this.#sent.has(sent)).slice(0, freed)) {
+      if (this.#sent.get(queued) === true) this.#park(queued);
+      this.#sent.delete(queued);
+    }
+    this.#advance();
+  }
+}
+
+const isLate = ({ since }: Queued, now: EpochMillis): boolean => between(since, now) > REGION_QUEUE_MILLIS;
+
+/** The index of the oldest request that is not late; -1 if there is none. */
+function firstTimely(waiting: readonly Queued[], now: EpochMillis): number {
+  let [low, high] = [0, waiting.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (isLate(waiting[middle] as Queued, now)) low = middle + 1;
+    else high = middle;
+  }
+  return low === waiting.length ? -1 : low;
+}

@@ -1,0 +1,63 @@
+// Returns an answer to the client: its head and its body, over the emulated distance. Fields are forwarded unchanged,
+// as Latin-1 strings with one character per byte (RFC 9110 section 5.5), in their order and spelling. Decided: only the
+// return path emulates a client's distance, by the whole round trip.
+
+import type { ServerResponse } from "node:http";
+import type { Writable } from "node:stream";
+import type { Millis } from "../../../config/runtime/units.ts";
+import { DelayStream } from "../link/delay-stream.node.ts";
+import { endToEnd } from "./end-to-end-fields.ts";
+
+/** Where an answer comes from. */
+export interface AnswerSource {
+  /** The emulated round-trip time between the client and the source. */
+  readonly roundTrip: Millis;
+}
+
+/** The way back to a client. Destroying it aborts the answer. */
+export function wayBack(client: Writable, { roundTrip }: AnswerSource): Writable {
+  if (roundTrip <= 0) return client;
+  const way = new DelayStream(roundTrip);
+  way.on("error", () => way.destroy());
+  way.on("close", () => way.readableEnded || client.destroy());
+  way.pipe(client);
+  return way;
+}
+
+/** The head of an answer. */
+export interface ResponseHead {
+  readonly status: number;
+  readonly message: string | undefined;
+  /** Name, value, name, value. */
+  readonly fields: readonly string[];
+}
+
+/**
+ * Begins an answer. Returns the stream for its body; destroying that aborts the answer. Throws, before anything is
+ * sent, if Node cannot write the head.
+ */
+export function begin(response: ServerResponse, from: AnswerSource, head: ResponseHead): Writable {
+  response.sendDate = false;
+  const named = head.fields.findIndex((name, index) => index % 2 === 0 && name.toLowerCase() === "connection");
+  const fields = lengthLast(endToEnd(head.fields, named < 0 ? undefined : head.fields[named + 1], []));
+  // A reason phrase has no meaning (RFC 9112 section 4), so one that is not plain text is dropped.
+  const message = /^[\t\x20-\x7e]+$/.test(head.message ?? "") ? head.message : "";
+  response.writeHead(head.status, message, fields);
+  // Send the head together with an available body, but do not wait for a late one.
+  setTimeout(() => response.writableEnded || response.destroyed || response.flushHeaders(), from.roundTrip);
+  return wayBack(response, from);
+}
+
+/**
+ * Moves `Content-Length` to the end: if `Content-Disposition` follows it, Node decodes that field and then refuses the
+ * result. The order of different fields has no meaning (RFC 9110 section 5.3).
+ */
+export function lengthLast(fields: readonly string[]): string[] {
+  const others: string[] = [];
+  const lengths: string[] = [];
+  for (let index = 0; index + 1 < fields.length; index += 2) {
+    const name = fields[index] ?? "";
+    (name.toLowerCase() === "content-length" ? lengths : others).push(name, fields[index + 1] ?? "");
+  }
+  return [...others, ...lengths];
+}

@@ -1,0 +1,81 @@
+// Detects a hung target: the kernel accepts connections for a process that hangs. A slow one answers the probe, and the
+// request keeps waiting for it. A busy one may answer a crowd before it gets to the probe, and is then asked again.
+
+import { request as httpRequest } from "node:http";
+import { setImmediate } from "node:timers/promises";
+import { LIMITS } from "../../../config/limits.ts";
+
+interface Endpoint {
+  readonly host: string;
+  readonly port: number;
+}
+
+const nameOf = ({ host, port }: Endpoint): string => `${host}:${port}`;
+
+/** How many requests each target has answered. */
+const answers = new Map<string, number>();
+
+/** Call it for each answer of a target. */
+export function noteAnswer(target: Endpoint): void {
+  const name = nameOf(target);
+  answers.set(name, (answers.get(name) ?? 0) + 1);
+}
+
+/**
+ * Calls `onSilent` unless the target shows a sign of life within the times in LIMITS. Returns a function that stops
+ * watching.
+ */
+export function watch(target: Endpoint, onSilent: () => void): () => void {
+  let isWatching = true;
+  const probing = setTimeout(async () => {
+    if (!(await sharedProbe(target)) && isWatching) onSilent();
+  }, LIMITS.aliveProbeAfterMillis);
+  return () => {
+    isWatching = false;
+    clearTimeout(probing);
+  };
+}
+
+/**
+ * Resolves once a target has done what it can for the requests that it was sent, or is gone. The runtime answers a probe
+ * before the requests that it has read together with it. It reads a second one only when it has nothing else to do.
+ */
+export async function untilCaughtUp(target: Endpoint): Promise<void> {
+  if (await probe(target)) await probe(target);
+}
+
+/** The probes under way, by target. With one for each request, a crowd would make its own target look hung. */
+const probes = new Map<string, Promise<boolean>>();
+
+function sharedProbe(target: Endpoint): Promise<boolean> {
+  const name = nameOf(target);
+  const shared =
+    probes.get(name) ?? answersProbe(target, LIMITS.aliveProbeTimeoutMillis).finally(() => probes.delete(name));
+  probes.set(name, shared);
+  return shared;
+}
+
+/** False if a target answers neither a probe nor any request for `patienceMillis`. */
+export async function answersProbe(target: Endpoint, patienceMillis: number): Promise<boolean> {
+  for (;;) {
+    const before = answers.get(nameOf(target));
+    if (await probe(target, AbortSignal.timeout(patienceMillis))) return true;
+    // If this process was busy itself, its timers have come before the answers that it has not read yet.
+    await setImmediate();
+    if (answers.get(nameOf(target)) === before) return false;
+  }
+}
+
+/** It uses a method that an edge's runtime refuses by itself, so it is never counted as a client's request. */
+function probe({ host, port }: Endpoint, signal?: AbortSignal): Promise<boolean> {
+  return new Promise((resolve) => {
+    const question = httpRequest({ host, port, method: "M-SEARCH", path: "/", agent: false, signal });
+    question.on("response", (answer) => {
+      answer.resume();
+      resolve(true);
+    });
+    question.on("error", () => resolve(false));
+    question.on("close", () => resolve(false));
+    question.end();
+  });
+}

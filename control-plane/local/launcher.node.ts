@@ -1,0 +1,427 @@
+// Starts a whole CDN in one process tree: the regions (one workerd each), the links between them, the doors in front
+// and the example origin. `launch` returns the Cluster with the run's operations. Invariants: every port is reserved
+// before anything is started, until its server binds it; a failed start leaves nothing behind.
+
+import { hash } from "node:crypto";
+import type { Server } from "node:http";
+import { join, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import { millis } from "../../config/runtime/units.ts";
+import type { Waits } from "../../config/runtime/waits.ts";
+import { countryPlace } from "../../config/runtime/world/country-places.ts";
+import { regionPlace } from "../../config/runtime/world/places.ts";
+import { isRegionId, type RegionId } from "../../config/runtime/world/regions.ts";
+import type { Config, ConfigInput } from "../../config/schema/schema.ts";
+import { secretNames } from "../../config/schema/secrets.ts";
+import { validate } from "../../config/schema/validate.ts";
+import { compiledText } from "../../config/version/compiled.ts";
+import { fixedSettings } from "../../config/version/fixed-settings.ts";
+import { makeStateFolder } from "../package/locations.node.ts";
+import { createAdmin } from "./admin.node.ts";
+import { sendToken } from "./ask-region.node.ts";
+import { Cluster } from "./cluster.node.ts";
+import { openOn } from "./door/door.node.ts";
+import {
+  createControlDoor,
+  createDirectDoor,
+  createFrontDoor,
+  type DirectOrigin,
+  type Surroundings,
+} from "./door/doors.node.ts";
+import { Gate } from "./door/gate.node.ts";
+import { openGeoDatabase } from "./door/geo-database.node.ts";
+import { purgeNotices } from "./door/refused-purges.node.ts";
+import type { LaunchEvent } from "./events.ts";
+import { ExampleOrigin } from "./example-origin.node.ts";
+import { Cables, layLinks } from "./link/links.node.ts";
+import { cannotLaunch, clearLeftovers, holdPorts } from "./prepare/before-start.node.ts";
+import { bundleProject, LOCAL_ENTRY } from "./prepare/bundle.node.ts";
+import { CannotLaunch } from "./prepare/cannot-launch.ts";
+import { checkOrigins, recheckOrigins } from "./prepare/check-origins.node.ts";
+import {
+  effectiveConfig,
+  isExampleOrigin,
+  type RunSettings,
+  type StartedFrom,
+  startedFrom,
+  unservableRoutes,
+} from "./prepare/effective-config.ts";
+import { type EmulatedOrigin, emulatedOrigin } from "./prepare/emulated-origin.ts";
+import { HeldPorts, holdFreePort } from "./prepare/free-ports.node.ts";
+import { DEFAULT_FRONT_DOOR, type PortPlan, portPlan } from "./prepare/ports.ts";
+import { settingsName } from "./prepare/settings-name.ts";
+import { withLocalShelves } from "./prepare/shelf-size.ts";
+import { asWritten, type WrittenSettings } from "./prepare/written-settings.ts";
+import { LocalRegion, type LocalRegionPorts } from "./region.node.ts";
+import { withLocalLog } from "./request-log.node.ts";
+import { migrateFolder } from "./state/folder-format.node.ts";
+import { importTokens } from "./state/import-tokens.node.ts";
+import { mendDatabases } from "./state/mend-databases.node.ts";
+import { shrinkShelves } from "./state/shrink-shelves.node.ts";
+import { DEFAULT_STATE_FOLDER, StateFolder } from "./state/state-folder.node.ts";
+import { lossNotices } from "./supervision/loss-notices.node.ts";
+
+/** The address database that comes with the dependencies: countries only, under a free licence. */
+const GEO_DATABASE = fileURLToPath(
+  import.meta.resolve("@ip-location-db/geo-whois-asn-country-mmdb/geo-whois-asn-country.mmdb"),
+);
+
+/** Origins that can be added or moved before the regions must restart. Each takes two ports for each region. */
+const SPARE_WAYS = 8;
+
+export interface LaunchOptions {
+  /** The validated configuration, as written in its file. */
+  readonly config: Config;
+  /** The same without defaults. With it, applied versions survive a release that changes them. */
+  readonly written?: ConfigInput;
+  /** That file, for `meridian config`. The team's own Worker is beside it. */
+  readonly configFile?: string;
+  /** The participating regions; by default all of the configuration, as it lists them. The first is home. */
+  readonly regions?: readonly RegionId[];
+  /** The first replaces every origin, and the others are its backups. */
+  readonly originUrls?: readonly string[];
+  readonly distances?: "emulated" | "none";
+  readonly schemes?: Surroundings["schemes"];
+  /** The front door's port; the other ports shift with it. */
+  readonly frontDoor?: number;
+  /** `.meridian` in the project by default. */
+  readonly stateFolder?: string;
+  readonly geoDatabase?: string;
+  /** Another script for the regions, for tests of the launcher itself. */
+  readonly workerEntry?: string;
+  /** The waits that this script has for good. Without them, the launcher sets them by the run's faults. */
+  readonly waits?: Waits;
+  /** Replaces `bundleProject`. Tests share one bundle among many runs. */
+  readonly bundle?: (entry: string, configFile: string | undefined) => Promise<string>;
+  /** Whether the run is prepared for reload.node.ts. */
+  readonly reloads?: boolean;
+  /** Secrets by name, in addition to those of this process's environment. */
+  readonly secrets?: Readonly<Record<string, string | undefined>>;
+  /** Called when the regions have joined, before the doors open. */
+  readonly beforeOpening?: (cluster: Cluster) => Promise<void>;
+  readonly onEvent?: (event: LaunchEvent) => void;
+}
+
+/** The decisions made before anything starts. */
+export interface Plan {
+  readonly options: LaunchOptions;
+  readonly config: Config;
+  readonly settingsName: string;
+  readonly startedFrom?: StartedFrom;
+  readonly regions: readonly RegionId[];
+  readonly ports: PortPlan;
+  readonly distances: "emulated" | "none";
+  readonly geoDatabase: string;
+  readonly wantsExample: boolean;
+  readonly folder: StateFolder;
+  readonly held: HeldPorts;
+  readonly onEvent: (event: LaunchEvent) => void;
+}
+
+/** A run with what it was made from. */
+export interface Launched {
+  readonly cluster: Cluster;
+  readonly gates: NonNullable<Surroundings["gates"]>;
+  /** Change it with `usePlan`. */
+  plan: Plan;
+  script: string;
+  /** Called with the outcome of each request at the front door. */
+  recheck?: ReturnType<typeof recheckOrigins>;
+}
+
+/** Starts a run. Rejects with `CannotLaunch` for faults that the user can fix, after stopping what was started. */
+export const launch = async (options: LaunchOptions): Promise<Cluster> => (await launchRun(options)).cluster;
+
+/** Like `launch`, for a caller that changes the run later. */
+export async function launchRun(options: LaunchOptions): Promise<Launched> {
+  const plan = settle(options);
+  try {
+    return await start(plan);
+  } catch (error) {
+    throw cannotLaunch(error);
+  } finally {
+    await plan.held.release();
+  }
+}
+
+async function start(plan: Plan): Promise<Launched> {
+  const step = stepTimer(plan.onEvent);
+  await plan.folder.prepare();
+  if (resolve(plan.folder.path).startsWith(DEFAULT_STATE_FOLDER)) makeStateFolder();
+  const leftovers = await clearLeftovers(plan.folder, plan.onEvent);
+  await holdPorts(plan.held, portsOf(plan), leftovers);
+  await mendDatabases(plan.folder, plan.regions, plan.onEvent);
+  await migrateFolder(plan.folder.path);
+  for (const text of shrinkShelves(plan.regions.map(plan.folder.regionState), plan.config.shelfMiB)) {
+    plan.onEvent({ kind: "notice", text });
+  }
+  // Read before the long part of a start, so that faults show at once.
+  const [token] = await Promise.all([plan.folder.token(), plan.folder.clusterKey()]);
+  const unreachable = checkOrigins(othersOrigins(plan));
+  const findAddress = await openGeoDatabase(plan.geoDatabase).catch((error: Error) => {
+    throw new CannotLaunch(2, `${plan.geoDatabase} is not an address database: ${error.message}`);
+  });
+
+  const cluster = new Cluster({ ...plan, token, waits: plan.options.waits });
+  try {
+    const originStarted = plan.wantsExample ? addExampleOrigin(cluster, plan) : undefined;
+    const bundled = (plan.options.bundle ?? bundleProject)(
+      plan.options.workerEntry ?? LOCAL_ENTRY,
+      plan.options.configFile,
+    );
+    // If one fails, the other must have ended before the run is stopped.
+    await Promise.allSettled([originStarted, bundled]);
+    const [script] = await Promise.all([bundled, originStarted]);
+    step(`bundled the Worker (${Math.round(script.length / 1024)} KiB) and read the address database`);
+    if (cluster.origin !== undefined) step(`started the example origin on ${cluster.origin.url}`);
+    const run: Launched = { cluster, plan, script, gates: { front: new Gate(), control: new Gate() } };
+    usePlan(run, plan);
+    await addRegions(cluster, plan, script);
+    const { frontDoor, control } = plan.ports;
+    const at = (port: number): string => `http://127.0.0.1:${port}`;
+    cluster.addresses = { frontDoor: at(frontDoor), control: at(control), direct: "", admin: "" };
+    // Written before anything is started that could be left behind.
+    await cluster.record();
+    // Reported before it is done, because a slow machine may need half a minute for it.
+    step(
+      `starting ${plan.regions.length === 1 ? "one region" : `${plan.regions.length} regions, one process each`}: ${plan.regions.join(" ")}`,
+    );
+    await joinRegions(cluster);
+    step("every region has joined");
+    await importOldTokens(cluster, plan);
+    await plan.options.beforeOpening?.(cluster);
+    await openDoors(run, findAddress);
+    await cluster.record();
+    for (const text of await unreachable) plan.onEvent({ kind: "notice", text });
+    return run;
+  } catch (error) {
+    await cluster.stop();
+    throw error;
+  }
+}
+
+/** Starts the regions that were added, and waits until they are ready for visitors. */
+export async function joinRegions(cluster: Cluster): Promise<void> {
+  await cluster.startRegions();
+  await cluster.record();
+  await cluster.greetRegions();
+  await cluster.untilHubsAgree();
+}
+
+/** Makes the doors and the next record of the run follow a plan. */
+export function usePlan(run: Launched, plan: Plan): void {
+  run.plan = plan;
+  run.recheck = recheckOrigins(othersOrigins(plan), (text) => plan.onEvent({ kind: "notice", text }));
+  run.cluster.startedFrom = plan.startedFrom;
+  const { url, assumedIn } = directOrigin(plan.config);
+  if (plan.distances === "emulated")
+    run.cluster.distantOrigin = { hostname: url.hostname, ...(assumedIn && { assumedIn }) };
+}
+
+/** Makes the plan. Throws `CannotLaunch` if a route has no region. */
+export function settle(options: LaunchOptions): Plan {
+  const regions = options.regions ?? Object.keys(options.config.regions).filter(isRegionId);
+  const unservable = unservableRoutes(options.config, regions);
+  if (unservable.length > 0) throw new CannotLaunch(2, ...unservable);
+  const ports = portPlan(options.frontDoor ?? DEFAULT_FRONT_DOOR);
+  const onEvent = options.onEvent ?? (() => undefined);
+  const settings: RunSettings = {
+    regions,
+    frontDoor: ports.frontDoor,
+    exampleOriginPort: ports.exampleOrigin,
+    ...(options.originUrls && { originUrls: options.originUrls }),
+  };
+  return {
+    options,
+    regions,
+    ports,
+    config: withLocalShelves(effectiveConfig(options.config, settings), options.written),
+    settingsName: settingsName(options.written ?? options.config, settings),
+    ...(options.configFile && { startedFrom: startedFrom(options.config, settings, options.configFile) }),
+    distances: options.distances ?? "emulated",
+    geoDatabase: options.geoDatabase ?? GEO_DATABASE,
+    wantsExample: options.originUrls === undefined && Object.values(options.config.origins).some(isExampleOrigin),
+    folder: new StateFolder(options.stateFolder ?? DEFAULT_STATE_FOLDER, (text) => onEvent({ kind: "notice", text })),
+    held: new HeldPorts(),
+    onEvent,
+  };
+}
+
+const portsOf = ({ ports, regions, wantsExample }: Plan): (readonly [port: number, purpose: string])[] => [
+  [ports.frontDoor, "front door"],
+  [ports.control, "control API"],
+  ...regions.map((id) => [ports.edges[id], `edge of ${id}`] as const),
+  ...(wantsExample
+    ? [[ports.exampleOrigin, "example origin"] as const, [ports.exampleCopy, "copy of the example origin"] as const]
+    : []),
+];
+
+/** The origins that this run does not start itself. */
+export const othersOrigins = ({ config, wantsExample, ports }: Plan): Config["origins"] =>
+  Object.fromEntries(
+    Object.entries(config.origins).filter(
+      ([, { url }]) =>
+        !wantsExample ||
+        ![ports.exampleOrigin, ports.exampleCopy].some((port) => new URL(url).host === `127.0.0.1:${port}`),
+    ),
+  );
+
+/** Starts the example shop. */
+export async function addExampleOrigin(cluster: Cluster, plan: Plan): Promise<void> {
+  const { exampleOrigin: port, exampleCopy: copyPort } = plan.ports;
+  const logFile = join(plan.folder.path, "logs", "origin.log");
+  const origin = new ExampleOrigin({ port, copyPort }, logFile, (why) => cluster.lost(origin, why));
+  cluster.origin = origin;
+  await plan.held.release(port, copyPort);
+  await cluster.supervise(origin).start();
+}
+
+/** Assigns each region its ports, links and settings. Nothing runs yet; its ports are reserved. */
+export async function addRegions(cluster: Cluster, plan: Plan, script: string): Promise<void> {
+  const taken = new Set<number>();
+  const ports = new Map<RegionId, LocalRegionPorts>();
+  for (const id of plan.regions) {
+    const free = (): Promise<number> => holdFreePort(plan.held, taken, plan.ports.frontDoor);
+    ports.set(id, { edge: plan.ports.edges[id], internal: await free(), control: await free(), unused: await free() });
+  }
+  const internalPorts = Object.fromEntries([...ports].map(([id, { internal }]) => [id, internal]));
+  const spares = plan.options.reloads ? SPARE_WAYS : 0;
+  const cabling = await layLinks(plan.config, plan.regions, internalPorts, plan.distances, spares);
+  cluster.ways = cabling.ways;
+  cluster.cables = new Cables(cabling.links);
+  const geoFolder = await plan.folder.keepGeoDatabase(plan.geoDatabase);
+  const secrets = localSecrets(plan);
+  for (const name of secrets.missing) {
+    const text = `the configuration refers to a secret that is not set in the environment: ${name}`;
+    plan.onEvent({ kind: "notice", text });
+  }
+  const bindings = {
+    ...secrets.bindings,
+    MERIDIAN_CONFIG: compiledText({
+      ...(await withLocalLog(plan.config, plan.folder.requestLog(), cluster.receivers)),
+      ...writtenInRun(plan),
+    }),
+    MERIDIAN_SETTINGS_NAME: plan.settingsName,
+    MERIDIAN_FIXED_SETTINGS: JSON.stringify(await fixedSettings(plan.options.config, (text) => hash("sha256", text))),
+    MERIDIAN_LOCAL: "1",
+    CLUSTER_KEY: await plan.folder.clusterKey(),
+    API_TOKENS: JSON.stringify([await plan.folder.adminRecord()]),
+  };
+  const onLine = lossNotices((text) => plan.onEvent({ kind: "notice", text }));
+  for (const [id, regionPorts] of ports) {
+    const process = new LocalRegion({
+      region: id,
+      ports: regionPorts,
+      script,
+      geoFolder,
+      bindings: { ...bindings, MERIDIAN_REGION: id, MERIDIAN_DESTINATIONS: JSON.stringify(cabling.destinations[id]) },
+      peers: cabling.bindings[id] ?? {},
+      stateFolder: plan.folder.regionState(id),
+      logFile: plan.folder.regionLog(id),
+      mend: () => mendRegion(plan, id),
+      onLost: () => cluster.lost(process, "its process exited"),
+      onLine,
+      onError: (region, text) =>
+        plan.onEvent({ kind: "notice", text: `region ${region}: ${text} (more in ${plan.folder.regionLog(region)})` }),
+    });
+    cluster.add(regionPlace(plan.config, id), process);
+  }
+  await plan.held.release(...[...ports.values()].flatMap(Object.values));
+}
+
+/** The routes and origins of version 0. A rollback to it stores them, so they must have no defaults either. */
+export function writtenInRun({ config, options: { written } }: Plan): WrittenSettings | undefined {
+  if (written === undefined) return undefined;
+  const checked = validate(written);
+  return checked.kind === "valid" ? asWritten(config, written, checked.config) : undefined;
+}
+
+/** Damaged files may have been the cause of a crash, so each restart checks them. */
+const mendRegion = ({ folder, regions, onEvent }: Plan, id: RegionId): Promise<void> =>
+  mendDatabases(
+    folder,
+    [id],
+    onEvent,
+    regions.filter((region) => region !== id),
+  );
+
+async function importOldTokens(cluster: Cluster, { folder, regions, onEvent }: Plan): Promise<void> {
+  const { control } = cluster.region(regions[0] as RegionId).options.ports;
+  const key = await folder.clusterKey();
+  const notices = await importTokens(folder.path, (token) => sendToken(control, key, token));
+  for (const text of notices) onEvent({ kind: "notice", text });
+}
+
+async function openDoors(run: Launched, findAddress: Awaited<ReturnType<typeof openGeoDatabase>>): Promise<void> {
+  const { cluster, plan } = run;
+  const country = (code: string) => countryPlace(code)?.coordinates;
+  const address = (text: string) => {
+    const { point, country: code } = findAddress(text);
+    return point ?? (code === undefined ? undefined : country(code));
+  };
+  const surroundings: Surroundings = {
+    get atlas() {
+      return { home: regionPlace(run.plan.config, run.plan.regions[0] ?? "enam"), country, address };
+    },
+    gates: plan.options.reloads ? run.gates : undefined,
+    clusterKey: await plan.folder.clusterKey(),
+    distances: plan.distances,
+    schemes: plan.options.schemes,
+    doors: () => cluster.doors(),
+    waits: () => cluster.waits.current,
+    edgePort: (id) => cluster.region(id).options.ports.edge,
+    controlPort: (id) => cluster.region(id).options.ports.control,
+  };
+  const open = async (server: Server, port: number, purpose: string): Promise<string> => {
+    cluster.servers.push(server);
+    await plan.held.release(port);
+    return `http://127.0.0.1:${await openOn(server, port, purpose)}`;
+  };
+  const noticePurge = purgeNotices((text) => plan.onEvent({ kind: "notice", text }));
+  const frontDoor = createFrontDoor(surroundings, (request, handed) => {
+    noticePurge(request);
+    run.recheck?.(handed);
+  });
+  const origin = (): DirectOrigin => directOrigin(run.plan.config);
+  cluster.addresses = {
+    frontDoor: await open(frontDoor, plan.ports.frontDoor, "front door"),
+    control: await open(createControlDoor(surroundings, cluster.hearControl), plan.ports.control, "control API"),
+    direct: await open(createDirectDoor(surroundings, origin), 0, "way to the origin"),
+    admin: await open(createAdmin(cluster.token, cluster), 0, "launcher"),
+  };
+}
+
+/** The origin that the direct door leads to: that of the last route, which should match everything. */
+function directOrigin(config: Config): DirectOrigin & EmulatedOrigin {
+  const origin = config.origins[config.routes.at(-1)?.origin ?? ""] ?? Object.values(config.origins)[0];
+  if (origin === undefined) throw new CannotLaunch(2, "the configuration has no origin");
+  const host = origin.host === "client" ? undefined : origin.host;
+  return { url: new URL(origin.url), host, ...emulatedOrigin(config, origin) };
+}
+
+/** Reports each step with the time since the one before. */
+function stepTimer(onEvent: (event: LaunchEvent) => void): (step: string) => void {
+  let before = performance.now();
+  return (step) => {
+    const now = performance.now();
+    onEvent({ kind: "step", step, tookMillis: millis(Math.round(now - before)) });
+    before = now;
+  };
+}
+
+interface LocalSecrets {
+  /** Values by name, as bindings. */
+  readonly bindings: Readonly<Record<string, string>>;
+  readonly missing: readonly string[];
+}
+
+/**
+ * Takes the secrets that the configuration refers to from the environment. A missing one does not prevent a start: the
+ * feature that needs it fails with an error.
+ */
+export function localSecrets({ config, options }: Plan): LocalSecrets {
+  const environment = { ...process.env, ...options.secrets };
+  const names = secretNames(config);
+  const set = names.flatMap((name) => (environment[name] ? [[name, environment[name]] as const] : []));
+  return { bindings: Object.fromEntries(set), missing: names.filter((name) => !environment[name]) };
+}

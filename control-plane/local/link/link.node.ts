@@ -1,0 +1,228 @@
+// A link: the emulated way from one place to another, as a TCP forwarder that delays bytes in both directions. It can
+// be cut, slowed down and healed. It never inspects the bytes. Bounded: connections by count, bytes in flight per
+// direction. A cut is silent (bytes stay in flight, like lost packets that are retransmitted) or resets the
+// connections. A link to an https origin adds TLS, because the runtime cannot connect to one name and ask for another.
+
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
+import type { Readable } from "node:stream";
+import { connect as connectTls } from "node:tls";
+import { type Millis, millis } from "../../../config/runtime/units.ts";
+import { connectionFault } from "../../site/connection-faults.ts";
+import { DelayStream } from "./delay-stream.node.ts";
+import { readOnAfterFailedWrite } from "./early-answer.node.ts";
+import type { OriginAddress } from "./origin-address.node.ts";
+
+/** Concurrent connections over one link: far more than workerd opens, so only a bug would reach it. */
+const LINK_CONNECTIONS = 4_096;
+/** How long a link waits for an origin's TLS handshake: less than the default wait for a response. */
+const LINK_HANDSHAKE_MILLIS = 15_000;
+
+/** How a link fails: `silent` delivers nothing, `reset` resets every connection at once. */
+export type Cut = "silent" | "reset";
+
+/** What a link does to what it delivers. */
+export interface Impairment {
+  /** Added to the delay in each direction. */
+  readonly delay: Millis;
+  /** The share of chunks that are lost and sent again, 0 to 1. */
+  readonly loss: number;
+}
+
+/** A link's target and length. */
+export interface LinkOptions extends OriginAddress {
+  /** One-way delay, for connections that do not come by the short way. */
+  readonly oneWay: Millis;
+  /** Whether a refused connection is answered with 521, not reset. Failover must know that nothing has arrived. */
+  readonly reportsRefusal?: boolean;
+}
+
+/** Listens to what the caller of a new connection sends, before TLS is added. */
+export type Tap = (sent: Readable) => void;
+
+interface Connection {
+  readonly near: Socket;
+  readonly oneWay: Millis;
+  /** Absent until the connection to the far end is made, which waits while the link is cut. */
+  far?: Socket;
+  readonly outward: DelayStream;
+  readonly homeward: DelayStream;
+}
+
+/** Answers with the status by which the platform reports a failed connection (origin/failure.ts). */
+function reportFailure({ near }: Connection, status: number): void {
+  const answer = `HTTP/1.1 ${status} No Connection\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`;
+  // The runtime takes an answer that precedes its request for a lost connection.
+  near.once("data", () => near.end(answer)).once("end", () => near.end());
+}
+
+/** One direction of requests between two places; answers return over the same connections. */
+export class Link {
+  tap: Tap | undefined;
+  #options: LinkOptions;
+  readonly #servers: Server[] = [];
+  readonly #connections = new Set<Connection>();
+  #cut: Cut | undefined;
+  #impairment: Impairment | undefined;
+
+  constructor(options: LinkOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Starts listening on 127.0.0.1. Returns the port that leads over this link. The `short` way has the link's faults
+   * but not its length: it is for the edges of emulated data centres, which add their own distances.
+   */
+  async listen(way: "whole" | "short" = "whole"): Promise<number> {
+    const oneWay = way === "whole" ? this.#options.oneWay : millis(0);
+    // Half-open ends are kept: what an end has sent before it closed still has to arrive.
+    const server = createServer({ allowHalfOpen: true, noDelay: true }, (near) => this.#accept(near, oneWay));
+    server.maxConnections = LINK_CONNECTIONS;
+    this.#servers.push(server);
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    return (server.address() as AddressInfo).port;
+  }
+
+  /** Leads new connections to another target, at the same distance. */
+  leadTo(target: Omit<LinkOptions, "oneWay">): void {
+    this.#options = { ...target, oneWay: this.#options.oneWay };
+  }
+
+  /** Cuts the link. Cutting again changes how it is cut. */
+  cut(how: Cut = "silent"): void {
+    this.#cut = how;
+    for (const connection of this.#connections) {
+      if (how === "reset") this.#reset(connection);
+      else {
+        connection.outward.hold();
+        connection.homeward.hold();
+      }
+    }
+  }
+
+  /** Makes the link slower or lossy, for open connections as well. */
+  impair(impairment: Impairment | undefined): void {
+    this.#impairment = impairment;
+    for (const connection of this.#connections) this.#impair(connection);
+  }
+
+  /** Heals the link: bytes in flight arrive, pending connections are made, and it is as fast as before. */
+  heal(): void {
+    this.#cut = undefined;
+    this.impair(undefined);
+    for (const connection of this.#connections) {
+      connection.outward.release();
+      connection.homeward.release();
+      if (connection.far === undefined) this.#callFarEnd(connection);
+    }
+  }
+
+  get state(): "whole" | "impaired" | Cut {
+    return this.#cut ?? (this.#impairment === undefined ? "whole" : "impaired");
+  }
+
+  get connections(): number {
+    return this.#connections.size;
+  }
+
+  /** Closes every connection and stops listening. */
+  async close(): Promise<void> {
+    for (const connection of this.#connections) this.#reset(connection);
+    await Promise.all(this.#servers.splice(0).map((server) => once(server.close(), "close")));
+  }
+
+  #accept(near: Socket, oneWay: Millis): void {
+    if (this.#cut === "reset") {
+      near.resetAndDestroy();
+      return;
+    }
+    const connection: Connection = {
+      near,
+      oneWay,
+      outward: new DelayStream(oneWay),
+      homeward: new DelayStream(oneWay),
+    };
+    this.#connections.add(connection);
+    if (this.#impairment !== undefined) this.#impair(connection);
+    this.#watch(connection, near);
+    if (this.#cut === undefined) this.#callFarEnd(connection);
+    else {
+      connection.outward.hold();
+      connection.homeward.hold();
+    }
+  }
+
+  #impair({ oneWay, outward, homeward }: Connection): void {
+    const { delay = 0, loss = 0 } = this.#impairment ?? {};
+    for (const way of [outward, homeward]) way.impair(millis(oneWay + delay), loss);
+  }
+
+  #callFarEnd(connection: Connection): void {
+    const { host, port, tls } = this.#options;
+    const far = connect({ host, port, allowHalfOpen: true, noDelay: true });
+    connection.far = far;
+    if (tls === undefined && this.#options.reportsRefusal) {
+      const report = ({ code }: NodeJS.ErrnoException): void =>
+        code === "ECONNREFUSED" ? reportFailure(connection, 521) : this.#reset(connection);
+      far.on("error", report).once("connect", () => this.#join(connection, far.off("error", report)));
+      return;
+    }
+    if (tls === undefined) {
+      this.#join(connection, far);
+      return;
+    }
+    const secure = connectTls({ ...tls, host, socket: far });
+    const report = ({ code = "", message }: NodeJS.ErrnoException): void => {
+      const { kind } = connectionFault(code, message);
+      const unreachable = code === "ENOTFOUND" ? 530 : code === "ECONNREFUSED" ? 521 : 523;
+      const status = secure.authorizationError ? 526 : kind === "tls" ? 525 : unreachable;
+      reportFailure(connection, status);
+    };
+    secure.setTimeout(LINK_HANDSHAKE_MILLIS, () => secure.destroy(new Error("no handshake in time")));
+    secure.on("error", report).once("secureConnect", () => {
+      this.#join(connection, secure.off("error", report).setTimeout(0));
+    });
+  }
+
+  #join(connection: Connection, far: Socket): void {
+    let isBroken = false;
+    // A reset travels behind the bytes that were sent before it, which may be an early answer to an upload.
+    const onBroken = (): void => {
+      if (isBroken) return;
+      isBroken = true;
+      if (far.bytesRead === 0 || connection.homeward.writableEnded) this.#reset(connection);
+      else connection.homeward.end();
+    };
+    this.#watch(connection, readOnAfterFailedWrite(far), onBroken);
+    connection.near.pipe(connection.outward);
+    this.tap?.(connection.near);
+    connection.outward.pipe(far, { end: false });
+    // A caller that closes has given up: workerd never closes one direction only. The far end is reset, because
+    // workerd, as a server, would treat a close as the end of the request and continue the work.
+    connection.outward.on("end", () => this.#reset(connection));
+    far.pipe(connection.homeward).pipe(connection.near, { end: false });
+    connection.homeward.on("end", () => {
+      if (isBroken) connection.near.write("", () => this.#reset(connection));
+      else connection.near.end();
+    });
+  }
+
+  /** `pipe` ends each direction separately. The connection is closed when both ends are, or if one breaks. */
+  #watch(connection: Connection, end: Socket, onBroken = () => this.#reset(connection)): void {
+    end.on("error", onBroken);
+    end.on("close", () => {
+      const { near, far } = connection;
+      if (!end.readableEnded || far === undefined) onBroken();
+      else if (near.closed && far.closed) this.#connections.delete(connection);
+    });
+  }
+
+  #reset(connection: Connection): void {
+    // A reset, not a plain close: workerd notices only the former while it waits for an answer.
+    connection.near.resetAndDestroy();
+    connection.far?.resetAndDestroy();
+    connection.outward.destroy();
+    connection.homeward.destroy();
+    this.#connections.delete(connection);
+  }
+}

@@ -1,0 +1,59 @@
+// The ways from the regions to the origins. A way is one binding, with a link from each region. A run that follows its
+// files has spare ways, so that a new or moved origin needs no restart. Invariant: a way that has led to an origin never
+// leads elsewhere, because the runtime keeps its connections.
+
+import { isDeepStrictEqual } from "node:util";
+import type { Coordinates, RegionId } from "../../../config/runtime/world/regions.ts";
+import { originBinding } from "../../../config/schema/origin-binding.ts";
+import { originGroup } from "../../../config/schema/origin-group.ts";
+import type { Config } from "../../../config/schema/schema.ts";
+import { emulatedOrigin } from "../prepare/emulated-origin.ts";
+import type { Link, LinkOptions } from "./link.node.ts";
+import { originAddress } from "./origin-address.node.ts";
+
+interface OriginEnd {
+  readonly name: string;
+  readonly target: Omit<LinkOptions, "oneWay">;
+}
+
+export interface OriginWay {
+  readonly binding: `ORIGIN_${string}`;
+  readonly place: Coordinates;
+  readonly links: Map<RegionId, Link>;
+  /** Absent while the way is spare. */
+  end?: OriginEnd;
+}
+
+function endsOf(config: Config): { readonly end: OriginEnd; readonly place: Coordinates }[] {
+  const sites = Object.keys(config.origins).map((name) => originGroup(name, config));
+  return Object.entries(config.origins).map(([name, origin]) => {
+    const reportsRefusal = sites.some((origins) => origins.length > 1 && origins.includes(name));
+    const target = { ...originAddress(origin), reportsRefusal };
+    return { end: { name, target }, place: emulatedOrigin(config, origin).place };
+  });
+}
+
+/** A way to each origin, still without links. The spare ones are divided among the places of these origins. */
+export function planWays(config: Config, spares: number): OriginWay[] {
+  const used = endsOf(config).map((way) => ({ ...way, binding: originBinding(way.end.name), links: new Map() }));
+  // The binding of an origin has no small letters.
+  const spare = Array.from({ length: spares }, (_, index): OriginWay => {
+    const { place } = used[index % used.length] as OriginWay;
+    return { binding: `ORIGIN_spare_${index}`, place, links: new Map() };
+  });
+  return [...used, ...spare];
+}
+
+/** The way to each origin of `config`, by name, taking spare ones as needed. Undefined if none is left at some place. */
+export function takeWays(ways: readonly OriginWay[], config: Config): ReadonlyMap<string, OriginWay> | undefined {
+  const taken = new Map<string, OriginWay>();
+  for (const { end, place } of endsOf(config)) {
+    const there = ways.filter((way) => isDeepStrictEqual(way.place, place));
+    const way = there.find((one) => JSON.stringify(one.end) === JSON.stringify(end)) ?? there.find((one) => !one.end);
+    if (way === undefined) return undefined;
+    way.end = end;
+    for (const link of way.links.values()) link.leadTo(end.target);
+    taken.set(end.name, way);
+  }
+  return taken;
+}

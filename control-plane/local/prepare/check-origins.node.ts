@@ -1,0 +1,59 @@
+// Checks that each origin accepts a connection, with TLS if its URL has https: at a start, and when a client has got an
+// error in place of its answer. It sends no request, since an origin may count or refuse them. A Worker gets little
+// detail about a failure; here the system gives the cause. It never stops a start: an origin may come up later.
+
+import { connect } from "node:net";
+import { connect as connectTls } from "node:tls";
+import type { Config } from "../../../config/schema/schema.ts";
+import { connectionFault } from "../../site/connection-faults.ts";
+import { type OriginAddress, originAddress } from "../link/origin-address.node.ts";
+
+/** How long a start waits for a connection to an origin: beyond this its first clients would give up too. */
+const ORIGIN_CHECK_MILLIS = 3_000;
+/** How long a run waits until it checks the origins again, while clients get errors: two messages a minute. */
+const ORIGIN_RECHECK_MILLIS = 30_000;
+
+/** A sentence for each origin that cannot be reached. */
+export async function checkOrigins(origins: Config["origins"]): Promise<readonly string[]> {
+  const faults = await Promise.all(
+    Object.entries(origins).map(async ([name, { url, host }]) => {
+      const fault = await whyUnreachable(originAddress({ url, host }));
+      return fault === undefined ? [] : [`the origin "${name}" (${url}) cannot be reached: ${fault}`];
+    }),
+  );
+  return faults.flat();
+}
+
+/**
+ * Returns a function to call with the outcome of every request. After a gateway's error (502 to 504) it checks the
+ * origins, at most once in `ORIGIN_RECHECK_MILLIS`, and reports those that cannot be reached.
+ */
+export function recheckOrigins(
+  origins: Config["origins"],
+  report: (text: string) => void,
+): (outcome: { readonly kind: string; readonly status?: number }) => void {
+  let nextAt = 0;
+  return ({ status = 0 }) => {
+    if (status < 502 || status > 504 || performance.now() < nextAt) return;
+    nextAt = performance.now() + ORIGIN_RECHECK_MILLIS;
+    void checkOrigins(origins).then((faults) => faults.forEach(report));
+  };
+}
+
+function whyUnreachable({ host, port, tls }: OriginAddress): Promise<string | undefined> {
+  const isSecure = tls !== undefined;
+  return new Promise((resolve) => {
+    const socket = isSecure ? connectTls({ host, port, ...tls }) : connect({ host, port });
+    const finish = (fault?: string): void => {
+      clearTimeout(late);
+      socket.destroy();
+      resolve(fault);
+    };
+    const late = setTimeout(() => finish("it did not accept the connection in time"), ORIGIN_CHECK_MILLIS);
+    socket.on(isSecure ? "secureConnect" : "connect", () => finish());
+    socket.on("error", (error: NodeJS.ErrnoException) => {
+      const { clause, advice } = connectionFault(error.code ?? "", error.message);
+      finish(advice === undefined ? clause : `${clause}. ${advice}`);
+    });
+  });
+}

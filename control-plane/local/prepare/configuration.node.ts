@@ -1,0 +1,112 @@
+// Reads and validates a configuration file (JSON, or a module that Node runs). Errors are returned as lines that
+// name the field, or the line of the file; nothing starts with an invalid configuration. **Decided: commands load it
+// only when they need it.** Otherwise a typo in it would stop `meridian purge`, which does not.
+
+import { existsSync, realpathSync } from "node:fs";
+import { resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { upgradeSettings } from "../../../config/legacy/settings.ts";
+import { LIMITS } from "../../../config/limits.ts";
+import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
+import type { ConfigError } from "../../../config/schema/schema-errors.ts";
+import { validate } from "../../../config/schema/validate.ts";
+import { settingWarnings } from "../../../config/schema/warnings/warnings.ts";
+import { startedUnlimited, whyTooLarge } from "../../../config/version/size.ts";
+import { importConfiguration, UnreadableSource } from "../../package/import-configuration.node.ts";
+import { moduleFile, PROJECT } from "../../package/locations.node.ts";
+import { repeatedKeys } from "./repeated-keys.node.ts";
+
+/** The configuration used without `--config`. */
+export const DEFAULT_CONFIG: string = PROJECT.configuration;
+
+/** That of the example shop. */
+export const EXAMPLE_CONFIG: string = moduleFile("config/example.config.ts");
+
+/** The project's configuration file, or the example's until there is one. */
+export const ownOrExample = (): string => (existsSync(DEFAULT_CONFIG) ? DEFAULT_CONFIG : EXAMPLE_CONFIG);
+
+/** Why a file cannot be used. */
+export interface Unusable {
+  readonly kind: "unusable";
+  readonly lines: readonly string[];
+}
+
+export type LoadedConfig =
+  /** `input` is the configuration as written, without defaults. `repeated`: notices about keys that come twice. */
+  | {
+      readonly kind: "loaded";
+      readonly config: Config;
+      readonly input: ConfigInput;
+      readonly repeated: readonly string[];
+    }
+  | Unusable;
+
+/** What the file at this absolute path contains, not yet validated. Every command reads through this. Never rejects. */
+export async function readConfiguration(
+  file: string,
+): Promise<{ readonly kind: "read"; readonly content: unknown; readonly repeated: readonly string[] } | Unusable> {
+  const sources = new Set<string>();
+  try {
+    // Node names modules by their real paths.
+    sources.add(realpathSync(file));
+    const { default: content } = await importConfiguration(file, sources);
+    if (content !== undefined) return { kind: "read", content, repeated: await repeatedKeys(sources) };
+    return unusable(`${file} has no default export: add export default defineConfig({ ... })`);
+  } catch (error) {
+    return unusable(whyUnreadable(file, sources, error as Error));
+  }
+}
+
+/** Loads the file at `path`. Never rejects. */
+export async function loadConfiguration(path: string): Promise<LoadedConfig> {
+  const file = resolve(path);
+  const read = await readConfiguration(file);
+  if (read.kind === "unusable") return read;
+  const result = validate(read.content);
+  if (result.kind === "invalid") return invalidFile(file, result.errors);
+  const { config } = result;
+  const tooLarge = startedUnlimited(config) ? undefined : whyTooLarge(config);
+  if (tooLarge !== undefined) return unusable(`${file} is too large: ${tooLarge}`);
+  return { kind: "loaded", config, input: read.content as ConfigInput, repeated: read.repeated };
+}
+
+/** What the user should change in a configuration that loads: forms of earlier releases, and settings without effect. */
+export function noticesOf({ config, input, repeated }: Extract<LoadedConfig, { kind: "loaded" }>): readonly string[] {
+  const tooLarge = whyTooLarge(config);
+  const size = tooLarge === undefined ? [] : [`this configuration cannot be applied or rolled back to: ${tooLarge}`];
+  return [...upgradeSettings(input).notices, ...size, ...withoutEffect(config, repeated)];
+}
+
+/** The notices about settings without effect. A generated list repeats one mistake, so only the first are listed. */
+export function withoutEffect(config: Config, repeated: readonly string[]): readonly string[] {
+  const all = [...repeated, ...settingWarnings(config)];
+  const more = all.length - LIMITS.problemErrors;
+  return more > 1 ? [...all.slice(0, LIMITS.problemErrors), `${more} more settings have no effect`] : all;
+}
+
+/** The lines for a file's faults. One mistake in a generated list is a fault of each item, so only the first are listed. */
+export function invalidFile(file: string, errors: readonly ConfigError[]): Unusable {
+  const more = errors.length - LIMITS.problemErrors;
+  return unusable(
+    `${file} is not a valid configuration:`,
+    ...errors.slice(0, LIMITS.problemErrors).map(({ path, detail }) => `  ${path}: ${detail}`),
+    ...(more > 0 ? [`  and ${more} more`] : []),
+  );
+}
+
+/** One line for an error of the import, with the line in the file or in one of its `sources`, which Node names in the stack only. */
+function whyUnreadable(file: string, sources: ReadonlySet<string>, error: Error): string {
+  if (!existsSync(file)) return `There is no file ${file}`;
+  const { message, stack = "" } = error;
+  if (error instanceof UnreadableSource) return message;
+  const places = stack.split("\n").flatMap((frame) =>
+    [file, ...sources].flatMap((source) => {
+      // The stack has a file's path or its URL, in which a space is written as %20.
+      const [, after = ""] = frame.replaceAll(pathToFileURL(source).href, source).split(source);
+      return /^:\d+/.exec(after)?.map((line) => source + line) ?? [];
+    }),
+  );
+  return `${places[0] ?? file} cannot be read: ${message}`;
+}
+
+const unusable = (...lines: readonly string[]): Unusable => ({ kind: "unusable", lines });

@@ -1,0 +1,134 @@
+// The configuration of one run: the user's, with the participating regions and this run's origin addresses. Regions
+// that are not in the user's configuration get the default settings. Pure. Invariant: it never widens what a route
+// allows. A route restricted to regions that do not participate could not be served, so such a run is refused before it
+// starts.
+
+import { joinAliases } from "../../../config/runtime/spelling/host-aliases.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { originSchema } from "../../../config/schema/origin-schema.ts";
+import { type Config, type Origin, type Route, regionSchema } from "../../../config/schema/schema.ts";
+import { DEFAULT_FRONT_DOOR, portPlan } from "./ports.ts";
+
+/** How this run differs from the configuration file. */
+export interface RunSettings {
+  readonly regions: readonly RegionId[];
+  /** The first replaces every origin, and the others are its backups; their places are unknown. */
+  readonly originUrls?: readonly string[];
+  /** The front door's port in this run. */
+  readonly frontDoor: number;
+  /** The example origin's port in this run; its copy has the next one. */
+  readonly exampleOriginPort: number;
+}
+
+/** How a run was made from its configuration file. */
+export interface StartedFrom extends RunSettings {
+  readonly file: string;
+  /** The addresses of the file's origins at the start. */
+  readonly addresses: Readonly<Record<string, string>>;
+}
+
+export function startedFrom({ origins }: Config, settings: RunSettings, file: string): StartedFrom {
+  const addresses = Object.fromEntries(Object.entries(origins).map(([name, { url }]) => [name, url]));
+  return { ...settings, file, addresses };
+}
+
+type Changeable = Pick<Config, "origins" | "routes">;
+
+/** The addresses of the example origin and its copy in configurations, regardless of their ports in a run. */
+const EXAMPLE_ORIGINS = [portPlan(DEFAULT_FRONT_DOOR)].flatMap(({ exampleOrigin, exampleCopy }) =>
+  [exampleOrigin, exampleCopy].map((port) => `http://127.0.0.1:${port}`),
+);
+
+/** Whether an origin of the configuration is the example origin or its copy. */
+export const isExampleOrigin = ({ url }: Origin): boolean => EXAMPLE_ORIGINS.includes(new URL(url).origin);
+
+/** The configuration for a run. */
+export function effectiveConfig(config: Config, settings: RunSettings): Config {
+  return {
+    ...config,
+    aliases: joinAliases(localAliases(settings.frontDoor), config.aliases),
+    regions: Object.fromEntries(
+      settings.regions.map((region) => [region, config.regions[region] ?? regionSchema.parse({})]),
+    ),
+    ...effectiveSettings(config, settings),
+  };
+}
+
+/**
+ * What a file's routes and origins are in a run. With `addresses`, the file may have changed since the start: an origin
+ * with an address that it did not have then keeps the new one, although `--origin` has replaced it.
+ */
+export function effectiveSettings(file: Changeable, settings: RunSettings & Partial<StartedFrom>): Changeable {
+  const takesPart = (region: RegionId): boolean => settings.regions.includes(region);
+  return {
+    origins: originsFor(file, settings, takesPart),
+    routes: file.routes.map((route) => routeFor(route, takesPart)),
+  };
+}
+
+/** All ports of a run, under every name of this machine, are aliases of one site: the front door's. */
+function localAliases(frontDoor: number): Config["aliases"] {
+  const { edges } = portPlan(frontDoor);
+  const ports = [frontDoor, ...Object.values(edges)];
+  // The doors use http, whose URLs omit port 80.
+  const at = (host: string, port: number): string => (port === 80 ? host : `${host}:${port}`);
+  const site = at("127.0.0.1", frontDoor);
+  const hosts = ports.flatMap((port) => [at("127.0.0.1", port), at("localhost", port), at("[::1]", port)]);
+  return Object.fromEntries(hosts.filter((host) => host !== site).map((host) => [host, site]));
+}
+
+function originsFor(
+  { origins }: Changeable,
+  { originUrls, exampleOriginPort, addresses }: RunSettings & Partial<StartedFrom>,
+  takesPart: (region: RegionId) => boolean,
+): Config["origins"] {
+  const inRun = Object.entries(origins).map(([name, { shield, ...rest }]): readonly [string, Origin] => {
+    const shields = (shield === undefined ? [] : [shield].flat()).filter(takesPart);
+    return [name, shields.length > 0 ? { ...rest, shield: shields } : rest];
+  });
+  if (originUrls === undefined) {
+    const urlOf = ({ url }: Origin): string => {
+      const copy = EXAMPLE_ORIGINS.indexOf(new URL(url).origin);
+      return copy < 0 ? url : `http://127.0.0.1:${exampleOriginPort + copy}`;
+    };
+    return Object.fromEntries(inRun.map(([name, origin]) => [name, { ...origin, url: urlOf(origin) }]));
+  }
+  const [url = "", ...others] = originUrls;
+  const unused = (name: string): string => (Object.hasOwn(origins, name) ? unused(`${name}-2`) : name);
+  // Copies of a site know it by the same name.
+  const { host, originHeader } = inRun[0]?.[1] ?? {};
+  const names = { ...(host && { host }), ...(originHeader && { originHeader }) };
+  const added = others.map(
+    (other, index) => [unused(`backup-${index + 1}`), originSchema.parse({ url: other, ...names })] as const,
+  );
+  const backups = added.map(([name]) => name);
+  const replaced = inRun.map(([name, whole]): readonly [string, Origin] => {
+    if (addresses !== undefined && addresses[name] !== whole.url) return [name, whole];
+    // Without `shadow`: that origin is replaced, too, and the site would get the copies of its own requests.
+    const { place: _place, balance: _balance, sticky: _sticky, shadow: _shadow, ...origin } = whole;
+    return [name, { ...origin, url, backups }];
+  });
+  return Object.fromEntries([...replaced, ...added]);
+}
+
+function routeFor(route: Route, takesPart: (region: RegionId) => boolean): Route {
+  const prefer = Object.entries(route.prefer)
+    .map(([key, regions]) => [key, regions.filter(takesPart)] as const)
+    .filter(([, regions]) => regions.length > 0);
+  const resident = route.residency?.filter(takesPart);
+  return {
+    ...route,
+    prefer: Object.fromEntries(prefer),
+    ...(resident !== undefined && resident.length > 0 ? { residency: resident } : {}),
+  };
+}
+
+/** An error for each route that none of `regions` may serve. A run with any must not start. */
+export const unservableRoutes = (config: Config, regions: readonly RegionId[]): string[] =>
+  config.routes.flatMap(({ name, residency }) =>
+    residency === undefined || residency.some((region) => regions.includes(region))
+      ? []
+      : [
+          `route "${name}" is restricted to ${residency.join(" ")}: at least one of them must be in the run (--regions)`,
+        ],
+  );

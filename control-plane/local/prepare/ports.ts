@@ -1,0 +1,36 @@
+// The ports of a local run. All are at fixed offsets from the front door's, so that several runs can coexist and a
+// region keeps its port when others are left out.
+
+import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
+
+/** The default port of the front door. */
+export const DEFAULT_FRONT_DOOR = 8787;
+/** The range of front door ports that leaves room for every other port. */
+export const FRONT_DOOR_RANGE = { least: 1025, most: 65_535 - 14 - REGION_IDS.length } as const;
+
+/**
+ * A test's run takes one of these blocks of ports. They are as many as fit into the range of the ports between regions, in
+ * which a run's offset follows from its front door. So runs in different blocks never want the same port.
+ */
+export const TEST_BLOCKS = { first: 12_001, ports: 40, count: 100 } as const;
+
+export interface PortPlan {
+  readonly frontDoor: number;
+  readonly control: number;
+  readonly exampleOrigin: number;
+  /** The second copy of the example origin. */
+  readonly exampleCopy: number;
+  readonly edges: Readonly<Record<RegionId, number>>;
+}
+
+/** The ports that belong to a front door. */
+export const portPlan = (frontDoor: number): PortPlan => ({
+  frontDoor,
+  control: frontDoor - 1,
+  exampleOrigin: frontDoor + 12,
+  exampleCopy: frontDoor + 13,
+  edges: Object.fromEntries(REGION_IDS.map((region, index) => [region, frontDoor + 14 + index])) as Record<
+    RegionId,
+    number
+  >,
+});

@@ -1,0 +1,48 @@
+// Chooses how many and which regions to run: all that are configured if memory allows, else those that together cover
+// the most of the world. Regions named by the user are never reduced. Pure: memory is an argument.
+
+import { LIMITS } from "../../../config/limits.ts";
+import { type Bytes, MiB } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
+
+/** A region's process once its cache is full, with the default `memoryMiB`. docs/local.md says what holds it. */
+export const REGION_BYTES = 280 * MiB;
+/** Needed once: the launcher, the example origin, and the runtime's program, which the regions share. */
+const LAUNCHER_BYTES = 450 * MiB;
+/** What is left for the user's other work. */
+const SPARE_BYTES = 256 * MiB;
+
+/** The order of preference: one region per continent first, then second regions of the same continent. */
+const BY_COVERAGE: readonly RegionId[] = [
+  "enam",
+  "weur",
+  "apac",
+  "sam",
+  "oc",
+  "afr",
+  "wnam",
+  "me",
+  "eeur",
+  "apac-se",
+  "apac-ne",
+];
+
+export interface RegionCount {
+  readonly regions: readonly RegionId[];
+  readonly leftOut: readonly RegionId[];
+}
+
+/** Picks from `configured`, in its order, as many regions as fit into `available` memory; at least one. */
+export function regionsThatFit(
+  configured: readonly RegionId[],
+  available: Bytes,
+  memoryMiB: number = LIMITS.memoryMiB.default,
+): RegionCount {
+  const regionBytes = REGION_BYTES + (memoryMiB - LIMITS.memoryMiB.default) * MiB;
+  const room = Math.max(1, Math.floor((available - LAUNCHER_BYTES - SPARE_BYTES) / regionBytes));
+  const kept = new Set(BY_COVERAGE.filter((region) => configured.includes(region)).slice(0, room));
+  return {
+    regions: configured.filter((region) => kept.has(region)),
+    leftOut: configured.filter((region) => !kept.has(region)),
+  };
+}

@@ -1,0 +1,40 @@
+// The name of a local run's routes and origins. An applied version counts for as long as this name stays the same, so
+// it must change with the user's file, and not with the release. Release 35d78f91 named the settings with its defaults
+// filled in. The same defaults are filled in here, so that a version survives an upgrade and the way back.
+
+import { EARLIER_DEFAULTS } from "../../../config/legacy/defaults.ts";
+import { originSchema } from "../../../config/schema/origin-schema.ts";
+import type { ConfigInput } from "../../../config/schema/schema.ts";
+import { validate } from "../../../config/schema/validate.ts";
+import { nameOfCompiled } from "../../../config/version/settings.ts";
+import { effectiveSettings, type RunSettings } from "./effective-config.ts";
+
+const filled = (written: object, defaults: object): object => ({
+  ...defaults,
+  ...Object.fromEntries(Object.entries(written).filter(([, value]) => value !== undefined)),
+});
+
+/** The name for a valid configuration, as it is written, in this run. */
+export function settingsName(written: ConfigInput, run: RunSettings): string {
+  const earlier = validate({
+    ...written,
+    origins: Object.fromEntries(
+      Object.entries(written.origins).map(([name, origin]) => [name, filled(origin, EARLIER_DEFAULTS.origin)]),
+    ),
+    routes: written.routes.map((route) => filled(route, EARLIER_DEFAULTS.route)),
+  });
+  // What needs later defaults never had a name in that release.
+  if (earlier.kind === "invalid") return nameOfCompiled(written);
+  const { origins, routes } = effectiveSettings(earlier.config, run);
+  const backups = Object.entries(origins)
+    .filter(([name]) => !Object.hasOwn(written.origins, name))
+    .map(([name, { url }]) => [name, originSchema.parse({ url, ...EARLIER_DEFAULTS.origin })] as const);
+  return nameOfCompiled({
+    origins: { ...origins, ...Object.fromEntries(backups) },
+    routes: routes.map(withoutLaterDefaults),
+  });
+}
+
+/** The default of a setting that the earlier release lacks must not change the name. */
+const withoutLaterDefaults = <Route extends { readonly edgeLeaseSeconds?: number | undefined }>(route: Route) =>
+  route.edgeLeaseSeconds === 1 ? { ...route, edgeLeaseSeconds: undefined } : route;

@@ -1,0 +1,42 @@
+// A run's routes and origins without the defaults that validation has filled in. A version stores these, so that it
+// gets the defaults of whichever release reads it. Pure. Invariant: validating the result gives the run's settings.
+
+import type { JsonMembers } from "../../../config/legacy/json-members.ts";
+import { upgradeSettings } from "../../../config/legacy/settings.ts";
+import { originSchema } from "../../../config/schema/origin-schema.ts";
+import { type Config, routeSchema } from "../../../config/schema/schema.ts";
+
+/** Origins and routes as they are written. The control API checks them. */
+export interface WrittenSettings {
+  readonly origins: Readonly<Record<string, unknown>>;
+  readonly routes: readonly unknown[];
+}
+
+type Validated = Pick<Config, "origins" | "routes">;
+
+const ORIGIN_DEFAULTS = { ...originSchema.parse({ url: "https://any.example" }), url: undefined };
+const ROUTE_DEFAULTS = { ...routeSchema.parse({ name: "any", origin: "any" }), name: undefined, origin: undefined };
+
+/** The settings of `inRun` that the file has written, or that the run has changed. `validated` is the same file. */
+export function asWritten(inRun: Validated, file: WrittenSettings, validated: Validated): WrittenSettings {
+  const written = upgradeSettings(file).upgraded as WrittenSettings;
+  const origins = Object.entries(inRun.origins).map(
+    ([name, origin]) =>
+      [name, withoutFilled(origin, ORIGIN_DEFAULTS, written.origins[name], validated.origins[name])] as const,
+  );
+  const routes = inRun.routes.map((route) => {
+    const index = validated.routes.findIndex(({ name }) => name === route.name);
+    return withoutFilled(route, ROUTE_DEFAULTS, written.routes[index], validated.routes[index]);
+  });
+  return { origins: Object.fromEntries(origins), routes };
+}
+
+/** One origin or route. The file lacks those that the run has added. */
+function withoutFilled(inRun: object, defaults: object, written: unknown = {}, validated: object = {}): JsonMembers {
+  const members = Object.entries(inRun).map(([name, value]) => {
+    const isIn = (other: object): boolean => JSON.stringify((other as JsonMembers)[name]) === JSON.stringify(value);
+    if (isIn(validated)) return [name, (written as JsonMembers)[name]] as const;
+    return [name, isIn(defaults) ? undefined : value] as const;
+  });
+  return Object.fromEntries(members.filter(([, value]) => value !== undefined));
+}

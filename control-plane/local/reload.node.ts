@@ -1,0 +1,133 @@
+// Changes a run while its doors stay open. Routes and origins change in the running regions, as a version. Everything
+// else restarts the regions, while new requests wait at the doors. Invariant: after a restart that fails, the regions
+// run as they did before it. The caller makes one change at a time.
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
+import { LINKS_PATH, linkKey, RENEW_PATH } from "../../config/runtime/node/reload.ts";
+import type { Config } from "../../config/schema/schema.ts";
+import type { CompiledConfig } from "../../config/version/compiled.ts";
+import { settingsText, withSettings } from "../../config/version/settings.ts";
+import { whyTooLarge } from "../../config/version/size.ts";
+import type { VersionId } from "../../config/version/version.ts";
+import { sendReload } from "./ask-region.node.ts";
+import type { Cluster } from "./cluster.node.ts";
+import {
+  addExampleOrigin,
+  addRegions,
+  joinRegions,
+  type Launched,
+  localSecrets,
+  type Plan,
+  usePlan,
+} from "./launcher.node.ts";
+import { Cables, linkName } from "./link/links.node.ts";
+import { takeWays } from "./link/origin-ways.node.ts";
+import type { LocalRegion } from "./region.node.ts";
+
+/** How long a restart waits for the requests in progress at each door. New ones wait meanwhile. */
+const FINISH_MILLIS = 10_000;
+/** How long a region may take to use a version. One that is cut off follows later. */
+const TAKE_OVER_MILLIS = 5_000;
+
+/** The settings that differ between two plans, and that no version can change. */
+export function fixedChanges(before: Plan, after: Plan): string[] {
+  const of = ({ options: { config, written }, regions }: Plan): Readonly<Record<string, unknown>> => {
+    const { origins: _origins, routes: _routes, ...fixed } = config;
+    // The first region is home, and a local run has its own default for `shelfMiB`.
+    return { ...fixed, regions: [config.regions, regions], shelfMiB: written?.shelfMiB };
+  };
+  const [one, other] = [of(before), of(after)];
+  return Object.keys({ ...one, ...other }).filter((name) => !isDeepStrictEqual(one[name], other[name]));
+}
+
+/** A start tolerates two faults that a version must not have. */
+const canBeVersion = (plan: Plan): boolean =>
+  localSecrets(plan).missing.length === 0 && whyTooLarge(plan.config) === undefined;
+
+/** Prepares the running regions for a version with the plan's routes and origins, if they can use one. */
+export async function prepareVersion(run: Launched, plan: Plan): Promise<"prepared" | "needs-restart"> {
+  const { cluster } = run;
+  const bindings = cluster.listening()[0]?.options.bindings;
+  if (bindings === undefined || fixedChanges(run.plan, plan).length > 0 || !canBeVersion(plan)) return "needs-restart";
+  const { config: compiled } = JSON.parse(bindings.MERIDIAN_CONFIG as string) as CompiledConfig;
+  const hasSecrets = Object.entries(localSecrets(plan).bindings).every(([name, value]) => bindings[name] === value);
+  // A version must not send a secret to a new address.
+  if (!hasSecrets || withSettings(compiled, settingsText(plan.config)).kind === "invalid") return "needs-restart";
+  await startExample(cluster, plan);
+  return linkOrigins(cluster, plan.config);
+}
+
+async function linkOrigins(cluster: Cluster, config: Config): Promise<"prepared" | "needs-restart"> {
+  const ways = takeWays(cluster.ways, config);
+  if (ways === undefined) return "needs-restart";
+  const links = [...ways].flatMap(([name, way]) =>
+    [...way.links].map(([from, link]) => [linkName(from, `origin:${name}`), link] as const),
+  );
+  cluster.cables = new Cables(new Map([...cluster.cables.links, ...links]));
+  const regions = cluster.regions().map(({ region }) => cluster.region(region));
+  const added = Object.entries(config.origins).map(([name, origin]) => [
+    linkKey(name, origin),
+    ways.get(name)?.binding,
+  ]);
+  const before = JSON.parse(regions[0]?.laterBindings.MERIDIAN_LINKED_ORIGINS ?? "{}");
+  const linked = JSON.stringify({ ...before, ...Object.fromEntries(added) });
+  for (const region of regions) region.laterBindings = { MERIDIAN_LINKED_ORIGINS: linked };
+  await Promise.all(cluster.listening().map((region) => send(region, LINKS_PATH, linked)));
+  return "prepared";
+}
+
+const send = ({ options }: LocalRegion, path: string, value?: string): Promise<string | undefined> =>
+  sendReload(options.ports.control, options.bindings.CLUSTER_KEY ?? "", path, value);
+
+/** Has the edges of all regions ask for the version until they use this one. */
+export async function takeOver(cluster: Cluster, version: VersionId): Promise<void> {
+  const deadline = performance.now() + TAKE_OVER_MILLIS;
+  const ask = async (region: LocalRegion): Promise<void> => {
+    while ((await send(region, RENEW_PATH)) !== version && performance.now() < deadline) await sleep(50);
+  };
+  await Promise.all(cluster.listening().map(ask));
+}
+
+/**
+ * Restarts the regions with another plan or script, and calls `beforeOpening` while requests still wait. Rejects if
+ * either fails.
+ */
+export async function restart(
+  run: Launched,
+  next: Pick<Launched, "plan" | "script">,
+  beforeOpening?: () => Promise<void>,
+): Promise<void> {
+  const { cluster, gates } = run;
+  // Under the same name, the version in use stays valid, and so do the cache keys of its routes.
+  const plan = canBeVersion(next.plan) ? { ...next.plan, settingsName: run.plan.settingsName } : next.plan;
+  await startExample(cluster, plan);
+  // In this order, because an origin may purge before it answers.
+  await gates.front.close(FINISH_MILLIS);
+  await gates.control.close(FINISH_MILLIS);
+  try {
+    await replaceRegions(cluster, plan, next.script);
+    await beforeOpening?.();
+    run.script = next.script;
+    usePlan(run, plan);
+  } catch (error) {
+    await replaceRegions(cluster, run.plan, run.script);
+    throw error;
+  } finally {
+    await cluster.record();
+    gates.control.open();
+    gates.front.open();
+  }
+}
+
+async function replaceRegions(cluster: Cluster, plan: Plan, script: string): Promise<void> {
+  await cluster.removeRegions();
+  if (!cluster.isStopping) await addRegions(cluster, plan, script).finally(() => plan.held.release());
+  await cluster.record();
+  if (cluster.isStopping) throw new Error("the run has been stopped");
+  await joinRegions(cluster);
+}
+
+async function startExample(cluster: Cluster, plan: Plan): Promise<void> {
+  if (plan.wantsExample && cluster.origin?.pid === undefined) await addExampleOrigin(cluster, plan);
+}

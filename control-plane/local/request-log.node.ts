@@ -1,0 +1,61 @@
+// Receives the request log of a local run and writes it to a file. When the file is full, it becomes
+// `requests.1.ndjson`, and the one before is deleted.
+
+import { randomUUID } from "node:crypto";
+import { appendFile, rename, stat } from "node:fs/promises";
+import { createServer, type Server } from "node:http";
+import { buffer } from "node:stream/consumers";
+import { promisify } from "node:util";
+import { gunzip } from "node:zlib";
+import { MiB } from "../../config/runtime/units.ts";
+import type { Config } from "../../config/schema/schema.ts";
+import { openOn } from "./door/door.node.ts";
+
+/** The request log's file; with the one before it, twice as much. A batch has half a million characters at most. */
+const REQUEST_LOG_BYTES = 64 * MiB;
+const REQUEST_LOG_BATCH_BYTES = 4 * MiB;
+
+/**
+ * The configuration of a local run, whose request log goes to `file`: the site's own receiver should not get it. The
+ * receiver of the run is added to `servers`.
+ */
+export async function withLocalLog(config: Config, file: string, servers: Server[]): Promise<Config> {
+  const { telemetry } = config;
+  if (telemetry.requestLog === undefined) return config;
+  const { secretHeader: _secret, ...requestLog } = telemetry.requestLog;
+  const { server, url } = await receiveRequestLog(file);
+  servers.push(server);
+  return { ...config, telemetry: { ...telemetry, requestLog: { ...requestLog, to: url } } };
+}
+
+/** Starts the receiver; `url` is where to send batches. Only who knows it can write. */
+async function receiveRequestLog(file: string): Promise<{ readonly server: Server; readonly url: string }> {
+  const path = `/${randomUUID()}`;
+  // One batch after the other, so that no line is written in the middle of another.
+  let writing: Promise<void> = Promise.resolve();
+  const server = createServer(async (request, response) => {
+    if (request.url !== path || request.method !== "POST") return void response.writeHead(404).end();
+    try {
+      const text = await promisify(gunzip)(await buffer(request), {
+        maxOutputLength: REQUEST_LOG_BATCH_BYTES,
+      });
+      writing = writing.catch(() => undefined).then(() => write(file, text));
+      await writing;
+      response.writeHead(204).end();
+    } catch (error) {
+      response.writeHead(500).end((error as Error).message);
+    }
+  });
+  return { server, url: `http://127.0.0.1:${await openOn(server, 0, "request log")}${path}` };
+}
+
+async function write(file: string, text: Buffer): Promise<void> {
+  const size = await stat(file).then(
+    (found) => found.size,
+    () => 0,
+  );
+  if (size > 0 && size + text.length > REQUEST_LOG_BYTES) {
+    await rename(file, file.replace(/(\.ndjson)?$/, ".1$1"));
+  }
+  await appendFile(file, text, { mode: 0o600 });
+}

@@ -1,0 +1,106 @@
+// Validates the small files of the state folder: secrets and the record of a run. Files are truncated by full disks and
+// power failures, and edited by hand. Pure: state-folder.node.ts reads them and moves them aside.
+
+import { parseJson } from "../../../config/runtime/parse-json.ts";
+import { planMigration, type StoredFormat } from "../../../config/runtime/stored/format.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { StartedFrom } from "../prepare/effective-config.ts";
+
+/**
+ * The format of `run.json`, the record of the current run: addresses and processes. It is written before the first
+ * region is started, so that the next start knows the processes of a launcher that was killed during its own.
+ */
+export interface RunRecord {
+  readonly v: 1;
+  readonly launcherPid: number;
+  readonly startedAt: string;
+  readonly frontDoor: string;
+  readonly control: string;
+  /** The way to the origin without the CDN, for measurements. Absent until the run is ready. */
+  readonly direct?: string;
+  /** The origin behind `direct`, if distances are emulated, and the region in which it is assumed for lack of a `place`. */
+  readonly distantOrigin?: { readonly hostname: string; readonly assumedIn?: RegionId };
+  /** The launcher's own endpoint (admin.node.ts), which requires the admin token. Absent until the run is ready. */
+  readonly admin?: string;
+  /** `meridian config` compares the configuration file with that. */
+  readonly startedFrom?: StartedFrom;
+  readonly exampleOrigin?: { readonly url: string; readonly pid: number };
+  readonly regions: Readonly<Partial<Record<RegionId, RegionRecord>>>;
+}
+
+export interface RegionRecord {
+  readonly edge: string;
+  readonly control: string;
+  /** Absent while the region is stopped or still starting. */
+  readonly pid?: number;
+  /** A text that identifies its runtime by the command line. */
+  readonly sign?: string;
+}
+
+/** An `empty` file has nothing to lose; a `damaged` one may. A newer release wrote a `refused` one. */
+export type CheckedFile<Value> =
+  | { readonly kind: "good"; readonly value: Value }
+  | { readonly kind: "empty" }
+  | { readonly kind: "refused"; readonly detail: string }
+  | { readonly kind: "damaged"; readonly detail: string };
+
+const damaged = (detail: string) => ({ kind: "damaged", detail }) as const;
+
+/**
+ * The format of a secret. Generated ones have 43 characters (256 bits). One that a user wrote must be hard to guess
+ * too, and valid in an HTTP field (RFC 6750 section 2.1).
+ */
+const SECRET = /^[\w\-.~+/]{16,512}=*$/;
+
+/** The admin token or the cluster key. */
+export function judgeSecret(text: string): CheckedFile<string> {
+  const secret = text.trim();
+  if (secret === "") return { kind: "empty" };
+  if (SECRET.test(secret)) return { kind: "good", value: secret };
+  return damaged(
+    secret.length < 16 ? `it has ${secret.length} characters and needs 16 or more` : "it has invalid characters",
+  );
+}
+
+/** The record lasts for one run, so it is never migrated. */
+const RUN_FORMAT: StoredFormat<never> = { name: "the record of a run", migrations: [] };
+
+/** The record of a run. */
+export function judgeRun(json: string): CheckedFile<RunRecord> {
+  if (json.replaceAll(/[\s\0]/g, "") === "") return { kind: "empty" };
+  const run = parseJson(json);
+  if (run === undefined) return damaged("it is not valid JSON");
+  const { v } = (run ?? {}) as { readonly v?: unknown };
+  const plan = planMigration(RUN_FORMAT, v);
+  if (plan.kind === "refused" && Number.isInteger(v) && Number(v) > 0) return plan;
+  return isRunRecord(run) ? { kind: "good", value: run } : damaged("it is not a record of a run");
+}
+
+/** Whether every existing member has the right type. Readers check that the members they need exist. */
+function isRunRecord(value: unknown): value is RunRecord {
+  if (typeof value !== "object" || value === null) return false;
+  const { v, launcherPid, startedAt, regions, exampleOrigin, startedFrom, ...rest } = value as Record<string, unknown>;
+  const addresses = [rest.frontDoor, rest.control, rest.direct, rest.admin].filter((address) => address !== undefined);
+  return (
+    (v === undefined || v === 1) &&
+    (launcherPid === undefined || isPid(launcherPid)) &&
+    (startedAt === undefined || (typeof startedAt === "string" && !Number.isNaN(Date.parse(startedAt)))) &&
+    addresses.every((address) => typeof address === "string" && URL.canParse(address)) &&
+    typeof regions === "object" &&
+    regions !== null &&
+    Object.values(regions).every(hasGoodPid) &&
+    (exampleOrigin === undefined || hasGoodPid(exampleOrigin)) &&
+    (startedFrom === undefined || isStart(startedFrom))
+  );
+}
+
+const isStart = (value: unknown): boolean => {
+  const { file, regions, addresses } = (value ?? {}) as Record<string, unknown>;
+  return typeof file === "string" && Array.isArray(regions) && typeof addresses === "object" && addresses !== null;
+};
+
+/** Ids of 0 and below refer to process groups, which an edited record must not kill. */
+const isPid = (pid: unknown): boolean => Number.isInteger(pid) && Number(pid) > 1;
+
+const hasGoodPid = (part: unknown): boolean =>
+  typeof part === "object" && part !== null && (!("pid" in part) || isPid(part.pid));

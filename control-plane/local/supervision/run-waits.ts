@@ -1,0 +1,55 @@
+// Decides how the processes of a run wait for each other (config/runtime/waits.ts), and keeps its regions informed.
+// Invariant: the last message that a region gets has the latest decision.
+
+import type { Waits } from "../../../config/runtime/waits.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
+
+export interface WaitsPorts {
+  /** Set if the regions' script has these waits for good, as in tests. The regions then get no messages. */
+  readonly fixed: Waits | undefined;
+  /** Whether a region is down, or a fault has been caused in a region or a link. */
+  readonly hasFault: () => boolean;
+  /** The regions whose processes can answer. */
+  readonly listening: () => readonly RegionId[];
+  /** Never rejects: a region that is lost meanwhile is informed after its restart. */
+  readonly send: (region: RegionId, waits: Waits) => Promise<void>;
+}
+
+export class RunWaits {
+  readonly #ports: WaitsPorts;
+  /** The last message to each region. The next one is sent after it. */
+  readonly #sent = new Map<RegionId, Promise<void>>();
+  #experiments = 0;
+
+  constructor(ports: WaitsPorts) {
+    this.#ports = ports;
+  }
+
+  get current(): Waits {
+    return this.#ports.fixed ?? (this.#experiments > 0 || this.#ports.hasFault() ? "as-deployed" : "endless");
+  }
+
+  /** Must be called when a region has started, and when a fault has begun or ended. */
+  async announce(): Promise<void> {
+    if (this.#ports.fixed !== undefined) return;
+    const sending = this.#ports.listening().map((region) => {
+      const sent = Promise.resolve(this.#sent.get(region)).then(() => this.#ports.send(region, this.current));
+      this.#sent.set(region, sent);
+      return sent;
+    });
+    await Promise.all(sending);
+  }
+
+  /**
+   * Keeps the timeouts of a deployment until `ended` resolves, and resolves once the regions have them. Otherwise a request
+   * that is under way when a fault begins would wait for its end.
+   */
+  duringExperiment(ended: Promise<unknown>): Promise<void> {
+    this.#experiments += 1;
+    void ended.then(() => {
+      this.#experiments -= 1;
+      return this.announce();
+    });
+    return this.announce();
+  }
+}

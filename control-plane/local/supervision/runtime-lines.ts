@@ -1,0 +1,125 @@
+// Selects and words the runtime's log lines for the user's screen. All lines go to the region's log; the screen gets
+// one line per error, without its stack, and none that is known to be harmless. The same line is not repeated for a
+// while, so that a fault of every request does not bury everything else.
+
+import { type LogDetails, readLogLine } from "../../../config/runtime/log-line.ts";
+import { storageFault } from "../../../config/runtime/storage-fault.ts";
+
+/** Characters of a runtime's error on the screen: two lines of a terminal. The log has all of it. */
+export const SCREEN_LINE_CHARACTERS = 160;
+/** How long a repeated error is not printed, and how many different ones are printed in that time. */
+export const REPEATED_LINE_MILLIS = 60_000;
+export const REPEATED_LINES = 20;
+
+/** A line as the runtime writes it. */
+export interface RuntimeLine {
+  readonly level: string;
+  readonly message: string;
+}
+
+/** Harmless errors of the runtime, each with its reason. */
+const HARMLESS: readonly RegExp[] = [
+  // Killing a process cancels its objects' alarms; they are stored, and run after the next start.
+  /NOSENTRY SQLite alarm handler canceled/,
+  // A client or a peer disconnected, or a region was stopped. The caller notices that itself.
+  /Network connection lost/i,
+  /disconnected: (?:peer disconnected|connection (?:reset|closed)|read end)/i,
+  /(?:ECONNRESET|ECONNREFUSED|EPIPE|Connection reset by peer|Connection refused|Broken pipe)/,
+  // The runtime logs the cause of an internal error in a separate line.
+  /^Uncaught exception: .*\binternal error; reference = /,
+  /NOSENTRY output lock broke/,
+  // Bodies are failed on purpose if their readers disconnect or stall. The runtime, which writes them to the next tier,
+  // reports that as uncaught, since no code of ours holds the promise.
+  /^Uncaught exception: .*\.Error: (?:the origin's body was never read|the reader (?:gave up|of the origin's body paused)|nobody reads this body)/,
+];
+
+/**
+ * The message for an origin that stalled in the middle of a body; undefined for any other line. The runtime writes such
+ * a line for each body that is failed because no more data arrives.
+ */
+export function stallNews({ level, message }: RuntimeLine): string | undefined {
+  if (level !== "error" && level !== "fatal") return undefined;
+  const [, pause] = /^Uncaught exception: .*\.Error: the (?:origin's )?body paused for (\d+) ms/.exec(message) ?? [];
+  if (pause === undefined) return undefined;
+  return `an origin sent nothing for ${Number(pause) / 1000} s in the middle of a body: the response was aborted, and is not stored`;
+}
+
+/** Why a runtime did not start, derived from its output. `folder`: the region's state folder. */
+export function whyNotStarted(written: string, folder: string): string {
+  const fault = storageFault(written);
+  if (fault !== undefined) return `${fault} (${folder})`;
+  const message = /"message":"((?:[^"\\]|\\.)*)"/.exec(written)?.[1];
+  if (message === undefined) return "its runtime exited at once";
+  return (JSON.parse(`"${message}"`) as string).replaceAll("\n", " ");
+}
+
+/**
+ * The message for a storage error, of which the line only has SQLite's code; undefined for any other line. `folder`:
+ * the region's state folder.
+ */
+export function storageNews({ level, message }: RuntimeLine, folder: string): string | undefined {
+  if (level !== "error" && level !== "fatal") return undefined;
+  const fault = /\bSQLITE_/.test(message) ? storageFault(message) : undefined;
+  if (fault === undefined) return undefined;
+  return `it cannot store purges: ${fault} (${folder}). It refuses purges until then, and resumes by itself`;
+}
+
+/** The text to show for a line; undefined if it only goes to the log. */
+export function screenText({ level, message }: RuntimeLine): string | undefined {
+  if (level !== "error" && level !== "fatal") return undefined;
+  if (HARMLESS.some((pattern) => pattern.test(message))) return undefined;
+  const own = readLogLine(message);
+  const text = own === undefined ? message : [own.message, own.error].filter((part) => part !== undefined).join(": ");
+  const first = text.split("\n", 1)[0]?.trim() ?? "";
+  if (first === "") return undefined;
+  return first.length <= SCREEN_LINE_CHARACTERS ? first : `${first.slice(0, SCREEN_LINE_CHARACTERS - 3)}...`;
+}
+
+/** A shard's report about an origin's breaker; undefined for any other line. */
+export function originNews({ message }: RuntimeLine): { readonly origin: string; readonly text: string } | undefined {
+  const { origin, breaker }: LogDetails = readLogLine(message) ?? {};
+  if (typeof origin !== "string" || (breaker !== "opened" && breaker !== "closed")) return undefined;
+  const text =
+    breaker === "closed"
+      ? `the origin "${origin}" answers again`
+      : `the origin "${origin}" fails repeatedly: it gets only occasional requests until it answers`;
+  return { origin, text };
+}
+
+/** Words a warning that another origin answers in place of one that fails; undefined for any other line. */
+export function failoverNews({ message }: RuntimeLine): string | undefined {
+  const { origin, instead }: LogDetails = readLogLine(message) ?? {};
+  if (typeof origin !== "string" || typeof instead !== "string") return undefined;
+  return `the origin "${origin}" fails: "${instead}" answers in its place`;
+}
+
+/**
+ * Words an edge's warning about request fields that an origin varies on but does not receive; undefined for any other
+ * line.
+ */
+export function withheldNews({ message }: RuntimeLine): string | undefined {
+  const { route, varyWithheld: names }: LogDetails = readLogLine(message) ?? {};
+  if (typeof route !== "string" || !Array.isArray(names) || names.length === 0) return undefined;
+  if (names.includes("user-agent") && names.length === 1) {
+    return `route "${route}": its origin varies on User-Agent, but receives the same value for all clients: set key.device, or list it in variantHeaders`;
+  }
+  const listed = names.join(", ");
+  return `route "${route}": its origin varies on ${listed}: such requests are not cached; list them in variantHeaders, set detectVary or a framework`;
+}
+
+/** Remembers recent lines; bounded. */
+export class Repetition {
+  readonly #printedAt = new Map<string, number>();
+
+  /** Whether to print `text` at `now`; then not again for `REPEATED_LINE_MILLIS`. */
+  isNews(text: string, now: number): boolean {
+    for (const [old, at] of this.#printedAt) {
+      if (now - at < REPEATED_LINE_MILLIS) break;
+      this.#printedAt.delete(old);
+    }
+    // With so many different errors, more lines would not help; the log has them all.
+    if (this.#printedAt.has(text) || this.#printedAt.size >= REPEATED_LINES) return false;
+    this.#printedAt.set(text, now);
+    return true;
+  }
+}

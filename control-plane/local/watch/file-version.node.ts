@@ -1,0 +1,114 @@
+// Brings a local run's routes and origins in line with its file, unless an applied version is newer (newer-word.ts).
+// It calls a region's own control port, because the doors are closed during a start and a restart.
+
+import { ENDLESS_MILLIS } from "../../../config/runtime/waits.ts";
+import { SAVED_COMMENT } from "../../../config/version/version.ts";
+import type { ConfigState } from "../../api/rollout/schemas.ts";
+import { ROUTES } from "../../api/routes.ts";
+import { type ApiAnswer, ApiClient } from "../../operations/client.node.ts";
+import { differences } from "../../operations/config-differences.ts";
+import { checkVersion, earlierDefaultsLines } from "../../operations/earlier-defaults.node.ts";
+import { describeFailure } from "../../operations/failure.ts";
+import type { Cluster } from "../cluster.node.ts";
+import type { WrittenSettings } from "../prepare/written-settings.ts";
+import { takeOver } from "../reload.node.ts";
+import { type LastStart, readLastStart, writeLastStart } from "../state/last-start.node.ts";
+import { type AppliedVersion, appliedAfter, holdingAtStart } from "./newer-word.ts";
+
+/** How often a saved file is sent if `config apply` gets in between. */
+const ATTEMPTS = 3;
+/** On a busy machine, a timeout would report a save as refused that then takes effect. */
+const PATIENTLY = { timeoutMillis: ENDLESS_MILLIS };
+/** Settings that a line names. */
+const NAMED_CHANGES = 4;
+
+/** The routes and origins of a file, as the run has them. */
+export interface SavedSettings {
+  readonly settings: WrittenSettings;
+  readonly savedAt: number;
+}
+
+/** The paths of the settings that a save has changed, or why it has changed none. */
+export type SaveOutcome =
+  | { readonly kind: "applied"; readonly paths: readonly string[] }
+  | { readonly kind: "outranked"; readonly text: string };
+
+/** Settings by their paths, for one line. */
+export function changesText(paths: readonly string[]): string {
+  const more = paths.length - NAMED_CHANGES;
+  return `${paths.slice(0, NAMED_CHANGES).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+}
+
+const staysText = ({ id }: AppliedVersion, paths: readonly string[]): string =>
+  `the applied version ${id} stays in force, and differs from the file in ${changesText(paths)}. ` +
+  "To use the file: npx meridian config apply";
+
+function answered<Value>(answer: ApiAnswer<Value>): Value {
+  if (answer.kind === "failed") throw new Error(describeFailure(answer.failure).join(" "));
+  return answer.value;
+}
+
+async function withClient<Value>(cluster: Cluster, use: (client: ApiClient) => Promise<Value>): Promise<Value> {
+  const [region] = cluster.listening();
+  if (region === undefined) throw new Error("no region is running");
+  const client = new ApiClient(`http://127.0.0.1:${region.options.ports.control}`, cluster.token);
+  return use(client).finally(() => client.close());
+}
+
+async function differing(client: ApiClient, id: string, settings: WrittenSettings): Promise<string[]> {
+  return differences(answered(await client.ask(ROUTES.version, { parameters: { id } }, PATIENTLY)), settings).map(
+    ({ path }) => path,
+  );
+}
+
+/** Ends a trial that began before the file was saved. */
+async function withoutOlderTrial(client: ApiClient, savedAt: number): Promise<ConfigState> {
+  const state = answered(await client.ask(ROUTES.config, {}, PATIENTLY));
+  if (state.trial === undefined || appliedAfter(state, state.trial.version, savedAt)) return state;
+  const body = { to: state.version, comment: "the file was saved" };
+  return { ...answered(await client.ask(ROUTES.rollback, { body }, PATIENTLY)), trial: undefined };
+}
+
+const sendFile = (client: ApiClient, settings: WrittenSettings): Promise<ApiAnswer<ConfigState>> =>
+  client.ask(ROUTES.applyVersion, { body: { ...settings, canary: "none", comment: SAVED_COMMENT } }, PATIENTLY);
+
+/** Applies a file that was saved during the run, and waits until the edges use it. Rejects if the API refuses it. */
+export const applySaved = (cluster: Cluster, { settings, savedAt }: SavedSettings): Promise<SaveOutcome> =>
+  withClient(cluster, async (client): Promise<SaveOutcome> => {
+    for (let attempt = 1; ; attempt++) {
+      const state = await withoutOlderTrial(client, savedAt);
+      const id = state.trial?.version ?? state.version;
+      const paths = await differing(client, id, settings);
+      if (paths.length === 0) return { kind: "applied", paths };
+      const newer = appliedAfter(state, id, savedAt);
+      if (newer !== undefined) return { kind: "outranked", text: staysText(newer, paths) };
+      const answer = await sendFile(client, settings);
+      const failure = answer.kind === "failed" ? answer.failure : undefined;
+      if (failure?.kind === "problem" && failure.problem.status === 409 && attempt < ATTEMPTS) continue;
+      await takeOver(cluster, answered(answer).version);
+      return { kind: "applied", paths };
+    }
+  });
+
+/** Decides between the file and an applied version at a start, and returns the notices. Never rejects. */
+export const settleAtStart = (cluster: Cluster, file: SavedSettings, start: LastStart): Promise<readonly string[]> =>
+  withClient(cluster, async (client) => {
+    const state = await withoutOlderTrial(client, file.savedAt);
+    const holding = holdingAtStart(state, file.savedAt, start, readLastStart(cluster.stateFolder));
+    const hasVersions = state.versions.length > 0 && state.trial === undefined;
+    const paths = hasVersions ? await differing(client, holding?.id ?? state.version, file.settings) : [];
+    const notices: string[] = [];
+    if (paths.length > 0 && holding === undefined) {
+      await takeOver(cluster, answered(await sendFile(client, file.settings)).version);
+      notices.push(`the file is newer than version ${state.version}, and replaces it: ${changesText(paths)}`);
+    } else if (paths.length > 0 && holding !== undefined) {
+      const body = { to: holding.id, comment: `${holding.id}, which is newer than the file` };
+      if (holding.id !== state.version)
+        await takeOver(cluster, answered(await client.ask(ROUTES.rollback, { body }, PATIENTLY)).version);
+      notices.push(staysText(holding, paths));
+    }
+    await writeLastStart(cluster.stateFolder, start);
+    if (holding === undefined) return notices;
+    const checked = await checkVersion(client);
+    return [...notices, ...earlierDefaultsLines("failure" in checked ? answered<never>(checked) : checked)];
+  }).catch(({ message }: Error) => [`an applied version may be in force instead of the file: ${message}`]);

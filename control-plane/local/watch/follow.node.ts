@@ -1,0 +1,133 @@
+// Makes a local run follow its files, one change at a time. The configuration and the team's own Worker are independent,
+// so a mistake in one does not hold back the other. Invariant: a save ends with one event, `applied` or `refused`, and
+// after `refused` the last good version serves on.
+
+import { statSync } from "node:fs";
+import { dirname, relative } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
+import { differences } from "../../operations/config-differences.ts";
+import {
+  type Launched,
+  type LaunchOptions,
+  othersOrigins,
+  type Plan,
+  settle,
+  usePlan,
+  writtenInRun,
+} from "../launcher.node.ts";
+import { ownWorkerOf } from "../prepare/bundle.node.ts";
+import { checkOrigins } from "../prepare/check-origins.node.ts";
+import { DEFAULT_CONFIG, EXAMPLE_CONFIG, ownOrExample } from "../prepare/configuration.node.ts";
+import type { WrittenSettings } from "../prepare/written-settings.ts";
+import { fixedChanges, prepareVersion, restart } from "../reload.node.ts";
+import { loadSourceAgain, type UsableSource } from "../sources/config-source.node.ts";
+import { LOOK_MILLIS, type Stamps, stamp, WatchedFiles } from "../sources/stamps.node.ts";
+import { bundleSource, withSourcePlaces } from "../sources/worker-source.node.ts";
+import { applySaved, changesText } from "./file-version.node.ts";
+
+/** The files of a run, as they were when it read them. */
+export interface Followed {
+  readonly configFile: string;
+  readonly config: Stamps;
+  readonly worker: Stamps;
+  /** The options for a configuration that was saved. */
+  readonly optionsFor: (source: UsableSource, file: string, before: Plan) => LaunchOptions;
+}
+
+/** The routes and origins of a plan, as a version has them. */
+export const settingsOf = (plan: Plan): WrittenSettings =>
+  writtenInRun(plan) ?? { origins: plan.config.origins, routes: plan.config.routes };
+
+export class Follower {
+  readonly #run: Launched;
+  readonly #optionsFor: Followed["optionsFor"];
+  readonly #config: WatchedFiles;
+  readonly #worker: WatchedFiles;
+  #file: string;
+
+  constructor(run: Launched, { configFile, config, worker, optionsFor }: Followed) {
+    this.#run = run;
+    this.#file = configFile;
+    this.#optionsFor = optionsFor;
+    this.#config = new WatchedFiles(config);
+    this.#worker = new WatchedFiles(worker);
+  }
+
+  /** Follows the files until the run stops. Never rejects. */
+  async follow(): Promise<void> {
+    while (!this.#run.cluster.isStopping) {
+      await this.#reload(this.#config.look(), (files) => this.#reloadConfig(files));
+      await this.#reload(this.#worker.look(), (files) => this.#reloadWorker(files));
+      await sleep(LOOK_MILLIS);
+    }
+  }
+
+  /** `change` returns what it has changed. */
+  async #reload(files: readonly string[], change: (files: readonly string[]) => Promise<string>): Promise<void> {
+    if (files.length === 0) return;
+    try {
+      this.#say("applied", files, await change(files));
+    } catch (error) {
+      const isServing = this.#run.cluster.listening().length > 0;
+      const result = isServing ? "the last good version serves on" : "no region is running";
+      this.#say("refused", files, `not applied, and ${result}\n${(error as Error).message.trimEnd()}`);
+    }
+  }
+
+  #say(state: "applied" | "restarting" | "refused", files: readonly string[], what: string): void {
+    const names = files.map((file) => relative(dirname(ownWorkerOf(this.#file)), file));
+    if (!this.#run.cluster.isStopping)
+      this.#run.plan.onEvent({ kind: "reload", state, text: `${changesText(names)}: ${what}` });
+  }
+
+  async #reloadConfig(files: readonly string[]): Promise<string> {
+    const run = this.#run;
+    // A file that is moved into place keeps the time at which it was written, but not this one.
+    const savedAt = Math.max(...files.map((file) => statSync(file, { throwIfNoEntry: false })?.ctimeMs ?? Date.now()));
+    const before = run.plan;
+    const plan = settle(this.#optionsFor(await this.#load(), this.#file, before));
+    const notice = (text: string): void => plan.onEvent({ kind: "notice", text });
+    const settings = settingsOf(plan);
+    let paths = differences(settingsOf(before), settings).map(({ path }) => path);
+    const apply = async (): Promise<void> => {
+      const outcome = await applySaved(run.cluster, { settings, savedAt });
+      if (outcome.kind === "outranked") notice(outcome.text);
+      paths = outcome.kind === "outranked" ? [] : [...new Set([...paths, ...outcome.paths])];
+    };
+    if ((await prepareVersion(run, plan)) === "prepared") {
+      await apply();
+      usePlan(run, { ...plan, settingsName: before.settingsName });
+      await run.cluster.record();
+    } else {
+      this.#say("restarting", files, "restarting the regions, while requests wait");
+      await restart(run, { plan, script: run.script }, apply);
+    }
+    if (!isDeepStrictEqual(before.config.origins, plan.config.origins))
+      void checkOrigins(othersOrigins(plan)).then((faults) => faults.forEach(notice));
+    const changed = [...fixedChanges(before, plan), ...paths];
+    return changed.length === 0 ? "no setting has changed" : `changed ${changesText(changed)}`;
+  }
+
+  async #load(): Promise<UsableSource> {
+    // The example serves until `init` has written a configuration.
+    const awaitsOwn = this.#file === EXAMPLE_CONFIG && this.#config.stamps.has(DEFAULT_CONFIG);
+    if (awaitsOwn) this.#file = ownOrExample();
+    const source = await loadSourceAgain(this.#file, this.#config.stamps);
+    if (awaitsOwn) stamp(source.stamps, DEFAULT_CONFIG);
+    this.#config.stamps = source.stamps;
+    if (source.kind === "unusable") throw new Error(source.lines.join("\n"));
+    return source;
+  }
+
+  async #reloadWorker(files: readonly string[]): Promise<string> {
+    const run = this.#run;
+    const script = await bundleSource(this.#file, this.#worker.stamps);
+    if (script === run.script) return "the code has not changed";
+    this.#say("restarting", files, "restarting the regions, while requests wait");
+    await restart(run, { plan: run.plan, script }).catch(async ({ message }: Error) => {
+      throw new Error(await withSourcePlaces(message, this.#file));
+    });
+    return "changed the code";
+  }
+}

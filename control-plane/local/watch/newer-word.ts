@@ -1,0 +1,39 @@
+// Decides whether a local run uses its configuration file or a version that somebody has applied: the newer one holds.
+// Pure. Times are milliseconds since 1970, all by this machine's clock.
+
+import { COMPILED, SAVED_COMMENT } from "../../../config/version/version.ts";
+import type { ConfigState } from "../../api/rollout/schemas.ts";
+
+export type AppliedVersion = ConfigState["versions"][number];
+type History = Pick<ConfigState, "version" | "versions" | "changes">;
+
+interface Start {
+  readonly startedAt: number;
+  readonly startedWith: string;
+}
+
+/** The version with this id, if somebody applied it after the file was saved. */
+export const appliedAfter = (
+  { versions }: History,
+  id: string | undefined,
+  savedAt: number,
+): AppliedVersion | undefined =>
+  versions.find((one) => one.id === id && one.comment !== SAVED_COMMENT && Date.parse(one.at) > savedAt);
+
+/**
+ * The version that holds at a start; undefined if the file does. Only a save since the `last` start counts, because that
+ * start has dealt with earlier ones. So none counts after a release that kept no record: it promised that a version lasts
+ * until the file's routes or origins differ.
+ */
+export function holdingAtStart(
+  state: History,
+  savedAt: number,
+  start: Start,
+  last?: Start,
+): AppliedVersion | undefined {
+  const isSaved = last !== undefined && savedAt > last.startedAt;
+  if (state.version !== COMPILED) return appliedAfter(state, state.version, isSaved ? savedAt : 0);
+  // The hubs void a version when a run starts with other routes, even if it was applied after those were saved.
+  if (!isSaved || last.startedWith !== start.startedWith) return undefined;
+  return appliedAfter(state, state.changes.find(({ isTrial }) => !isTrial)?.version, savedAt);
+}

@@ -1,0 +1,317 @@
+// The Grafana dashboard: its panels, in the order in which somebody with a fault looks at them.
+// `write-dashboard.node.ts` writes it to grafana-dashboard.json. So queries share their parts here, and users import
+// the file without building anything. A test runs every query in a real Prometheus.
+
+import { METRICS, ORIGIN_HEALTH } from "../../config/runtime/metrics/metric-catalogue.ts";
+import { bands, chart, DATA_SOURCE, figure, heading, type PlacelessPanel } from "./panels.ts";
+
+// Queries in PromQL that several panels of the Grafana dashboard have in common.
+
+/** The series of a metric in the regions that are chosen at the top of the dashboard. */
+const chosen = (name: string, ...selectors: readonly string[]): string =>
+  `${name}{${['region=~"$region"', ...selectors].join(",")}}`;
+
+/** How much a counter grows each second. */
+const rate = (name: string, ...selectors: readonly string[]): string =>
+  `rate(${chosen(name, ...selectors)}[$__rate_interval])`;
+
+const requests = (by: string, ...selectors: readonly string[]): string =>
+  `sum ${by}(${rate("meridian_requests_total", ...selectors)})`;
+
+/** Requests that match `part` over those that match `whole`: 0 if only `whole` has any, nothing without requests. */
+const share = (part: string, whole: string, by = ""): string =>
+  `(${requests(by, part)} or 0 * ${requests(by)}) / (${requests(by, whole)} > 0)`;
+
+/** As the recorded series in alerts.yaml and `GET /v1/stats` define them. */
+const hitRatio = (by = ""): string => share('outcome=~"hit|stale|collapsed"', 'outcome!~"bypass|refused"', by);
+const ERROR_RATIO = share('status="5xx",outcome!="refused"', 'outcome!=""');
+
+const timeToFirstByte = (quantile: number, by: string): string =>
+  `histogram_quantile(${quantile}, sum by (${by}) (${rate("meridian_time_to_first_byte_seconds_bucket")}))`;
+
+/** A count that is 0 where nothing matches. */
+const countOf = (expr: string): string => `count(${expr}) or vector(0)`;
+
+const NONE_IS_GOOD = [
+  [null, "green"],
+  [1, "red"],
+] as const;
+
+const FIGURES: readonly PlacelessPanel[] = [
+  figure({
+    title: "Alerts",
+    about: "Alerts that fire now. The band below names them; control-plane/monitoring/ALERTS.md says what to do.",
+    queries: [{ expr: countOf('ALERTS{alertname=~"Meridian.+",alertstate="firing"}'), legend: "alerts" }],
+    unit: "none",
+    steps: NONE_IS_GOOD,
+  }),
+  figure({
+    title: "Regions down",
+    about: "Regions whose hub does not answer, or accepts no purges. The next region serves their clients.",
+    queries: [{ expr: countOf("meridian_region_up == 0"), legend: "regions" }],
+    unit: "none",
+    steps: NONE_IS_GOOD,
+  }),
+  figure({
+    title: "Origins down",
+    about: "Origins that did not answer their latest requests from some region.",
+    queries: [{ expr: countOf("max by (origin) (meridian_origin_health) == 2"), legend: "origins" }],
+    unit: "none",
+    steps: NONE_IS_GOOD,
+  }),
+  figure({
+    title: "Errors",
+    about: "Share of the responses with a status of 5xx, from Meridian or from an origin.",
+    queries: [{ expr: ERROR_RATIO, legend: "errors" }],
+    unit: "percentunit",
+    steps: [
+      [null, "green"],
+      [0.005, "orange"],
+      [0.02, "red"],
+    ],
+  }),
+  figure({
+    title: "Purges in progress",
+    about: METRICS.meridian_purges_incomplete.help,
+    queries: [{ expr: "max(meridian_purges_incomplete)", legend: "purges" }],
+    unit: "none",
+    steps: [[null, "blue"]],
+  }),
+  figure({
+    title: "Requests",
+    about: "Client requests a second.",
+    queries: [{ expr: requests(""), legend: "requests" }],
+    unit: "reqps",
+    steps: [[null, "blue"]],
+  }),
+  figure({
+    title: "Hit ratio",
+    about: "Share of cacheable requests that were served without the origin.",
+    queries: [{ expr: hitRatio(), legend: "hit ratio" }],
+    unit: "percentunit",
+    steps: [[null, "blue"]],
+  }),
+  figure({
+    title: "First byte, 99 %",
+    about: "99 % of the responses begin within this time after the request has reached the edge.",
+    queries: [{ expr: timeToFirstByte(0.99, "le"), legend: "p99" }],
+    unit: "s",
+    steps: [[null, "blue"]],
+  }),
+];
+
+const ALERTS_BAND = bands({
+  title: "Alerts over time",
+  about: "Each alert that fired in this time. Without any, the panel is empty.",
+  queries: [
+    {
+      expr: 'max by (alertname, region, origin) (ALERTS{alertname=~"Meridian.+",alertstate="firing"})',
+      legend: "{{alertname}} {{region}}{{origin}}",
+    },
+  ],
+  width: 24,
+  height: 5,
+  states: [
+    ["quiet", "green"],
+    ["firing", "red"],
+  ],
+});
+
+const CLIENTS: readonly PlacelessPanel[] = [
+  chart({
+    title: "Requests by outcome",
+    about: METRICS.meridian_requests_total.help,
+    queries: [{ expr: requests("by (outcome) "), legend: "{{outcome}}" }],
+    unit: "reqps",
+    width: 12,
+    stacked: true,
+    colours: {
+      hit: "green",
+      partial: "light-green",
+      collapsed: "super-light-green",
+      stale: "yellow",
+      revalidated: "light-blue",
+      miss: "blue",
+      bypass: "purple",
+      refused: "orange",
+      error: "red",
+    },
+  }),
+  chart({
+    title: "Time to first byte, by the tier that answered",
+    about: "Median and 99 %. `edge` and `shard` are hits near the client; `shield` and `origin` include the way there.",
+    queries: [
+      { expr: timeToFirstByte(0.5, "le, tier"), legend: "{{tier}} 50 %" },
+      { expr: timeToFirstByte(0.99, "le, tier"), legend: "{{tier}} 99 %" },
+    ],
+    unit: "s",
+    width: 12,
+  }),
+  chart({
+    title: "Hit ratio by route",
+    about: "`meridian top` says why requests miss the cache.",
+    queries: [{ expr: hitRatio("by (route) "), legend: "{{route}}" }],
+    unit: "percentunit",
+    width: 12,
+  }),
+  chart({
+    title: "Hit ratio by region",
+    about: "A new region, or one that was purged, fills its cache first.",
+    queries: [{ expr: hitRatio("by (region) "), legend: "{{region}}" }],
+    unit: "percentunit",
+    width: 12,
+  }),
+];
+
+const ORIGINS: readonly PlacelessPanel[] = [
+  chart({
+    title: "Requests to origins",
+    about: METRICS.meridian_origin_requests_total.help,
+    queries: [
+      {
+        expr: `sum by (origin, status) (${rate("meridian_origin_requests_total")})`,
+        legend: "{{origin}} {{status}}",
+      },
+    ],
+    unit: "reqps",
+    width: 8,
+  }),
+  chart({
+    title: "Failures of origins",
+    about: "`rejected`: Meridian protected the origin, because it was cut off or had enough to do.",
+    queries: [
+      {
+        expr: `sum by (origin, failure) (${rate("meridian_origin_failures_total")}) > 0`,
+        legend: "{{origin}} {{failure}}",
+      },
+      { expr: `sum by (origin) (${rate("meridian_origin_failovers_total")}) > 0`, legend: "{{origin}} replaced" },
+    ],
+    unit: "reqps",
+    width: 8,
+  }),
+  bands({
+    title: "Health of origins",
+    about: "The worst verdict among the regions that ask an origin, from the requests of their edges and shards.",
+    queries: [{ expr: `max by (origin) (${chosen("meridian_origin_health")})`, legend: "{{origin}}" }],
+    width: 8,
+    height: 8,
+    states: ORIGIN_HEALTH.map((state, index) => [state, ["green", "orange", "red"][index] ?? "red"]),
+  }),
+];
+
+const PURGES: readonly PlacelessPanel[] = [
+  chart({
+    title: "Purged scopes",
+    about: METRICS.meridian_purge_scopes_total.help,
+    queries: [{ expr: `60 * sum by (scope) (${rate("meridian_purge_scopes_total")})`, legend: "{{scope}}" }],
+    unit: "cpm",
+    width: 8,
+    stacked: true,
+  }),
+  chart({
+    title: "Purges on their way",
+    about:
+      "Accepted, but not yet applied in every region; and not yet complete, so that a node may serve an older response.",
+    queries: [
+      { expr: "max(meridian_purges_unapplied)", legend: "not applied" },
+      { expr: "max(meridian_purges_incomplete)", legend: "not complete" },
+    ],
+    unit: "none",
+    width: 8,
+  }),
+  chart({
+    title: "Slowest purge",
+    about: METRICS.meridian_purge_completion_slowest_seconds.help,
+    queries: [{ expr: "max(meridian_purge_completion_slowest_seconds)", legend: "until complete" }],
+    unit: "s",
+    width: 8,
+  }),
+];
+
+const STORAGE: readonly PlacelessPanel[] = [
+  chart({
+    title: "Responses in memory",
+    about: "Bytes of the responses in the memory of each region's shards.",
+    queries: [{ expr: `sum by (region) (${chosen("meridian_shard_bytes")})`, legend: "{{region}}" }],
+    unit: "bytes",
+    width: 8,
+    stacked: true,
+  }),
+  chart({
+    title: "Responses on disk",
+    about: "Bytes of the responses on the disks of each region's shards.",
+    queries: [{ expr: `sum by (region) (${chosen("meridian_shelf_bytes")})`, legend: "{{region}}" }],
+    unit: "bytes",
+    width: 8,
+    stacked: true,
+  }),
+  chart({
+    title: "Outdated responses in checks",
+    about:
+      "Edges compare a small sample of responses with the origin and with complete purges. `meridian top` names the URLs.",
+    queries: [
+      {
+        expr: `60 * sum(${rate("meridian_origin_checks_total", 'compared="different"')})`,
+        legend: "changed at the origin",
+      },
+      { expr: `60 * sum(${rate("meridian_self_checks_total", 'verdict="outdated"')})`, legend: "a purge was ignored" },
+    ],
+    unit: "cpm",
+    width: 8,
+  }),
+];
+
+const PANELS: readonly PlacelessPanel[] = [
+  ...FIGURES,
+  ALERTS_BAND,
+  heading("Clients"),
+  ...CLIENTS,
+  heading("Origins"),
+  ...ORIGINS,
+  heading("Purges"),
+  ...PURGES,
+  heading("Storage"),
+  ...STORAGE,
+];
+
+/** Numbers the panels and places them from left to right. Those of a row have one height, and fill its 24 columns. */
+function placed(panels: readonly PlacelessPanel[]) {
+  let [x, y] = [0, 0];
+  return panels.map(({ width, height, json }, index) => {
+    const gridPos = { x, y, w: width, h: height };
+    x += width;
+    if (x >= 24) [x, y] = [0, y + height];
+    return { id: index + 1, gridPos, ...json };
+  });
+}
+
+/** The dashboard as Grafana imports it. */
+export const grafanaDashboard = () => ({
+  uid: "meridian",
+  title: "Meridian",
+  description: "Generated by `npm run dashboard` from control-plane/monitoring/dashboard.ts.",
+  tags: ["cdn"],
+  schemaVersion: 39,
+  editable: true,
+  graphTooltip: 1,
+  time: { from: "now-1h", to: "now" },
+  refresh: "10s",
+  templating: {
+    list: [
+      { type: "datasource", name: "datasource", label: "Prometheus", query: "prometheus" },
+      {
+        type: "query",
+        name: "region",
+        label: "Region",
+        datasource: DATA_SOURCE,
+        query: { query: "label_values(meridian_region_up, region)", refId: "regions" },
+        refresh: 2,
+        multi: true,
+        includeAll: true,
+        allValue: ".*",
+        current: { text: "All", value: "$__all" },
+      },
+    ],
+  },
+  panels: placed(PANELS),
+});

@@ -1,0 +1,178 @@
+// The control API's client: turns every response into a checked value or a named failure. It never prints, and never
+// throws for a network or server fault. It calls routes by their declarations, so that requests and responses have the
+// routes' types, and responses are checked by the routes' schemas. Unknown fields are accepted, since a newer
+// deployment may add them (nothing is renamed or removed within /v1).
+
+import { lookup } from "node:dns";
+import type { LookupFunction } from "node:net";
+import { Agent, request } from "undici";
+import type { z } from "zod";
+import { upgradeAnswer } from "../../config/legacy/outputs.ts";
+import { parseJson } from "../../config/runtime/parse-json.ts";
+import { readShape } from "../../config/runtime/read-shape.ts";
+import { type AnswerOf, type ApiRoute, type Given, type LineOf, schemaOf } from "../api/route.ts";
+import { problemSchema } from "../api/schemas.ts";
+import type { ServiceToken, ServiceTokenNames } from "../client/cloudflare-access.ts";
+import {
+  type ApiCall,
+  type ApiEndpoint,
+  type CallFailure,
+  callApi,
+  followApi,
+  type ReceivedResponse,
+  type SentRequest,
+} from "../client/transport.web.ts";
+import type { CommandFailure } from "./failure.ts";
+import { CLI_LIMITS } from "./limits.ts";
+
+/** Timeout for connecting to the control API. */
+const CLI_CONNECT_MILLIS = 5_000;
+
+/** The outcome of a request: the answer and its status, or the reason that there is none. */
+export type ApiAnswer<Value> =
+  | { readonly kind: "answer"; readonly value: Value; readonly status: number }
+  | FailedAnswer;
+export interface FailedAnswer {
+  readonly kind: "failed";
+  readonly failure: CommandFailure;
+}
+
+export interface AskOptions<Value> {
+  /** Narrows the route's answers to the one that this call expects. By default all are accepted. */
+  readonly as?: z.ZodType<Value>;
+  /** Timeout for the answer; `CLI_LIMITS.cliTimeoutMillis` by default. */
+  readonly timeoutMillis?: number;
+}
+
+/**
+ * Resolves every name under `localhost` to this machine (RFC 6761 section 6.3), as browsers and curl do and many
+ * systems do not.
+ */
+const lookUp: LookupFunction = (hostname, options, callback) =>
+  lookup(/\.localhost$/i.test(hostname) ? "localhost" : hostname, options, callback);
+
+/** The variables with a service token of Cloudflare Access. It has no options, which other users could read. */
+export const ACCESS_VARIABLES: ServiceTokenNames = {
+  clientId: "MERIDIAN_ACCESS_CLIENT_ID",
+  clientSecret: "MERIDIAN_ACCESS_CLIENT_SECRET",
+};
+
+export class ApiClient {
+  readonly api: string;
+  readonly #endpoint: ApiEndpoint;
+  // The transport has the timeouts for answers.
+  readonly #dispatcher = new Agent({
+    connect: { timeout: CLI_CONNECT_MILLIS, lookup: lookUp },
+    keepAliveTimeout: 1000,
+    headersTimeout: 0,
+    bodyTimeout: 0,
+  });
+
+  /** `api` is scheme, host and port. Without a token or a service token, only public routes answer. */
+  constructor(api: string, token: string | undefined, access?: ServiceToken) {
+    this.api = api;
+    this.#endpoint = { api, token, access: { ...access, names: ACCESS_VARIABLES }, fetch: this.#fetch };
+  }
+
+  /** The address, the credentials and the connections, for a caller that reads the answers itself. */
+  get endpoint(): ApiEndpoint {
+    return this.#endpoint;
+  }
+
+  async ask<R extends ApiRoute, Value extends AnswerOf<R> = AnswerOf<R>>(
+    route: R,
+    given: Given<R>,
+    { as, timeoutMillis = CLI_LIMITS.cliTimeoutMillis }: AskOptions<Value> = {},
+  ): Promise<ApiAnswer<Value>> {
+    const outcome = await callApi(this.#endpoint, callOf(route, given, timeoutMillis));
+    if (outcome.kind !== "answer") return failed(this.#failure(route, outcome));
+    const { status, text } = outcome;
+    const schema = as ?? (schemaOf(route, status) as z.ZodType<Value> | undefined);
+    const value = schema && readAs(schema, upgradeAnswer(route.path, parseJson(text)));
+    if (value === undefined) return failed({ kind: "not-the-api", api: this.api, path: route.path, status });
+    return { kind: "answer", value: value.data, status };
+  }
+
+  /**
+   * Requests a stream of JSON lines and passes each to `onLine` as it arrives, until the stream ends or `onLine`
+   * returns `enough`. `timeoutMillis` bounds the silence between lines. Returns the failure if the stream broke off.
+   */
+  async follow<R extends ApiRoute & { readonly line: z.ZodType }>(
+    route: R,
+    given: Given<R>,
+    timeoutMillis: number,
+    onLine: (line: LineOf<R>) => "more" | "enough",
+  ): Promise<CommandFailure | undefined> {
+    let foreign: CommandFailure | undefined;
+    const failure = await followApi(this.#endpoint, callOf(route, given, timeoutMillis), (lines, status) => {
+      for (const line of lines) {
+        const value = readAs(route.line, line);
+        if (value === undefined) foreign = { kind: "not-the-api", api: this.api, path: route.path, status };
+        if (value === undefined || onLine(value.data as LineOf<R>) === "enough") return "enough";
+      }
+      return "more";
+    });
+    return failure ? this.#failure(route, failure) : foreign;
+  }
+
+  /** Closes the connections, so that the process can end. */
+  close = (): Promise<void> => this.#dispatcher.close();
+
+  /** Not Node's `fetch`, which refuses some ports, adds a browser's fields, and hides the codes of faults. */
+  #fetch = async (url: string, { redirect: _never, ...sent }: SentRequest): Promise<ReceivedResponse> => {
+    const { statusCode, headers, body } = await request(url, {
+      ...sent,
+      // Nothing is decoded here. The doctor's probes also compare this value with what the Worker sees.
+      headers: { ...sent.headers, "accept-encoding": "identity" },
+      dispatcher: this.#dispatcher,
+    });
+    // Leaving before the end aborts the answer, which the stream reports as an error although nothing went wrong.
+    body.on("error", () => undefined);
+    return {
+      status: statusCode,
+      headers: { get: (name) => headers[name]?.toString() ?? null },
+      text: () => body.text(),
+      get body() {
+        return ReadableStream.from(body);
+      },
+    };
+  };
+
+  #failure({ path }: ApiRoute, failure: CallFailure): CommandFailure {
+    const { api, token } = this.#endpoint;
+    if (failure.kind === "unreachable") return { kind: "unreachable", api, ...causeOf(failure.cause) };
+    const { status, json, diversion, retryAfterMillis } = failure;
+    const problem = readAs(problemSchema, json)?.data;
+    if (problem) return { kind: "problem", problem, tokenGiven: token !== undefined, retryAfterMillis };
+    return diversion === undefined ? { kind: "not-the-api", api, path, status } : { kind: "diverted", ...diversion };
+  }
+}
+
+const callOf = <R extends ApiRoute>({ method, path }: R, given: Given<R>, timeoutMillis: number): ApiCall => ({
+  ...given,
+  method: method === "get" ? "GET" : "POST",
+  path,
+  timeoutMillis,
+});
+
+const failed = (failure: CommandFailure): FailedAnswer => ({ kind: "failed", failure });
+
+/** Reads a JSON value by a schema, ignoring unknown members. Undefined if it does not match. */
+export function readAs<Schema extends z.ZodType>(
+  schema: Schema,
+  json: unknown,
+): { data: z.output<Schema> } | undefined {
+  const parsed = readShape(schema, json);
+  if (parsed.success) return { data: parsed.data };
+  // The schemas are strict about today's fields. A field added later is no reason to refuse an answer.
+  const onlyMore = parsed.error.issues.every((issue) => issue.code === "unrecognized_keys");
+  return onlyMore ? { data: json as z.output<Schema> } : undefined;
+}
+
+function causeOf(error: unknown): { readonly code: string; readonly detail: string } {
+  if (!(error instanceof Error)) throw error;
+  if (error.name === "TimeoutError") return { code: "UND_ERR_HEADERS_TIMEOUT", detail: error.message };
+  const code = "code" in error && typeof error.code === "string" ? error.code : error.name;
+  // When all of several addresses refuse, the combined error has no message of its own.
+  return { code, detail: error.message || code };
+}

@@ -1,0 +1,96 @@
+// The differences between two versions' settings, field by field. Routes are compared by name, so that a new first
+// route does not change all others; a changed order is a difference of its own. A field that is missing has its
+// default.
+
+import { LIMITS } from "../../config/limits.ts";
+import { withFramework } from "../../config/schema/frameworks.ts";
+import { originSchema } from "../../config/schema/origin-schema.ts";
+import { routeSchema } from "../../config/schema/schema.ts";
+
+/** One field; `from` or `to` is absent if it is new or gone. */
+export interface Difference {
+  readonly path: string;
+  readonly from?: unknown;
+  readonly to?: unknown;
+}
+
+interface Compared {
+  readonly origins: Readonly<Record<string, unknown>>;
+  readonly routes: readonly unknown[];
+}
+
+export function differences(before: Compared, after: Compared): Difference[] {
+  const [earlier, later] = [before, after].map(named) as [object, object];
+  return [...compare("", earlier, later)];
+}
+
+/** The settings with all defaults, and routes by their names. What is invalid stays as it is written. */
+function named({ origins, routes }: Compared): object {
+  const filled = routes.map((route) => {
+    const read = routeSchema.safeParse(route).data;
+    return read === undefined ? route : withFramework(read);
+  }) as { readonly name?: string }[];
+  const byName = filled.map((route, index) => [route.name ?? `${index}`, route] as const);
+  return {
+    origins: Object.fromEntries(
+      Object.entries(origins).map(([name, origin]) => [name, originSchema.safeParse(origin).data ?? origin]),
+    ),
+    routes: Object.fromEntries(byName),
+    "order of routes": byName.map(([name]) => name).join(", "),
+  };
+}
+
+function* compare(path: string, from: unknown, to: unknown): Iterable<Difference> {
+  if (JSON.stringify(from) === JSON.stringify(to)) return;
+  if (Array.isArray(from) && Array.isArray(to) && Math.max(from.length, to.length) > LIMITS.actionRules) {
+    yield* compareItems(path, from, to);
+    return;
+  }
+  if (!isPlain(from) || !isPlain(to)) {
+    yield { path, from: withoutDefaults(path, from), to: withoutDefaults(path, to) };
+    return;
+  }
+  for (const name of new Set([...Object.keys(from), ...Object.keys(to)])) {
+    yield* compare(path === "" ? name : `${path}.${name}`, from[name], to[name]);
+  }
+}
+
+/** Of a long list: the items that are gone or new, by their positions, and the first of the others that has moved. */
+function* compareItems(path: string, from: readonly unknown[], to: readonly unknown[]): Iterable<Difference> {
+  const [earlier, later] = [itemsOf(from), itemsOf(to)];
+  for (const [key, position] of earlier)
+    if (!later.has(key)) yield { path: `${path}[${position}]`, from: from[position] };
+  for (const [key, position] of later) if (!earlier.has(key)) yield { path: `${path}[${position}]`, to: to[position] };
+  const before = [...earlier].filter(([key]) => later.has(key));
+  const after = [...later].filter(([key]) => earlier.has(key));
+  const moved = before.findIndex(([key], index) => key !== after[index]?.[0]);
+  const [was, is] = [before[moved], after[moved]];
+  if (was !== undefined && is !== undefined) yield { path: `order of ${path}`, from: from[was[1]], to: to[is[1]] };
+}
+
+/** The position of each item, by its text and how often that came before. */
+function itemsOf(list: readonly unknown[]): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>();
+  return new Map(
+    list.map((item, position) => {
+      const text = JSON.stringify(item);
+      counts.set(text, (counts.get(text) ?? 0) + 1);
+      return [`${counts.get(text)} ${text}`, position];
+    }),
+  );
+}
+
+/** A whole route or origin that is new or gone: only the fields that say something about it. */
+function withoutDefaults(path: string, value: unknown): unknown {
+  const [kind, ...names] = path.split(".");
+  if (!isPlain(value) || names.length !== 1) return value;
+  const usual =
+    kind === "routes" ? routeSchema.safeParse({ name: "x", origin: "x" }) : originSchema.safeParse({ url: "http://x" });
+  const defaults = usual.data as Readonly<Record<string, unknown>>;
+  return Object.fromEntries(
+    Object.entries(value).filter(([name, own]) => JSON.stringify(own) !== JSON.stringify(defaults[name])),
+  );
+}
+
+const isPlain = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === "object" && value !== null && !Array.isArray(value);

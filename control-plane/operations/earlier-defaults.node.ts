@@ -1,0 +1,47 @@
+// Finds out whether the version in use has the defaults of an earlier release, and words the notice of `up` and
+// `status`. It only reads: the user decides whether a value was meant.
+
+import { type EarlierDefault, earlierDefaultsIn } from "../../config/legacy/filled-versions.ts";
+import { COMPILED, type VersionId } from "../../config/version/version.ts";
+import { ROUTES } from "../api/routes.ts";
+import type { ApiClient, FailedAnswer } from "./client.node.ts";
+
+/** The version in use, with the earlier defaults that it has. */
+export interface CheckedVersion {
+  readonly version: VersionId;
+  readonly settings: readonly EarlierDefault[];
+}
+
+/** Routes that a line names. A site may have hundreds. */
+const NAMED_ROUTES = 5;
+
+/** Checks the version in use. `known` spares reading it again, because a version never changes. */
+export async function checkVersion(client: ApiClient, known?: CheckedVersion): Promise<CheckedVersion | FailedAnswer> {
+  const state = await client.ask(ROUTES.config, {});
+  if (state.kind === "failed") return state;
+  const { version } = state.value;
+  if (version === known?.version) return known;
+  if (version === COMPILED) return { version, settings: [] };
+  const content = await client.ask(ROUTES.version, { parameters: { id: version } });
+  return content.kind === "failed" ? content : { version, settings: earlierDefaultsIn(content.value) };
+}
+
+/** The notice: what is unsafe, what else differs, and the step. No line if the version has no earlier default. */
+export function earlierDefaultsLines({ version, settings }: CheckedVersion): string[] {
+  if (settings.length === 0) return [];
+  const written = ({ setting, value }: EarlierDefault): string => `${setting}: ${JSON.stringify(value)}`;
+  const unsafe = settings.filter(({ risk }) => risk !== undefined);
+  const others = settings.filter(({ risk }) => risk === undefined);
+  return [
+    `Version ${version} of the configuration was stored with the defaults of an earlier release.`,
+    ...unsafe.map((one) => `Unsafe: ${written(one)} on ${routesText(one.names)}: ${one.risk}.`),
+    ...(others.length === 0 ? [] : [`Outdated: ${others.map(written).join(", ")}.`]),
+    "To get the present defaults, apply your file again: npx meridian config apply --canary none [FILE]",
+  ];
+}
+
+function routesText(names: readonly string[]): string {
+  const more = names.length - NAMED_ROUTES;
+  const listed = names.slice(0, NAMED_ROUTES).join(", ");
+  return `the ${names.length === 1 ? "route" : "routes"} ${listed}${more > 0 ? ` and ${more} more` : ""}`;
+}

@@ -1,0 +1,147 @@
+// Why a command failed, as a closed union, and the message for it: what happened and what to do next. Stable codes are
+// for scripts (`--json`), sentences for people.
+
+import type { z } from "zod";
+import type { problemSchema } from "../api/schemas.ts";
+import type { Diversion } from "../client/cloudflare-access.ts";
+import { furtherFaults } from "../client/error.ts";
+import { connectionFault } from "../site/connection-faults.ts";
+
+export type CommandFailure =
+  /** No answer came. `code` is the system's or the HTTP client's (ECONNREFUSED, UND_ERR_HEADERS_TIMEOUT). */
+  | { readonly kind: "unreachable"; readonly api: string; readonly code: string; readonly detail: string }
+  /** The API answered with a problem. */
+  | {
+      readonly kind: "problem";
+      readonly problem: z.output<typeof problemSchema>;
+      readonly tokenGiven: boolean;
+      readonly retryAfterMillis?: number;
+    }
+  /** The response is not the control API's. */
+  | { readonly kind: "not-the-api"; readonly api: string; readonly path: string; readonly status: number }
+  /** Something in front of the API, such as Cloudflare Access, refused or redirected the request. */
+  | ({ readonly kind: "diverted" } & Diversion)
+  /** A receipt's signature does not verify. */
+  | { readonly kind: "not-signed"; readonly code: "unknown-key" | "forged"; readonly detail: string };
+
+/** Advice if the control API lacks something that this command line knows. */
+export const OLDER_RELEASE =
+  "The CDN may run an older release than this command. Deploy this one, or restart the local run.";
+
+/** What happened and what to do next, one line each, the most important first. `options` are the command's. */
+export function describeFailure(failure: CommandFailure, options: object = {}): string[] {
+  switch (failure.kind) {
+    case "unreachable":
+      return describeUnreachable(failure.api, failure.code, failure.detail);
+    case "not-the-api":
+      return [
+        `${failure.api} is not Meridian's control API: it answered ${failure.status} to ${failure.path}.`,
+        "The control API has an address of its own, which npx meridian up shows (usually http://127.0.0.1:8786). Give it with --api, or omit --api for the local run.",
+      ];
+    case "diverted":
+      return [failure.summary, failure.advice];
+    case "problem":
+      return faultsOfOptions(failure.problem, options) ?? describeProblem(failure);
+    case "not-signed":
+      return [
+        failure.detail,
+        failure.code === "unknown-key"
+          ? "Was it issued by another deployment, or before its cluster key changed? Give that key with --key FILE."
+          : "Do not rely on it: query the deployment with npx meridian purge show.",
+      ];
+  }
+}
+
+/** Whether a failure leaves open that the request arrived. */
+export const maybeSent = (failure: CommandFailure): boolean =>
+  failure.kind === "unreachable" && connectionFault(failure.code, failure.detail).sent === "perhaps";
+
+function describeUnreachable(api: string, code: string, detail: string): string[] {
+  const fault = connectionFault(code, detail);
+  switch (code) {
+    case "ECONNREFUSED":
+      return [
+        `Nothing listens at ${api}.`,
+        "Is Meridian running? Start it with: npx meridian up   (or give its address: --api URL)",
+      ];
+    case "ENOTFOUND":
+    case "EAI_AGAIN":
+      return [`The host of ${api} cannot be found.`, "Check --api and this machine's network."];
+    case "UND_ERR_HEADERS_TIMEOUT":
+    case "UND_ERR_BODY_TIMEOUT":
+    case "UND_ERR_CONNECT_TIMEOUT":
+      return [
+        `${api} did not answer in time.`,
+        "Is its region alive? Try again, or use another region's API with --api URL.",
+      ];
+    default: {
+      const summary = `${api} could not be reached: ${fault.clause}.`;
+      return fault.advice === undefined ? [summary] : [summary, fault.advice];
+    }
+  }
+}
+
+/**
+ * The faults of a refused body or query by the options that the user wrote: `--comment`, not `/comment`. Undefined
+ * unless each fault is in a member that has the name of a given option.
+ */
+function faultsOfOptions(problem: z.output<typeof problemSchema>, options: object): string[] | undefined {
+  const [, parameter, fault = ""] = /^(\w+): (.*)$/.exec(problem.detail) ?? [];
+  const faults = problem.code === "malformed-query" ? [{ pointer: `/${parameter}`, detail: fault }] : problem.errors;
+  const lines = (faults ?? []).flatMap(({ pointer, detail }) => {
+    const [, name, index] = pointer.split("/");
+    const given: unknown = Object.entries(options).find(([option]) => option === name)?.[1];
+    if (name === undefined || given === undefined) return [];
+    const flag = name.replace(/[A-Z]/g, (capital) => `-${capital.toLowerCase()}`);
+    const item = Array.isArray(given) && index !== undefined ? ` ${JSON.stringify(given[Number(index)])}` : "";
+    return `error: --${flag}${item}: ${detail}`;
+  });
+  return lines.length > 0 && lines.length === faults?.length ? lines : undefined;
+}
+
+function describeProblem({ problem, tokenGiven }: Extract<CommandFailure, { kind: "problem" }>): string[] {
+  const summary = `${problem.title}: ${problem.detail}`;
+  if (problem.code === "not-found") return [summary, OLDER_RELEASE];
+  switch (problem.status) {
+    case 401:
+      return [
+        summary,
+        tokenGiven
+          ? "Omit --token and MERIDIAN_TOKEN for the local run: its token is read from .meridian/token. Create another with: npx meridian token create"
+          : "Give a token with --token or MERIDIAN_TOKEN. Locally it is read from .meridian/token, which npx meridian up creates.",
+      ];
+    case 403:
+      return [
+        summary,
+        problem.code === "host-not-allowed"
+          ? "Use a token without this limit, or one for this host. Create one with: npx meridian token create --name NAME --scopes SCOPE,... --hosts HOST,..."
+          : problem.code === "rights-exceeded"
+            ? "Nobody can give or change rights that they lack: use a token with them (--token)."
+            : "Use a token with this scope. Create one with: npx meridian token create --name NAME --scopes SCOPE,...",
+      ];
+    case 429:
+      return [summary, "Wait a moment, and try again."];
+    case 503:
+      return [summary, "It is safe to try again; npx meridian status shows which regions answer."];
+    default:
+      return [summary, ...furtherFaults(problem)];
+  }
+}
+
+/**
+ * A failure for `--json`: `code` is the API's, or `unreachable`, `not-the-api`, `access-refused`, `unknown-key`,
+ * `forged`.
+ */
+export function failureAsJson(failure: CommandFailure): { readonly error: Readonly<Record<string, unknown>> } {
+  switch (failure.kind) {
+    case "problem":
+      return { error: failure.problem };
+    case "not-signed":
+      return { error: { code: failure.code, detail: failure.detail } };
+    case "diverted":
+      return { error: { code: failure.code, detail: describeFailure(failure).join(" ") } };
+    case "unreachable":
+    case "not-the-api":
+      return { error: { code: failure.kind, detail: describeFailure(failure).join(" ") } };
+  }
+}

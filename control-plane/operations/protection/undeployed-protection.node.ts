@@ -1,0 +1,67 @@
+// Compares a version with the deployed configuration, and words the notice of `config`, `status` and `doctor`. It reads
+// both from the control API, because the file on this machine may be neither. A deployment of other routes ends the
+// version, and so the notice. The notice never changes an exit code.
+
+import { COMPILED, SAVED_COMMENT, type VersionId } from "../../../config/version/version.ts";
+import { ROUTES } from "../../api/routes.ts";
+import { type CheckResult, warning } from "../../doctor/check-result.ts";
+import type { ApiClient } from "../client.node.ts";
+import { checkSettings } from "../settings-file.node.ts";
+import { type TightenedRoute, tightenedRoutes } from "./tightened-routes.ts";
+
+/** A version that needs a deployment, or that may need one. */
+export type UndeployedProtection =
+  | { readonly kind: "stricter"; readonly version: VersionId; readonly routes: readonly TightenedRoute[] }
+  | { readonly kind: "not-compared"; readonly version: VersionId };
+
+type CdnKind = "local-run" | "deployment";
+
+/** Routes that the notice names. A site may have hundreds. */
+const NAMED_ROUTES = 10;
+
+/** Compares a version; undefined if the deployed configuration is at least as strict. */
+export async function findUndeployed(client: ApiClient, version: VersionId): Promise<UndeployedProtection | undefined> {
+  if (version === COMPILED) return undefined;
+  const answers = await Promise.all(
+    [version, COMPILED].map((id) => client.ask(ROUTES.version, { parameters: { id } })),
+  );
+  // The file of a local run is what a deployment would have.
+  if (answers[0]?.kind === "answer" && answers[0].value.comment === SAVED_COMMENT) return undefined;
+  const [applied, deployed] = answers.map((answer) =>
+    answer.kind === "answer" ? checkSettings(answer.value) : answer,
+  );
+  if (applied?.kind !== "valid" || deployed?.kind !== "valid") return { kind: "not-compared", version };
+  const routes = tightenedRoutes(applied.config, deployed.config);
+  return routes.length === 0 ? undefined : { kind: "stricter", version, routes };
+}
+
+/** The notice: what was found, why it matters, and the step. */
+export function undeployedLines(found: UndeployedProtection, cdn: CdnKind): string[] {
+  const base = cdn === "deployment" ? "the deployed configuration" : "the configuration that this run started with";
+  const finding =
+    found.kind === "stricter"
+      ? `Version ${found.version} restricts requests that ${base} may let through. ${routesText(found.routes)}.`
+      : `Version ${found.version} could not be compared with ${base}, and may be stricter.`;
+  if (cdn === "local-run")
+    return [finding, "On Cloudflare, that needs npx meridian deploy. Here, restart npx meridian up with these routes."];
+  return [
+    finding,
+    "A data centre that reaches no region may use the deployed rules.",
+    "Check that your file has this version (npx meridian config diff), and deploy it: npx meridian deploy",
+  ];
+}
+
+/** The warning of `doctor` about the version in use. Its other checks report hubs that do not answer. */
+export async function checkProtection(client: ApiClient, cdn: CdnKind): Promise<CheckResult[]> {
+  const state = await client.ask(ROUTES.config, {});
+  const found = state.kind === "answer" ? await findUndeployed(client, state.value.version) : undefined;
+  if (found === undefined) return [];
+  const [detail = "", ...advice] = undeployedLines(found, cdn);
+  return [warning("protection", detail, advice.join("\n"))];
+}
+
+function routesText(routes: readonly TightenedRoute[]): string {
+  const named = routes.slice(0, NAMED_ROUTES).map(({ name, settings }) => `${name} (${settings.join(", ")})`);
+  const more = routes.length - named.length;
+  return `${routes.length === 1 ? "Route" : "Routes"}: ${named.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+}

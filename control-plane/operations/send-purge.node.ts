@@ -1,0 +1,137 @@
+// Sends a purge, or the batches of a long list one after the other. Each has its own idempotency key, so it may be
+// repeated: after a lost connection, when the API's rate allows it again, and to wait for it a second time.
+
+import { setTimeout } from "node:timers/promises";
+import type { z } from "zod";
+import { LIMITS } from "../../config/limits.ts";
+import type { Given } from "../api/route.ts";
+import { ROUTES } from "../api/routes.ts";
+import { dryRunSchema, receiptSchema } from "../api/schemas.ts";
+import { formatCount } from "../cli/text/measures.ts";
+import type { ApiReceipt } from "../cli/text/receipt-text.node.ts";
+import { batchesOf, fieldsOf, keyOfBatch, withoutForeignHosts } from "../lists/batches.ts";
+import type { Listed } from "../lists/read-list.ts";
+import type { ApiAnswer, ApiClient } from "./client.node.ts";
+import { type CommandFailure, maybeSent } from "./failure.ts";
+import { CLI_LIMITS } from "./limits.ts";
+
+/** How often in a row one batch waits for the API's rate. Beyond that, somebody else is using up the token's. */
+const RATE_WAITS = 20;
+/** A purge that waits longer than this for the API's rate says so. */
+const SILENT_WAIT_MILLIS = 5_000;
+
+export type ApiDryRun = z.output<typeof dryRunSchema>;
+
+/** What all batches have in common. */
+export interface PurgeCall extends Given<typeof ROUTES.purge> {
+  readonly client: ApiClient;
+  readonly batches: readonly (readonly Listed[])[];
+  /** A message for a person who waits. */
+  readonly say: (line: string) => void;
+  /** This many scopes have been sent. */
+  readonly onProgress: (scopes: number) => void;
+}
+
+/** The answers to the batches in their order, up to the one that failed. */
+export interface Sent<Value> {
+  readonly answers: readonly { readonly value: Value; readonly status: number }[];
+  readonly failure?: CommandFailure;
+}
+
+/** What is to be purged, before it is divided into batches. */
+export interface PurgeOrder extends Pick<PurgeCall, "client" | "query" | "body" | "say"> {
+  readonly scopes: readonly Listed[];
+  /** The idempotency key. */
+  readonly key: string;
+}
+
+/** Sends an order with `send`. If the token is not for a host that a table merely mentions, it sends the other scopes. */
+export async function sendInBatches<Value>(
+  order: PurgeOrder,
+  send: (call: PurgeCall, key: string) => Promise<Sent<Value>>,
+): Promise<{ readonly call: PurgeCall; readonly sent: Sent<Value> }> {
+  const { scopes, key, say } = order;
+  const batches = batchesOf(scopes);
+  const onProgress = (sent: number): void => {
+    if (batches.length > 1) say(`Sent ${formatCount(sent)} of ${formatCount(scopes.length)} scopes.`);
+  };
+  const call = { ...order, batches, onProgress };
+  const sent = await send(call, key);
+  const { answers, failure } = sent;
+  const own =
+    failure?.kind === "problem" && withoutForeignHosts(scopes, batches[answers.length] ?? [], failure.problem);
+  if (!own) return { call, sent };
+  for (const { detail } of own.warnings) say(`warning: the list, ${detail}`);
+  // Batches that were accepted have used their keys.
+  return sendInBatches({ ...order, scopes: own.scopes, key: answers.length > 0 ? `${key}+` : key }, send);
+}
+
+export const sendDryRun = (call: PurgeCall): Promise<Sent<ApiDryRun>> =>
+  inTurn(call, (batch) => ask(call, { ...fieldsOf(batch), dryRun: true }, dryRunSchema));
+
+/** `timeoutSeconds`: how long to wait for each batch's state; without it, also for edges' long leases. */
+export async function sendPurge(call: PurgeCall, key: string, timeoutSeconds?: number): Promise<Sent<ApiReceipt>> {
+  const { batches, say } = call;
+  const send = (index: number, seconds: number): Promise<ApiAnswer<ApiReceipt>> => {
+    const own = { idempotencyKey: keyOfBatch(key, index, batches.length), timeoutSeconds: seconds };
+    return ask(call, { ...fieldsOf(batches[index] ?? []), ...own }, receiptSchema);
+  };
+  let seconds = timeoutSeconds ?? CLI_LIMITS.purgeWaitSeconds;
+  const sent = await inTurn(call, async (_batch, index) => {
+    const answer = await send(index, seconds);
+    // What one batch has waited for in vain, the others would wait for as well.
+    if (answer.kind === "answer" && answer.status !== 200) seconds = 0;
+    return answer;
+  });
+  const edgesUntil = sent.answers.findLast(({ status, value }) => status !== 200 && value.edgeLeasesUntil)?.value
+    .edgeLeasesUntil;
+  if (edgesUntil === undefined || timeoutSeconds !== undefined || sent.failure !== undefined) return sent;
+  say(`A route sets edgeLeaseSeconds: waiting until the edges' leases expire at ${edgesUntil}.`);
+  const answers = [...sent.answers];
+  for (const [index, { status }] of answers.entries()) {
+    if (status === 200) continue;
+    const later = await send(index, LIMITS.purgeWaitSeconds);
+    // The first receipt stays true if no other arrives.
+    if (later.kind === "failed") break;
+    answers[index] = later;
+    if (later.status !== 200) break;
+  }
+  return { answers };
+}
+
+async function inTurn<Value>(
+  { batches, onProgress }: PurgeCall,
+  send: (batch: readonly Listed[], index: number) => Promise<ApiAnswer<Value>>,
+): Promise<Sent<Value>> {
+  const answers: Sent<Value>["answers"][number][] = [];
+  let scopes = 0;
+  for (const [index, batch] of batches.entries()) {
+    const answer = await send(batch, index);
+    if (answer.kind === "failed") return { answers, failure: answer.failure };
+    answers.push(answer);
+    scopes += batch.length;
+    onProgress(scopes);
+  }
+  return { answers };
+}
+
+/** Waits while the API's rate is used up, and tries once more if no answer came. */
+async function ask<Value extends ApiReceipt | ApiDryRun>(
+  { client, query, body: common, say }: PurgeCall,
+  own: PurgeCall["body"],
+  as: z.ZodType<Value>,
+): Promise<ApiAnswer<Value>> {
+  const timeoutMillis = (own.timeoutSeconds ?? 0) * 1000 + CLI_LIMITS.cliTimeoutMillis;
+  let [isRepeated, waits] = [false, 0];
+  for (;;) {
+    const answer = await client.ask(ROUTES.purge, { query, body: { ...common, ...own } }, { as, timeoutMillis });
+    if (answer.kind === "answer") return answer;
+    const { failure } = answer;
+    const pause = failure.kind === "problem" && failure.problem.status === 429 ? failure.retryAfterMillis : undefined;
+    if (pause && ++waits <= RATE_WAITS) {
+      if (pause > SILENT_WAIT_MILLIS) say(`The token's rate of purges is used up: waiting for ${pause / 1000} s.`);
+      await setTimeout(pause);
+    } else if (maybeSent(failure) && !isRepeated) isRepeated = true;
+    else return answer;
+  }
+}

@@ -1,0 +1,88 @@
+// Reads the part of a configuration that can change at run time, from a configuration file or from JSON.
+
+import { hash } from "node:crypto";
+import { resolve } from "node:path";
+import { isJsonObject } from "../../config/legacy/json-members.ts";
+import { upgradeSettings } from "../../config/legacy/settings.ts";
+import { REGION_IDS } from "../../config/runtime/world/regions.ts";
+import { lostCharacters } from "../../config/schema/lost-characters.ts";
+import { durationSeconds } from "../../config/schema/rules.ts";
+import { type Validation, validate, validateStored } from "../../config/schema/validate.ts";
+import { type FixedSettings, fixedSettings } from "../../config/version/fixed-settings.ts";
+import { invalidFile, readConfiguration, type Unusable, withoutEffect } from "../local/prepare/configuration.node.ts";
+import { effectiveSettings, type StartedFrom } from "../local/prepare/effective-config.ts";
+import { asWritten, type WrittenSettings } from "../local/prepare/written-settings.ts";
+
+export type SettingsFile =
+  /** `fixed`: the other settings that the file decides. One with `regions` is whole, and decides their defaults too. */
+  | {
+      readonly kind: "settings";
+      readonly settings: WrittenSettings;
+      readonly fixed: FixedSettings;
+      readonly notices: readonly string[];
+    }
+  | Unusable;
+
+const ALL_REGIONS = Object.fromEntries(REGION_IDS.map((region) => [region, {}]));
+const ANY_SETTINGS = { origins: { any: { url: "https://any.example" } }, routes: [{ name: "any", origin: "any" }] };
+
+/** What the control API says about a version besides its settings, so that a saved answer can be applied. */
+const ABOUT_A_VERSION = ["id", "at", "by", "comment", "replaces"];
+
+/** Reads a configuration, or a part of one that has origins and routes. Never rejects. */
+export async function readSettingsFile(path: string): Promise<SettingsFile> {
+  const file = resolve(path);
+  const read = await readConfiguration(file);
+  if (read.kind === "unusable") return read;
+  const { origins, routes, ...rest } = isJsonObject(read.content) ? read.content : {};
+  if (!isJsonObject(origins) || !Array.isArray(routes)) {
+    return { kind: "unusable", lines: [`${file} has no origins or no routes`] };
+  }
+  const others = Object.entries(rest).filter(([name]) => !("id" in rest && ABOUT_A_VERSION.includes(name)));
+  const around = validate({ regions: ALL_REGIONS, ...Object.fromEntries(others), ...ANY_SETTINGS });
+  if (around.kind === "invalid") return invalidFile(file, around.errors);
+  const settings = { origins, routes };
+  // The control API of an earlier release would take these.
+  const checked = checkSettings(settings);
+  const lost = checked.kind === "valid" ? lostCharacters(checked.config) : [];
+  if (lost.length > 0) return invalidFile(file, lost);
+  const fixed = Object.entries(await fixedSettings(around.config, (text) => hash("sha256", text)));
+  const decided = fixed.filter(([name]) => "regions" in rest || name in rest);
+  const own = checked.kind === "valid" && { origins: checked.config.origins, routes: checked.config.routes };
+  const notices = [...upgradeSettings(settings).notices, ...withoutEffect({ ...around.config, ...own }, read.repeated)];
+  return { kind: "settings", settings, fixed: Object.fromEntries(decided), notices };
+}
+
+/**
+ * The settings with all defaults, and what is wrong with them. Whether they suit the deployment's regions and retention
+ * is for the control API.
+ */
+export const checkSettings = ({ origins, routes }: WrittenSettings): Validation =>
+  validateStored({ origins, routes, regions: ALL_REGIONS, maxRetentionSeconds: durationSeconds.maxValue });
+
+/** A file's settings that no version can change, by name. Each list is absent if it is empty. */
+export interface Unapplied {
+  /** Those that differ from the running CDN's. */
+  readonly needsDeployment?: readonly string[];
+  /** Those that the CDN's release does not report. */
+  readonly notCompared?: readonly string[];
+}
+
+/** Compares a file's fixed settings with those that the CDN reports, if it does. */
+export function unapplied(file: FixedSettings, running: FixedSettings = {}): Unapplied {
+  const differing = Object.keys(file).filter((name) => file[name] !== running[name]);
+  const needsDeployment = differing.filter((name) => name in running);
+  const notCompared = differing.filter((name) => !(name in running));
+  return { ...(needsDeployment.length > 0 && { needsDeployment }), ...(notCompared.length > 0 && { notCompared }) };
+}
+
+/**
+ * A file's settings as a local run has them, with its ports and without the regions that it leaves out. So
+ * `config diff` shows only what was changed in the file. No default is filled in. Invalid settings stay as they are
+ * written, because the control API explains what is wrong.
+ */
+export function settingsInRun(written: WrittenSettings, run: StartedFrom): WrittenSettings {
+  const checked = checkSettings(written);
+  if (checked.kind === "invalid") return written;
+  return asWritten(effectiveSettings(checked.config, run), written, checked.config);
+}

@@ -1,0 +1,78 @@
+// Imports a configuration file, wherever it is: JSON or a module. Node alone would read a module as CommonJS in many
+// sites' repositories, find no "meridian" outside the project, and refuse the imports without a file extension that
+// bundlers allow. It would also take every file for UTF-8, and replace the bytes that are not.
+
+import { type LoadHookSync, type ResolveHookSync, registerHooks } from "node:module";
+import { extname } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { jsonFault } from "../../config/runtime/json-fault.ts";
+import { readText } from "../../config/runtime/read-text.node.ts";
+import { moduleFile } from "./locations.node.ts";
+
+const ENTRY = pathToFileURL(moduleFile("config/schema.ts")).href;
+
+/** What a configuration that was copied from a clone imports instead of "meridian". */
+const IN_A_CLONE = ["./schema.ts", "./schema/schema.ts"];
+
+const find: ResolveHookSync = (specifier, context, next) => {
+  if (specifier === "meridian") return next(ENTRY, context);
+  try {
+    return next(specifier, context);
+  } catch (error) {
+    if (IN_A_CLONE.includes(specifier)) return next(ENTRY, context);
+    if (!specifier.startsWith(".") || !context.parentURL?.endsWith(".ts")) throw error;
+    return next(specifier.replace(/(?:\.[jt]s)?$/, ".ts"), context);
+  }
+};
+
+/** A file that cannot be read with certainty. The message names the file, the place and the remedy. */
+export class UnreadableSource extends Error {}
+
+const isJson = (file: string): boolean => /\.json$/i.test(file);
+
+/** Whether a file is code or JSON that people edit. Installed packages are read as their authors tested them. */
+export const isOwnSource = (file: string): boolean =>
+  /\.(?:[cm]?[jt]sx?|json)$/i.test(file) && !/[\\/]node_modules[\\/]/.test(file);
+
+/** The text of such a file. Throws `UnreadableSource`. */
+export function sourceOf(file: string): string {
+  const read = readText(file);
+  if (read.kind === "unreadable") throw new UnreadableSource(read.detail);
+  const fault = isJson(file) ? jsonFault(read.text) : undefined;
+  if (fault === undefined) return read.text;
+  throw new UnreadableSource(`${file}, line ${fault.line}, column ${fault.column}: ${fault.detail}`);
+}
+
+const loadInto =
+  (sources: Set<string>): LoadHookSync =>
+  (url, context, next) => {
+    const known = url.endsWith(".ts") ? { ...context, format: "module-typescript" } : context;
+    if (!url.startsWith("file:") || !isOwnSource(fileURLToPath(url))) return next(url, known);
+    sources.add(fileURLToPath(url));
+    const source = sourceOf(fileURLToPath(url));
+    // Without a package's "type", Node tells a module by its syntax, which it cannot see in UTF-16.
+    const isModule = !known.format && url.endsWith(".js") && /^\s*export\s/m.test(source);
+    return { ...next(url, isModule ? { ...known, format: "module" } : known), source };
+  };
+
+/**
+ * The module at this absolute path; JSON is its default export. Rejects with `UnreadableSource`, or with Node's error if
+ * a module cannot be found, parsed or evaluated. `sources` gets the paths of the own files that Node reads for it.
+ */
+export async function importConfiguration(
+  file: string,
+  sources: Set<string> = new Set(),
+): Promise<{ readonly default?: unknown }> {
+  if (isJson(file)) return { default: JSON.parse(sourceOf(file)) };
+  const otherFormat = `${file} cannot be read: a configuration is a module (.ts or .js) or JSON (.json). To write one: npx meridian init`;
+  // Node also runs a module without an extension.
+  if (!/^(?:\.[cm]?[jt]s)?$/i.test(extname(file))) throw new UnreadableSource(otherFormat);
+  const hooks = registerHooks({ resolve: find, load: loadInto(sources) });
+  try {
+    return await import(pathToFileURL(file).href);
+  } catch (error) {
+    throw extname(file) === "" && !(error instanceof UnreadableSource) ? new UnreadableSource(otherFormat) : error;
+  } finally {
+    hooks.deregister();
+  }
+}

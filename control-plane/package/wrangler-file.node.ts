@@ -1,0 +1,100 @@
+// Finds and writes the project's wrangler configuration for Meridian. A site may be a Worker itself. Then Meridian's
+// file gets a folder of its own, because wrangler keeps secrets and state beside the file. A site's own configuration
+// is never changed, and never taken for Meridian's: a deployment would replace the site.
+
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { readText, readTextLeniently } from "../../config/runtime/read-text.node.ts";
+import { IS_CLONE, PROJECT, upwardFrom, withDocumentPaths } from "./locations.node.ts";
+
+/** The compatibility settings of wrangler.toml, so that nothing behaves differently locally. */
+export const COMPATIBILITY = { date: "2026-10-01", flags: ["enable_request_signal"] } as const;
+
+/** In the order in which wrangler looks for them, from the working folder upward. */
+const NAMES = ["wrangler.json", "wrangler.jsonc", "wrangler.toml"];
+const OWN_FOLDER = "meridian-cdn";
+/** Only Meridian's file names this script. */
+const SCRIPT = ".meridian/script/worker.js";
+
+const filesIn = (folder: string): string[] => NAMES.map((name) => join(folder, name)).filter(existsSync);
+
+/** Why wrangler, which knows only UTF-8, would misread one of its files; undefined if it would not, or there is none. */
+export function whyWranglerMisreads(file: string): string | undefined {
+  const read = readText(file);
+  if (read.kind === "unreadable") return read.code === "ENOENT" ? undefined : read.detail;
+  return readFileSync(file).includes(0) ? `${file} is UTF-16, which wrangler cannot read: save it as UTF-8` : undefined;
+}
+
+/** Where Meridian's wrangler configuration is, or would be written. */
+export function wranglerFile(project: string = PROJECT.folder): string {
+  if (IS_CLONE && project === PROJECT.folder) return join(project, "wrangler.toml");
+  const apart = join(project, OWN_FOLDER);
+  const found = [apart, project].flatMap(filesIn).find((file) => readTextLeniently(file).includes(SCRIPT));
+  const usesWrangler = upwardFrom(project).flatMap(filesIn).length > 0 || existsSync(join(project, ".dev.vars"));
+  return found ?? join(usesWrangler ? apart : project, "wrangler.toml");
+}
+
+/** Writes the file unless it exists. Returns its path if it was written. */
+export function addWranglerFile(project: string = PROJECT.folder): string | undefined {
+  const file = wranglerFile(project);
+  if (existsSync(file)) return undefined;
+  mkdirSync(dirname(file), { recursive: true });
+  const text = wranglerText(workerName(project), dirname(file) === project ? "" : "../");
+  writeFileSync(file, withDocumentPaths(text), { flag: "wx" });
+  return file;
+}
+
+/** Each project gets its own name, so that two sites of one account do not replace each other's CDN. */
+function workerName(project: string): string {
+  // With "-staging" it must fit the 63 characters of a DNS label.
+  const words =
+    basename(project)
+      .toLowerCase()
+      .slice(0, 40)
+      .match(/[a-z0-9]+/g) ?? [];
+  return ["meridian", ...words].join("-");
+}
+
+/** Yarn's Plug'n'Play has no node_modules, so npx finds no command there. */
+const RUNNER = process.versions.pnp === undefined ? "npx --no-install" : "yarn run";
+
+/** Environments do not inherit these. */
+const BINDINGS = `secrets.required = ["CLUSTER_KEY", "API_TOKENS"]
+version_metadata.binding = "VERSION"
+durable_objects.code_update_strategy = { mode = "deferred", max_delay = 30 }
+durable_objects.bindings = [
+  { name = "SHARD", class_name = "Shard" },
+  { name = "HUB", class_name = "Hub" },
+  { name = "METER", class_name = "Meter" },
+]`;
+
+/** The settings of a clone's wrangler.toml, which gives their reasons. `up` leads from the file to the project. */
+const wranglerText = (
+  name: string,
+  up: string,
+): string => `# How \`npx meridian deploy\` deploys Meridian: see docs/deploying.md
+
+name = "${name}"
+# workers_dev = false
+# routes = [
+#   { pattern = "www.example.com/*", zone_name = "example.com" },
+#   { pattern = "cdn-control.example.com", custom_domain = true },
+# ]
+
+main = "${up}${SCRIPT}"
+no_bundle = true
+build = { command = "${RUNNER} meridian build", watch_dir = ["${up}${basename(PROJECT.configuration)}", "${up}meridian.worker.ts"] }
+compatibility_date = "${COMPATIBILITY.date}"
+compatibility_flags = ["${COMPATIBILITY.flags.join('", "')}"]
+preview_urls = false
+limits = { cpu_ms = 30_000, subrequests = 100_000 }
+observability = { enabled = true, head_sampling_rate = 1, logs = { enabled = true, head_sampling_rate = 1, invocation_logs = false }, traces = { enabled = false } }
+migrations = [{ tag = "v1", new_sqlite_classes = ["Shard", "Hub", "Meter"] }]
+${BINDINGS}
+
+[env.staging]
+workers_dev = true
+# Never the hosts above: without this line, staging would inherit them.
+routes = []
+${BINDINGS}
+`;

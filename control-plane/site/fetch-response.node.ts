@@ -1,0 +1,113 @@
+// The HTTP client with which `init`, `doctor` and `deploy` request a site. It follows no redirect, and reads a response
+// as a browser would: without the content coding. Time and size are limited, the latter after decoding. A failure is
+// returned, never thrown.
+
+import { createHash } from "node:crypto";
+import { pipeline, type Readable, type Transform } from "node:stream";
+import { createBrotliDecompress, createUnzip, createZstdDecompress } from "node:zlib";
+import { Agent, type Dispatcher } from "undici";
+import { isEventStream } from "../../config/runtime/event-stream.ts";
+import { MiB } from "../../config/runtime/units.ts";
+import { USER_AGENT } from "../../config/runtime/user-agent.ts";
+import { cutAfterFrames } from "../../config/runtime/zstd-frames.ts";
+import { originAddress } from "../local/link/origin-address.node.ts";
+import { CLI_LIMITS } from "../operations/limits.ts";
+import { connectionFault } from "./connection-faults.ts";
+import type { NoResponse, SeenResponse, SiteRequest } from "./response.ts";
+
+/** How much of a body is read, after decoding. */
+export const COMPARED_BYTES = 1 * MiB;
+
+const DECODERS: ReadonlyMap<string, () => Transform> = new Map<string, () => Transform>([
+  ["gzip", createUnzip],
+  ["deflate", createUnzip],
+  ["br", createBrotliDecompress],
+  ["zstd", createZstdDecompress],
+]);
+
+/** How one request differs from the usual. */
+export interface FetchOptions {
+  /** Ends it before `cliTimeoutMillis`. */
+  readonly signal?: AbortSignal;
+  /** The part of the body that arrives within this time is enough. With 0, none is read. */
+  readonly bodyMillis?: number;
+  /** Connects in another way, as through a proxy. It is destroyed afterwards. */
+  readonly dispatcher?: Dispatcher;
+}
+
+/** The response to a request, or why there is none within `cliTimeoutMillis`. */
+export async function fetchResponse(
+  { method = "GET", server, path, fields: sent }: SiteRequest,
+  options: FetchOptions = {},
+): Promise<SeenResponse | NoResponse> {
+  const timeout = AbortSignal.timeout(CLI_LIMITS.cliTimeoutMillis);
+  const signal = options.signal === undefined ? timeout : AbortSignal.any([timeout, options.signal]);
+  const dispatcher =
+    options.dispatcher ?? new Agent({ connect: originAddress({ url: server, host: sent.host }).tls ?? {} });
+  let lateCode = "UND_ERR_HEADERS_TIMEOUT";
+  try {
+    signal.throwIfAborted();
+    const { origin } = new URL(server);
+    const {
+      statusCode: status,
+      headers,
+      body,
+    } = await dispatcher.request({ origin, path, method, headers: { "user-agent": USER_AGENT, ...sent }, signal });
+    lateCode = "UND_ERR_BODY_TIMEOUT";
+    const fields = Object.fromEntries(
+      Object.entries(headers).map(([name, value]) => [name, [value].flat().join(", ")]),
+    );
+    const content = await contentOf(body, fields, options.bodyMillis);
+    return { status, fields, setCookies: [headers["set-cookie"] ?? []].flat(), ...content };
+  } catch (error) {
+    const { code: given = "", message } = error as NodeJS.ErrnoException;
+    const code = timeout.aborted || signal.aborted ? lateCode : given;
+    return { ...connectionFault(code, message), code };
+  } finally {
+    await dispatcher.destroy();
+  }
+}
+
+async function contentOf(
+  body: Readable,
+  fields: SeenResponse["fields"],
+  millis: number | undefined,
+): Promise<Pick<SeenResponse, "body" | "isWhole">> {
+  const type = fields["content-type"] ?? "text/plain";
+  if (millis === 0 || isEventStream(type)) {
+    // A stream of events never ends. Leaving a body raises an error that means nothing.
+    body.on("error", () => undefined).destroy();
+    return { body: "", isWhole: false };
+  }
+  const coding = fields["content-encoding"]?.toLowerCase() ?? "";
+  const decoder = DECODERS.get(coding);
+  const encoded = coding === "zstd" ? cutAfterFrames(body) : body;
+  const chunks: Buffer[] = [];
+  let length = 0;
+  let isLate = false;
+  const leave = (): void => {
+    isLate = true;
+    body.destroy();
+  };
+  const timer = millis === undefined ? undefined : setTimeout(leave, millis);
+  try {
+    // The pipeline's errors are thrown by the loop.
+    for await (const chunk of decoder === undefined ? body : pipeline(encoded, decoder(), () => undefined)) {
+      chunks.push(chunk);
+      length += chunk.length;
+      if (length > COMPARED_BYTES) break;
+    }
+  } catch (error) {
+    if (!isLate) throw error;
+  } finally {
+    clearTimeout(timer);
+  }
+  const content = Buffer.concat(chunks, Math.min(length, COMPARED_BYTES));
+  const isWhole = !isLate && length === content.length;
+  if (/^text\/|json|xml|javascript/i.test(type)) return { body: content.toString(), isWhole };
+  // A longer digest would be masked as a random token.
+  return {
+    body: `${content.length} bytes, digest ${createHash("sha256").update(content).digest("hex").slice(0, 8)}`,
+    isWhole,
+  };
+}

@@ -1,0 +1,70 @@
+// Turns a page into a list of its elements with parse5, which follows the HTML standard as browsers do. So markup in a
+// comment, a script or a text area is no element. A page beyond the limits is judged by its beginning.
+
+import { defaultTreeAdapter, parse, type DefaultTreeAdapterTypes as Tree } from "parse5";
+import { memoizedFor } from "../../config/runtime/memoized.ts";
+import { htmlOf, type SeenResponse } from "./response.ts";
+
+/** Elements of a page that the tools read, and how deeply they may nest: the parser's time grows with their product. */
+const PAGE_ELEMENTS = 50_000;
+const PAGE_DEPTH = 512;
+/** How much of a link's or title's text is kept: enough for a label, and not the whole teaser of an article. */
+const LABEL_CHARACTERS = 80;
+
+/** An element. Names are in lower case, and character references are decoded. */
+export interface PageElement {
+  readonly name: string;
+  readonly attributes: Readonly<Record<string, string | undefined>>;
+  /** For `a` and `title`: the beginning of the text inside, with that of images. */
+  label: string;
+  /** It stands in a `template`, so only a script can show it. */
+  readonly isInert: boolean;
+}
+
+/** The elements of a response in their order; none if it is no page. */
+export const elementsOf: (response: SeenResponse) => readonly PageElement[] = memoizedFor((response: SeenResponse) => {
+  const elements: PageElement[] = [];
+  const read = (parent: Tree.ParentNode, labelled: PageElement | undefined, isInert: boolean): void => {
+    for (const node of parent.childNodes) {
+      if ("value" in node) extend(labelled, node.value);
+      if (!("tagName" in node)) continue;
+      const attributes = Object.fromEntries(node.attrs.map(({ name, value }) => [name, value]));
+      const element = { name: node.tagName, attributes, label: "", isInert };
+      elements.push(element);
+      extend(labelled, attributes.alt ?? "");
+      if ("content" in node) read(node.content, undefined, true);
+      else read(node, element.name === "a" || (element.name === "title" && !labelled) ? element : labelled, isInert);
+    }
+  };
+  const html = htmlOf(response);
+  if (html !== "") read(treeOf(html), undefined, false);
+  return elements;
+});
+
+function extend(element: PageElement | undefined, text: string): void {
+  if (element !== undefined)
+    element.label = `${element.label} ${text}`.replace(/\s+/g, " ").trim().slice(0, LABEL_CHARACTERS);
+}
+
+function treeOf(html: string): Tree.Document {
+  const document = defaultTreeAdapter.createDocument();
+  // Only an exception stops the parser.
+  const enough = new Error("the page is beyond the limits");
+  let [count, depth] = [0, 0];
+  const treeAdapter: typeof defaultTreeAdapter = {
+    ...defaultTreeAdapter,
+    createDocument: () => document,
+    createElement: (...parts) => {
+      if (++count > PAGE_ELEMENTS || depth > PAGE_DEPTH) throw enough;
+      return defaultTreeAdapter.createElement(...parts);
+    },
+    onItemPush: () => void depth++,
+    onItemPop: () => void depth--,
+  };
+  try {
+    parse(html, { treeAdapter, scriptingEnabled: false });
+  } catch (error) {
+    if (error !== enough) throw error;
+  }
+  return document;
+}

@@ -1,0 +1,25 @@
+// Which lifetimes `init` and `doctor` warn of: long ones, on URLs that stay the same when their content changes. An
+// edit, a deletion or a page that becomes private then goes unseen until somebody purges.
+
+import { isImmutable } from "../../edge/http/immutable.ts";
+import { fieldsOf, mediaTypeOf, type SeenResponse } from "./response.ts";
+
+const HOUR_SECONDS = 3600;
+/** Sites choose up to an hour as a delay that they accept. */
+const LONG_SECONDS = 2 * HOUR_SECONDS;
+
+/** A query with a number, or a word that looks like a hash: `?ver=6.4`, `app.3f2a9c1b.js`, `index-BxKqLmNo.js`. */
+const VERSION = /\?.*\d|(?=\w*(?:\d|[A-Z]\w*[A-Z]))\w{8,}|[@/]v?\d+\.\d+\.\d+/;
+
+/** Whether a change would stay unseen for long, if the response for `path` is cached for so many seconds. */
+export function staysOldForLong(path: string, response: SeenResponse, seconds: number): boolean {
+  const { status } = response;
+  if (status !== 200 || seconds < LONG_SECONDS || isImmutable({ status, fields: fieldsOf(response) })) return false;
+  return /html|json|(?<!svg\+)xml/.test(mediaTypeOf(response)) || !VERSION.test(path);
+}
+
+/** A long lifetime in hours or days. */
+export function longTimeText(seconds: number): string {
+  const hours = Math.round(seconds / HOUR_SECONDS);
+  return hours < 48 ? `${hours} hours` : `${Math.round(hours / 24)} days`;
+}

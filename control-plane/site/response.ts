@@ -1,0 +1,87 @@
+// A request of `init`, `doctor` or `deploy` to a site, its response, and what all of them read from one. Headers that
+// decide about caching are read by the cache's own functions, so a tool cannot understand them differently.
+
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
+import { Fields } from "../../edge/http/fields.ts";
+import { parseHttpDate } from "../../edge/http/http-date.ts";
+import { varyOf } from "../../edge/http/vary.ts";
+import { cookiesSetBy } from "../../edge/sharing/guest-cookies.ts";
+import type { ConnectionFault } from "./connection-faults.ts";
+
+/** A GET by default. `server` is the scheme, host and port to connect to. */
+export interface SiteRequest {
+  readonly method?: "GET" | "HEAD";
+  readonly server: string;
+  readonly path: string;
+  readonly fields: Readonly<Record<string, string>>;
+}
+
+/** A response as a tool has read it. */
+export interface SeenResponse {
+  readonly status: number;
+  /** By lower-case name. */
+  readonly fields: Readonly<Record<string, string>>;
+  readonly setCookies: readonly string[];
+  /** Without its content coding: the text, or a digest of other content. */
+  readonly body: string;
+  /** False if only the beginning of the body was read. */
+  readonly isWhole: boolean;
+}
+
+/** Why there is no response. `code` is the system's or TLS's. */
+export type NoResponse = ConnectionFault & { readonly code: string };
+
+/** The headers as the cache's rules take them. */
+export const fieldsOf = ({ fields, setCookies }: SeenResponse): Fields =>
+  Fields.from([
+    ...Object.entries(fields).filter(([name]) => name !== "set-cookie"),
+    ...setCookies.map((line) => ["set-cookie", line] as const),
+  ]);
+
+/** The time in `Date`, or 0. */
+export const sentAt = ({ fields }: SeenResponse): EpochMillis => parseHttpDate(fields.date) ?? epochMillis(0);
+
+/** The names of the cookies that a response sets. That of a cookie which it deletes ends with `=`. */
+export const cookieNamesOf = (response: SeenResponse): readonly string[] =>
+  cookiesSetBy(fieldsOf(response), sentAt(response));
+
+/** The request headers in `Vary`, in lower case; `*` if the response answers no other request. */
+export function variesBy(response: SeenResponse): readonly string[] {
+  const vary = varyOf(fieldsOf(response));
+  return vary.kind === "fields" ? vary.names : ["*"];
+}
+
+/** The media type without parameters, in lower case. */
+export const mediaTypeOf = ({ fields }: SeenResponse): string =>
+  (fields["content-type"] ?? "").replace(/;.*/, "").trim().toLowerCase();
+
+/** The body of a page; empty for any other response. */
+export const htmlOf = (response: SeenResponse): string =>
+  ["text/html", "application/xhtml+xml"].includes(mediaTypeOf(response)) ? response.body : "";
+
+/** The http or https URL that a reference means on the page `base`. */
+export function resolved(reference: string, base: string): URL | undefined {
+  const url = URL.canParse(reference, base) ? new URL(reference, base) : undefined;
+  return url !== undefined && /^https?:$/.test(url.protocol) ? url : undefined;
+}
+
+/** The target of a redirect; undefined for other responses. */
+export function redirectTarget(response: SeenResponse | undefined, base: URL): URL | undefined {
+  if (response === undefined || response.status < 300 || response.status >= 400) return undefined;
+  const { location } = response.fields;
+  return location === undefined ? undefined : resolved(location, base.href);
+}
+
+/** The hosts of all URLs in a text, also of those with the escaped slashes of a script. */
+export const hostsIn = (text: string): string[] =>
+  [...text.matchAll(/\/\\?\/((?:[\w.-]*\w|\[[\d:a-f]+\])(?::\d+)?)/gi)].map(([, host = ""]) => host.toLowerCase());
+
+/** Whether a rate limit or a waiting room has answered, which says nothing about the page. */
+export const isThrottled = ({ status, fields }: SeenResponse): boolean =>
+  status === 429 || (status === 503 && /http_request_denied/.test(fields["proxy-status"] ?? ""));
+
+/** Path and query. */
+export const pathAndQuery = ({ pathname, search }: URL): string => pathname + search;
+
+/** A path without its query. */
+export const pathOnly = (path: string): string => path.replace(/\?.*/, "");

@@ -1,0 +1,64 @@
+// Lets time pass for a whole run for tests, without waiting: every region's clock jumps ahead, and runs on from there.
+// - Everything in the CDN follows: lifetimes and `Age`, purges' waits and settle times, breakers, rate limits, and the
+//   expiry of tokens, JWTs and signed URLs. A region that is down gets the time when it starts. A `clock:` fault adds to it.
+// - The clocks of the test and of its origins stay. A new response is fresh for its whole `max-age`, or from its `Date`
+//   to its `Expires`. But a JWT or signed URL that the test makes afterwards needs an expiry beyond the advance.
+// - It first waits for the fills under way, for ten seconds at most. One that lasts longer has then taken the whole time,
+//   and may time out. A frozen region is waited for until it continues.
+// - From the first advance on, the regions accept each other's signatures at any age (edge/local/advanced-clock.worker.ts).
+
+import { createHmac } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import { inspect } from "node:util";
+import { ADVANCE_PATH, ADVANCED_BINDING } from "../../config/runtime/test-run.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { Cluster } from "../local/cluster.node.ts";
+
+/** How long an advance waits for a moment at which nothing is under way. */
+const QUIET_MILLIS = 10_000;
+const RETRY_MILLIS = 10;
+/** All advances of a run together: a hundred years. Milliseconds that are taken for seconds soon exceed that. */
+const MOST_SECONDS = 100 * 365 * 86_400;
+
+/**
+ * Resolves once `seconds` have passed in every region, which must run edge/local/patient.worker.ts. Rejects, and changes
+ * nothing, if `seconds` is not a number from 0 to a hundred years.
+ */
+export async function advance(cluster: Cluster, seconds: number): Promise<void> {
+  const regions = cluster.regions().map(({ region }) => region);
+  // A region's process reads these at each start.
+  const bindings = regions.map((region): Record<string, string> => cluster.region(region).options.bindings);
+  const advanced = (): number => Number(bindings[0]?.[ADVANCED_BINDING] ?? 0);
+  if (typeof seconds !== "number" || !(seconds >= 0))
+    throw new Error(`advance takes a number of seconds that is not negative, such as 3600, not ${inspect(seconds)}.`);
+  if (advanced() / 1_000 + seconds > MOST_SECONDS)
+    throw new Error(`advance(${seconds}) would put the CDN more than 100 years ahead. It takes seconds.`);
+  const quietUntil = performance.now() + QUIET_MILLIS;
+  // The first round changes no clock. It waits for fills in all regions, and prepares each for peers that are ahead.
+  for (const step of [0, Math.round(seconds * 1_000)]) {
+    const to = `${advanced() + step}`;
+    for (const own of bindings) own[ADVANCED_BINDING] = to;
+    await Promise.all(regions.map((region) => setClock(cluster, region, to, quietUntil)));
+  }
+}
+
+/** Resolves once the region has the time, or is down. One that is starting may have read the earlier time. */
+async function setClock(cluster: Cluster, region: RegionId, to: string, quietUntil: number): Promise<void> {
+  const { ports, bindings } = cluster.region(region).options;
+  const mac = createHmac("sha256", bindings.CLUSTER_KEY ?? "")
+    .update(`${ADVANCE_PATH} ${to}`)
+    .digest("base64url");
+  for (; ; await sleep(RETRY_MILLIS)) {
+    const { state } = cluster.regions().find((status) => status.region === region) ?? {};
+    if (state === "down" || state === "failed") return;
+    if (state === "restarting") continue;
+    const query = new URLSearchParams({ to, when: performance.now() < quietUntil ? "quiet" : "now", mac });
+    const url = `http://127.0.0.1:${ports.control}${ADVANCE_PATH}?${query}`;
+    // Without an answer the process has just ended, and its state is about to show that.
+    const answer = await fetch(url, { method: "POST" }).catch(() => undefined);
+    await answer?.body?.cancel();
+    if (answer === undefined || answer.status === 409) continue;
+    if (answer.ok) return;
+    throw new Error(`region ${region} does not advance its clock (${answer.status}): it needs the script for tests`);
+  }
+}

@@ -1,0 +1,52 @@
+// What Meridian did with a request, from its members of the response's `Cache-Status` (edge/http/cache-status.ts). Those of
+// other caches, such as the origin's own, do not count.
+
+import { listOf } from "../../config/runtime/structured.ts";
+
+export interface CacheReport {
+  /**
+   * `hit`: fresh from the cache. `stale`: from the cache, although expired. `revalidated`: from the cache, after the
+   * origin has confirmed it. `miss`: from the origin. `bypass`: the same, and no cache took part. `none`: Meridian has
+   * made the response itself, as for a redirect rule or an error.
+   */
+  readonly outcome: "hit" | "stale" | "revalidated" | "miss" | "bypass" | "none";
+  /** Where the response came from. Whether the edge or the shard has a hit depends on timing. */
+  readonly tier: "edge" | "shard" | "shield" | "origin" | undefined;
+  /** Why it was no hit, such as `new` or `private` (docs/errors.md). */
+  readonly reason: string | undefined;
+  /** For how long the cached response is still fresh. */
+  readonly ttlSeconds: number | undefined;
+  readonly region: string | undefined;
+}
+
+/** A response's headers, as far as they are read here. */
+interface Readable {
+  get(name: string): string | null;
+}
+
+export function cacheReportOf(headers: Readable): CacheReport {
+  const region = headers.get("meridian-region") ?? undefined;
+  const members = (listOf(headers.get("cache-status") ?? "") ?? []).flatMap(([name, parameters]) => {
+    const tier = (["edge", "shard", "shield"] as const).find((known) => `${name}` === `meridian-${known}`);
+    return tier === undefined ? [] : [{ tier, parameters }];
+  });
+  // The member nearest to the origin comes first, and is where the request has ended.
+  const [last] = members;
+  if (last === undefined) return { outcome: "none", tier: undefined, reason: undefined, ttlSeconds: undefined, region };
+  const { tier, parameters } = last;
+  const [forwarded, detail] = ["fwd", "detail"].map((name) => parameters.get(name)?.toString());
+  const ttlSeconds = members.map((each) => each.parameters.get("ttl")).findLast((ttl) => typeof ttl === "number");
+  const known = { ttlSeconds, region };
+  if (forwarded === undefined) {
+    const isStale = ttlSeconds !== undefined && ttlSeconds < 0;
+    return { outcome: isStale ? "stale" : "hit", tier, reason: isStale ? detail : undefined, ...known };
+  }
+  const isNew = forwarded === "uri-miss" && (detail === undefined || detail === "scout");
+  const reason = isNew ? "new" : (detail ?? forwarded);
+  if (forwarded === "miss") return { outcome: "none", tier: undefined, reason, ...known };
+  if (forwarded === "bypass" || forwarded === "method") return { outcome: "bypass", tier: "origin", reason, ...known };
+  const isConfirmed = parameters.get("fwd-status") === 304 && (forwarded === "stale" || forwarded === "request");
+  return isConfirmed
+    ? { outcome: "revalidated", tier, reason, ...known }
+    : { outcome: "miss", tier: "origin", reason, ...known };
+}

@@ -1,0 +1,329 @@
+// `meridian/test`: the local run inside a team's own tests (docs/cache-tests.md). This file and what it imports run in the
+// test's process, on Node 20 or newer. The CDN itself runs in others (launcher-process.node.ts).
+
+import { type Advice, adviceLines } from "../../config/runtime/advice.ts";
+import { explainCause, generalRemedyOf } from "../../config/runtime/causes.ts";
+import { epochMillis, millis } from "../../config/runtime/units.ts";
+import { MeridianClient } from "../client/client.web.ts";
+import type { Receipt } from "../client/messages.ts";
+import { CookieJar } from "../site/cookie-jar.ts";
+import { checkStatus, isOptions, isUrl, optionsOf, REQUEST_OPTIONS, urlOf, wrongArgument } from "./arguments.node.ts";
+import { type CacheReport, cacheReportOf } from "./cache-report.ts";
+import { LauncherProcess } from "./launcher-process.node.ts";
+import type { CdnOptions, Control, OriginRequest, RunAddresses, RunOptions } from "./messages.ts";
+import { BROWSER_HEADERS, send } from "./send.node.ts";
+import { requestOf, type TestPurge } from "./test-purge.ts";
+
+export type { CacheReport, CdnOptions, Control, OriginRequest, TestPurge };
+
+/** How long a request waits for what earlier ones have started. A test may hold its origin's response on purpose. */
+const BEFORE_REQUEST_MILLIS = 2_000;
+/** How long `cached` and `originRequests` wait for that, before they throw. */
+const SETTLED_MILLIS = 30_000;
+/** Requests after which a cacheable page is a hit: a scout, a fill, three comparisons of a cookie, and the hit. */
+const REQUESTS_UNTIL_HIT = 6;
+
+export interface VisitorOptions {
+  /** Where the visitor is: a country such as "JP", an IP address, or "latitude,longitude". By default at the first region. */
+  readonly from?: string | undefined;
+}
+
+export interface VisitInit extends RequestInit, VisitorOptions {}
+
+export interface CachedInit extends VisitInit {
+  /** The status that the cached response must have. Without it, a cached error such as 404 passes with a warning. */
+  readonly status?: number | undefined;
+}
+
+export interface CdnResponse extends Response {
+  /** What Meridian did with the request. */
+  readonly cache: CacheReport;
+}
+
+/** Sends requests with a browser's headers. `url` is a path, or a URL with the scheme and host that your site sees. */
+export interface Visitor {
+  /** Like `fetch`, but it follows no redirect. */
+  fetch(url: string | URL, init?: VisitInit): Promise<CdnResponse>;
+  /** Requests a page until it is a hit, and returns that response. Throws with the reason and advice if it is not cached. */
+  cached(url: string | URL, init?: CachedInit): Promise<CdnResponse>;
+}
+
+/** A fault that lasts until it is ended. */
+export interface Outage extends AsyncDisposable {
+  /** Resolves once all works again. Further calls do nothing more, and neither does one after the CDN has stopped. */
+  end(): Promise<void>;
+}
+
+/** A point in a test, from `cdn.mark()`. */
+export interface Mark {
+  /** How many requests the origins had received by then. */
+  readonly originRequests: number;
+}
+
+export interface OriginRequestsOptions {
+  /** Leaves out the requests before this mark. */
+  readonly since?: Mark | undefined;
+}
+
+/** A running CDN. Its own requests keep no cookies. */
+export interface Cdn extends Visitor, AsyncDisposable {
+  /** Its address, for a browser or another client. */
+  readonly url: string;
+  /** The control API, as `MeridianClient` takes it. */
+  readonly control: Control;
+  /** A new visitor, who keeps its cookies. */
+  visitor(options?: VisitorOptions): Visitor;
+  /**
+   * Purges, and waits until no old response is left. `urls` and `prefixes` may be paths, which count for every host that
+   * has been requested. While a region is lost, it waits for the others, and the receipt is `partial`.
+   */
+  purge(request: TestPurge): Promise<Receipt>;
+  /** What the origins have received, oldest first, once none is under way. A path without a query matches any query. */
+  originRequests(path?: string | URL, options?: OriginRequestsOptions): Promise<OriginRequest[]>;
+  originRequests(options: OriginRequestsOptions): Promise<OriginRequest[]>;
+  /** This point of the test, for `originRequests`. It first waits for the origins' requests that are under way. */
+  mark(): Promise<Mark>;
+  /** Lets time pass for the CDN and its visitors' cookies, without waiting. The clocks of the test and the site stay. */
+  advance(seconds: number): Promise<void>;
+  /** Begins a fault of `meridian chaos`, such as "origin-down" or "kill:weur". Rejects one that only a timeout reveals. */
+  chaos(fault: string): Promise<Outage>;
+  /** Stops all its processes, and deletes its state. */
+  stop(): Promise<void>;
+}
+
+/** Starts a CDN on free ports, with an empty cache. Rejects with the reason if an option or the configuration is invalid. */
+export async function startCdn(options: CdnOptions = {}): Promise<Cdn> {
+  if (!isOptions(options as unknown))
+    throw wrongArgument("startCdn", 'an object such as { origin: "http://127.0.0.1:3000" }', options);
+  const launcher = await LauncherProcess.start();
+  try {
+    return new RunningCdn(launcher, await launcher.ask({ kind: "start", options: await withSite(launcher, options) }));
+  } catch (error) {
+    await launcher.stop();
+    throw error;
+  }
+}
+
+/** Lets a function in `origin` start the site, and puts the site's address in its place. */
+async function withSite(launcher: LauncherProcess, { origin: given, ...others }: CdnOptions): Promise<RunOptions> {
+  // A message would drop a function, and turn a promise into an empty object.
+  const { config = "" } = others;
+  if (config !== null && typeof config !== "string" && !isOptions(config))
+    throw wrongArgument("startCdn", "a file's path or an object as defineConfig takes it in config", config);
+  const origin =
+    typeof given === "function" ? await given(await launcher.ask({ kind: "reserve", options: others })) : given;
+  if (origin === undefined) return others;
+  if (typeof origin === "string" || isUrl(origin)) return { ...others, origin: String(origin) };
+  const right = 'an address such as "http://127.0.0.1:3000" in origin, or a function that returns one';
+  throw wrongArgument("startCdn", right, origin);
+}
+
+/** A cached error is mostly a misspelled path. Without `expected` it only warns, because a test may be about that error. */
+async function withStatus(url: string | URL, hit: CdnResponse, expected: number | undefined): Promise<CdnResponse> {
+  const { status } = hit;
+  if (expected === undefined && status >= 400) {
+    const advice = `Check the path. Give { status: 200 } to fail on this, or { status: ${status} } if you expect it.`;
+    console.warn(`meridian/test: ${url} is cached, but with status ${status}. ${advice}`);
+  }
+  if (expected === undefined || status === expected) return hit;
+  await hit.body?.cancel();
+  throw new Error(`${url} is cached with status ${status}, not ${JSON.stringify(expected)}.`);
+}
+
+/** The options among the arguments after a URL. `paths.map(cdn.fetch)` passes an index and the array, which are none. */
+const initIn = <Init>([init, ...others]: readonly [init?: Init, ...others: unknown[]]): Init | undefined =>
+  typeof init === "number" && others.length > 0 ? undefined : init;
+
+/** What a visitor keeps between its requests. */
+interface Person extends VisitorOptions {
+  readonly jar: CookieJar;
+  /** How far the CDN had been advanced when the jar was last used. */
+  advancedMillis: number;
+}
+
+class RunningCdn implements Cdn {
+  readonly url: string;
+  readonly control: Cdn["control"];
+  readonly #launcher: LauncherProcess;
+  /** Requests that wait for their response's head. */
+  #open = 0;
+  #advancedMillis = 0;
+  /** Scheme and host of the CDN's address, and of each request so far. */
+  readonly #sites: Set<string>;
+  readonly #marks = new WeakSet<Mark>();
+
+  constructor(launcher: LauncherProcess, { url, ...control }: RunAddresses) {
+    this.url = url;
+    this.#sites = new Set([url]);
+    this.control = control;
+    this.#launcher = launcher;
+  }
+
+  readonly fetch: Cdn["fetch"] = (url, ...more) => this.#fetch("cdn.fetch", url, initIn(more));
+  readonly cached: Cdn["cached"] = (url, ...more) => this.#cached("cdn.cached", url, initIn(more));
+  readonly stop: Cdn["stop"] = () => this.#launcher.stop();
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  visitor(options?: VisitorOptions): Visitor {
+    const { from } = optionsOf("cdn.visitor", options, ["from"]);
+    const person: Person = { from, jar: new CookieJar(), advancedMillis: this.#advancedMillis };
+    return {
+      fetch: (url, ...more) => this.#fetch("visitor.fetch", url, initIn(more), person),
+      cached: (url, ...more) => this.#cached("visitor.cached", url, initIn(more), person),
+    };
+  }
+
+  async purge(purge: TestPurge): Promise<Receipt> {
+    const request = requestOf(purge, this.#sites);
+    await this.#awaitEarlier();
+    const partial = await this.#launcher.ask({ kind: "purge-in-outage", request });
+    return partial ?? new MeridianClient(this.control).purge({ wait: "complete", ...request });
+  }
+
+  async originRequests(
+    first?: string | URL | OriginRequestsOptions,
+    second?: OriginRequestsOptions,
+  ): Promise<OriginRequest[]> {
+    const method = "cdn.originRequests";
+    const [path, options] = isOptions(first) && second === undefined ? [undefined, first] : [first, second];
+    const url = path === undefined ? undefined : urlOf(method, path, this.url);
+    if (this.#marks.has(options as Mark)) throw new TypeError(`${method} takes a mark as { since: mark }.`);
+    const { since } = optionsOf<OriginRequestsOptions>(method, options, ["since"]);
+    if (since !== undefined && !this.#marks.has(since))
+      throw wrongArgument(method, "the result of this CDN's `await cdn.mark()` in since", since);
+    await this.#settle();
+    const all = (await this.#launcher.ask({ kind: "origin-requests" })).slice(since?.originRequests);
+    const wanted = url && url.pathname + url.search;
+    return all.filter((sent) => wanted === undefined || sent.path === wanted || sent.path.startsWith(`${wanted}?`));
+  }
+
+  async mark(): Promise<Mark> {
+    const mark = Object.freeze({ originRequests: (await this.originRequests()).length });
+    this.#marks.add(mark);
+    return mark;
+  }
+
+  async advance(seconds: number): Promise<void> {
+    if (!(Number.isFinite(seconds) && seconds >= 0))
+      throw wrongArgument("cdn.advance", "a number of seconds that is not negative, such as 3600", seconds);
+    await this.#awaitEarlier();
+    await this.#launcher.ask({ kind: "advance", seconds });
+    this.#advancedMillis += Math.round(1_000 * seconds);
+  }
+
+  async chaos(fault: string): Promise<Outage> {
+    if (typeof fault !== "string")
+      throw wrongArgument("cdn.chaos", 'a fault such as "origin-down" or "kill:weur"', fault);
+    await this.#awaitEarlier();
+    await this.#launcher.ask({ kind: "begin-outage", fault });
+    let ended: Promise<void> | undefined;
+    const end = (): Promise<void> => (ended ??= this.#endOutage(fault));
+    return { end, [Symbol.asyncDispose]: end };
+  }
+
+  async #endOutage(fault: string): Promise<void> {
+    await this.#launcher.ask({ kind: "end-outage", fault }).catch((error: Error) => {
+      if (!this.#launcher.isGone) throw error;
+    });
+  }
+
+  async #fetch(method: string, url: unknown, given: VisitInit | undefined, person?: Person): Promise<CdnResponse> {
+    const init = optionsOf(method, given, REQUEST_OPTIONS);
+    return this.#send(this.#requestOf(method, url, init, person), person);
+  }
+
+  #requestOf(method: string, given: unknown, visit: VisitInit, person: Person | undefined): Request {
+    const { from, ...init } = { from: person?.from, ...visit };
+    const url = urlOf(method, given, this.url);
+    try {
+      const request = new Request(url, init);
+      const site = `${url.protocol}//${request.headers.get("host") ?? url.host}`;
+      // A test may send an invalid Host on purpose.
+      if (URL.canParse(site)) this.#sites.add(new URL(site).origin);
+      const cookies = [
+        ...(this.#jarOf(person)?.pairsFor(url.pathname) ?? []),
+        request.headers.get("cookie") ?? [],
+      ].flat();
+      if (cookies.length > 0) request.headers.set("cookie", cookies.join("; "));
+      if (from !== undefined) request.headers.set("meridian-from", from);
+      return request;
+    } catch (cause) {
+      throw new TypeError(`${method} cannot request ${given}: ${(cause as Error).message}`, { cause });
+    }
+  }
+
+  /** A visitor's cookies, without those that have expired in an advance. */
+  #jarOf(person: Person | undefined): CookieJar | undefined {
+    if (person === undefined) return undefined;
+    person.jar.age(millis(this.#advancedMillis - person.advancedMillis));
+    person.advancedMillis = this.#advancedMillis;
+    return person.jar;
+  }
+
+  async #send(request: Request, person: Person | undefined): Promise<CdnResponse> {
+    const sent = this.#awaitEarlier().then(() => send(this.url, request));
+    this.#open += 1;
+    const response = await sent.finally(() => {
+      this.#open -= 1;
+    });
+    this.#jarOf(person)?.receive(
+      response.headers.getSetCookie(),
+      new URL(request.url).pathname,
+      epochMillis(Date.now()),
+    );
+    return Object.assign(response, { cache: cacheReportOf(response.headers) });
+  }
+
+  async #cached(
+    method: string,
+    url: string | URL,
+    given: CachedInit | undefined,
+    person?: Person,
+  ): Promise<CdnResponse> {
+    const { status, ...init } = optionsOf(method, given, REQUEST_OPTIONS);
+    checkStatus(method, status);
+    for (let sent = 1; ; sent += 1) {
+      const request = this.#requestOf(method, url, init, person);
+      const response = await this.#send(request, person);
+      const { outcome, reason = outcome } = response.cache;
+      if (outcome === "hit") return withStatus(url, response, status);
+      if (outcome === "none")
+        throw new Error(
+          `${url} is not cached: Meridian answers ${response.status} itself. ${await response.text()}`.trim(),
+        );
+      if (outcome === "bypass" || sent === REQUESTS_UNTIL_HIT) {
+        await response.body?.cancel();
+        const why = `${url} is not cached (status ${response.status}, ${reason}): ${explainCause(reason).text}.`;
+        const remedy = generalRemedyOf(reason);
+        const advice = adviceLines(await this.#adviceOn(request, response, reason));
+        throw new Error([remedy === undefined ? why : `${why} ${remedy}`, ...advice].join("\n"));
+      }
+      await response.arrayBuffer();
+      await this.#settle();
+    }
+  }
+
+  async #adviceOn({ url, method, headers }: Request, response: Response, cause: string): Promise<readonly Advice[]> {
+    if (method !== "GET") return [];
+    const request = Object.entries({ ...BROWSER_HEADERS, ...Object.fromEntries(headers) });
+    const probe = { url, request, status: response.status, response: [...response.headers], cause, isDelivered: true };
+    return this.#launcher.ask({
+      kind: "advice",
+      probe: { ...probe, at: epochMillis(Date.now() + this.#advancedMillis) },
+    });
+  }
+
+  /** Lets a request find what the one before has caused to be cached. Requests that a test sends together do not wait. */
+  async #awaitEarlier(): Promise<void> {
+    await this.#launcher.ask({ kind: "settle", patienceMillis: this.#open === 0 ? BEFORE_REQUEST_MILLIS : 0 });
+  }
+
+  async #settle(): Promise<void> {
+    if ((await this.#launcher.ask({ kind: "settle", patienceMillis: SETTLED_MILLIS })) === "settled") return;
+    const advice = "Let the origin end its responses, and read or cancel the bodies of large ones.";
+    throw new Error(`After ${SETTLED_MILLIS / 1_000} s, Meridian still waits for a response. ${advice}`);
+  }
+}

@@ -1,0 +1,29 @@
+// Waits until a run for tests has no fill under way. It requests no page, so counts of origin requests stay exact.
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { FILLS_PATH } from "../../config/runtime/test-run.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { Cluster } from "../local/cluster.node.ts";
+import type { Results } from "./messages.ts";
+
+const POLL_MILLIS = 10;
+
+/** The regions must run edge/local/patient.worker.ts. One that is down has no fills. */
+export async function settle(cluster: Cluster, patienceMillis = Number.POSITIVE_INFINITY): Promise<Results["settle"]> {
+  const deadline = performance.now() + patienceMillis;
+  const isFilling = async ({ region }: { readonly region: RegionId }): Promise<boolean> => {
+    const { pid, options } = cluster.region(region);
+    if (pid === undefined) return false;
+    const answer = await fetch(`http://127.0.0.1:${options.ports.control}${FILLS_PATH}`).catch(() => undefined);
+    // Its process has just ended, which the next round shows.
+    if (answer === undefined) return true;
+    const count = await answer.text();
+    if (!answer.ok) throw new Error(`region ${region} does not count its fills: it needs the script for tests`);
+    return count !== "0";
+  };
+  while ((await Promise.all(cluster.regions().map(isFilling))).includes(true)) {
+    if (performance.now() >= deadline) return "busy";
+    await sleep(POLL_MILLIS);
+  }
+  return "settled";
+}

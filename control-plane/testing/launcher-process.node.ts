@@ -1,0 +1,76 @@
+// The launcher of a CDN for tests (main.node.ts), as the test's process sees it. It is a child, because the test may run
+// on an older Node, with mocked timers or modules, and may be killed. It keeps that process alive only while it is asked
+// something, so a test that forgets to stop it still ends.
+
+import { type ChildProcess, fork } from "node:child_process";
+import { pathToFileURL } from "node:url";
+import { moduleFile, packageFile } from "../package/locations.node.ts";
+import type { Answered, Asked, Question, Results } from "./messages.ts";
+
+/** The options without which Yarn's Plug'n'Play finds no package, such as `--require "/my site/.pnp.cjs"`. */
+const OF_YARN = /--[\w-]+ (?:"[^"]*\.pnp\.[^"]*"|\S*\.pnp\.\S*)/g;
+
+export class LauncherProcess {
+  readonly #child: ChildProcess;
+  readonly #waiting = new Map<number, (answered: Answered) => void>();
+  readonly #ended: Promise<void>;
+  /** Why nothing can be asked any more. */
+  #gone: string | undefined;
+  #asked = 0;
+
+  private constructor(execPath: string) {
+    // The test's own options, such as a loader or a debugger's port, are not for this process.
+    const env = { ...process.env, NODE_OPTIONS: process.env.NODE_OPTIONS?.match(OF_YARN)?.join(" ") };
+    const main = moduleFile("control-plane/testing/main.node.ts");
+    this.#child = fork(main, { execPath, execArgv: [], env, stdio: ["ignore", "ignore", "inherit", "ipc"] });
+    this.#child.on("message", (answered: Answered) => this.#waiting.get(answered.id)?.(answered));
+    this.#ended = new Promise((resolve) => {
+      const end = (why: string): void => {
+        this.#gone ??= `The CDN has ended unexpectedly (${why}).`;
+        for (const [id, tell] of this.#waiting) tell({ id, error: this.#gone });
+        resolve();
+      };
+      this.#child.on("exit", (code, signal) => end(signal ?? `exit code ${code}`));
+      this.#child.on("error", ({ message }) => end(message));
+    });
+  }
+
+  /** Starts the process on a Node that is new enough. */
+  static async start(): Promise<LauncherProcess> {
+    const ownNode = pathToFileURL(packageFile("control-plane/package/own-node.mjs")).href;
+    const { suitableNode }: { suitableNode(): string } = await import(/* @vite-ignore */ ownNode);
+    return new LauncherProcess(suitableNode());
+  }
+
+  /** Rejects with the launcher's error, or if it has ended. */
+  async ask<Kind extends Question["kind"]>(question: Question & { readonly kind: Kind }): Promise<Results[Kind]> {
+    if (this.#gone !== undefined) throw new Error(this.#gone);
+    const id = ++this.#asked;
+    const answered = await new Promise<Answered>((resolve) => {
+      this.#child.send({ id, question } satisfies Asked);
+      this.#waiting.set(id, resolve);
+      this.#keepAlive("ref");
+    });
+    this.#waiting.delete(id);
+    if (this.#waiting.size === 0 && this.#gone === undefined) this.#keepAlive("unref");
+    if ("error" in answered) throw new Error(answered.error);
+    return answered.result as Results[Kind];
+  }
+
+  get isGone(): boolean {
+    return this.#gone !== undefined;
+  }
+
+  /** Resolves once the launcher and all its processes have ended. */
+  stop(): Promise<void> {
+    this.#gone ??= "The CDN has been stopped.";
+    this.#keepAlive("ref");
+    if (this.#child.connected) this.#child.disconnect();
+    return this.#ended;
+  }
+
+  #keepAlive(how: "ref" | "unref"): void {
+    this.#child[how]();
+    this.#child.channel?.[how]();
+  }
+}

@@ -1,0 +1,81 @@
+// The messages between a test's process and the launcher that it has started (launcher-process.node.ts, main.node.ts).
+
+import type { Advice } from "../../config/runtime/advice.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { ConfigInput } from "../../config/schema/schema.ts";
+import type { Probe } from "../../edge/advice/probes.ts";
+import type { PurgeRequest, Receipt } from "../client/messages.ts";
+
+/** The control API, as `MeridianClient` takes it. */
+export interface Control {
+  readonly api: string;
+  readonly token: string;
+}
+
+/** Starts a site that needs the control API's address and token. Returns its address, or nothing if that is configured. */
+// biome-ignore lint/suspicious/noConfusingVoidType: a function without `return` has this type
+export type StartSite = (control: Control) => string | URL | void | Promise<string | URL | void>;
+
+export interface CdnOptions {
+  /** The path of a configuration, or one as `defineConfig` takes it. By default the project's. */
+  readonly config?: string | ConfigInput | undefined;
+  /** Replaces the address of every origin: scheme, host and port. A function is called before the CDN starts. */
+  readonly origin?: string | URL | StartSite | undefined;
+  /** By default all of the configuration. Each is a process, so fewer start faster. */
+  readonly regions?: readonly RegionId[] | undefined;
+}
+
+/** The options as the launcher gets them. */
+export interface RunOptions extends CdnOptions {
+  readonly origin?: string | undefined;
+}
+
+/** A request that Meridian has sent to an origin. */
+export interface OriginRequest {
+  /** The origin's name in the configuration. */
+  readonly origin: string;
+  readonly method: string;
+  /** Path and query. */
+  readonly path: string;
+  /** By lower-case name. Repeated headers are joined. */
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+/** Where a run listens. */
+export interface RunAddresses extends Control {
+  readonly url: string;
+}
+
+export type Question =
+  /** Fixes the control API's address and token, before the start. */
+  | { readonly kind: "reserve"; readonly options: RunOptions }
+  | { readonly kind: "start"; readonly options: RunOptions }
+  /** Waits for the fills under way, for at most `patienceMillis`. */
+  | { readonly kind: "settle"; readonly patienceMillis: number }
+  | { readonly kind: "origin-requests" }
+  | { readonly kind: "advice"; readonly probe: Probe }
+  | { readonly kind: "advance"; readonly seconds: number }
+  | { readonly kind: "begin-outage"; readonly fault: string }
+  | { readonly kind: "end-outage"; readonly fault: string }
+  /** Purges only if a lost region calls for that (missed-purges.node.ts). */
+  | { readonly kind: "purge-in-outage"; readonly request: Omit<PurgeRequest, "dryRun"> };
+
+/** The result of each question. */
+export interface Results {
+  readonly reserve: Control;
+  readonly start: RunAddresses;
+  readonly settle: "settled" | "busy";
+  readonly "origin-requests": readonly OriginRequest[];
+  readonly advice: readonly Advice[];
+  readonly advance: unknown;
+  readonly "begin-outage": unknown;
+  readonly "end-outage": unknown;
+  readonly "purge-in-outage": Receipt | undefined;
+}
+
+export interface Asked {
+  readonly id: number;
+  readonly question: Question;
+}
+
+export type Answered = { readonly id: number } & ({ readonly result: unknown } | { readonly error: string });

@@ -1,0 +1,60 @@
+// Sends a test's request to the front door, as a browser would. Not with `fetch`, which sends no other `Host`, adds the
+// headers of a script, and is often mocked in tests. Like it, this decodes the body. It follows no redirect.
+
+import { once } from "node:events";
+import { type IncomingMessage, request as sendHttp } from "node:http";
+import { pipeline, Readable, type Transform } from "node:stream";
+import { createBrotliDecompress, createUnzip } from "node:zlib";
+import { BROWSER_ACCEPT, BROWSER_LANGUAGE } from "../../config/runtime/browser-fields.ts";
+import { SCHEME_FIELD } from "../../config/runtime/node/client-assertion.ts";
+import { MiB } from "../../config/runtime/units.ts";
+
+/** Unless the test gives its own. Node 20 cannot decode zstd. */
+export const BROWSER_HEADERS: Readonly<Record<string, string>> = {
+  accept: BROWSER_ACCEPT.document[0],
+  "accept-encoding": "gzip, deflate, br",
+  "accept-language": BROWSER_LANGUAGE,
+  "user-agent": "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Safari/537.36",
+};
+
+const DECODERS: ReadonlyMap<string, () => Transform> = new Map([
+  ["br", createBrotliDecompress],
+  ["gzip", createUnzip],
+  ["deflate", createUnzip],
+]);
+
+/** `door`: the front door's address. The request's URL gives the scheme, the host, the path and the query. */
+export async function send(door: string, request: Request): Promise<Response> {
+  const { method, signal } = request;
+  const { origin, protocol, host, pathname, search } = new URL(request.url);
+  const body = request.body === null ? undefined : Buffer.from(await request.arrayBuffer());
+  const headers = {
+    ...BROWSER_HEADERS,
+    // Browsers ask for ranges without a coding (Fetch Standard, "HTTP-network-or-cache fetch").
+    ...(request.headers.has("range") && { "accept-encoding": "identity" }),
+    ...(body !== undefined && { "content-length": body.byteLength }),
+    // The door's own address has no https, so a route must not redirect it there.
+    ...(origin !== door && { [SCHEME_FIELD]: protocol.slice(0, -1) }),
+    host,
+    ...Object.fromEntries(request.headers),
+  };
+  const sent = sendHttp(door, { method, path: pathname + search, headers, signal, agent: false, maxHeaderSize: MiB });
+  // After the head, an error is that of the body's stream.
+  sent.on("error", () => undefined).end(body);
+  const [answer] = (await once(sent, "response")) as [IncomingMessage];
+  const { statusCode: status = 0, headersDistinct } = answer;
+  const lines = Object.entries(headersDistinct).flatMap(([name, values = []]) =>
+    values.map((value): [string, string] => [name, value]),
+  );
+  const hasBody = method !== "HEAD" && ![204, 205, 304].includes(status);
+  if (!hasBody) answer.resume();
+  const response = new Response(hasBody ? bodyOf(answer) : null, { status, headers: lines });
+  return Object.defineProperty(response, "url", { value: request.url });
+}
+
+function bodyOf(answer: IncomingMessage): ReadableStream<Uint8Array> {
+  const decoder = answer.statusCode === 206 ? undefined : DECODERS.get(answer.headers["content-encoding"] ?? "");
+  // The decoder's stream gets the error, and its reader with it.
+  const decoded = decoder === undefined ? answer : pipeline(answer, decoder(), () => undefined);
+  return Readable.toWeb(decoded) as ReadableStream<Uint8Array>;
+}

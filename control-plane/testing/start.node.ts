@@ -1,0 +1,110 @@
+// Starts a local run for a team's tests: on free ports, without distances, and with endless patience
+// (config/runtime/waits.ts). Options that cannot be used are refused before anything starts.
+
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import { printable } from "../../config/runtime/printable.ts";
+import { isRegionId, REGION_IDS } from "../../config/runtime/world/regions.ts";
+import type { ConfigInput, Route } from "../../config/schema/schema.ts";
+import { validate } from "../../config/schema/validate.ts";
+import type { Cluster } from "../local/cluster.node.ts";
+import type { LaunchEvent } from "../local/events.ts";
+import { type LaunchOptions, launch } from "../local/launcher.node.ts";
+import { bundleAndStop } from "../local/prepare/bundle.node.ts";
+import { DEFAULT_CONFIG, invalidFile, loadConfiguration, ownOrExample } from "../local/prepare/configuration.node.ts";
+import { PortInUse } from "../local/prepare/free-ports.node.ts";
+import type { PortPlan } from "../local/prepare/ports.ts";
+import { StateFolder } from "../local/state/state-folder.node.ts";
+import { moduleFile } from "../package/locations.node.ts";
+import type { Control, RunOptions } from "./messages.ts";
+import { claimPorts } from "./port-block.node.ts";
+
+const OPTIONS = ["config", "origin", "regions"] as const satisfies readonly (keyof RunOptions)[];
+
+export interface TestRun {
+  readonly cluster: Cluster;
+  readonly routes: readonly Route[];
+}
+
+/** The ports that a site has been told. */
+let reserved: PortPlan | undefined;
+
+/** The control API's address and token in the run that this process starts later. Rejects like `startForTests`. */
+export async function reserveControl(options: RunOptions, stateFolder: string): Promise<Control> {
+  const fault = faultOf(options);
+  if (fault !== undefined) throw new Error(fault);
+  reserved = await claimPorts();
+  return { api: `http://127.0.0.1:${reserved.control}`, token: await new StateFolder(stateFolder).token() };
+}
+
+/** Rejects with a message for the test's author. */
+export async function startForTests(options: RunOptions, stateFolder: string): Promise<TestRun> {
+  const fault = faultOf(options);
+  if (fault !== undefined) throw new Error(fault);
+  const { origin, regions } = options;
+  const run: LaunchOptions = {
+    ...(await configurationFor(options)),
+    ...(origin !== undefined && { originUrls: [new URL(origin).origin] }),
+    ...(regions !== undefined && { regions: [...new Set(regions)] }),
+    stateFolder,
+    distances: "none",
+    schemes: "claimed",
+    workerEntry: moduleFile("edge/local/patient.worker.ts"),
+    waits: "endless",
+    bundle: bundleAndStop,
+    onEvent: report,
+  };
+  for (;;) {
+    const { frontDoor } = reserved ?? (await claimPorts());
+    try {
+      return { cluster: await launch({ ...run, frontDoor }), routes: run.config.routes };
+    } catch (error) {
+      if (!((error as Error).cause instanceof PortInUse)) throw error;
+      if (reserved === undefined) continue;
+      const { port } = (error as Error).cause as PortInUse;
+      throw new Error(
+        `Port ${port} was reserved for this CDN, but another program has taken it while your site started.`,
+      );
+    }
+  }
+}
+
+function faultOf(options: RunOptions): string | undefined {
+  const { origin, regions } = options;
+  const unknown = Object.keys(options).find((name) => !OPTIONS.some((known) => known === name));
+  if (unknown !== undefined) return `startCdn has no option ${unknown}. It takes ${OPTIONS.join(", ")}.`;
+  if (regions !== undefined && !(Array.isArray(regions) && regions.length > 0 && regions.every(isRegionId)))
+    return `regions is ${JSON.stringify(regions)}, but must list some of ${REGION_IDS.join(", ")}.`;
+  const url = origin === undefined ? undefined : URL.parse(origin);
+  if (url === undefined || (url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`))
+    return undefined;
+  return `origin is ${JSON.stringify(origin)}, but must be scheme, host and port, such as http://127.0.0.1:3000.`;
+}
+
+/** A project without a configuration gets the default settings for its `origin`, or else the example shop. */
+async function configurationFor({
+  config,
+  origin,
+}: RunOptions): Promise<Pick<LaunchOptions, "config" | "written" | "configFile">> {
+  const isBare = config === undefined && origin !== undefined && !existsSync(DEFAULT_CONFIG);
+  const given = isBare ? defaultsFor(origin) : (config ?? ownOrExample());
+  if (typeof given === "string") {
+    const loaded = await loadConfiguration(given);
+    if (loaded.kind === "unusable") throw new Error(loaded.lines.join("\n"));
+    return { config: loaded.config, written: loaded.input, configFile: resolve(given) };
+  }
+  const checked = validate(given);
+  if (checked.kind === "invalid") throw new Error(invalidFile("config", checked.errors).lines.join("\n"));
+  return { config: checked.config, written: given };
+}
+
+const defaultsFor = (origin: string): ConfigInput => ({
+  origins: { site: { url: new URL(origin).origin } },
+  regions: { weur: {} },
+  routes: [{ name: "all", origin: "site" }],
+});
+
+/** What `meridian up` would say besides its steps, such as that the origin does not answer. */
+function report(event: LaunchEvent): void {
+  if (event.kind !== "step") process.stderr.write(`meridian: ${printable(event.text)}\n`);
+}

@@ -1,0 +1,195 @@
+// `meridian prefetch` against a fake API: its requests, repeated requests for remaining URLs, and its exit codes.
+
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { type PrefetchLine, prefetchLineSchema } from "../../../../control-plane/api/prefetch/lines.ts";
+import { register } from "../../../../control-plane/cli/commands/prefetch.node.ts";
+import { type Answering, FakeApi, problemReply } from "../fake-api.ts";
+import { runCommand } from "../run-command.ts";
+
+let api: FakeApi;
+beforeEach(() => {
+  api = new FakeApi();
+});
+afterEach(() => api.stop());
+
+async function prefetch(answering: Answering, ...args: string[]) {
+  const address = await api.start(answering);
+  return runCommand(register, ["prefetch", ...args, "--api", address, "--token", "secret"]);
+}
+
+const told = (...lines: PrefetchLine[]) => ({
+  status: 200,
+  body: lines.map((line) => `${JSON.stringify(prefetchLineSchema.parse(line))}\n`).join(""),
+});
+const began = { kind: "began", urls: 2, regions: 1, visits: 2 } as const;
+const visited = {
+  kind: "visited",
+  url: "https://h/a",
+  region: "weur",
+  status: 200,
+  outcome: "miss",
+  stored: true,
+  bytes: 512,
+  millis: 3,
+} as const;
+const ended: Extract<PrefetchLine, { kind: "ended" }> = {
+  kind: "ended",
+  warm: 2,
+  unstored: 0,
+  passedOver: 0,
+  failed: 0,
+  bytes: 1024,
+  left: [],
+  omitted: 0,
+};
+
+describe("a list", () => {
+  async function listed(answering: Answering, input: string, ...args: string[]) {
+    const words = ["prefetch", "--file", "-", ...args, "--api", await api.start(answering), "--token", "secret"];
+    return runCommand(register, words, { input });
+  }
+  const long = Array.from({ length: 6_000 }, (_, index) => `https://h/${index}`).join("\n");
+  const warmsAll: Answering = ({ body }) => {
+    const { length } = (body?.urls ?? []) as string[];
+    return told({ ...began, urls: length, visits: length }, { ...ended, warm: length });
+  };
+
+  it("is read like that of a purge, and a line is requested in its likeliest reading and as written", async () => {
+    await listed(warmsAll, 'URL\r\n"https://h/a"\r\nhttps://h/b,\r\n', "--wait");
+    expect(api.asked.map(({ body }) => body)).toEqual([{ urls: ["https://h/a", "https://h/b", "https://h/b,"] }]);
+  });
+
+  it("is requested in parts if it is long, with one result", async () => {
+    const run = await listed(warmsAll, long, "--wait", "--json");
+    expect([run.exit, api.asked.length, JSON.parse(run.out)]).toMatchObject([0, 3, { urls: 6_000, warm: 6_000 }]);
+  });
+
+  it("says what is left without --wait, and exits with 3", async () => {
+    const run = await listed(warmsAll, long, "--sitemap", "https://h/s.xml");
+    expect(run).toMatchObject({ exit: 3, err: expect.stringMatching(/3500 more .*\nhttps:\/\/h\/s.xml is read only/) });
+  });
+});
+
+describe("the request", () => {
+  it("has the given URLs, sitemap, regions, place and purge", async () => {
+    const run = await prefetch(
+      () => told(began, visited, { ...visited, outcome: "hit" }, ended),
+      ...["https://h/a", "https://h/b", "--sitemap", "https://h/s.xml", "--regions", "weur, apac"],
+      ...["--from", "JP", "--after", "weur.k3f9x2.17", "--wait"],
+    );
+    expect(run.exit).toBe(0);
+    expect(api.asked).toMatchObject([{ method: "POST", url: "/v1/prefetch", token: "Bearer secret" }]);
+    expect(api.asked[0]?.body).toEqual({
+      urls: ["https://h/a", "https://h/b"],
+      sitemap: "https://h/s.xml",
+      regions: ["weur", "apac"],
+      from: "JP",
+      after: "weur.k3f9x2.17",
+    });
+    expect(run.out).toContain("2 warm (1 already were), 1.0 KiB read");
+  });
+
+  it("is repeated for the remaining URLs, without the sitemap", async () => {
+    const run = await prefetch(
+      (_asked, count) =>
+        count === 1 ? told(began, visited, { ...ended, warm: 1, left: ["https://h/b"] }) : told(began, ended),
+      ...["--sitemap", "https://h/s.xml", "--regions", "weur", "--wait", "--json"],
+    );
+    expect(api.asked.map(({ body }) => body)).toEqual([
+      { urls: [], sitemap: "https://h/s.xml", regions: ["weur"] },
+      { urls: ["https://h/b"], regions: ["weur"] },
+    ]);
+    expect(JSON.parse(run.out)).toMatchObject({ urls: 2, regions: 1, warm: 3, failed: 0, failures: [] });
+  });
+
+  it("is repeated for the rest of a sitemap, which then is not left out", async () => {
+    const unread = [{ sitemap: "https://h/2.xml", skip: 2, locations: 2 }];
+    const run = await prefetch(
+      (_asked, count) => told(began, count === 1 ? { ...ended, omitted: 2, unread } : ended),
+      ...["--sitemap", "https://h/s.xml", "--wait", "--json"],
+    );
+    expect(api.asked[1]?.body).toEqual({ urls: [], sitemap: "https://h/2.xml", skip: 2 });
+    expect([run.exit, JSON.parse(run.out)]).toMatchObject([0, { urls: 4, warm: 4, omitted: 0 }]);
+  });
+
+  it("is not awaited once the work has begun, unless --wait is given", async () => {
+    // A response that continues until the command disconnects.
+    const server = createServer((_request, response) => response.write(told(began, visited).body));
+    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+    const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const run = await runCommand(register, ["prefetch", "https://h/a", "--api", address]);
+    await new Promise((resolve) => server.close(resolve));
+    expect(run).toMatchObject({ exit: 0, out: expect.stringContaining("Started: 2 URLs") });
+    expect(run.err).toContain("at most 20 s");
+  });
+});
+
+it("reports URLs that were answered with an error", async () => {
+  const run = await prefetch(
+    () => told(began, { ...visited, status: 404 }, { ...ended, failed: 1 }),
+    "https://h/a",
+    "--wait",
+  );
+  expect(run.err).toContain("https://h/a: weur answered with status 404");
+});
+
+describe("the result", () => {
+  const failure = { kind: "failed", url: "https://h/b", region: "weur", detail: "the region was lost" } as const;
+
+  it.each<[string, Partial<Extract<PrefetchLine, { kind: "ended" }>>, PrefetchLine[], number]>([
+    ["all is warm or passed over", { passedOver: 1 }, [], 0],
+    ["all was passed over", { warm: 0, passedOver: 2 }, [], 1],
+    ["a sitemap lists another host", {}, [{ kind: "passed-over", url: "https://g/", reason: "other-host" }], 3],
+    ["some browsers will miss", {}, [{ ...visited, detail: "it varies by Accept-Language" }], 3],
+    ["something failed", { warm: 1, failed: 1 }, [failure], 3],
+    ["all failed", { warm: 0, failed: 2 }, [failure, failure], 1],
+    ["something may not be stored", { warm: 1, unstored: 1 }, [], 3],
+    ["something was left out", { omitted: 3 }, [], 3],
+    ["a sitemap could not be read", {}, [{ kind: "no-sitemap", url: "https://h/s.xml", detail: "404" }], 3],
+  ])("when %s has its exit code", async (_what, changes, lines, exit) => {
+    const run = await prefetch(() => told(began, ...lines, { ...ended, ...changes }), "https://h/a", "--wait");
+    expect(run.exit).toBe(exit);
+    for (const line of lines) if ("detail" in line) expect(run.err).toContain(`${line.url}: ${line.detail}`);
+  });
+
+  it.each<[string, number, PrefetchLine[]]>([
+    [
+      "status 404",
+      1,
+      [
+        { kind: "no-sitemap", url: "https://h/s", detail: "status 404" },
+        { ...began, urls: 0, visits: 0 },
+      ],
+    ],
+    ["7 more are requested only with --wait", 3, [{ ...began, omitted: 7 }]],
+    ["100 more are requested only with --wait", 3, [{ ...began, urls: 600, visits: 500 }]],
+  ])("without --wait has what is known at the start: %s", async (said, exit, lines) => {
+    const run = await prefetch(() => told(...lines), "--sitemap", "https://h/s");
+    expect(run).toMatchObject({ exit, err: expect.stringContaining(said) });
+  });
+
+  it("is a failure if the answer breaks off", async () => {
+    const run = await prefetch(() => told(began, visited), "https://h/a", "--wait");
+    expect(run).toMatchObject({ exit: 1, err: expect.stringContaining("ended before the prefetch finished") });
+  });
+
+  it.each<[string, Answering, RegExp]>([
+    [
+      "a token that may not",
+      () => problemReply("scope-missing", "the token ci lacks the scope prefetch"),
+      /scope prefetch/,
+    ],
+    ["another server", () => ({ status: 200, body: "hello\n" }), /not Meridian's control API/],
+    ["no answer", () => "hang up", /could not be reached/],
+  ])("explains %s", async (_what, answering, said) => {
+    const run = await prefetch(answering, "https://h/a", "--wait");
+    expect(run).toMatchObject({ exit: 1, err: expect.stringMatching(said) });
+  });
+
+  it("is bad usage without anything to warm", async () => {
+    expect((await prefetch(() => told(ended), "--wait")).exit).toBe(2);
+    expect(api.asked).toEqual([]);
+  });
+});

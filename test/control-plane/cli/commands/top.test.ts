@@ -1,0 +1,95 @@
+// `meridian top` against a fake API: its tables, and the advice for the causes that they show.
+
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { explainCause } from "../../../../config/runtime/causes.ts";
+import type { Top, TopsAnswer } from "../../../../control-plane/api/observe/top.ts";
+import { register } from "../../../../control-plane/cli/commands/top.node.ts";
+import { FakeApi } from "../fake-api.ts";
+import { runCommand } from "../run-command.ts";
+
+let api: FakeApi;
+beforeEach(() => {
+  api = new FakeApi();
+});
+afterEach(() => api.stop());
+
+const top = (name: string, requests: number, hitRatio: number, cause?: string): Top => ({
+  name,
+  requests,
+  hitRatio,
+  causes: cause === undefined ? [] : [{ cause, misses: requests, ...explainCause(cause) }],
+});
+const TOPS: TopsAnswer = {
+  urls: [top("https://shop.example/a", 5210, 0.999), top("https://shop.example/b", 12, 1)],
+  missed: [top("https://shop.example/search", 820, 0, "query")],
+  outdated: [top("https://shop.example/news", 40, 0, "changed-at-origin")],
+  routes: [top("pages", 9100, 0.91, "cookie")],
+  tags: [],
+  missing: ["apac"],
+};
+
+it("shows what is requested most, why it misses, and what to do", async () => {
+  const address = await api.start(() => ({ status: 200, body: TOPS }));
+  const run = await runCommand(register, ["top", "--rows", "1", "--api", address]);
+  expect(run.exit).toBe(3);
+  expect(run.out).toMatch(/5,210 +99\.9 % +https:\/\/shop\.example\/a\n/);
+  expect(run.out).not.toContain("https://shop.example/b");
+  expect(run.out).toMatch(/820 +https:\/\/shop\.example\/search +each query is cached by itself/);
+  expect(run.out).toMatch(/40 +https:\/\/shop\.example\/news +the origin has changed it without a purge/);
+  expect(run.out).toMatch(/pages +9,100 +91\.0 % +requests have cookies that are not in the key/);
+  expect(run.out).toMatch(/What to do:\n +the origin has changed it without a purge: Purge it.*\n\n/);
+  expect(run.out).toContain("Without apac, which did not answer.");
+});
+
+it("prints the answer alone with --json, and says if there is nothing to show", async () => {
+  const address = await api.start((_, count) => ({ status: 200, body: count === 1 ? TOPS : { ...TOPS, urls: [] } }));
+  expect(JSON.parse((await runCommand(register, ["top", "--json", "--api", address])).out)).toEqual(TOPS);
+  expect((await runCommand(register, ["top", "--api", address])).out).toContain("There have been no requests");
+});
+
+it("cuts the lists of --json only to --rows, and exits with 0 if every region answered", async () => {
+  const address = await api.start(() => ({ status: 200, body: { ...TOPS, missing: [] } }));
+  const run = await runCommand(register, ["top", "--json", "--rows", "1", "--api", address]);
+  expect([JSON.parse(run.out).urls, run.exit]).toEqual([TOPS.urls.slice(0, 1), 0]);
+});
+
+it("names refused purges and the relay, even if there were no other requests", async () => {
+  const refusedPurges = [top("BAN https://shop.example/", 3, 0, "purge-not-here")];
+  const address = await api.start(() => ({ status: 200, body: { ...TOPS, urls: [], refusedPurges } }));
+  const { out } = await runCommand(register, ["top", "--api", address]);
+  expect(out).toMatch(/REFUSED PURGES.*\n +3 +BAN https:\/\/shop\.example\/ /);
+  expect(out).toContain("npx meridian relay --listen 127.0.0.1:PORT");
+});
+
+it("names the cookies that cost hits, and prints the whole line however few rows are shown", async () => {
+  const counts = {
+    misses: 42,
+    same: 40,
+    different: 0,
+    unknown: 2,
+    notCompared: 0,
+    asLogin: 0,
+    isSetByOrigin: true,
+    verdict: "harmless",
+  };
+  const cookies = ["a\u001b[2J", "b", "c"].map((name) => ({ route: "pages", name, ...counts }));
+  const line = 'ignoreCookies: ["b", "c"]';
+  const steps = [{ text: "Set:", lines: [line] }];
+  const advice = [
+    {
+      kind: "setting",
+      route: "pages",
+      causes: [],
+      paths: ["/\u001b[2J"],
+      pathCount: 3,
+      finding: "why.",
+      steps,
+      share: 0.2,
+    },
+  ];
+  const address = await api.start(() => ({ status: 200, body: { ...TOPS, cookies, advice } }));
+  const { out } = await runCommand(register, ["top", "--rows", "2", "--api", address]);
+  expect(out).toMatch(/\nb +pages +42 +40 +0 +2 +0 +yes +changes no page\n\n/);
+  expect(out).toContain(` and 2 more (route pages): why.\n    Set:\n      ${line}\n    Gain: about 20 % of`);
+  expect(out).not.toContain("\u001b");
+});

@@ -1,0 +1,427 @@
+// `meridian status`, `explain` and `region` against a fake API: their requests, their output, and their exit codes if a
+// part of the answer is missing.
+
+import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { EXAMPLES } from "../../../control-plane/api/examples.ts";
+import { register as registerExplain } from "../../../control-plane/cli/commands/explain.node.ts";
+import { register as registerRegion, replacementOf } from "../../../control-plane/cli/commands/region.node.ts";
+import { register as registerStatus } from "../../../control-plane/cli/commands/status.node.ts";
+import { agreementText } from "../../../control-plane/cli/text/status-text.node.ts";
+import { FILLED_VERSIONS } from "../../fixtures/filled-versions.ts";
+import { type Answering, EXPLANATION, FakeApi, problemReply, RECEIPT, REGION_LIST, STATS } from "./fake-api.ts";
+import { runCommand } from "./run-command.ts";
+
+let api: FakeApi;
+beforeEach(() => {
+  api = new FakeApi();
+});
+afterEach(() => api.stop());
+
+const healthy: Answering = ({ url }) => {
+  if (url === "/v1/regions") return { status: 200, body: REGION_LIST };
+  if (url === "/v1/stats") return { status: 200, body: STATS };
+  return { status: 200, body: { purges: [RECEIPT] } };
+};
+
+describe("meridian region drain", () => {
+  it("warns of routes that no other region may serve", async () => {
+    const [weur] = REGION_LIST.regions.filter(({ id }) => id === "weur");
+    const drain = async (unserved: object) => {
+      const address = await api.start(() => ({ status: 200, body: { ...weur, drained: true, ...unserved } }));
+      const { out } = await runCommand(registerRegion, ["region", "drain", "weur", "--api", address]);
+      await api.stop();
+      return out;
+    };
+    expect(await drain({ unservedRoutes: ["eu", "records"] })).toMatch(/^Warning: clients of eu, records get errors/m);
+    expect(await drain({})).not.toContain("Warning");
+  });
+});
+
+describe("meridian status", () => {
+  it("shows each region's place, state, shards and traffic, the hubs' agreement and the latest purges", async () => {
+    const run = await runCommand(registerStatus, ["status", "--api", await api.start(healthy)]);
+    expect(run.exit).toBe(0);
+    expect(run.out).toMatch(/enam +Ashburn, US +live +4 +1,234 +90\.0 % +12 ms +7 +1\.5 KiB/);
+    expect(run.out).toMatch(/weur +Amsterdam, NL +live, drained +4 +- +- +- +- +-/);
+    expect(run.out).toContain("The 2 hubs that answered have the same events.");
+    expect(run.out).toContain("weur.k3f9x2.17");
+  });
+
+  it("names an origin that is down", async () => {
+    const run = await runCommand(registerStatus, ["status", "--api", await api.start(healthy)]);
+    expect(run.out).toContain("The origin shop is down: its latest requests from enam failed.");
+    expect(run.out).toContain("The origin app gives errors: many recent requests from enam got a 5xx or no answer.");
+  });
+
+  it("names a slow origin that gets fewer requests at a time", async () => {
+    const run = await runCommand(registerStatus, ["status", "--api", await api.start(healthy)]);
+    expect(run.out).toContain(
+      "enam: shop is slower than usual, and gets fewer requests at a time from 1 of the 2 shards",
+    );
+    expect(run.out).not.toContain("weur: shop is slower");
+  });
+
+  it("says how to add shards to a region whose shards are busy", async () => {
+    const idle = { at: STATS.at, requests: 0, hitRatio: null, errors: 0, clientBytes: 0, originFailures: 0 };
+    const body = { ...STATS, regions: [{ ...STATS.regions[0], series: [{ ...idle, originRequests: 30_000 }] }] };
+    const answering: Answering = (asked, count) =>
+      asked.url === "/v1/stats" ? { status: 200, body } : healthy(asked, count);
+    const { out } = await runCommand(registerStatus, ["status", "--api", await api.start(answering)]);
+    expect(out).toContain(
+      "enam: its shards get about 500 requests a second. If that lasts, add shards: npx meridian region shards enam 5",
+    );
+  });
+
+  it("counts a shield's connections by the time that other regions' clients wait for the origin", async () => {
+    const idle = { at: STATS.at, requests: 0, hitRatio: null, errors: 0, clientBytes: 0, originFailures: 0 };
+    const regions = [{ ...STATS.regions[0], series: [{ ...idle, originRequests: 1_200 }] }];
+    const body = { ...STATS, total: { ...STATS.total, originMedianMillis: 1_500 }, regions };
+    const answering: Answering = (asked, count) =>
+      asked.url === "/v1/stats" ? { status: 200, body } : healthy(asked, count);
+    const { out } = await runCommand(registerStatus, ["status", "--api", await api.start(answering)]);
+    expect(out).toMatch(/^enam: its misses need about 30 connections at once.*region shards enam 10$/m);
+  });
+
+  it("shows the stopped processes and cut links of a local run", async () => {
+    const address = await api.start((asked, count) => {
+      if (asked.url !== "/regions") return healthy(asked, count);
+      const base = { edge: "http://127.0.0.1:1", cut: [] };
+      const regions = [
+        { ...base, region: "weur", state: "live", cut: ["apac", "origin:shop"] },
+        { ...base, region: "enam", state: "restarting" },
+        { ...base, region: "apac", state: "failed" },
+      ];
+      return { status: 200, body: { regions } };
+    });
+    const folder = mkdtempSync(join(tmpdir(), "meridian-"));
+    mkdirSync(join(folder, ".meridian"));
+    writeFileSync(join(folder, ".meridian", "token"), "local-admin");
+    writeFileSync(
+      join(folder, ".meridian", "run.json"),
+      JSON.stringify({ control: address, admin: address, regions: {} }),
+    );
+    const run = await runCommand(registerStatus, ["status"], { folder });
+    expect(run.out).toContain("The link from weur to apac is cut; heal it with: npx meridian region heal weur apac");
+    expect(run.out).toContain("The link from weur to origin:shop is cut");
+    expect(run.out).toContain("enam: its process crashed and is being restarted");
+    expect(run.out).toContain("is not restarted; start it with: npx meridian region start apac");
+    expect(api.asked.find(({ url }) => url === "/regions")?.token).toBe("Bearer local-admin");
+  });
+
+  it("prints the API's answer with --json", async () => {
+    const run = await runCommand(registerStatus, ["status", "--json", "--api", await api.start(healthy)]);
+    expect(JSON.parse(run.out)).toEqual({ regions: REGION_LIST, stats: STATS, purges: { purges: [RECEIPT] } });
+  });
+
+  describe("with a version that an earlier release has filled with its defaults", () => {
+    const id = "weur.k3f9x2.18";
+    const outdated: Answering = (asked, count) => {
+      if (asked.url === "/v1/config") return { status: 200, body: { ...EXAMPLES.configState, version: id } };
+      if (asked.url === `/v1/config/versions/${id}`)
+        return { status: 200, body: { id, ...FILLED_VERSIONS["35d78f91"] } };
+      return healthy(asked, count);
+    };
+
+    it("names the unsafe ones and the step", async () => {
+      const { out, exit } = await runCommand(registerStatus, ["status", "--api", await api.start(outdated)]);
+      expect(out).toContain('Unsafe: storeSetCookie: "explicit" on the route all');
+      expect(out).toContain("apply your file again: npx meridian config apply");
+      expect(exit).toBe(0);
+    });
+
+    it("lists them in --json", async () => {
+      const { out } = await runCommand(registerStatus, ["status", "--json", "--api", await api.start(outdated)]);
+      const { version, settings } = JSON.parse(out).earlierDefaults;
+      expect([version, settings[0]]).toMatchObject([id, { setting: "storeSetCookie", names: ["all"] }]);
+    });
+  });
+
+  it("shows the regions even without statistics", async () => {
+    const answering: Answering = (asked, count) =>
+      asked.url === "/v1/stats" ? problemReply("internal", "the log has the details") : healthy(asked, count);
+    const run = await runCommand(registerStatus, ["status", "--api", await api.start(answering)]);
+    expect(run.exit).toBe(0);
+    expect(run.out).toMatch(/enam +Ashburn, US +live +4 +-/);
+    expect(run.out).toContain("No numbers: Internal error");
+  });
+
+  it("fails if the token lacks the scope read, and names it", async () => {
+    const refuse = () => problemReply("scope-missing", "this needs the scope read");
+    const run = await runCommand(registerStatus, ["status", "--api", await api.start(refuse)]);
+    expect(run).toMatchObject({ exit: 1, err: expect.stringContaining("scope read") });
+  });
+
+  it("repeats with --watch until it is interrupted", async () => {
+    let interrupt = (): void => undefined;
+    const run = await runCommand(registerStatus, ["status", "--watch", "--api", await api.start(healthy)], {
+      interrupt: (callback) => {
+        interrupt = callback;
+      },
+      onOut: () => interrupt(),
+    });
+    expect(run.exit).toBe(0);
+    expect(run.out).toContain("enam");
+  });
+
+  it("shows cut links and lost regions, with their ages", async () => {
+    const ago = (seconds: number) => new Date(Date.now() - seconds * 1000).toISOString();
+    const list = {
+      ...REGION_LIST,
+      lostRegions: [{ region: "apac", heardAt: ago(180), heardBy: "enam" }],
+      cutLinks: [{ from: "weur", to: "enam", since: ago(7200) }],
+    };
+    const answering: Answering = (asked, count) =>
+      asked.url === "/v1/regions" ? { status: 200, body: list } : healthy(asked, count);
+    const run = await runCommand(registerStatus, ["status", "--api", await api.start(answering)]);
+    expect(run.out).toContain("apac is lost: no other region can reach it; enam last heard from it 3 min ago.");
+    expect(run.out).toContain("The link weur -> enam is cut: enam has not answered weur for 2 h.");
+  });
+
+  it("shows how many events each hub lacks", () => {
+    const [enam, weur] = REGION_LIST.regions;
+    if (!enam?.hub || !weur) throw new Error("the fixture has two regions with hubs");
+    const behind = { ...enam, hub: { ...enam.hub, vector: { "weur.k3f9x2": 15 } } };
+    expect(agreementText([behind, weur])).toContain("enam lacks 4 events");
+  });
+});
+
+describe("meridian explain", () => {
+  it("sends the URL, the place and the method", async () => {
+    const address = await api.start(() => ({ status: 200, body: EXPLANATION }));
+    await runCommand(registerExplain, [
+      "explain",
+      "https://h/a?b=c&d",
+      "--from",
+      "JP",
+      "--method",
+      "head",
+      "--api",
+      address,
+    ]);
+    const query = new URL(api.asked[0]?.url ?? "", "http://h").searchParams;
+    expect(Object.fromEntries(query)).toEqual({ url: "https://h/a?b=c&d", from: "JP", method: "HEAD" });
+  });
+
+  it("names the fields that the origin varies on but does not receive", async () => {
+    const body = { ...EXPLANATION, varyWithheld: ["next-url", "rsc"] };
+    const address = await api.start(() => ({ status: 200, body }));
+    const { out } = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--api", address]);
+    expect(out).toMatch(/withheld +next-url, rsc: responses of this route vary by it/);
+  });
+
+  it("shows the path from the client to the origin, with reasons", async () => {
+    const address = await api.start(() => ({ status: 200, body: EXPLANATION }));
+    const run = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--api", address]);
+    expect(run.exit).toBe(0);
+    const order = [
+      "35.7 N, 139.7 E, JP",
+      "arrives at NRT",
+      "images",
+      "apac, Asia-Pacific",
+      "9 ms round trip, as measured",
+      "the nearest",
+      "3 of apac",
+      "2 of enam",
+      "shop, http",
+      "key",
+      "oc",
+      "118 ms round trip, by published times",
+      "the next nearest",
+    ];
+    let at = -1;
+    for (const part of order) {
+      const found = run.out.indexOf(part, at + 1);
+      expect(found, part).toBeGreaterThan(at);
+      at = found;
+    }
+    expect(run.out).toContain('query {"only":["v"]}');
+  });
+
+  it("says why a region is not asked, or asked last, and which regions and links are lost", async () => {
+    const since = new Date(Date.now() - 130_000).toISOString();
+    const [apac, oc] = EXPLANATION.regions;
+    const regions = [oc, { ...apac, reason: "fallback-unhealthy", avoided: { since, because: "lost" } }];
+    const excluded = [
+      { region: "weur", because: "drained" },
+      { region: "enam", because: "residency" },
+    ];
+    const list = { ...REGION_LIST, lostRegions: [{ region: "apac" }], cutLinks: [{ from: "weur", to: "enam", since }] };
+    const address = await api.start(({ url }) => ({
+      status: 200,
+      body: url.startsWith("/v1/regions") ? list : { ...EXPLANATION, regions, excluded },
+    }));
+    const { out } = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--api", address]);
+    expect(out).toMatch(/apac .* asked last for 2 min by the edge that explains this, because it did not answer/);
+    expect(out).toContain("weur gets no requests: it is drained");
+    expect(out).toContain("enam gets no requests: the route's residency excludes it.");
+    expect(out).toContain("apac is lost: no other region can reach it.");
+    expect(out).toContain("The link weur -> enam is cut");
+  });
+
+  it("reports that no region may serve the URL", async () => {
+    const { shard: _shard, ...rest } = EXPLANATION;
+    const address = await api.start(() => ({ status: 200, body: { ...rest, regions: [] } }));
+    const run = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--api", address]);
+    expect(run.out).toContain("none may serve it");
+  });
+
+  it("shows that a request which no cache can answer passes no region", async () => {
+    const { shard: _shard, shield: _shield, key: _key, ...rest } = EXPLANATION;
+    const address = await api.start(() => ({ status: 200, body: { ...rest, mode: "bypass" } }));
+    const { out } = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--api", address]);
+    expect(out).toMatch(/region +none: the edge sends it straight to the origin\n +origin +shop/);
+    expect(out).not.toContain("If that region is lost");
+  });
+
+  it("shows with --live what each region has stored, and what the next request would get", async () => {
+    const live = EXAMPLES.explanation.live.map((region) => ({ ...region }));
+    const silent = { region: "weur", state: "silent", drained: true, shard: 0, stored: [] };
+    const next = { outcome: "elsewhere", text: "Nothing: the region does not answer." };
+    const address = await api.start(() => ({
+      status: 200,
+      body: { ...EXPLANATION, live: [...live, { ...silent, next }] },
+    }));
+    const { out } = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--live", "--api", address]);
+    expect(new URL(api.asked[0]?.url ?? "", "http://h").searchParams.get("fields")).toMatch(/^Accept-Encoding: gzip/);
+    expect(out).toMatch(/apac +alive +memory +1 min +58 min +47\.1 KiB +any headers +product-7/);
+    expect(out).toMatch(/weur +silent, drained +- +-/);
+    expect(out).toMatch(/apac +The stored response, from memory\.\n +weur +Nothing: the region does not answer\./);
+    expect(out).toContain("weur.k3f9x2.17 (tag product-7): older than the response in apac");
+  });
+
+  it("says where to learn why nothing is stored, and omits rules that are off", async () => {
+    const next = { outcome: "elsewhere", text: "A new response from the origin." };
+    const live = [{ region: "weur", state: "alive", drained: false, shard: 0, stored: [], next }];
+    const rules = { ...EXPLANATION.rules, key: { query: "none", country: false, headers: [] } };
+    const address = await api.start(({ url }) => ({
+      status: 200,
+      body: url.includes("live=") ? { ...EXPLANATION, live } : { ...EXPLANATION, rules },
+    }));
+    const explain = async (...args: string[]) =>
+      (await runCommand(registerExplain, ["explain", EXPLANATION.url, ...args, "--api", address])).out;
+    expect(await explain("--live")).toContain("why it was not stored: npx meridian explain ID");
+    expect(await explain()).toMatch(/key +query none\n/);
+  });
+
+  it("shows how a recent request was answered, by its id", async () => {
+    const { requestId } = EXAMPLES.tracedRequest;
+    const address = await api.start(() => ({ status: 200, body: EXAMPLES.tracedRequest }));
+    const run = await runCommand(registerExplain, ["explain", requestId, "--api", address]);
+    expect(api.asked[0]?.url).toBe(`/v1/requests/${requestId}`);
+    expect(run.out).toMatch(
+      /apac +shard +200 +miss +0 s +shard 171 ms, shield 1 ms, origin 6 ms +the origin marks it as/,
+    );
+    expect(run.out).toMatch(/What to do:\n.*private. No setting helps.\n.*\n +Meridian-CDN-Cache-Control: /);
+  });
+
+  it("prints the explanation alone with --json", async () => {
+    const address = await api.start(() => ({ status: 200, body: EXPLANATION }));
+    const run = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--json", "--api", address]);
+    expect(JSON.parse(run.out)).toEqual(EXPLANATION);
+  });
+
+  it("fails for an invalid URL, with the API's reason", async () => {
+    const address = await api.start(() => problemReply("malformed-query", "url: this is not a URL"));
+    const run = await runCommand(registerExplain, ["explain", "x", "--api", address]);
+    expect(run).toMatchObject({ exit: 1, err: expect.stringContaining("this is not a URL") });
+  });
+
+  it("is a usage error without a URL", async () => {
+    expect((await runCommand(registerExplain, ["explain"])).exit).toBe(2);
+  });
+});
+
+describe("meridian region", () => {
+  it.each(["drain", "undrain"])("requests the API to %s a region", async (action) => {
+    const [region] = REGION_LIST.regions;
+    const answering: Answering = () => ({ status: 200, body: { ...region, drained: action === "drain" } });
+    const run = await runCommand(registerRegion, ["region", action, "weur", "--api", await api.start(answering)]);
+    expect(api.asked.at(-1)).toMatchObject({ method: "POST", url: `/v1/regions/weur/${action}` });
+    expect(run).toMatchObject({
+      exit: 0,
+      out: action === "drain" ? expect.stringContaining("drained") : "weur serves clients again",
+    });
+  });
+
+  it("refuses a number of shards that is not whole", async () => {
+    const run = await runCommand(registerRegion, ["region", "shards", "weur", "1.5"]);
+    expect([run.exit, run.err]).toEqual([2, expect.stringContaining("such as 8, or weights, such as 1,1,2: not 1.5")]);
+  });
+
+  it("changes a region's shards, and waits until the new ring is in force", async () => {
+    const [, region] = REGION_LIST.regions;
+    const since = "2026-11-20T10:15:00.000Z";
+    const rings = [
+      { weights: [1], since },
+      { weights: [1], next: [1, 0.5], since },
+      { weights: [1, 0.5], before: [1], since },
+    ];
+    const address = await api.start((_asked, count) => {
+      const ring = rings[Math.min(count, rings.length) - 1];
+      return { status: 200, body: { ...region, shards: ring?.weights.length, ring } };
+    });
+    const run = await runCommand(registerRegion, ["region", "shards", "weur", "1,0.5", "--api", address]);
+    expect(api.asked.find(({ method }) => method === "POST")?.url).toBe("/v1/regions/weur/shards");
+    expect(run.err).toContain("weur changes from 1 shard to 2 shards (weights 1,0.5)");
+    expect(run).toMatchObject({ exit: 0, out: expect.stringMatching(/^weur has 2 shards .*, in force after/) });
+    const shown = await runCommand(registerRegion, ["region", "shards", "weur", "--api", address]);
+    expect(shown.out).toMatch(/^weur has 2 shards .* it had 1 shard, whose responses move when they are requested\.$/);
+    const wrong = await runCommand(registerRegion, ["region", "shards", "weur", "many", "--api", address]);
+    expect(wrong).toMatchObject({ exit: 2, err: expect.stringContaining("shards are a number, such as 8") });
+  });
+
+  it("refuses an unknown region without a request", async () => {
+    const before = api.asked.length;
+    const run = await runCommand(registerRegion, ["region", "drain", "mars", "--api", "http://127.0.0.1:1"]);
+    expect(run).toMatchObject({ exit: 2, err: expect.stringContaining("unknown region mars") });
+    expect(api.asked).toHaveLength(before);
+  });
+
+  it.each(["stop", "start", "isolate", "rejoin"])(
+    "asks the launcher of the local run to %s a region",
+    async (action) => {
+      const status = { region: "apac", state: "live", edge: "http://127.0.0.1:1", cut: ["weur", "enam"] };
+      const address = await api.start(() => ({ status: 200, body: { regions: [status] } }));
+      const state = mkdtempSync(join(tmpdir(), "meridian-"));
+      writeFileSync(join(state, "token"), "local-admin-token");
+      writeFileSync(join(state, "run.json"), JSON.stringify({ control: address, admin: address, regions: {} }));
+      const run = await runCommand(registerRegion, ["region", action, "apac", "--state", state]);
+      const asked = { method: "POST", url: `/regions/apac/${action}`, token: "Bearer local-admin-token" };
+      expect(api.asked.at(-1)).toMatchObject(asked);
+      expect(run).toMatchObject({ exit: 0, out: expect.stringMatching(/^apac +live .* cut to weur, enam$/) });
+      expect(await runCommand(registerRegion, ["region", action, "mars", "--state", state])).toMatchObject({ exit: 2 });
+    },
+  );
+
+  it("names the scope that the token lacks", async () => {
+    const refusing: Answering = () => problemReply("scope-missing", "this needs the scope regions");
+    const run = await runCommand(registerRegion, ["region", "drain", "weur", "--api", await api.start(refusing)]);
+    expect(run).toMatchObject({ exit: 1, err: expect.stringContaining("scope regions") });
+  });
+});
+
+describe("meridian region replace", () => {
+  const config = {
+    origins: { shop: { url: "https://shop.test", shield: "enam" as const } },
+    regions: { weur: {}, enam: { shards: 8, generation: 2 } },
+    routes: [{ name: "all", origin: "shop" }],
+  };
+
+  it("raises the generation of a region's shards, keeps its other settings, and names the origins that it shields", () => {
+    const settings = { enam: { shards: 8, generation: 3 } };
+    expect(replacementOf(config, "enam")).toEqual({ region: "enam", generation: 2, settings, shieldOf: ["shop"] });
+    expect(replacementOf(config, "weur")).toMatchObject({ settings: { weur: { generation: 2 } }, shieldOf: [] });
+    expect(replacementOf(config, "apac")).toBeUndefined();
+  });
+
+  it("prints the setting to deploy, and refuses a region that is not configured", async () => {
+    const run = await runCommand(registerRegion, ["region", "replace", "enam"]);
+    expect([run.exit, run.out]).toEqual([0, expect.stringContaining("regions: { enam: { generation: 2 } }")]);
+    const json = await runCommand(registerRegion, ["region", "replace", "enam", "--json"]);
+    expect(JSON.parse(json.out)).toMatchObject({ region: "enam", generation: 1 });
+    expect((await runCommand(registerRegion, ["region", "replace", "me"])).exit).toBe(2);
+  });
+});

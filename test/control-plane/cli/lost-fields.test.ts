@@ -1,0 +1,63 @@
+// `init`, and the check of origins that `doctor` and `deploy` share, against a server that relies on fields which
+// Cloudflare keeps for its own cache.
+
+import { createServer, type OutgoingHttpHeaders } from "node:http";
+import type { AddressInfo } from "node:net";
+import { expect, it, onTestFinished } from "vitest";
+import { originSchema } from "../../../config/schema/origin-schema.ts";
+import { register } from "../../../control-plane/cli/commands/init.node.ts";
+import type { CheckResult } from "../../../control-plane/doctor/check-result.ts";
+import { checkOrigins } from "../../../control-plane/doctor/origin-checks.ts";
+import { ORIGIN_PAGES, originFacts } from "../../../control-plane/doctor/origin-facts.node.ts";
+import { runCommand } from "./run-command.ts";
+
+/** A site whose first page is a redirect away. Only its articles have `fields`, and each links to a further one. */
+async function siteWith(fields: OutgoingHttpHeaders): Promise<{ readonly url: string; readonly asked: string[] }> {
+  const asked: string[] = [];
+  const server = createServer(({ url = "" }, response) => {
+    asked.push(url);
+    if (url === "/") return void response.writeHead(302, { location: "/en", "x-amz-bucket-region": "eu-west-1" }).end();
+    response.writeHead(200, { "content-type": "text/html", ...(url.startsWith("/articles/") && fields) });
+    response.end(`<a href="/logout">Bye</a><a href="/articles/${url.length}${url}">More</a>`);
+  });
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  onTestFinished(() => void server.close());
+  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked };
+}
+
+const checked = async (url: string): Promise<CheckResult[]> =>
+  checkOrigins(await originFacts({ shop: originSchema.parse({ url }) }));
+
+const RELYING = { "cache-tag": "all,post-7", "surrogate-key": "all", "cloudflare-cdn-cache-control": "no-store" };
+const SAFE = { ...RELYING, "surrogate-key": "all post-7", "meridian-cdn-cache-control": "no-store" };
+
+it("init warns of each field that a deployment may lose, and still gives a configuration", async () => {
+  const run = await runCommand(register, ["init", (await siteWith(RELYING)).url, "--print"]);
+  expect(run).toMatchObject({ exit: 0, out: expect.stringContaining("defineConfig") });
+  expect(run.err).toMatch(/warning: The site sends tags only in Cache-Tag \(such as "post-7"\).*Surrogate-Key/);
+  expect(run.err).toMatch(/warning: The site sends Cloudflare-CDN-Cache-Control: no-store.*Meridian-CDN-Cache-Control/);
+});
+
+it("the check of origins finds such fields on linked pages, with few requests and without following actions", async () => {
+  const { url, asked } = await siteWith(RELYING);
+  expect(await checked(url)).toMatchObject([
+    { check: "origin shop", severity: "ok" },
+    { check: "origin shop tags", severity: "warning", detail: expect.stringContaining('"post-7"') },
+    { check: "origin shop lifetime", severity: "warning", advice: expect.stringContaining("Meridian-CDN") },
+  ]);
+  expect(asked).toHaveLength(4 + ORIGIN_PAGES);
+  expect(asked).not.toContain("/logout");
+});
+
+it("neither warns of a site that also sends fields which arrive", async () => {
+  const { url } = await siteWith(SAFE);
+  expect((await runCommand(register, ["init", url, "--print"])).err).not.toMatch(/Cache-Tag|Cloudflare/);
+  expect(await checked(url)).toMatchObject([{ severity: "ok" }]);
+});
+
+it("names the region to which a bucket redirects", async () => {
+  const { url } = await siteWith({});
+  const s3 = { region: "us-east-1", accessKeyId: "KEY_ID", secretAccessKey: "KEY" };
+  const results = checkOrigins(await originFacts({ media: originSchema.parse({ url, s3 }) }));
+  expect(JSON.stringify(results)).toContain("the bucket redirects to the region eu-west-1");
+});

@@ -1,0 +1,240 @@
+// What stops a deployment before it needs an account, and the messages. test/package/guide.test.ts has the rest, with
+// the real wrangler.
+
+import { describe, expect, test } from "vitest";
+import projectConfig from "../../../config/example.config.ts";
+import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import type { Config } from "../../../config/schema/schema.ts";
+import { secretsNeeded } from "../../../config/schema/secrets.ts";
+import { validate } from "../../../config/schema/validate.ts";
+import { register } from "../../../control-plane/cli/commands/deploy.node.ts";
+import { deploy, type Machine } from "../../../control-plane/deploy/deploy.node.ts";
+import { checkDeployment, describeMissingSecrets } from "../../../control-plane/deploy/deploy-checks.ts";
+import type { OriginFacts } from "../../../control-plane/doctor/origin-checks.ts";
+import { ROOT } from "../../tidy/source-tree.ts";
+import { runCommand } from "../cli/run-command.ts";
+
+const configOf = (origin: Record<string, unknown> = {}, more: Record<string, unknown> = {}) => ({
+  origins: {
+    shop: { url: "https://shop.example.com", secretHeader: { name: "X-Key", secret: "SHOP_KEY" }, ...origin },
+  },
+  regions: { weur: {} },
+  routes: [{ name: "all", origin: "shop" }],
+  controlHost: "control.example.com",
+  ...more,
+});
+
+/** The configuration with its defaults. */
+function valid(...changes: Parameters<typeof configOf>): Config {
+  const validation = validate(configOf(...changes));
+  if (validation.kind === "invalid") throw new Error(JSON.stringify(validation.errors));
+  return validation.config;
+}
+
+function fakeMachine(origins: readonly OriginFacts[] = [], buildCode = 0) {
+  const lines: string[] = [];
+  const asked: string[] = [];
+  const machine: Machine = {
+    async build(words) {
+      asked.push(words.join(" "));
+      return buildCode;
+    },
+    async publish() {
+      asked.push("publish");
+      return 0;
+    },
+    settings: () => ({}),
+    askOrigins: async () => origins,
+    out: (line) => lines.push(line),
+    err: (line) => lines.push(line),
+  };
+  return { machine, asked, said: () => lines.join("\n") };
+}
+
+describe("a deployment", () => {
+  test("stops if an origin is on this machine", async () => {
+    const { machine, asked, said } = fakeMachine();
+    expect(await deploy({}, valid({ url: "http://127.0.0.1:3000" }), machine)).toBe(2);
+    expect(said()).toContain("Cloudflare cannot reach it");
+    expect(asked).toEqual([]);
+  });
+
+  test("prints the routes that the client's Host needs", async () => {
+    const { machine, said } = fakeMachine();
+    expect(await deploy({}, valid({ host: "client" }), machine)).toBe(2);
+    expect(said()).toContain('    routes = [\n      { pattern = "www.example.com/*", zone_name = "example.com" },\n');
+  });
+
+  test("warns if the loss of one region would stop the others' leases", async () => {
+    const [two, three] = [fakeMachine(), fakeMachine()];
+    await deploy({ dryRun: true }, valid({}, { regions: { weur: {}, enam: {} } }), two.machine);
+    await deploy({ dryRun: true }, valid({}, { regions: { weur: {}, enam: {}, apac: {} } }), three.machine);
+    expect(two.said()).toContain("warning: regions of two regions neither is a majority");
+    expect(three.said()).not.toContain("majority");
+  });
+
+  test.each([{}, { dryRun: true }])("warns of an origin behind another cache %o", async (options) => {
+    const shop = { name: "shop", url: "https://shop.example.com" };
+    const cached = fakeMachine([{ ...shop, answers: { fields: [{}, { "x-cache": "HIT" }] } }]);
+    expect(await deploy(options, valid(), cached.machine)).toBe(0);
+    expect(cached.said()).toContain("warning: origin shop: https://shop.example.com is behind a cache (x-cache: HIT)");
+    const closed = fakeMachine([{ ...shop, answers: { fault: "nothing listens there" } }]);
+    expect(await deploy(options, valid(), closed.machine)).toBe(0);
+    expect(closed.said()).not.toContain("warning");
+  });
+
+  test("warns of an origin whose tags will be lost", async () => {
+    const answers = { fields: [{ "cache-tag": "a" }] };
+    const { machine, said } = fakeMachine([{ name: "shop", url: "https://shop.example.com", answers }]);
+    expect(await deploy({}, valid(), machine)).toBe(0);
+    expect(said()).toContain("warning: origin shop tags: https://shop.example.com sends tags only in Cache-Tag");
+  });
+
+  test("to the site's own name takes neither Meridian nor the zone for a cache before the origin", async () => {
+    const warnings = async (...fields: Record<string, string>[]) => {
+      const { machine, said } = fakeMachine([{ name: "shop", url: "https://shop.example.com", answers: { fields } }]);
+      await deploy({}, valid(), { ...machine, settings: () => ({ routes: ["*.example.com/*"] }) });
+      return said();
+    };
+    expect(await warnings({ "cf-cache-status": "HIT", age: "9" }, { "meridian-request-id": "1", age: "9" })).toBe("");
+    expect(await warnings({ "cf-cache-status": "DYNAMIC", "x-cache": "HIT" })).toContain("is behind a cache");
+  });
+
+  test("needs no account as a dry run, which accepts even the example configuration", async () => {
+    const { machine, asked, said } = fakeMachine();
+    expect(await deploy({ dryRun: true }, valid({ url: "http://127.0.0.1:8799" }), machine)).toBe(0);
+    expect(asked).toEqual([`--env  --dry-run --outdir ${ROOT}dist/deploy`]);
+    expect(said()).toContain("Describe your site:  npx meridian init");
+    expect(said()).not.toContain("error:");
+  });
+
+  test("refuses to deploy the example configuration, and says what to do first", async () => {
+    const { machine, asked, said } = fakeMachine();
+    expect(await deploy({}, valid({ url: "http://127.0.0.1:8799" }), machine)).toBe(2);
+    expect(said()).toBe(
+      "Nothing was deployed. The configuration is still the example's. Describe your site:  npx meridian init https://my.site",
+    );
+    expect(asked).toEqual([]);
+  });
+
+  test("fails as a dry run if a deployment would be refused, before anything is built", async () => {
+    const { machine, asked, said } = fakeMachine();
+    expect(await deploy({ dryRun: true }, valid({ url: "http://10.0.0.1" }), machine)).toBe(2);
+    expect(said()).toContain("error: origins.shop.url");
+    expect(said()).not.toContain("passed");
+    expect(asked).toEqual([]);
+  });
+
+  test("fails as a dry run if the build fails", async () => {
+    expect(await deploy({ dryRun: true }, valid(), fakeMachine([], 1).machine)).toBe(1);
+  });
+
+  test.each([["--no-such"], ["--dry-run", "--new-secrets"]])("refuses the arguments %s %s", async (...args) => {
+    expect((await runCommand(register, ["deploy", ...args])).exit).toBe(2);
+  });
+});
+
+describe("the checks before a deployment", () => {
+  const findings = (origin: Record<string, unknown>, more: Record<string, unknown> = {}) => {
+    return checkDeployment(valid(origin, more)).map(({ severity, path }) => `${severity} ${path}`);
+  };
+
+  test("find nothing in a configuration that is ready", () => {
+    expect(findings({})).toEqual([]);
+  });
+
+  test("warn of regions in which the platform runs no objects, with the times that show it", async () => {
+    const { machine, said } = fakeMachine();
+    const regions = Object.fromEntries(REGION_IDS.map((region) => [region, {}]));
+    await deploy({ dryRun: true }, valid({}, { regions }), machine);
+    const warned = [...said().matchAll(/^warning: regions\.(\S+) .* starts them in (\S+), .* \d+ ms in /gm)];
+    expect(warned.map(([, region, runsIn]) => [region, runsIn])).toEqual([
+      ["sam", "enam"],
+      ["afr", "weur"],
+      ["me", "eeur"],
+    ]);
+  });
+
+  test("have nothing to say of the regions of the project's own configuration", () => {
+    expect(findings({}, { regions: projectConfig.regions })).toEqual([]);
+  });
+
+  test.each([
+    "http://localhost:3000",
+    "http://127.0.0.1",
+    "http://10.1.2.3",
+    "http://192.168.1.1",
+    "http://[::1]:8080",
+    "http://203.0.113.7",
+    "https://shop.internal",
+    "https://printer.local",
+    "http://shop",
+  ])("detect that %s cannot be reached", (url) => {
+    expect(findings({ url })).toContain("error origins.shop.url");
+  });
+
+  test.each(["https://shop.example.com", "https://localhost.example.com", "https://10.example.com:8443"])(
+    "accept %s",
+    (url) => {
+      expect(findings({ url })).toEqual([]);
+    },
+  );
+
+  test("warn about settings that may be intended, and refuse a client's Host", () => {
+    expect(findings({ url: "http://shop.example.com" })).toEqual(["warning origins.shop.url"]);
+    expect(findings({ host: "www.example.com" })).toEqual(["warning origins.shop.host"]);
+    expect(findings({ host: "client" })).toEqual(["error origins.shop.host"]);
+    expect(findings({ secretHeader: undefined })).toEqual(["warning origins.shop"]);
+    expect(findings({}, { controlHost: undefined })).toEqual(["warning controlHost"]);
+  });
+
+  const bound = (kind: "r2_buckets" | "services" | "mtls_certificates", origin: Record<string, unknown>) =>
+    checkDeployment(valid({ secretHeader: undefined, ...origin }), { [kind]: [{ binding: "ORIGIN_SHOP" }] }).map(
+      ({ severity, path }) => `${severity} ${path}`,
+    );
+
+  test.each(["r2_buckets", "services"] as const)("have nothing to say of an origin that is one of the %s", (kind) => {
+    expect(bound(kind, { url: "https://shop" })).toEqual([]);
+    expect(bound(kind, { url: "http://shop.internal", host: "client" })).toEqual([]);
+  });
+
+  test("refuse another Host with a client certificate, because requests would go to that host", () => {
+    expect(bound("mtls_certificates", {})).toEqual([]);
+    expect(bound("mtls_certificates", { url: "https://shop" })).toEqual(["error origins.shop.url"]);
+    for (const host of ["client", "www.example.com"])
+      expect(bound("mtls_certificates", { host })).toEqual(["error origins.shop.host"]);
+  });
+
+  test("need no secret field for a bucket whose requests are signed", () => {
+    const s3 = { region: "auto", accessKeyId: "KEY_ID", secretAccessKey: "KEY" };
+    expect(findings({ s3, secretHeader: undefined })).toEqual([]);
+  });
+
+  test("ask only the origins that answer without a binding", async () => {
+    const { machine } = fakeMachine();
+    const asked: string[] = [];
+    const other = { media: { url: "https://media" }, shop: configOf().origins.shop };
+    const settings = () => ({ r2_buckets: [{ binding: "ORIGIN_MEDIA" }] });
+    const askOrigins: Machine["askOrigins"] = async (origins) => {
+      asked.push(...Object.keys(origins));
+      return [];
+    };
+    expect(await deploy({ dryRun: true }, valid({}, { origins: other }), { ...machine, settings, askOrigins })).toBe(0);
+    expect(asked).toEqual(["shop"]);
+  });
+
+  test("list each secret once", () => {
+    const validation = validate(
+      configOf(
+        {},
+        { origins: { a: configOf().origins.shop, b: configOf().origins.shop }, routes: [{ name: "r", origin: "a" }] },
+      ),
+    );
+    if (validation.kind === "invalid") throw new Error(JSON.stringify(validation.errors));
+    expect(secretsNeeded(validation.config)).toEqual(["CLUSTER_KEY", "API_TOKENS", "SHOP_KEY"]);
+    expect(describeMissingSecrets(["SHOP_KEY"], undefined)).toEqual([
+      "These secrets are not set: SHOP_KEY.",
+      "Set the one that the configuration refers to:  npx meridian wrangler secret put SHOP_KEY",
+    ]);
+  });
+});

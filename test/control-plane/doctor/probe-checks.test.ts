@@ -1,0 +1,118 @@
+// The judgement of a deployment's probes, for observations that the emulated platform does not produce
+// (test/platform/doctor.test.ts has the others). What is ambiguous is never `ok`.
+
+import { expect, test } from "vitest";
+import type { ProbedReply, ProbedResponse, UrlProbe } from "../../../config/runtime/node/probe-facts.ts";
+import { originSchema } from "../../../config/schema/origin-schema.ts";
+import type { Probes } from "../../../control-plane/api/observe/diagnosis.ts";
+import { problem } from "../../../control-plane/api/problems.ts";
+import type { CheckResult } from "../../../control-plane/doctor/check-result.ts";
+import { checkProbes, type DirectReplies } from "../../../control-plane/doctor/probe-checks.ts";
+
+const TOO_DEEP = "Subrequest depth limit exceeded.";
+const UNREACHED = { fault: "only Meridian can reach the origin shop" };
+const settings = originSchema.parse({ url: "https://origin.shop.example", host: "shop.example" });
+
+const reply = (status: number, fields: ProbedResponse["fields"] = { etag: '"1"' }): ProbedReply => ({ status, fields });
+const all = (fields?: ProbedResponse["fields"]): ProbedReply[] =>
+  [200, 200, 200, 206, 200].map((status) => reply(status, fields));
+
+/** Trials of a clock that a late timer holds: what it showed afterwards, and the time that had passed. */
+const trials = (...times: readonly (readonly [number, number])[]): Probes["clock"] =>
+  times.map(([afterTimerMillis, passedMillis]) => ({ inTimerMillis: 1, afterTimerMillis, passedMillis }));
+
+interface Seen extends Partial<Probes>, Partial<UrlProbe> {
+  readonly path?: string;
+  readonly direct?: DirectReplies;
+}
+
+/** The results other than `ok`, in short form. */
+const faultsOf = (results: readonly CheckResult[]): string[] =>
+  results.flatMap(({ severity, check, detail }) => (severity === "ok" ? [] : [`${severity} ${check}: ${detail}`]));
+
+function judge({ path = "/a.css", direct = { replies: all() }, replies = all(), override, ...seen }: Seen): string[] {
+  const probes: Probes = {
+    acceptEncoding: { field: "br, gzip", client: "identity" },
+    clock: trials([52, 53]),
+    chain: { reached: 16, error: TOO_DEEP },
+    roundTrips: { reached: 7, error: TOO_DEEP },
+    callsAtOnce: 8,
+    fetchMillis: [40, 41, 41, 42, 44, 45, 47, 59],
+    urls: [{ replies, override }],
+    ...seen,
+  };
+  const url = { origin: "shop", path, clientHost: "shop.example", fields: {}, settings, direct };
+  const clocks = ["one", "other"].map((isolate) => ({ isolate, now: 20, sentAt: 0, receivedAt: 40 }));
+  return faultsOf(checkProbes({ kind: "probed", probes, urls: [url], clocks }));
+}
+
+const tagged = { etag: '"1"', "cache-tag": "a" };
+
+test.each<[string, Seen]>([
+  ["a platform as Meridian expects it", {}],
+  ["one slow call beside a clock that catches up", { clock: trials([50, 400], [50, 51]) }],
+  ["a longer chain", { chain: { reached: 32, error: TOO_DEEP } }],
+  ["removed tags that another field has too", { direct: { replies: all({ ...tagged, "surrogate-key": "a" }) } }],
+  ["an origin that ignores ranges", { replies: all().fill(reply(200)), direct: { replies: all().fill(reply(200)) } }],
+  ["a cache that was bypassed", { replies: all({ etag: '"1"', "cf-cache-status": "BYPASS" }) }],
+  ["an origin out of this machine's reach, whose fields arrive", { replies: all(tagged), direct: UNREACHED }],
+])("there is no finding for %s", (_, seen) => {
+  expect(judge(seen)).toEqual([]);
+});
+
+test.each<[Seen, string]>([
+  [{ clock: trials([1, 50], [2, 50]) }, "problem late timers: hold an object's clock back, and it does not catch up"],
+  [{ clock: trials([1, 50], [50, 50]) }, "warning late timers: could not be settled, because the clock caught up only"],
+  [
+    { clock: trials([20, 90], [20, 80]) },
+    "warning late timers: could not be settled, because the clock caught up only",
+  ],
+  [{ clock: trials([1, 2], [1, 40]) }, "warning late timers: could not be settled"],
+  [{ clock: trials([1, 2]) }, "warning late timers: could not be settled, because the clock did not show"],
+  [{ clock: undefined }, "warning late timers: could not be settled, because the CDN has no such probe"],
+  [{ clock: { fault: "a probe has no path /clock" } }, "warning late timers: could not be settled, because a probe"],
+  [{ chain: { reached: 15, error: TOO_DEEP } }, "warning call depth: a chain ends after 15"],
+  [{ chain: { reached: 9, error: "Network connection lost." } }, "warning call depth: could not be settled"],
+  [{ roundTrips: { fault: "the time is up" } }, "warning call depth: could not be settled"],
+  [{ callsAtOnce: { fault: "answered with 404" } }, "warning connections to objects: could not be settled"],
+  [{ fetchMillis: [3, 3, 3, 3, 3, 3, 3, 3] }, "warning connections to origins: could not be settled"],
+  [{ fetchMillis: [40, 80, 120, 160, 200, 240, 280, 320] }, "warning connections to origins: could not be settled"],
+  [{ fetchMillis: [40, 40, 40, 40, 40, 40, 62, 80] }, "warning connections to origins: could not be settled"],
+  [{ acceptEncoding: { field: "br, gzip" } }, "cf.clientAcceptEncoding is missing"],
+  [{ replies: all({ etag: '"1"', "cf-cache-status": "MISS" }) }, "problem cache before shop"],
+  [{ replies: all().with(3, reply(200)) }, "warning cache before shop: a range of /a.css gets 200"],
+  [{ replies: all(tagged).with(2, reply(403)), direct: UNREACHED }, "warning cache before shop: HEAD of /a.css"],
+  [{ replies: [reply(200), { fault: "no response in time" }] }, "warning cache before shop: could not be settled"],
+  [{ replies: all().slice(0, 4) }, "warning compression of shop: could not be settled, because the CDN has no such"],
+  [{ replies: all().with(4, reply(406)) }, "warning compression of shop: could not be settled, because a GET that"],
+  [
+    { replies: all({ etag: '"1"', "content-encoding": "gzip" }) },
+    "warning compression of shop: /a.css arrives in gzip",
+  ],
+  [{ path: "/" }, "warning cache before shop: could not be settled, because no static file"],
+  [{ direct: UNREACHED }, "warning Cache-Tag of shop: could not be settled, because none arrives"],
+  [{ replies: all({ etag: 'W/"1"' }) }, 'warning ETag of shop: "1" of /a.css arrives as W/"1"'],
+  [{ replies: all({ ...tagged, etag: 'W/"1"' }), direct: UNREACHED }, "warning ETag of shop: could not be settled"],
+  [{ direct: { replies: all().with(1, reply(200, { etag: '"2"' })) } }, "warning ETag of shop: could not be settled"],
+  [{ replies: all({ "meridian-request-id": "1" }) }, "problem fetches from shop: are answered by Meridian"],
+  [{ urls: [{ fault: "the time is up" }] }, "warning fetches from shop: could not be settled"],
+  [{ override: { with: [reply(200), reply(200)], without: reply(200) } }, "warning host of shop: could not be settled"],
+  [{ override: { with: [reply(200), reply(503)], without: reply(404) } }, "warning host of shop: could not be settled"],
+  [
+    { override: { with: [reply(200), reply(200, { etag: '"2"' })], without: reply(200, { etag: '"3"' }) } },
+    "warning host of shop: could not be settled",
+  ],
+  [
+    { override: { with: [reply(200), reply(200)], without: { fault: "no response in time" } } },
+    "warning host of shop: could not be settled",
+  ],
+])("%j is reported as %s", (seen, finding) => {
+  expect(judge(seen)).toEqual([expect.stringContaining(finding)]);
+});
+
+test("a CDN of an earlier release settles nothing, and that is no problem", () => {
+  const failure = { kind: "problem", problem: problem("not-found", "no such route"), tokenGiven: true } as const;
+  expect(faultsOf(checkProbes({ kind: "failed", failure }))).toEqual([
+    "warning platform: could not be settled, because the CDN has no probes",
+  ]);
+});

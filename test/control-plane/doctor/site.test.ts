@@ -1,0 +1,102 @@
+// What the comparison of a site reads from pages and fields: stable text, cookies and causes of misses.
+
+import { expect, test } from "vitest";
+import { epochMillis } from "../../../config/runtime/units.ts";
+import { originSchema } from "../../../config/schema/origin-schema.ts";
+import { routeSchema } from "../../../config/schema/schema.ts";
+import { differencesOf } from "../../../control-plane/doctor/site/differences.ts";
+import { loginCookiesIn } from "../../../control-plane/doctor/site/login-cookie.ts";
+import { missCauseOf } from "../../../control-plane/doctor/site/misses.ts";
+import { whyNoCookie } from "../../../control-plane/doctor/site/site-facts.node.ts";
+import { departureFrom, wordsOf } from "../../../control-plane/doctor/site/stable-text.ts";
+import { CookieJar } from "../../../control-plane/site/cookie-jar.ts";
+
+const differs = (direct: string, through: string): boolean => {
+  const hosts = ["origin.example:8080", "a.example"];
+  return departureFrom(wordsOf(direct, hosts), wordsOf(through, hosts)) !== undefined;
+};
+
+test.each([
+  ["2026-01-02T09:59:59.120Z", "2026-01-03T10:00:00.000Z"],
+  ["Fri, 25 Dec 2026 9:59 AM", "Sat, 26 Dec 2026 10:00 PM"],
+  ["made in 0.031 seconds at 1798199999", "made in 0.5 seconds at 1798200000"],
+  ['{"_wpnonce":"9f86d08188"}', '{"_wpnonce":"abcdefabc1"}'],
+  ["token a1b2c3d4e5x6", "token xyzxyzxyzxyz"],
+  [
+    '"http:\\/\\/origin.example:8080\\/a" http%3A%2F%2Forigin.example%3A8080',
+    '"https:\\/\\/a.example\\/a" https%3A%2F%2Fa.example',
+  ],
+])("%s is the same as %s", (direct, through) => {
+  expect(differs(direct, through)).toBe(false);
+});
+
+test.each([
+  ["Price 10.99", "Price 12.99"],
+  ["/app-1a2b3c4d5e.js", "/app-9f8e7d6c5b.js"],
+  ["Hello", "Hello Alice"],
+  ["Hello Alice", "Hello"],
+])("%s differs from %s", (direct, through) => {
+  expect(differs(direct, through)).toBe(true);
+});
+
+test.each([
+  ["sid=abc==", ["sid=abc=="]],
+  ['"Cookie: a=1; empty=; b=%2F;"', ["a=1", "b=%2F"]],
+  ...["", "token", "dG9rZW4=", "dG9rZQ==", "=a", "a=1\r\nX-Other: 2", "a=ä"].map((text) => [text, undefined] as const),
+] as const)("the login %j has the cookies %j", (text, pairs) => {
+  expect(loginCookiesIn(text)).toEqual(pairs);
+});
+
+test.each([
+  ["https://own.example", undefined],
+  ["https://other.example", expect.stringContaining("does not name")],
+  ["http://own.example", expect.stringContaining("unencrypted")],
+])("a deployment's origin %s gets a login only if the file names it, and over TLS", (url, reason) => {
+  const route = routeSchema.parse({ name: "all", origin: "site" });
+  const plan = { route, origin: originSchema.parse({ url }), originPath: "/", originFields: {} };
+  const refusal = whyNoCookie(new URL("https://a.example/"), plan, (origin) => origin.url.endsWith("own.example"));
+  expect(refusal?.reason).toEqual(reason);
+});
+
+test("a jar sends cookies below their paths until they are deleted", () => {
+  const jar = new CookieJar();
+  const now = epochMillis(Date.UTC(2026, 0));
+  jar.receive(["a=1=2; Path=/", "b=2", "c=3; path=/", "d=4; Path=/"], "/shop/cart", now);
+  jar.receive(["c=; Max-Age=0", "d=; Expires=Thu, 01 Jan 1970 00:00:00 GMT"], "/", now);
+  expect([jar.pairsFor("/shop"), jar.pairsFor("/shopping")]).toEqual([["a=1=2", "b=2"], ["a=1=2"]]);
+});
+
+test.each([
+  ["meridian-shard;hit;ttl=5", undefined],
+  ["meridian-shard;fwd=uri-miss;collapsed", undefined],
+  ['other;hit, meridian-shard;fwd=uri-miss;key="/a;hit";detail=private', "private"],
+  ["meridian-shard;fwd=stale;fwd-status=304", "stale"],
+  ["meridian-shield;fwd=miss;detail=origin-dns-error, meridian-shard;fwd=miss;detail=shield-error", "origin-dns-error"],
+])("Cache-Status: %s has the cause %s", (value, cause) => {
+  const response = { status: 200, fields: { "cache-status": value }, setCookies: [], body: "", isWhole: true };
+  expect(missCauseOf(response)).toBe(cause);
+});
+
+test("an origin that fails only behind Meridian is not referred to the doctor, which has just run", () => {
+  const visits = (status: number, fields = {}) => {
+    const visit = { status, fields, setCookies: [], body: "", isWhole: true, sent: {}, cookies: new Map() };
+    return [
+      [visit, visit],
+      [visit, visit],
+    ] as const;
+  };
+  const [route, origin] = [
+    routeSchema.parse({ name: "all", origin: "site" }),
+    originSchema.parse({ url: "https://o.example" }),
+  ];
+  const found = differencesOf({
+    url: new URL("https://a.example/"),
+    destination: "document",
+    plan: { route, origin, originPath: "/", originFields: {} },
+    direct: visits(200),
+    through: visits(502, { "cache-status": "meridian-shard;fwd=miss;detail=origin-connection-terminated" }),
+    faults: {},
+    varied: [],
+  });
+  expect(found).toMatchObject([{ advice: expect.stringMatching(/^(?!.*meridian doctor).*meridian tail/) }]);
+});

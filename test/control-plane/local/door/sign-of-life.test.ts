@@ -1,0 +1,51 @@
+// The door tells a region that hangs from one that is too busy to answer a probe.
+
+import { once } from "node:events";
+import { createServer, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
+import { answersProbe, noteAnswer, untilCaughtUp } from "../../../../control-plane/local/door/sign-of-life.node.ts";
+
+/** Long enough that no probe times out. A probe fails here when its connection is closed. */
+const PATIENCE = 60_000;
+
+/** A target that handles each probe by the next of `steps`. */
+async function targetThat(...steps: ((response: ServerResponse, answerClient: () => void) => void)[]) {
+  const server = createServer((_request, response) => steps.shift()?.(response, () => noteAnswer(target)));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void server.close().closeAllConnections());
+  const target = { host: "127.0.0.1", port: (server.address() as AddressInfo).port };
+  return target;
+}
+
+const answers = (response: ServerResponse) => void response.end();
+const fails = (response: ServerResponse) => void response.destroy();
+const servesOthers = (response: ServerResponse, answerClient: () => void) => {
+  answerClient();
+  fails(response);
+};
+
+test("a target that answers the probe is alive", async () => {
+  expect(await answersProbe(await targetThat(answers), PATIENCE)).toBe(true);
+});
+
+test("a target that answers nothing in time is not, whatever it answered before", async () => {
+  const target = await targetThat();
+  noteAnswer(target);
+  expect(await answersProbe(target, 20)).toBe(false);
+});
+
+test("a target that answers clients instead of the probe is asked again", async () => {
+  expect(await answersProbe(await targetThat(servesOthers, servesOthers, answers), PATIENCE)).toBe(true);
+});
+
+test("a target that was busy is given up once it stops answering clients", async () => {
+  expect(await answersProbe(await targetThat(servesOthers, fails, answers), PATIENCE)).toBe(false);
+});
+
+test("a target has caught up only after a second probe, because the first may overtake requests", async () => {
+  let probes = 0;
+  const counts = (response: ServerResponse) => response.end(`${++probes}`);
+  await untilCaughtUp(await targetThat(counts, counts));
+  expect(probes).toBe(2);
+});

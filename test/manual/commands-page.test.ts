@@ -1,0 +1,41 @@
+// Every command, option and environment variable is on the page of commands.
+
+import { readFileSync } from "node:fs";
+import { Command, Option } from "commander";
+import { describe, expect, test } from "vitest";
+import { addCommonOptions } from "../../control-plane/cli/common-options.node.ts";
+import { buildProgram } from "../../control-plane/cli/program.node.ts";
+import { ROOT, readTree } from "../tidy/source-tree.ts";
+import { COMMANDS_PAGE, commandsPage, unlistedVariables } from "./commands-page.ts";
+
+describe("the page of commands", () => {
+  test("has the command line's definitions (`npm run pages` writes it)", { timeout: 60_000 }, async () => {
+    const page = commandsPage(await buildProgram());
+    expect(readFileSync(ROOT + COMMANDS_PAGE, "utf8")).toBe(page);
+    expect(page).not.toContain(ROOT);
+  });
+
+  test("has subcommands with their defaults and examples, the common options once, and no hidden option", () => {
+    const program = new Command();
+    addCommonOptions(program.command("a").description("do a").command("b").description("do b"))
+      .argument("<host>", "such as *.example")
+      .option("--limit <n>", "how many", "20")
+      .addOption(new Option("--secret").hideHelp())
+      .addHelpText("after", "\nExample:\n  npx meridian a b c");
+    const page = commandsPage(program);
+    expect(page).toContain("### a b\n\n`npx meridian a b [options] <host>`\n\nDo b. [Common options]");
+    expect(page).toContain('| `host` | such as \\*.example |\n| `--limit <n>` | how many (default: "20") |');
+    expect(page).toContain("```text\nExample:\n  npx meridian a b c\n```");
+    expect(page.match(/--api <url>/g)).toHaveLength(1);
+    expect(page).not.toContain("--secret");
+  });
+
+  test("lists every variable of Meridian that a command reads", () => {
+    expect(unlistedVariables(readTree(".ts"))).toEqual([]);
+  });
+
+  test("lacks a variable that is new", () => {
+    const text = 'process.env.MERIDIAN_A ?? environment.MERIDIAN_API ?? read("MERIDIAN_B")';
+    expect(unlistedVariables([{ path: "control-plane/cli/a.ts", text }])).toEqual(["MERIDIAN_A", "MERIDIAN_B"]);
+  });
+});

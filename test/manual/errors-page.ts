@@ -1,0 +1,120 @@
+// The page of errors and of the causes of misses, docs/errors.md. Its texts are those that `top`, `tail` and `explain`
+// print. Only what they do not print is described here: the errors of the local run's front door, and the reasons for
+// an expired response.
+
+import {
+  BYPASS_CAUSES,
+  type CauseTexts,
+  OUTDATED_CAUSES,
+  UNCACHED_CAUSES,
+  UNUSABLE_CAUSES,
+} from "../../config/runtime/causes.ts";
+import {
+  ACTION_ERRORS,
+  type ErrorTexts,
+  LOAD_ERRORS,
+  ORIGIN_ERRORS,
+  REGION_ERRORS,
+  REQUEST_ERRORS,
+  SEGMENT_ERRORS,
+} from "../../config/runtime/errors.ts";
+import { STALE_AFTER_MILLIS } from "../../edge/shard/cached-request.ts";
+import { code, sentence, table } from "./markdown.ts";
+
+/** The page that lists errors and causes. */
+export const ERRORS_PAGE = "docs/errors.md";
+
+const DOOR_LOG = "The logs in .meridian/logs have the reason.";
+
+const LOCAL_ERRORS: ErrorTexts = {
+  "bad-request": [400, "the request is not valid HTTP", "Correct the client. The local run has no HTTPS."],
+  "request-timeout": [408, "the request's headers did not arrive in time", "Send it again."],
+  "bad-answer": [502, "a region's answer could not be forwarded", DOOR_LOG],
+  unreachable: [503, "no region's process can be reached", "npx meridian region list shows the processes."],
+  "too-many-connections": [503, "the port has too many open connections", "Let the client reuse its connections."],
+};
+
+/** All errors, by the headings of the page. */
+export const ERROR_SECTIONS: Readonly<Record<string, ErrorTexts>> = {
+  "The origin fails": ORIGIN_ERRORS,
+  "The request is refused": REQUEST_ERRORS,
+  "A route's action refuses it": ACTION_ERRORS,
+  "Meridian is overloaded": LOAD_ERRORS,
+  "A region fails": REGION_ERRORS,
+  "A part of a large file is missing": SEGMENT_ERRORS,
+  "Only in the local run": LOCAL_ERRORS,
+};
+
+const CAUSE_SECTIONS: Readonly<Record<string, CauseTexts>> = {
+  "Nothing cached fits the request": UNUSABLE_CAUSES,
+  "The response is not cached": UNCACHED_CAUSES,
+  "The cache is bypassed": BYPASS_CAUSES,
+  "A cached response is outdated": OUTDATED_CAUSES,
+};
+
+const INTRODUCTION = `Look up the \`code\` of an [error](#errors), or the cause of a [miss](#causes-of-misses). To start from a symptom, see
+[Troubleshooting](troubleshooting.md). The control API has [errors of its own](api.md#errors).
+
+A request passes up to three caches: the *edge* in the visitor's data centre, a *shard* (one of a region's cache
+servers), and the *shield* (the region that sends the origin requests of all others).`;
+
+const ERRORS = `Meridian's own errors have \`Content-Type: application/problem+json\`, a stable \`code\` in the body, and a
+\`Proxy-Status\` header. They are never cached. An error without these is your origin's own. A route's
+[\`errorPages\`](routes.md#error-pages) replace the body.`;
+
+const CAUSES = `\`npx meridian top\` counts misses by these causes. In \`Cache-Status\`, a cause is the value of \`detail\`, or else of
+\`fwd\`; \`new\` and \`query\` are both \`fwd=uri-miss\`. A few, such as \`at-shield\` and \`origin-error\`, are only in \`top\`. The
+[settings](settings.md) are those of a route, except for \`memoryMiB\` and \`shelfMiB\`.`;
+
+const STALE = `If Meridian [serves an expired response](caching.md#lifetimes), \`Cache-Status\` has a hit with a negative \`ttl\`, and
+\`detail\` says why:
+
+| detail | meaning |
+|---|---|
+| \`refreshing\` | A new response is being fetched in the background (\`stale-while-revalidate\`). |
+| \`origin-503\`, or another status | The origin has answered with this error (\`stale-if-error\`). |
+| \`origin-error\` | Another visitor's request for this URL has just failed. |
+| \`late\` | The origin has not answered within ${STALE_AFTER_MILLIS / 1_000} seconds, or the request's time is up. |
+| the code of [an error](#errors) | The visitor would have got this error. |
+| \`cut-off\` | The region is [cut off](consistency.md#when-a-region-is-cut-off). This hides the other reasons. |`;
+
+/** Commands, the names of settings, and paths. */
+const CODE_IN_TEXT =
+  /npx meridian (?:region \w+|purge list|\w+)(?: URL| --\w+ [\w.:]*\w)?|(?<![\w-])(?:[a-z]+(?:\.[a-zA-Z]+)+|[a-z]+[A-Z]\w*)(?:: "\w+")?|\.meridian\/\w+|\*/g;
+
+/** A text for the terminal as Markdown. A reference to the manual at its end becomes a link. */
+function marked(text: string): string {
+  const [before = "", heading, page] = text.split(/See "(.+)" in docs\/(\w+\.md)\.$/);
+  const link = heading && `See [${heading}](${page}#${heading.toLowerCase().replaceAll(" ", "-")}).`;
+  return before.replaceAll(CODE_IN_TEXT, code) + (link ?? "");
+}
+
+/** The page. */
+export function errorsPage(): string {
+  const errors = Object.entries(ERROR_SECTIONS).flatMap(([heading, texts]) => [
+    `### ${heading}`,
+    table(
+      ["code", "status", "meaning", "what to do"],
+      Object.entries(texts).map(([name, [status, text, advice]]) => [
+        code(name),
+        `${status}`,
+        marked(sentence(text)),
+        marked(advice),
+      ]),
+    ),
+  ]);
+  const causes = Object.entries(CAUSE_SECTIONS).flatMap(([heading, texts]) => [
+    `### ${heading}`,
+    table(
+      ["cause", "meaning", "what to do"],
+      Object.entries(texts).map(([name, { text, advice = "" }]) => [
+        code(name),
+        marked(sentence(text)),
+        marked(advice),
+      ]),
+    ),
+  ]);
+  const note = "<!-- `npm run pages` generates this page from config/runtime/errors.ts and causes.ts. -->";
+  const parts = ["# Errors and misses", note, INTRODUCTION, "## Errors", ERRORS, ...errors];
+  return `${[...parts, "## Causes of misses", CAUSES, ...causes, "## Expired responses", STALE].join("\n\n")}\n`;
+}

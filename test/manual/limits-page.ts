@@ -1,0 +1,376 @@
+// The page of limits, docs/limits.md: those that a visitor, an origin or an operator can meet, by topic. Every value
+// is imported from the code. Limits of internal queues, tables and timers have their reasons beside their values only.
+
+import { LIMITS } from "../../config/limits.ts";
+import { TOKEN_LIMITS } from "../../config/runtime/json-web-token.worker.ts";
+import { POPULAR_TAGS, POPULAR_URL_CHARACTERS } from "../../config/runtime/metrics/popular-urls.ts";
+import { TEXT_FILE_BYTES } from "../../config/runtime/read-text.node.ts";
+import { KiB, MiB } from "../../config/runtime/units.ts";
+import { ACTION_VALUE_CHARACTERS, ERROR_PAGE_CHARACTERS, REDIRECT_PATHS } from "../../config/schema/action-schema.ts";
+import { CONDITION_CHARACTERS } from "../../config/schema/conditions.ts";
+import { ACCESS_GRANTS } from "../../config/schema/control-access.ts";
+import { ERROR_PAGES_CHARACTERS } from "../../config/schema/validate-actions.ts";
+import { SETTINGS_BYTES } from "../../config/version/size.ts";
+import { MOST_API_TOKENS } from "../../control-plane/api/access/access.ts";
+import {
+  CREATED_TOKEN_LIMITS,
+  TOKEN_OVERLAP_SECONDS,
+  TOKEN_SECONDS_LEAST,
+  TOKEN_SECONDS_MOST,
+} from "../../control-plane/api/access/access-routes.ts";
+import { API_PURGES_PER_REQUEST, API_REQUEST_BURST } from "../../control-plane/api/access/admission.worker.ts";
+import {
+  API_SCOPE_BURST,
+  API_SCOPES_PER_SECOND,
+  API_SETTLE_WINDOWS,
+} from "../../control-plane/api/access/purge-quota.ts";
+import { CREATED_TOKEN_CHARACTERS } from "../../control-plane/api/access/tokens.worker.ts";
+import { API_BODY_BYTES } from "../../control-plane/api/body.worker.ts";
+import { API_LIMITS } from "../../control-plane/api/limits.ts";
+import { SHOWN_TOPS } from "../../control-plane/api/observe/top.ts";
+import { PREFETCH_MILLIS, PREFETCH_VISITS } from "../../control-plane/api/prefetch/prefetch.ts";
+import { PREFETCH_REDIRECTS } from "../../control-plane/api/prefetch/site-urls.ts";
+import { SITEMAP_BYTES } from "../../control-plane/api/prefetch/sitemap-text.worker.ts";
+import { INDEX_DEPTH, MOST_SITEMAPS } from "../../control-plane/api/prefetch/sitemap-urls.ts";
+import { IDEMPOTENCY_KEY_CHARACTERS, REASON_CHARACTERS } from "../../control-plane/api/purges/purge-body.ts";
+import { REFILL_VARIANTS } from "../../control-plane/api/refill/choice.ts";
+import { API_SETTINGS_BODY_BYTES } from "../../control-plane/api/rollout/rollout.worker.ts";
+import { FAULT_SECONDS, MOST_PER_SECOND } from "../../control-plane/cli/commands/chaos.node.ts";
+import { LATENCY_PER_SECOND } from "../../control-plane/cli/commands/latency.node.ts";
+import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
+import { AUDIT_ENTRIES } from "../../control-plane/hub/log/log.worker.ts";
+import { OWED_BURST, OWED_PER_SECOND } from "../../control-plane/hub/owed-changes.ts";
+import { ROLLOUT_LIMITS } from "../../control-plane/hub/rollout/limits.ts";
+import { LATENCY_LIMITS } from "../../control-plane/latency/limits.ts";
+import { LIST_LIMITS } from "../../control-plane/lists/limits.ts";
+import { DOOR_CONNECTIONS } from "../../control-plane/local/door/door.node.ts";
+import { RESTARTS_IN_A_ROW } from "../../control-plane/local/supervision/restart-policy.ts";
+import { VERSIONS_KEPT, VERSIONS_KEPT_CHARACTERS } from "../../control-plane/membership/membership-state.ts";
+import { POPULAR_URLS } from "../../control-plane/meter/popularity.ts";
+import { TAIL_LINES_PER_SECOND } from "../../control-plane/meter/tail-buffer.ts";
+import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
+import { SCOPE_DEPTH } from "../../control-plane/purge/purge-target.ts";
+import { PURGE_RECORDS } from "../../control-plane/purge/room.ts";
+import { OWED_BYTES, OWED_SCOPES } from "../../control-plane/purge/widen.ts";
+import { RELAY_BACKLOG_PURGES, RELAY_REFUSED_PURGES } from "../../control-plane/relay/backlog.ts";
+import { RELAY_HEAD_BYTES } from "../../control-plane/relay/request-head.ts";
+import { LONGEST_TURN_MILLIS } from "../../edge/action/turns.ts";
+import { STALLED_READER_MILLIS } from "../../edge/body/pump.ts";
+import { FOLLOWER_BYTES } from "../../edge/coalescing/crowds.ts";
+import { COMPRESS_TO_BYTES } from "../../edge/http/compression.ts";
+import { INVALIDATED_GROUPS } from "../../edge/http/invalidate.ts";
+import { MOST_RANGES } from "../../edge/http/range.ts";
+import { MOST_TAGS } from "../../edge/http/tags.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
+import { EXPORT_CHARACTERS } from "../../edge/observe/exporter.worker.ts";
+import { CLIENT_TRACES_BURST, CLIENT_TRACES_PER_SECOND } from "../../edge/observe/sampler.ts";
+import { REQUEST_FIELD_BYTES } from "../../edge/request/admit.ts";
+import { KEYED_CONTENT_BYTES, KEYED_CONTENT_MILLIS } from "../../edge/request/request-content.worker.ts";
+import { DETECTED_FIELDS } from "../../edge/request/withheld.ts";
+import { MOST_FOLLOWERS } from "../../edge/shard/fetch/flights.ts";
+import { SHELF_BODY_BYTES, SHELF_WRITE_BURST, SHELF_WRITES_PER_SECOND } from "../../edge/shard/shelf/shelf.ts";
+import { MOST_VARIANTS } from "../../edge/store/entries.ts";
+import { ORIGIN_READER_GONE_MILLIS } from "../../origin/body.worker.ts";
+import { ORIGIN_HEADER_BYTES } from "../../origin/failure.ts";
+import { EVENT_STREAM_IDLE_MILLIS } from "../../origin/fetch.worker.ts";
+
+/** The page that lists the limits. */
+export const LIMITS_PAGE = "docs/limits.md";
+
+/** `20,000`. Throws if the value is no number. */
+export function count(value: number): string {
+  if (!Number.isFinite(value)) throw new Error(`${LIMITS_PAGE} names a limit that no longer exists`);
+  return value.toLocaleString("en");
+}
+
+/** Bytes in the largest unit that is exact: `64 KiB`. */
+export function size(bytes: number): string {
+  if (bytes % MiB === 0) return `${count(bytes / MiB)} MiB`;
+  return bytes % KiB === 0 ? `${count(bytes / KiB)} KiB` : `${count(bytes)} bytes`;
+}
+
+const TIME_UNITS = { day: 86_400_000, hour: 3_600_000, minute: 60_000, second: 1_000 };
+
+/** Milliseconds in the largest unit that is exact: `10 minutes`. */
+export function duration(millis: number): string {
+  const [unit, length] = Object.entries(TIME_UNITS).find(([, each]) => millis % each === 0) ?? ["millisecond", 1];
+  return `${count(millis / length)} ${unit}${millis === length ? "" : "s"}`;
+}
+
+const seconds = (value: number): string => duration(value * 1_000);
+const characters = (value: number): string => `${count(value)} characters`;
+const rate = (burst: number, perSecond: number): string => `${count(burst)} at once, then ${count(perSecond)} a second`;
+
+type Row = readonly [what: string, limit: string, beyond: string];
+
+const TOPICS: Readonly<Record<string, readonly Row[]>> = {
+  Requests: [
+    ["URL", characters(LIMITS.urlCharacters), "414"],
+    ["Headers together", size(REQUEST_FIELD_BYTES), "431"],
+    ["Wait for a response's headers, with all retries", duration(LIMITS.requestBudgetMillis), "The request fails."],
+    [
+      "Beginning of an upload",
+      `${size(LIMITS.uploadHeadBytes)}, or all of it, within ${duration(LIMITS.uploadHeadMillis)}`,
+      "The upload is refused, and the origin is not asked.",
+    ],
+    [
+      "Rest of an upload",
+      `at least ${size(LIMITS.leastRateBytes)} in every ${duration(LIMITS.leastRateMillis)}`,
+      "The upload is aborted.",
+    ],
+    [
+      "Body of a QUERY or a `safePost`",
+      `${size(KEYED_CONTENT_BYTES)}, within ${duration(KEYED_CONTENT_MILLIS)}`,
+      "The request bypasses the cache.",
+    ],
+    [
+      "A header that selects a cached response, or all key cookies together",
+      characters(EDGE_LIMITS.selectingCharacters),
+      "The request bypasses the cache.",
+    ],
+    ["Ranges in `Range`", count(MOST_RANGES), "The header is ignored."],
+    [
+      "Pause of a client that does not read the body",
+      `${duration(ORIGIN_READER_GONE_MILLIS)}; ${duration(STALLED_READER_MILLIS)} if it holds up other clients`,
+      "The response is aborted.",
+    ],
+  ],
+  "Responses and the cache": [
+    ["An origin's headers together", size(ORIGIN_HEADER_BYTES), "502"],
+    [
+      "Body that cannot be cached in [segments](caching.md#large-objects)",
+      size(EDGE_LIMITS.entryBytes),
+      "It is forwarded, and not cached.",
+    ],
+    ["Body or segment on disk", size(SHELF_BODY_BYTES), "It is cached in memory only."],
+    [
+      "Responses that a shard writes to disk",
+      rate(SHELF_WRITE_BURST, SHELF_WRITES_PER_SECOND),
+      "They are cached in memory only.",
+    ],
+    ["Body of which an edge keeps a copy", size(EDGE_LIMITS.copyBytes), "The region answers each request."],
+    [
+      "Text that Meridian compresses",
+      `${size(EDGE_LIMITS.compressFromBytes)} to ${size(COMPRESS_TO_BYTES)}`,
+      "It is served as the origin sent it.",
+    ],
+    ["Tags of a response", count(MOST_TAGS), "The response is not cached, because a purge could miss it."],
+    ["Variants of a cache key", count(MOST_VARIANTS), "The oldest is evicted."],
+    [
+      "Headers that `detectVary` adds for a URL",
+      count(DETECTED_FIELDS),
+      "Requests with a further header go to the origin.",
+    ],
+    ["Groups in `Cache-Group-Invalidation`", count(INVALIDATED_GROUPS), "The header is ignored."],
+    [
+      "Silence of an event stream",
+      `${duration(EVENT_STREAM_IDLE_MILLIS)}, or \`idleTimeoutSeconds\` if longer`,
+      "The stream is aborted.",
+    ],
+  ],
+  Load: [
+    ["Origin requests under way in a shard", count(SHARD_LIMITS.flights), "503"],
+    [
+      "Memory of a request that waits at an edge, besides its headers",
+      size(FOLLOWER_BYTES),
+      "503 once the memory for waiting requests is full",
+    ],
+    ["Requests that wait for one origin request", count(MOST_FOLLOWERS), "503"],
+    [
+      "Clients whose `rateLimit` an isolate tracks",
+      count(EDGE_LIMITS.rateLimitClients),
+      "The longest idle client is forgotten.",
+    ],
+    ["Queue of a waiting room", duration(LONGEST_TURN_MILLIS), "New visitors get no turn yet."],
+    [
+      "Purges caused by POST, PUT and DELETE, per region",
+      rate(OWED_BURST, OWED_PER_SECOND),
+      "Further changes share a later purge.",
+    ],
+    [
+      "Changes that wait for such a purge, per region",
+      `${count(OWED_SCOPES)} URLs and groups, or ${size(OWED_BYTES)}`,
+      "They are widened to prefixes, and groups to everything.",
+    ],
+  ],
+  Purges: [
+    ["Scopes (URLs, prefixes, hosts, tags) in a purge", count(LIMITS.purgeScopes), "The purge is refused."],
+    ["Tag", characters(LIMITS.tagCharacters), "The purge is refused."],
+    ["`reason`", characters(REASON_CHARACTERS), "The purge is refused."],
+    ["`idempotencyKey`", characters(IDEMPOTENCY_KEY_CHARACTERS), "The purge is refused."],
+    ["`timeoutSeconds`", seconds(LIMITS.purgeWaitSeconds), "The purge is refused."],
+    ["`settleSeconds`", seconds(LIMITS.purgeSettleSeconds), "The purge is refused."],
+    ["Headers of a request to `meridian relay`", `${RELAY_HEAD_BYTES / KiB} KiB`, "431"],
+    ["Unsent purges of a relay", count(RELAY_BACKLOG_PURGES), "New ones purge their whole site."],
+    ["Purges that the API has refused and a relay keeps", count(RELAY_REFUSED_PURGES), "The oldest are dropped."],
+    ["Scopes that a token purges", rate(API_SCOPE_BURST, API_SCOPES_PER_SECOND), "429"],
+    [
+      "Scopes that a token purges with `settleSeconds`",
+      `${count(API_SETTLE_WINDOWS)} in ${seconds(LIMITS.purgeSettleSeconds)}`,
+      "429",
+    ],
+    [
+      "Path segments of a prefix, or labels of a `*.` host",
+      count(SCOPE_DEPTH),
+      "The scope is shortened, so it invalidates more.",
+    ],
+    [
+      "Purged scopes that Meridian keeps apart",
+      `${count(PURGE_RECORDS)}, or ${size(PURGE_LIMITS.purgeSetBytes)} of memory if that is reached first`,
+      "Older scopes widen to their hosts, and tags to everything. More is invalidated, never less.",
+    ],
+    [
+      "Purges and other events in a region's log",
+      `${count(HUB_LIMITS.logEvents)}, or about ${size(HUB_LIMITS.logBytes)}`,
+      "The older half is dropped, with its receipts.",
+    ],
+  ],
+  Prefetch: [
+    ["URLs, with those of sitemaps", count(LIST_LIMITS.listItems), "The rest of the sitemaps is counted and omitted."],
+    [
+      "URLs and sitemaps in one call of the API",
+      `${count(LIMITS.prefetchUrls)} and ${count(MOST_SITEMAPS)}`,
+      "A longer list is refused. The answer lists the rest of the sitemaps.",
+    ],
+    [
+      "Work of one call",
+      `${count(PREFETCH_VISITS)} visits (a URL in a region), or ${duration(PREFETCH_MILLIS)}`,
+      "The answer lists the remaining URLs.",
+    ],
+    [
+      "A sitemap",
+      `${size(SITEMAP_BYTES)} when decompressed, within ${count(INDEX_DEPTH)} indexes`,
+      "It is reported, and not read.",
+    ],
+    ["Redirects from one URL", count(PREFETCH_REDIRECTS), "They are not followed."],
+    ["URLs of a refill (`purge --refill`)", count(LIMITS.refillUrls), "The purge is refused."],
+    ["Time of a refill", duration(LIMITS.refillMillis), "The remaining URLs are reported as failed."],
+    [
+      "URLs and their variants that a region remembers for refills",
+      count(POPULAR_URLS),
+      "The least requested ones are forgotten.",
+    ],
+    ["Variants of such a URL in a refill", count(REFILL_VARIANTS), "The least requested ones are left out."],
+    ["Characters of such a URL", count(POPULAR_URL_CHARACTERS), "It is not refilled."],
+    ["Tags of such a URL", count(POPULAR_TAGS), "A purge of a further tag does not refill it."],
+  ],
+  "The control API and its tokens": [
+    ["Request body of `/v1/config/versions` and `/v1/config/preview`", size(API_SETTINGS_BODY_BYTES), "413"],
+    ["Any other request body", size(API_BODY_BYTES), "413"],
+    [
+      "Requests of a token, per isolate",
+      `${rate(API_REQUEST_BURST, API_LIMITS.apiRequestsPerSecond)}; ${count(API_PURGES_PER_REQUEST)} purges count as one`,
+      "429",
+    ],
+    [
+      "Tokens in the secret `API_TOKENS`",
+      count(MOST_API_TOKENS),
+      "The secret is invalid. Cloudflare takes only 5 KB for a secret, which is about 45 tokens.",
+    ],
+    ["Valid tokens from `meridian token create`", count(HUB_LIMITS.tokens), "No token is created."],
+    [
+      "Lifetime of such a token",
+      `${seconds(TOKEN_SECONDS_LEAST)} to ${seconds(TOKEN_SECONDS_MOST)}`,
+      "No token is created.",
+    ],
+    [
+      "Hosts, prefixes and tags of such a token",
+      `${count(CREATED_TOKEN_LIMITS)} of each, ${characters(CREATED_TOKEN_CHARACTERS)} together`,
+      "No token is created.",
+    ],
+    ["Overlap of a rotated token's old and new secret", seconds(TOKEN_OVERLAP_SECONDS), "The token is not rotated."],
+    [
+      "Audit entries, besides those of purges",
+      `${count(AUDIT_ENTRIES)} each of changes, refusals and prefetches`,
+      "The oldest are dropped.",
+    ],
+  ],
+  "JSON Web Tokens (`jwt` routes and Cloudflare Access)": [
+    ["Token", characters(TOKEN_LIMITS.characters), "The token is invalid."],
+    ["Tolerance for `exp` and `nbf`", seconds(TOKEN_LIMITS.clockSeconds), "The token is invalid."],
+    [
+      "The issuer's key set",
+      `${size(TOKEN_LIMITS.keysBytes)}, within ${duration(TOKEN_LIMITS.keysTimeoutMillis)}`,
+      "The fetch of the keys fails.",
+    ],
+    ["Age of the keys", duration(TOKEN_LIMITS.keysFreshMillis), "They are fetched again."],
+    ["Age of the keys while the issuer is unreachable", duration(TOKEN_LIMITS.keysUsedMillis), "No token is accepted."],
+  ],
+  Configuration: [
+    ["Rules in one list of an action or a condition", count(LIMITS.actionRules), "The configuration is invalid."],
+    ["Pattern of a condition", characters(CONDITION_CHARACTERS), "The configuration is invalid."],
+    ["Header value that an action sets", characters(ACTION_VALUE_CHARACTERS), "The configuration is invalid."],
+    [
+      "Error pages",
+      `${characters(ERROR_PAGE_CHARACTERS)} each, ${count(ERROR_PAGES_CHARACTERS)} together`,
+      "The configuration is invalid.",
+    ],
+    ["`backups` of an origin", count(LIMITS.originBackups), "The configuration is invalid."],
+    ["Grants in `controlAccess`", count(ACCESS_GRANTS), "The configuration is invalid."],
+    ["Redirects of paths in one route", count(REDIRECT_PATHS), "The configuration is invalid."],
+    [
+      "Routes and origins, as JSON with their defaults",
+      `${count(SETTINGS_BYTES)} bytes`,
+      "The configuration is refused: at a start, a deployment and `meridian config apply`.",
+    ],
+    [
+      "Versions that are kept, besides those in use",
+      `${count(VERSIONS_KEPT)}, with ${characters(VERSIONS_KEPT_CHARACTERS)} together`,
+      "The oldest is dropped.",
+    ],
+    [
+      "Trial of a version in one region",
+      `${seconds(ROLLOUT_LIMITS.trialSeconds.least)} to ${seconds(ROLLOUT_LIMITS.trialSeconds.most)}`,
+      "The version is refused.",
+    ],
+  ],
+  Monitoring: [
+    [
+      "Requests that `meridian tail` shows of a region",
+      `${count(TAIL_LINES_PER_SECOND)} a second`,
+      "The others are counted as omitted.",
+    ],
+    ["Path and query in `meridian tail`", characters(LIMITS.tailPathCharacters), "The rest is cut off."],
+    ["Names in each list of `meridian top`", count(SHOWN_TOPS), "The others are not shown."],
+    ["Log lines that an isolate keeps for a slow receiver", characters(EXPORT_CHARACTERS), "New lines are dropped."],
+    [
+      "Requests that an isolate traces because of their `traceparent`",
+      rate(CLIENT_TRACES_BURST, CLIENT_TRACES_PER_SECOND),
+      "The client's choice is ignored.",
+    ],
+  ],
+  "The command line and the local run": [
+    ["A file that a command reads", size(TEXT_FILE_BYTES), "The command is refused."],
+    ["Items of a list for `purge` or `prefetch`", count(LIST_LIMITS.listItems), "The command is refused."],
+    [
+      "`meridian latency`",
+      `${count(LATENCY_LIMITS.latencyPlaces)} places, ${count(LATENCY_LIMITS.latencySamples)} samples, ${count(LATENCY_PER_SECOND)} requests a second`,
+      "The command is refused.",
+    ],
+    [
+      "`meridian chaos`",
+      `${seconds(FAULT_SECONDS)} for a fault, ${count(MOST_PER_SECOND)} requests a second from each place`,
+      "The command is refused.",
+    ],
+    ["Client connections to a port of the local run", count(DOOR_CONNECTIONS), "503"],
+    ["Restarts in a row of a local region that crashes", count(RESTARTS_IN_A_ROW), "It stays down."],
+  ],
+};
+
+const INTRODUCTION = `<!-- \`npm run pages\` generates this page from the values in the code. -->
+
+These limits are fixed. The ones that you can change, such as memory, disk and an origin's concurrency, are
+[settings](settings.md). Cloudflare's own limits apply to a deployment as well. A number in the last column is the
+status of the response.
+
+The *edge* is Meridian in the visitor's data centre, a *shard* is one of a region's cache servers, and an *isolate* is one
+running instance of the Worker.`;
+
+/** The page. */
+export function limitsPage(): string {
+  const tables = Object.entries(TOPICS).map(([topic, rows]) => {
+    const lines = rows.map((row) => `| ${row.join(" | ")} |`);
+    return [`## ${topic}`, "", "| what | limit | beyond it |", "|---|---|---|", ...lines].join("\n");
+  });
+  return `${["# Limits", INTRODUCTION, ...tables].join("\n\n")}\n`;
+}

@@ -1,0 +1,171 @@
+// The page of all settings, docs/settings.md: types and defaults come from the configuration's schema, and
+// descriptions from the comments beside its fields, which editors show as well. Either all fields of an object have a
+// comment or none: then the object is one setting, whose comment describes it as a whole.
+
+import type { z } from "zod";
+import { REGION_IDS } from "../../config/runtime/world/regions.ts";
+import { actionsSchema } from "../../config/schema/action-schema.ts";
+import { originSchema } from "../../config/schema/origin-schema.ts";
+import { keySchema, matchSchema, ttlSchema } from "../../config/schema/route-parts.ts";
+import { durationSeconds } from "../../config/schema/rules.ts";
+import { configSchema, regionSchema, routeSchema } from "../../config/schema/schema.ts";
+import {
+  metricsSchema,
+  requestLogSchema,
+  telemetrySchema,
+  tracesSchema,
+} from "../../config/schema/telemetry-schema.ts";
+import type { SourceFile } from "../tidy/source-tree.ts";
+
+/** The page that lists all settings. */
+export const SETTINGS_PAGE = "docs/settings.md";
+
+/** One table: the settings of an object, by the name of its schema in the code. */
+export interface SettingsSection {
+  readonly title: string;
+  readonly constant: string;
+  readonly schema: z.ZodObject;
+}
+
+export const SECTIONS: readonly SettingsSection[] = [
+  { title: "The configuration", constant: "configSchema", schema: configSchema },
+  { title: "`telemetry`", constant: "telemetrySchema", schema: telemetrySchema },
+  { title: "`telemetry.requestLog`", constant: "requestLogSchema", schema: requestLogSchema },
+  { title: "`telemetry.traces`", constant: "tracesSchema", schema: tracesSchema },
+  { title: "`telemetry.metrics`", constant: "metricsSchema", schema: metricsSchema },
+  { title: "`origins.NAME`", constant: "originSchema", schema: originSchema },
+  { title: "`regions.ID`", constant: "regionSchema", schema: regionSchema },
+  { title: "`routes[]`", constant: "routeSchema", schema: routeSchema },
+  { title: "`routes[].match`", constant: "matchSchema", schema: matchSchema },
+  { title: "`routes[].key`", constant: "keySchema", schema: keySchema },
+  { title: "`routes[].ttl`", constant: "ttlSchema", schema: ttlSchema },
+  { title: "`routes[].actions`", constant: "actionsSchema", schema: actionsSchema },
+];
+
+const isSchemaFile = ({ path }: SourceFile): boolean => path.startsWith("config/schema/");
+
+/**
+ * The comments before constants and their fields, by path: `routeSchema.whenCutOff`. Indentation shows what a field
+ * belongs to.
+ */
+function commentsIn(files: readonly SourceFile[]): ReadonlyMap<string, string> {
+  const comments = new Map<string, string>();
+  for (const { text } of files.filter(isSchemaFile)) {
+    let enclosing: { readonly indent: number; readonly name: string }[] = [];
+    const parts = /^ *\/\*\*([\s\S]*?)\*\/$|^( *)(?:(?:export )?const )?(\w+)(?::| = |,$)/gm;
+    let comment: string | undefined;
+    for (const [, about, spaces = "", name] of text.matchAll(parts)) {
+      if (name === undefined) {
+        comment = about?.replaceAll(/\s*\n\s*\*\s?/g, " ").trim();
+        continue;
+      }
+      enclosing = [...enclosing.filter(({ indent }) => indent < spaces.length), { indent: spaces.length, name }];
+      if (comment !== undefined) comments.set(enclosing.map((one) => one.name).join("."), comment);
+      comment = undefined;
+    }
+  }
+  return comments;
+}
+
+const INTRODUCTION = `<!-- \`npm run pages\` generates this page from the schema. -->
+
+These are the settings of your \`meridian.config.ts\`. A duration in seconds may be from 0 to a year.
+
+The *edge* is Meridian in the visitor's data centre. Behind it, each *region* divides its cache among *shards*. An origin's
+*shield* is the one region that requests pages from it for all others.`;
+
+/** The page. Throws if a setting has no comment. `files` include those of the schema. */
+export function settingsPage(sections: readonly SettingsSection[], files: readonly SourceFile[]): string {
+  const comments = commentsIn(files);
+  const tables = sections.map(({ title, constant, schema }) => {
+    const rows = rowsOf(schema, constant, { comments, sections });
+    if (rows.length === 0) throw new Error(`${constant} has fields without a comment`);
+    return [`## ${title}`, "", "| setting | values | default | meaning |", "|---|---|---|---|", ...rows].join("\n");
+  });
+  return `${["# Settings", INTRODUCTION, ...tables].join("\n\n")}\n`;
+}
+
+interface Source {
+  readonly comments: ReadonlyMap<string, string>;
+  readonly sections: readonly SettingsSection[];
+}
+
+/** The table's rows for an object's fields. None if the fields have no comments. */
+function rowsOf(object: z.ZodType, path: string, source: Source): string[] {
+  const fields = Object.entries(definitionOf(object).shape ?? {});
+  const without = fields.filter(([name]) => !source.comments.has(`${path}.${name}`));
+  if (without.length === fields.length) return [];
+  if (without.length > 0) throw new Error(`${path}.${without[0]?.[0]} has no comment`);
+  return fields.flatMap(([name, type]) => {
+    const at = `${path}.${name}`;
+    const inner = withoutDefault(type);
+    const isSection = source.sections.some(({ schema }) => schema === inner);
+    const setting = at.slice(at.indexOf(".") + 1);
+    const cells = [`\`${setting}\``, valuesOf(type, source), defaultOf(type), source.comments.get(at) ?? ""];
+    return [`| ${cells.map(cell).join(" | ")} |`, ...(isSection ? [] : rowsOf(inner, at, source))];
+  });
+}
+
+const cell = (text: string): string => text.replaceAll("|", "\\|");
+
+/** The parts of the schema library's own description of a schema (`def`) that are used here. */
+interface Definition {
+  readonly type: string;
+  readonly innerType?: z.ZodType;
+  readonly defaultValue?: unknown;
+  readonly shape?: Readonly<Record<string, z.ZodType>>;
+  readonly entries?: Readonly<Record<string, string>>;
+  readonly values?: readonly unknown[];
+  readonly options?: readonly z.ZodType[];
+  readonly element?: z.ZodType;
+  readonly valueType?: z.ZodType;
+}
+
+const definitionOf = (schema: z.ZodType): Definition => schema.def as unknown as Definition;
+
+function withoutDefault(schema: z.ZodType): z.ZodType {
+  const { innerType } = definitionOf(schema);
+  return innerType === undefined ? schema : withoutDefault(innerType);
+}
+
+function defaultOf(schema: z.ZodType): string {
+  const { type, defaultValue } = definitionOf(schema);
+  if (type === "optional") return "";
+  return type === "default" || type === "prefault" ? `\`${JSON.stringify(defaultValue)}\`` : "required";
+}
+
+/** The values that a field may have, in a few words. */
+function valuesOf(schema: z.ZodType, source: Source): string {
+  const inner = withoutDefault(schema);
+  const section = source.sections.find((one) => one.schema === inner);
+  if (section !== undefined) return `see ${section.title}`;
+  if (inner === durationSeconds) return "seconds";
+  const { type, shape, entries, values, options, element, valueType } = definitionOf(inner);
+  const names = Object.values(entries ?? {});
+  switch (type) {
+    case "enum":
+      return names.length === REGION_IDS.length && names.every((name) => REGION_IDS.some((id) => id === name))
+        ? "region"
+        : names.map((name) => `\`"${name}"\``).join(", ");
+    case "literal":
+      return (values ?? []).map((value) => `\`${JSON.stringify(value)}\``).join(", ");
+    case "union":
+      return [...new Set((options ?? []).map((option) => valuesOf(option, source)))].join(" or ");
+    case "array":
+      return `list: ${element === undefined ? "" : valuesOf(element, source)}`;
+    case "record":
+      return `by name: ${valueType === undefined ? "" : valuesOf(valueType, source)}`;
+    case "object":
+      return `\`{ ${Object.keys(shape ?? {}).join(", ")} }\``;
+    case "number": {
+      const { minValue, maxValue } = inner as z.ZodNumber;
+      // Bounds that are checked outside the schema stand in the setting's comment.
+      if (!Number.isFinite(minValue) || !Number.isFinite(maxValue)) return "number";
+      return `${minValue?.toLocaleString("en")} to ${maxValue?.toLocaleString("en")}`;
+    }
+    case "boolean":
+      return "boolean";
+    default:
+      return "text";
+  }
+}

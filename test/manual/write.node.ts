@@ -1,0 +1,20 @@
+// Writes the pages that are generated from the code (`npm run pages`).
+
+import { writeFileSync } from "node:fs";
+import { buildProgram } from "../../control-plane/cli/program.node.ts";
+import { ROOT, readTree } from "../tidy/source-tree.ts";
+import { COMMANDS_PAGE, commandsPage } from "./commands-page.ts";
+import { ERRORS_PAGE, errorsPage } from "./errors-page.ts";
+import { LIMITS_PAGE, limitsPage } from "./limits-page.ts";
+import { SECTIONS, SETTINGS_PAGE, settingsPage } from "./settings-page.ts";
+
+const pages = {
+  [ERRORS_PAGE]: errorsPage(),
+  [COMMANDS_PAGE]: commandsPage(await buildProgram()),
+  [LIMITS_PAGE]: limitsPage(),
+  [SETTINGS_PAGE]: settingsPage(SECTIONS, readTree(".ts")),
+};
+for (const [path, text] of Object.entries(pages)) {
+  writeFileSync(ROOT + path, text);
+  console.log(`${path} is up to date.`);
+}
