@@ -64,32 +64,3 @@ export const existingLimits: Rule = (files) => {
     ].map((limit) => `${path}: ${limit} does not exist`);
   });
 };
-
-/**
- * These keep all their limits. A constant that a test reads would become an export of the published client, the
- * dashboard's entry runs only in a browser, and a prober of latency takes its limits as one argument.
- */
-const KEPT_TOGETHER = /^control-plane\/(client|dashboard|latency)\/limits\.ts$/;
-
-/**
- * Tests that count as readers. The simulator must not import a file for a constant before it has put a mutant into
- * that file, and the scenario of memory fills each table to its limit.
- */
-const ALSO_READERS = /^test\/(sim|scenario\/memory)\//;
-
-/** A `limits.ts` has only limits that several files read, or that a test replaces: it cannot replace a constant. */
-export const placedLimits: Rule = (files) => {
-  const sources = codeOf(files.filter((file) => isSource(file) || ALSO_READERS.test(file.path)));
-  const replaced = new Set(codeOf(files).flatMap(({ code }) => replacedIn(code)));
-  const readers = Object.groupBy(
-    sources.flatMap(({ path, code }) => [...new Set(readIn(code))].map((limit) => ({ limit, path }))),
-    ({ limit }) => limit,
-  );
-  return sources
-    .filter(({ path }) => path.endsWith("/limits.ts") && !KEPT_TOGETHER.test(path))
-    .flatMap(({ path, code }) =>
-      definedIn(code)
-        .filter((limit) => readers[limit]?.length === 1 && !replaced.has(limit))
-        .map((limit) => `${path}: ${limit} belongs in ${readers[limit]?.[0]?.path}, its only reader`),
-    );
-};

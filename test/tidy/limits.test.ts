@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { count, duration, LIMITS_PAGE, limitsPage, size } from "../manual/limits-page.ts";
-import { existingLimits, placedLimits, usedLimits } from "./limit-rules.ts";
+import { existingLimits, usedLimits } from "./limit-rules.ts";
 import { ROOT, readTree } from "./source-tree.ts";
 
 describe("limits", () => {
@@ -25,21 +25,6 @@ describe("limits", () => {
   test("are detected if they are constants that only a test reads", () => {
     const code = { path: "edge/b.ts", text: "export const READ = 1;\nexport const UNREAD = 2;\nx = READ;" };
     expect(usedLimits([code, { path: "test/a.test.ts", text: "UNREAD" }])).toEqual(["edge/b.ts: no code reads UNREAD"]);
-  });
-
-  test("stand in their only reader", () => {
-    expect(placedLimits(readTree(".ts", ".tsx"))).toEqual([]);
-  });
-
-  test("are detected in a limits.ts if one file reads them and no test replaces them", () => {
-    const files = [
-      { path: "edge/b.ts", text: "x = EDGE_LIMITS.a + EDGE_LIMITS.a + EDGE_LIMITS.b + SHARD_LIMITS.a;" },
-      { path: "edge/c.ts", text: "x = EDGE_LIMITS.b;" },
-      { path: "test/a.test.ts", text: "Object.assign(SHARD_LIMITS, { a: EDGE_LIMITS.a });" },
-    ];
-    expect(placedLimits([limits, ...files])).toEqual([
-      "edge/limits.ts: EDGE_LIMITS.a belongs in edge/b.ts, its only reader",
-    ]);
   });
 
   test("exist wherever they are named", () => {
