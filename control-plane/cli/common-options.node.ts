@@ -7,11 +7,11 @@
 import type { Command } from "commander";
 import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
 import { faultOfServiceToken, isTokenText } from "../client/cloudflare-access.ts";
-import { bareValue } from "../operations/bare-value.ts";
+import { bareValue } from "../input/bare-value.ts";
+import { readAdminToken, readRun } from "../local/installation.node.ts";
 import { ACCESS_VARIABLES, ApiClient, type FailedAnswer } from "../operations/client.node.ts";
 import { type CommandFailure, describeFailure, failureAsJson } from "../operations/failure.ts";
 import { EXIT, type ExitCode } from "./exit-codes.ts";
-import { readAdminToken, readRun } from "./local-run.node.ts";
 import type { Terminal } from "./terminal.node.ts";
 
 const DEFAULT_API = "http://127.0.0.1:8786";

@@ -4,15 +4,15 @@
 import { access, constants, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import type { Command } from "commander";
+import { bareValue } from "../input/bare-value.ts";
 import { parseSlowdownLimit, type SlowdownLimit } from "../latency/compare/gate.ts";
 import { readSavedRun, type SavedRun } from "../latency/compare/saved-run.node.ts";
 import { type ProbePlace, parsePlaces } from "../latency/places.ts";
 import type { GlobalpingOptions } from "../latency/probes/globalping.node.ts";
 import { requestPath } from "../latency/request-path.ts";
+import { readRun } from "../local/installation.node.ts";
 import type { RunRecord } from "../local/state/state-files.ts";
-import { bareValue } from "../operations/bare-value.ts";
 import { type CommonOptions, isLoopback } from "./common-options.node.ts";
-import { readRun } from "./local-run.node.ts";
 import type { Terminal } from "./terminal.node.ts";
 
 /**

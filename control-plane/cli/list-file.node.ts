@@ -2,12 +2,12 @@
 
 import type { Command } from "commander";
 import { LIMITS } from "../../config/limits.ts";
-import { readText, readTextFrom } from "../../config/runtime/read-text.node.ts";
+import { readText, readTextFrom } from "../input/read-text.node.ts";
 import { scopeAt } from "../lists/batches.ts";
 import type { Listed, ListOptions, ReadList } from "../lists/read-list.ts";
 import { mayHavePaths } from "../lists/scopes.ts";
+import { localSite } from "../local/installation.node.ts";
 import type { CommandFailure } from "../operations/failure.ts";
-import { localSite } from "./local-run.node.ts";
 import type { Terminal } from "./terminal.node.ts";
 
 /** A command that takes a list, and the API for which it is. */

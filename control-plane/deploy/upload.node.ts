@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import * as z from "zod";
 import { parseJson } from "../../config/runtime/parse-json.ts";
-import { readTextLeniently } from "../../config/runtime/read-text.node.ts";
+import { readTextLeniently } from "../input/read-text.node.ts";
 import { runWrangler } from "./wrangler.node.ts";
 
 /** wrangler's result. It also exits with 0 if the user declines one of its questions: that is `failed` too. */

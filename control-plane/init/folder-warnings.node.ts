@@ -4,8 +4,8 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { readTextLeniently } from "../../config/runtime/read-text.node.ts";
 import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
+import { readTextLeniently } from "../input/read-text.node.ts";
 import { viteBaseOf } from "./programs.ts";
 import type { AskSite } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";

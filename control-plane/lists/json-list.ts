@@ -1,7 +1,7 @@
 // Reads a list that is JSON (RFC 8259), or has an object on each line: an array of strings, records, which are
 // like a table's rows, or a purge's body. Invariant: a member that may name scopes is read or refuses the list, never passed over.
 
-import { jsonFault } from "../../config/runtime/json-fault.ts";
+import { jsonFault } from "../input/json-fault.ts";
 import { type Cell, hasUrl, SAMPLED_ROWS, TableScopes, URL_IN_TEXT } from "./columns.ts";
 import type { ItemKind } from "./items.ts";
 import { type ListOptions, type ListPosition, type ListRefusal, ListScopes, type ReadList, refusal } from "./scopes.ts";

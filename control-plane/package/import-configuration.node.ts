@@ -5,8 +5,8 @@
 import { type LoadHookSync, type ResolveHookSync, registerHooks } from "node:module";
 import { extname } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { jsonFault } from "../../config/runtime/json-fault.ts";
-import { readText } from "../../config/runtime/read-text.node.ts";
+import { jsonFault } from "../input/json-fault.ts";
+import { readText } from "../input/read-text.node.ts";
 import { moduleFile } from "./locations.node.ts";
 
 const ENTRY = pathToFileURL(moduleFile("config/schema.ts")).href;

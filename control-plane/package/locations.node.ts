@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, realpathSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseJson } from "../../config/runtime/parse-json.ts";
-import { readTextLeniently } from "../../config/runtime/read-text.node.ts";
+import { readTextLeniently } from "../input/read-text.node.ts";
 
 /** Whether this code is the package's JavaScript. */
 export const IS_COMPILED: boolean = import.meta.url.endsWith(".js");

@@ -4,7 +4,7 @@
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { readText, readTextLeniently } from "../../config/runtime/read-text.node.ts";
+import { readText, readTextLeniently } from "../input/read-text.node.ts";
 import { IS_CLONE, PROJECT, upwardFrom, withDocumentPaths } from "./locations.node.ts";
 
 /** The compatibility settings of wrangler.toml, so that nothing behaves differently locally. */

@@ -16,8 +16,8 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname } from "node:path";
-import { readTextLeniently } from "../../config/runtime/read-text.node.ts";
 import { MiB, type Millis, millis } from "../../config/runtime/units.ts";
+import { readTextLeniently } from "../input/read-text.node.ts";
 import { EVERYTHING, type ParsedScope, parsePrefixScope, parseTagScope, parseUrlScope } from "../purge/scope.ts";
 import { type Backlog, keyOf } from "./backlog.ts";
 import type { Purge } from "./purge-forms.ts";

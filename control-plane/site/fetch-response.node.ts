@@ -10,9 +10,9 @@ import { isEventStream } from "../../config/runtime/event-stream.ts";
 import { MiB } from "../../config/runtime/units.ts";
 import { USER_AGENT } from "../../config/runtime/user-agent.ts";
 import { cutAfterFrames } from "../../config/runtime/zstd-frames.ts";
-import { originAddress } from "../local/link/origin-address.node.ts";
 import { CLI_LIMITS } from "../operations/limits.ts";
 import { connectionFault } from "./connection-faults.ts";
+import { originAddress } from "./origin-address.node.ts";
 import type { NoResponse, SeenResponse, SiteRequest } from "./response.ts";
 
 /** How much of a body is read, after decoding. */

@@ -4,7 +4,6 @@
 import { LIMITS } from "../../config/limits.ts";
 import { TOKEN_LIMITS } from "../../config/runtime/json-web-token.worker.ts";
 import { POPULAR_TAGS, POPULAR_URL_CHARACTERS } from "../../config/runtime/metrics/popular-urls.ts";
-import { TEXT_FILE_BYTES } from "../../config/runtime/read-text.node.ts";
 import { KiB, MiB } from "../../config/runtime/units.ts";
 import { ACTION_VALUE_CHARACTERS, ERROR_PAGE_CHARACTERS, REDIRECT_PATHS } from "../../config/schema/action-schema.ts";
 import { CONDITION_CHARACTERS } from "../../config/schema/conditions.ts";
@@ -41,6 +40,7 @@ import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import { AUDIT_ENTRIES } from "../../control-plane/hub/log/log.worker.ts";
 import { OWED_BURST, OWED_PER_SECOND } from "../../control-plane/hub/owed-changes.ts";
 import { ROLLOUT_LIMITS } from "../../control-plane/hub/rollout/limits.ts";
+import { TEXT_FILE_BYTES } from "../../control-plane/input/read-text.node.ts";
 import { LATENCY_LIMITS } from "../../control-plane/latency/limits.ts";
 import { LIST_LIMITS } from "../../control-plane/lists/limits.ts";
 import { DOOR_CONNECTIONS } from "../../control-plane/local/door/door.node.ts";

@@ -231,7 +231,7 @@ export const globalFetches: Rule = (files) =>
     .filter(({ text }) => /(?<![.\w#]|override |async )fetch\((?![a-z]+(?:: |, env))/.test(withoutComments(text)))
     .map(({ path }) => `${path} calls fetch: only ${FETCHES} may, which keeps the platform's cache out`);
 
-const READER = "config/runtime/read-text.node.ts";
+const READER = "control-plane/input/read-text.node.ts";
 /** Files that read no text of a user's. */
 const OTHER_READERS = [
   // The files of the package and of its dependencies.

@@ -1,12 +1,12 @@
 // The platform's clock and timers. Each pending timer can hold back the clock of its request or object, so all timers
-// start here: a request at an edge has a `RequestClock` (config/runtime/request-clock.ts), and a Durable Object has
+// start here: a request at an edge has a `RequestClock` (config/runtime/node/request-clock.ts), and a Durable Object has
 // `Timers` (config/runtime/timers.ts). Requests share the isolate's leases and crowds, which cannot be given one
 // request's clock. So `now` and `after` find it by the asynchronous context.
 
 import { AsyncLocalStorage } from "node:async_hooks";
-import { RequestClock, type RequestClockPorts } from "../request-clock.ts";
 import { type After, Timers } from "../timers.ts";
 import { type EpochMillis, epochMillis, type Millis, millis } from "../units.ts";
+import { RequestClock, type RequestClockPorts } from "./request-clock.ts";
 
 /** The platform's own. Only the probe of `meridian doctor` uses them directly. */
 export const NATIVE_TIMERS: RequestClockPorts = {

@@ -3,7 +3,6 @@
 // One difference, one request that could not be compared because of cookies, or the name of a login rules that out.
 
 import * as z from "zod";
-import { COOKIE_VERDICTS } from "../../../config/runtime/metrics/cookie-verdicts.ts";
 import {
   type CookieCount,
   FADED_COOKIE_COUNT,
@@ -11,6 +10,7 @@ import {
   type Tops,
 } from "../../../config/runtime/metrics/tops.ts";
 import type { Route } from "../../../config/schema/schema.ts";
+import { COOKIE_VERDICTS } from "./cookie-verdicts.ts";
 
 /** Comparisons that must have shown the same page, or another one, for a verdict. */
 export const ENOUGH_COMPARISONS = 10;

@@ -7,9 +7,9 @@ import { ROUTES } from "../../api/routes.ts";
 import { AUDIT_LIMITS } from "../../hub/audit/limits.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
+import { instantIn, wholeNumber } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { drawTable } from "../text/table.node.ts";
-import { instantIn, wholeNumber } from "../whole-number.node.ts";
 
 interface AuditOptions extends CommonOptions {
   readonly by?: string;

@@ -18,12 +18,12 @@ import {
 } from "../../chaos/timeline.ts";
 import { PLACE_OF_REGION, parsePlaces } from "../../latency/places.ts";
 import { requestPath } from "../../latency/request-path.ts";
+import { findStateFolder, type LocalRun, localRun } from "../../local/installation.node.ts";
 import { EXIT } from "../exit-codes.ts";
-import { findStateFolder, type LocalRun, localRun } from "../local-run.node.ts";
+import { wholeNumber } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatCount, formatDuration } from "../text/measures.ts";
 import { type Column, drawTable, right } from "../text/table.node.ts";
-import { wholeNumber } from "../whole-number.node.ts";
 
 /** Requests a second from each place: more would measure the machine. */
 export const MOST_PER_SECOND = 50;

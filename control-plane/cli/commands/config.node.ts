@@ -12,22 +12,22 @@ import { ROUTES } from "../../api/routes.ts";
 import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
 import { fieldsOf } from "../../lists/batches.ts";
 import { readUrls } from "../../lists/read-list.ts";
+import { readRun } from "../../local/installation.node.ts";
 import { DEFAULT_CONFIG, invalidFile, type Unusable } from "../../local/prepare/configuration.node.ts";
-import type { WrittenSettings } from "../../local/prepare/written-settings.ts";
+import { checkSettings, readSettingsFile, settingsInRun, unapplied } from "../../local/prepare/settings-file.node.ts";
 import type { ApiAnswer, ApiClient } from "../../operations/client.node.ts";
 import { differences } from "../../operations/config-differences.ts";
-import { hasSettings, whyNoTrial } from "../../operations/needs-trial.node.ts";
 import { findUndeployed, undeployedLines } from "../../operations/protection/undeployed-protection.node.ts";
-import { checkSettings, readSettingsFile, settingsInRun, unapplied } from "../../operations/settings-file.node.ts";
+import { hasSettings, whyNoTrial } from "../../operations/rollout.node.ts";
+import type { WrittenSettings } from "../../operations/written-settings.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { readListFile } from "../list-file.node.ts";
-import { readRun } from "../local-run.node.ts";
+import { wholeNumber } from "../option-values.node.ts";
 import { noteOldSettings } from "../own-configuration.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { differencesText, historyText, previewText, progressText, unappliedText } from "../text/config-text.node.ts";
-import { wholeNumber } from "../whole-number.node.ts";
 
 /** The pause between two looks at a change of the configuration. */
 const ROLLOUT_PAUSE_MILLIS = 1_000;

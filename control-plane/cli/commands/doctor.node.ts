@@ -15,6 +15,7 @@ import { checkOrigins } from "../../doctor/origin-checks.ts";
 import { checkProbes } from "../../doctor/probe-checks.ts";
 import { loginCookiesIn } from "../../doctor/site/login-cookie.ts";
 import { adviceOnSite, checkSite, type SiteFacts, whatWasNotCompared } from "../../doctor/site/site-checks.ts";
+import { readRun } from "../../local/installation.node.ts";
 import type { RunRecord } from "../../local/state/state-files.ts";
 import { isAlive } from "../../local/supervision/processes.node.ts";
 import { CLI_LIMITS } from "../../operations/limits.ts";
@@ -22,7 +23,6 @@ import { checkProtection } from "../../operations/protection/undeployed-protecti
 import { CONFIG_NAME } from "../../package/locations.node.ts";
 import { addCommonOptions, type CommonOptions, connect, isLoopback } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
-import { readRun } from "../local-run.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { drawTable } from "../text/table.node.ts";
 

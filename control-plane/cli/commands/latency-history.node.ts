@@ -8,10 +8,10 @@ import { formatMillis } from "../../latency/text.ts";
 import type { CommonOptions } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { historyFile } from "../latency-run.node.ts";
+import { wholeNumber } from "../option-values.node.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { percent } from "../text/comparison-text.node.ts";
 import { drawTable, right } from "../text/table.node.ts";
-import { wholeNumber } from "../whole-number.node.ts";
 
 /** Runs in a line of the history: more than a wide terminal has columns. */
 const HISTORY_RUNS = 200;

@@ -10,8 +10,8 @@ import { addCommonOptions, connect } from "../common-options.node.ts";
 import { EXIT, type ExitCode } from "../exit-codes.ts";
 import { type LatencyOptions, readLatencyRequest } from "../latency-request.node.ts";
 import { runLatency } from "../latency-run.node.ts";
+import { interval, wholeNumber } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
-import { interval, wholeNumber } from "../whole-number.node.ts";
 import { registerHistory } from "./latency-history.node.ts";
 
 /** Concurrent probes: more would measure this machine's load. */

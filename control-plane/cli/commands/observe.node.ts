@@ -5,16 +5,16 @@
 import { mkdir, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { type Command, Option } from "commander";
-import { readText } from "../../../config/runtime/read-text.node.ts";
 import { isTokenText } from "../../client/cloudflare-access.ts";
+import { bareValue } from "../../input/bare-value.ts";
+import { readText } from "../../input/read-text.node.ts";
+import { findStateFolder, readRun } from "../../local/installation.node.ts";
 import { isFree } from "../../local/prepare/free-ports.node.ts";
 import type { ScrapedApi } from "../../monitoring/configuration.ts";
 import { findGrafana, findPrometheus, installPrometheus } from "../../monitoring/programs.node.ts";
 import { type RunningMonitor, startGrafana, startPrometheus } from "../../monitoring/run.node.ts";
-import { bareValue } from "../../operations/bare-value.ts";
 import { installedFile, shown } from "../../package/locations.node.ts";
 import { EXIT } from "../exit-codes.ts";
-import { findStateFolder, readRun } from "../local-run.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 
 interface ObserveOptions {

@@ -5,17 +5,17 @@ import { type Command, Option } from "commander";
 import type { z } from "zod";
 import { LIMITS } from "../../../config/limits.ts";
 import { parseJson } from "../../../config/runtime/parse-json.ts";
-import { readText } from "../../../config/runtime/read-text.node.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { keySetSchema, receiptSchema } from "../../api/schemas.ts";
+import { readText } from "../../input/read-text.node.ts";
 import { type ApiAnswer, readAs } from "../../operations/client.node.ts";
 import { provePurge } from "../../operations/purge-proof.ts";
 import { checkSignature } from "../../operations/receipt-signature.node.ts";
 import { addCommonOptions, callApi, done } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
+import { wholeNumber } from "../option-values.node.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { type ApiReceipt, proofText, receiptListText, receiptText } from "../text/receipt-text.node.ts";
-import { wholeNumber } from "../whole-number.node.ts";
 
 /** Adds `show`, `list` and `verify` to the command `purge`. */
 export function registerReceipts(purge: Command, terminal: Terminal): void {

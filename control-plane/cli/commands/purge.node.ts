@@ -7,6 +7,7 @@ import { LIMITS } from "../../../config/limits.ts";
 import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { fieldsOf, type ScopeFields } from "../../lists/batches.ts";
 import { type Listed, readList } from "../../lists/read-list.ts";
+import { siteUrl } from "../../local/installation.node.ts";
 import { maybeSent } from "../../operations/failure.ts";
 import { CLI_LIMITS } from "../../operations/limits.ts";
 import {
@@ -22,13 +23,12 @@ import { maySpare } from "../../purge/sparing.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { faultyLines, readListFile } from "../list-file.node.ts";
-import { siteUrl } from "../local-run.node.ts";
+import { wholeNumber } from "../option-values.node.ts";
 import { describeScopes, gatherScopes, type ScopeOptions } from "../purge-scopes.ts";
 import { sendRefill, showRefill } from "../refill.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatCount } from "../text/measures.ts";
 import { type ApiReceipt, dryRunText, EXCEPT_IMMUTABLE, receiptText, stateText } from "../text/receipt-text.node.ts";
-import { wholeNumber } from "../whole-number.node.ts";
 import { registerReceipts } from "./purge-receipts.node.ts";
 
 interface PurgeOptions extends CommonOptions, ScopeOptions {

@@ -2,12 +2,12 @@
 // the API, the token and the site's address are those of the run.
 
 import type { Command } from "commander";
+import { localSite } from "../../local/installation.node.ts";
 import { lineOf } from "../../relay/log.ts";
 import { DEFAULT_LISTEN, defaultState, RELAY_HELP, readListen, readSite } from "../../relay/options.node.ts";
 import { startRelay } from "../../relay/relay.node.ts";
 import { addCommonOptions, type CommonOptions, connect } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
-import { localSite } from "../local-run.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 
 interface Options extends CommonOptions {

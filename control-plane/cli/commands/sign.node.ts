@@ -18,10 +18,10 @@ import {
 } from "../../../config/runtime/spelling/signed-url.ts";
 import { parseIpAddress } from "../../../config/runtime/world/ip-address.ts";
 import { clientNetwork } from "../../../config/runtime/world/ip-network.ts";
-import { bareValue } from "../../operations/bare-value.ts";
+import { bareValue } from "../../input/bare-value.ts";
 import { EXIT } from "../exit-codes.ts";
+import { instantIn } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
-import { instantIn } from "../whole-number.node.ts";
 
 interface SignOptions {
   readonly key: string;

@@ -3,13 +3,13 @@
 
 import { type Command, InvalidArgumentError } from "commander";
 import { ROUTES } from "../../api/routes.ts";
+import { localRegions } from "../../local/installation.node.ts";
 import type { ApiClient } from "../../operations/client.node.ts";
 import { type CheckedVersion, checkVersion } from "../../operations/earlier-defaults.node.ts";
 import type { CommandFailure } from "../../operations/failure.ts";
 import { findUndeployed, type UndeployedProtection } from "../../operations/protection/undeployed-protection.node.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
-import { localRegions } from "../local-run.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { type Status, statusText } from "../text/status-text.node.ts";
 

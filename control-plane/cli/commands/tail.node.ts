@@ -11,9 +11,9 @@ import { ROUTES } from "../../api/routes.ts";
 import type { CommandFailure } from "../../operations/failure.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
+import { wholeNumber } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatCount, formatDuration } from "../text/measures.ts";
-import { wholeNumber } from "../whole-number.node.ts";
 
 /** The longest silence of a stream of requests: the API sends a line every five seconds. */
 const TAIL_SILENCE_MILLIS = 20_000;

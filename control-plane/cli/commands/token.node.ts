@@ -13,10 +13,10 @@ import { ROUTES } from "../../api/routes.ts";
 import { makeToken } from "../../deploy/new-token.node.ts";
 import { addCommonOptions, type CommonOptions, callApi, connect, done, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
+import { interval } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { shellWord } from "../text/shell-word.ts";
 import { drawTable } from "../text/table.node.ts";
-import { interval } from "../whole-number.node.ts";
 
 interface CreateOptions extends CommonOptions {
   readonly name: string;

@@ -2,16 +2,16 @@
 
 import type { Command } from "commander";
 import { isAdvised } from "../../../config/runtime/causes.ts";
-import { COOKIE_VERDICT_TEXTS } from "../../../config/runtime/metrics/cookie-verdicts.ts";
+import { COOKIE_VERDICT_TEXTS } from "../../api/observe/cookie-verdicts.ts";
 import type { Top, TopsAnswer } from "../../api/observe/top.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { addCommonOptions, callApi, done } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
+import { wholeNumber } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { whatToDo } from "../text/advice-text.node.ts";
 import { formatCount, formatShare } from "../text/measures.ts";
 import { drawTable, right } from "../text/table.node.ts";
-import { wholeNumber } from "../whole-number.node.ts";
 
 interface TopOptions {
   readonly rows: number;

@@ -2,8 +2,8 @@
 
 import type { ConfigState, Preview } from "../../api/rollout/schemas.ts";
 import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
+import type { Unapplied } from "../../local/prepare/settings-file.node.ts";
 import type { Difference } from "../../operations/config-differences.ts";
-import type { Unapplied } from "../../operations/settings-file.node.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { formatShare } from "./measures.ts";
 import { drawTable } from "./table.node.ts";

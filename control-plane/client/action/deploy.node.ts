@@ -4,8 +4,8 @@
 
 import { randomUUID } from "node:crypto";
 import { appendFileSync } from "node:fs";
-import { decodeText } from "../../../config/runtime/decode-text.web.ts";
 import { printable } from "../../../config/runtime/printable.ts";
+import { decodeText } from "../../input/decode-text.web.ts";
 import { batchesOf, fieldsOf, withoutForeignHosts } from "../../lists/batches.ts";
 import { type Listed, type ReadList, urlsOf } from "../../lists/scopes.ts";
 import { maySpare } from "../../purge/sparing.ts";

@@ -2,7 +2,7 @@
 // Names come from clients: they are shown as text and never as markup.
 
 import type { JSX } from "preact";
-import { COOKIE_VERDICT_TEXTS } from "../../../config/runtime/metrics/cookie-verdicts.ts";
+import { COOKIE_VERDICT_TEXTS } from "../../api/observe/cookie-verdicts.ts";
 import { formatCount } from "../format.ts";
 import { DASHBOARD_LIMITS } from "../limits.ts";
 import type { TopLists } from "../model.ts";

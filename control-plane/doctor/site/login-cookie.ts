@@ -1,7 +1,7 @@
 // The cookies with which `doctor` visits a site as a logged-in user. Their values are secrets: no error repeats them,
 // and they are removed from responses before anything is quoted from those.
 
-import { bareValue } from "../../operations/bare-value.ts";
+import { bareValue } from "../../input/bare-value.ts";
 import type { SeenResponse } from "../../site/response.ts";
 
 /** A name as in RFC 6265 section 4.1.1, and a value that is more than the padding of a bare base64 token. */

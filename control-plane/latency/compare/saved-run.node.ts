@@ -6,8 +6,8 @@ import * as z from "zod";
 import { upgradeLatencyReport } from "../../../config/legacy/outputs.ts";
 import { parseJson } from "../../../config/runtime/parse-json.ts";
 import { readShape } from "../../../config/runtime/read-shape.ts";
-import { readText } from "../../../config/runtime/read-text.node.ts";
 import { MiB } from "../../../config/runtime/units.ts";
+import { readText } from "../../input/read-text.node.ts";
 import { LATENCY_LIMITS } from "../limits.ts";
 
 /** A saved run. The largest has 64 places with three series of 10,000 times. */

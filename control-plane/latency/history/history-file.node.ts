@@ -3,8 +3,8 @@
 
 import { mkdir, rename, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import { readTextLeniently } from "../../../config/runtime/read-text.node.ts";
 import { MiB } from "../../../config/runtime/units.ts";
+import { readTextLeniently } from "../../input/read-text.node.ts";
 import { appendLines } from "../../local/state/append-lines.node.ts";
 
 /** The history of runs: a run from five places takes 1 KB, so this is a week of one every ten minutes. */

@@ -4,8 +4,8 @@
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { Agent, buildConnector } from "undici";
+import { alsoAccepting } from "../../site/origin-address.node.ts";
 import { LOCAL_LIMITS } from "../limits.ts";
-import { alsoAccepting } from "../link/origin-address.node.ts";
 
 /** One pool for all doors, created on first use. Idle connections do not keep the process alive. */
 let pool: Agent | undefined;

@@ -11,9 +11,9 @@ import { type ClientRequest, request as httpRequest, type IncomingMessage, type 
 import { request as httpsRequest } from "node:https";
 import type { Duplex, Writable } from "node:stream";
 import type { Dispatcher } from "undici";
+import { originAddress, socketHost } from "../../site/origin-address.node.ts";
 import { LOCAL_LIMITS } from "../limits.ts";
 import { readOnAfterFailedWrite } from "../link/early-answer.node.ts";
-import { originAddress, socketHost } from "../link/origin-address.node.ts";
 import { endToEnd } from "./end-to-end-fields.ts";
 import { openPool } from "./pool.node.ts";
 import type { QueueSlot, RegionQueue, Turn } from "./region-queue.ts";

@@ -9,9 +9,9 @@ import type { Readable } from "node:stream";
 import { connect as connectTls } from "node:tls";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { connectionFault } from "../../site/connection-faults.ts";
+import type { OriginAddress } from "../../site/origin-address.node.ts";
 import { DelayStream } from "./delay-stream.node.ts";
 import { readOnAfterFailedWrite } from "./early-answer.node.ts";
-import type { OriginAddress } from "./origin-address.node.ts";
 
 /** Concurrent connections over one link: far more than workerd opens, so only a bug would reach it. */
 const LINK_CONNECTIONS = 4_096;

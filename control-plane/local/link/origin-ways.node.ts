@@ -7,9 +7,9 @@ import type { Coordinates, RegionId } from "../../../config/runtime/world/region
 import { originBinding } from "../../../config/schema/origin-binding.ts";
 import { originGroup } from "../../../config/schema/origin-group.ts";
 import type { Config } from "../../../config/schema/schema.ts";
+import { originAddress } from "../../site/origin-address.node.ts";
 import { emulatedOrigin } from "../prepare/emulated-origin.ts";
 import type { Link, LinkOptions } from "./link.node.ts";
-import { originAddress } from "./origin-address.node.ts";
 
 interface OriginEnd {
   readonly name: string;

@@ -6,7 +6,7 @@ import { connect } from "node:net";
 import { connect as connectTls } from "node:tls";
 import type { Config } from "../../../config/schema/schema.ts";
 import { connectionFault } from "../../site/connection-faults.ts";
-import { type OriginAddress, originAddress } from "../link/origin-address.node.ts";
+import { type OriginAddress, originAddress } from "../../site/origin-address.node.ts";
 
 /** How long a start waits for a connection to an origin: beyond this its first clients would give up too. */
 const ORIGIN_CHECK_MILLIS = 3_000;

@@ -2,7 +2,7 @@
 // it has keep their bytes, unless they are UTF-16: git cannot read that, so such a file is saved as UTF-8 first.
 
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
-import { decodeText, encodingOf } from "../../../config/runtime/decode-text.web.ts";
+import { decodeText, encodingOf } from "../../input/decode-text.web.ts";
 
 /** Creates the file if it is missing. Throws the system's error, or names the line of UTF-16 that is damaged. */
 export function appendLines(file: string, lines: readonly string[]): "appended" | "converted" {

@@ -4,8 +4,8 @@
 
 import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { readTextLeniently } from "../../../config/runtime/read-text.node.ts";
 import { FIRST_FORMAT, planMigration, type StoredFormat } from "../../../config/runtime/stored/format.ts";
+import { readTextLeniently } from "../../input/read-text.node.ts";
 import { CannotLaunch } from "../prepare/cannot-launch.ts";
 
 /** Files have no transactions: a migration must be repeatable, and remove a file only once its successor is whole. */

@@ -6,9 +6,9 @@ import { existsSync } from "node:fs";
 import { rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { NO_EXPIRY, TOKEN_FILE } from "../../../config/legacy/tokens.ts";
-import { readText } from "../../../config/runtime/read-text.node.ts";
 import { parseTokens, type TokenRecord } from "../../api/access/access.ts";
 import type { Refusal, TokenCommand } from "../../hub/commands.ts";
+import { readText } from "../../input/read-text.node.ts";
 
 /**
  * Imports the file in `folder`, if there is one, and returns notices. Tokens that a hub refuses for the time being stay

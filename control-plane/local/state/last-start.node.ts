@@ -6,7 +6,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod";
 import { parseJson } from "../../../config/runtime/parse-json.ts";
-import { readTextLeniently } from "../../../config/runtime/read-text.node.ts";
+import { readTextLeniently } from "../../input/read-text.node.ts";
 
 const schema = z.object({
   v: z.literal(1),

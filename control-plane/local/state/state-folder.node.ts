@@ -5,9 +5,9 @@
 import { createHash, randomBytes } from "node:crypto";
 import { constants, copyFile, mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { readTextLeniently } from "../../../config/runtime/read-text.node.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { TokenRecord } from "../../api/access/access.ts";
+import { readTextLeniently } from "../../input/read-text.node.ts";
 import { PROJECT } from "../../package/locations.node.ts";
 import { CannotLaunch } from "../prepare/cannot-launch.ts";
 import { describeFileFault, type FileFault } from "./file-faults.ts";

@@ -4,8 +4,8 @@
 import { existsSync } from "node:fs";
 import { readLogLine } from "../../../config/runtime/log-line.ts";
 import { type FieldLoss, lossText } from "../../../config/runtime/lost-fields.ts";
-import { readTextLeniently } from "../../../config/runtime/read-text.node.ts";
 import { originBinding } from "../../../config/schema/origin-binding.ts";
+import { readTextLeniently } from "../../input/read-text.node.ts";
 import { wranglerFile } from "../../package/wrangler-file.node.ts";
 import type { RuntimeLine } from "./runtime-lines.ts";
 

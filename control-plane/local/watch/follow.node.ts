@@ -7,6 +7,7 @@ import { dirname, relative } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { differences } from "../../operations/config-differences.ts";
+import type { WrittenSettings } from "../../operations/written-settings.ts";
 import {
   type Launched,
   type LaunchOptions,
@@ -19,7 +20,6 @@ import {
 import { ownWorkerOf } from "../prepare/bundle.node.ts";
 import { checkOrigins } from "../prepare/check-origins.node.ts";
 import { DEFAULT_CONFIG, EXAMPLE_CONFIG, ownOrExample } from "../prepare/configuration.node.ts";
-import type { WrittenSettings } from "../prepare/written-settings.ts";
 import { fixedChanges, prepareVersion, restart } from "../reload.node.ts";
 import { loadSourceAgain, type UsableSource } from "../sources/config-source.node.ts";
 import { LOOK_MILLIS, type Stamps, stamp, WatchedFiles } from "../sources/stamps.node.ts";

@@ -5,8 +5,8 @@
 import { COMPILED, SAVED_COMMENT, type VersionId } from "../../../config/version/version.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { type CheckResult, warning } from "../../doctor/check-result.ts";
+import { checkSettings } from "../../local/prepare/settings-file.node.ts";
 import type { ApiClient } from "../client.node.ts";
-import { checkSettings } from "../settings-file.node.ts";
 import { type TightenedRoute, tightenedRoutes } from "./tightened-routes.ts";
 
 /** A version that needs a deployment, or that may need one. */

@@ -12,7 +12,7 @@ import type { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { runIn } from "../../../control-plane/cli/local-run.node.ts";
+import { runIn } from "../../../control-plane/local/installation.node.ts";
 import { isFree } from "../../../control-plane/local/prepare/free-ports.node.ts";
 import { portPlan } from "../../../control-plane/local/prepare/ports.ts";
 import { isAlive, listProcesses } from "../../../control-plane/local/supervision/processes.node.ts";

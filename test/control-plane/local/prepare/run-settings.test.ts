@@ -7,17 +7,17 @@ import {
   formatClientAssertion,
   parseClientAssertion,
   signedText,
-} from "../../../config/runtime/node/client-assertion.ts";
-import { bytes, MiB } from "../../../config/runtime/units.ts";
-import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
-import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
-import { validate } from "../../../config/schema/validate.ts";
-import { signClient } from "../../../control-plane/local/door/doors.node.ts";
-import { endToEnd } from "../../../control-plane/local/door/end-to-end-fields.ts";
-import { effectiveConfig, unservableRoutes } from "../../../control-plane/local/prepare/effective-config.ts";
-import { portPlan } from "../../../control-plane/local/prepare/ports.ts";
-import { REGION_BYTES, regionsThatFit } from "../../../control-plane/local/prepare/region-count.ts";
-import { usableMemory } from "../../../control-plane/local/prepare/usable-memory.node.ts";
+} from "../../../../config/runtime/node/client-assertion.ts";
+import { bytes, MiB } from "../../../../config/runtime/units.ts";
+import { REGION_IDS } from "../../../../config/runtime/world/regions.ts";
+import type { Config, ConfigInput } from "../../../../config/schema/schema.ts";
+import { validate } from "../../../../config/schema/validate.ts";
+import { signClient } from "../../../../control-plane/local/door/doors.node.ts";
+import { endToEnd } from "../../../../control-plane/local/door/end-to-end-fields.ts";
+import { effectiveConfig, unservableRoutes } from "../../../../control-plane/local/prepare/effective-config.ts";
+import { portPlan } from "../../../../control-plane/local/prepare/ports.ts";
+import { REGION_BYTES, regionsThatFit } from "../../../../control-plane/local/prepare/region-count.ts";
+import { usableMemory } from "../../../../control-plane/local/prepare/usable-memory.node.ts";
 
 describe("ports", () => {
   it("are those that the documentation promises", () => {

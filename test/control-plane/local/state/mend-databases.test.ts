@@ -6,15 +6,15 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import type { LaunchEvent } from "../../../control-plane/local/events.ts";
+import type { RegionId } from "../../../../config/runtime/world/regions.ts";
+import type { LaunchEvent } from "../../../../control-plane/local/events.ts";
 import {
   type DamagedDatabase,
   isDiskFault,
   planForDatabases,
-} from "../../../control-plane/local/state/database-damage.ts";
-import { mendDatabases } from "../../../control-plane/local/state/mend-databases.node.ts";
-import { StateFolder } from "../../../control-plane/local/state/state-folder.node.ts";
+} from "../../../../control-plane/local/state/database-damage.ts";
+import { mendDatabases } from "../../../../control-plane/local/state/mend-databases.node.ts";
+import { StateFolder } from "../../../../control-plane/local/state/state-folder.node.ts";
 
 const damage = (region: RegionId, holds: DamagedDatabase["holds"]): DamagedDatabase => ({
   region,

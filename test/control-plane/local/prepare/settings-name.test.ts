@@ -2,8 +2,8 @@
 // config/legacy/defaults.ts for what keeps it.
 
 import { expect, test } from "vitest";
-import type { ConfigInput } from "../../../config/schema/schema.ts";
-import { settingsName } from "../../../control-plane/local/prepare/settings-name.ts";
+import type { ConfigInput } from "../../../../config/schema/schema.ts";
+import { settingsName } from "../../../../control-plane/local/prepare/settings-name.ts";
 
 const RUN = { regions: ["weur"], frontDoor: 8787, exampleOriginPort: 8799 } as const;
 const actions = { cors: { origins: ["https://app.example"] }, rateLimit: { requests: 10, perSeconds: 1 } };

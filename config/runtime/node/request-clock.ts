@@ -4,8 +4,8 @@
 // a reading. Overdue timers are cleared first, and no work runs in a native timer's callback. A Durable Object cannot
 // afford to clear timers, and waits instead (timers.ts).
 
-import type { After, TimerPorts } from "./timers.ts";
-import { type EpochMillis, millis } from "./units.ts";
+import type { After, TimerPorts } from "../timers.ts";
+import { type EpochMillis, millis } from "../units.ts";
 
 export interface RequestClockPorts extends TimerPorts {
   /** Starts a native timer, and returns the function that clears it. */

@@ -9,7 +9,7 @@ import { register } from "../../../control-plane/cli/commands/init.node.ts";
 import type { CheckResult } from "../../../control-plane/doctor/check-result.ts";
 import { checkOrigins } from "../../../control-plane/doctor/origin-checks.ts";
 import { ORIGIN_PAGES, originFacts } from "../../../control-plane/doctor/origin-facts.node.ts";
-import { runCommand } from "./run-command.ts";
+import { runCommand } from "../cli/run-command.ts";
 
 /** A site whose first page is a redirect away. Only its articles have `fields`, and each links to a further one. */
 async function siteWith(fields: OutgoingHttpHeaders): Promise<{ readonly url: string; readonly asked: string[] }> {

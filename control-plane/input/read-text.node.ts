@@ -1,8 +1,8 @@
 // Reads every file that a user brings, and standard input. decode-text.web.ts decides what their bytes mean.
 
 import { closeSync, openSync, readFileSync, readSync } from "node:fs";
+import { KiB, MiB } from "../../config/runtime/units.ts";
 import { decodeLeniently, decodeText } from "./decode-text.web.ts";
-import { KiB, MiB } from "./units.ts";
 
 /** The largest file: more than the longest list or configuration takes as UTF-16. */
 export const TEXT_FILE_BYTES = 64 * MiB;

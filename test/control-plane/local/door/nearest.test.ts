@@ -1,9 +1,9 @@
 // The front door's decisions: a client's place, and its region.
 
 import { describe, expect, it } from "vitest";
-import { countryPlace } from "../../../config/runtime/world/country-places.ts";
-import { REGION_IDS, REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
-import { type Atlas, type Door, nearestFirst, placeClient } from "../../../control-plane/local/door/nearest.ts";
+import { countryPlace } from "../../../../config/runtime/world/country-places.ts";
+import { REGION_IDS, REGIONS, type RegionId } from "../../../../config/runtime/world/regions.ts";
+import { type Atlas, type Door, nearestFirst, placeClient } from "../../../../control-plane/local/door/nearest.ts";
 
 const atlas: Atlas = {
   home: REGIONS.weur.place,

@@ -6,14 +6,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
-import { jsonFault } from "../../../config/runtime/json-fault.ts";
-import { parseJson } from "../../../config/runtime/parse-json.ts";
-import { checkConfiguration } from "../../../control-plane/doctor/configuration-checks.ts";
-import { configurationFacts } from "../../../control-plane/doctor/configuration-facts.node.ts";
-import { bundleProject } from "../../../control-plane/local/prepare/bundle.node.ts";
-import { loadConfiguration, noticesOf } from "../../../control-plane/local/prepare/configuration.node.ts";
-import { readSettingsFile } from "../../../control-plane/operations/settings-file.node.ts";
-import { whyWranglerMisreads } from "../../../control-plane/package/wrangler-file.node.ts";
+import { parseJson } from "../../../../config/runtime/parse-json.ts";
+import { checkConfiguration } from "../../../../control-plane/doctor/configuration-checks.ts";
+import { configurationFacts } from "../../../../control-plane/doctor/configuration-facts.node.ts";
+import { jsonFault } from "../../../../control-plane/input/json-fault.ts";
+import { bundleProject } from "../../../../control-plane/local/prepare/bundle.node.ts";
+import { loadConfiguration, noticesOf } from "../../../../control-plane/local/prepare/configuration.node.ts";
+import { readSettingsFile } from "../../../../control-plane/local/prepare/settings-file.node.ts";
+import { whyWranglerMisreads } from "../../../../control-plane/package/wrangler-file.node.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "meridian-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -46,7 +46,7 @@ test("JSON, modules and what they import are read in each certain encoding, and 
     }));
   });
   // This runner would translate modules in its own way.
-  const module = new URL("../../../control-plane/local/prepare/configuration.node.ts", import.meta.url);
+  const module = new URL("../../../../control-plane/local/prepare/configuration.node.ts", import.meta.url);
   const script = `const { loadConfiguration } = await import("${module}");
     for (const file of process.argv.slice(1)) {
       const { config, lines } = await loadConfiguration(file);
@@ -105,7 +105,7 @@ test.each([
 test("a key that comes twice is named with both lines, also in an imported file", () => {
   save("twice-part.ts", 'export const route: object = {\nkey: {},\nname: "a", origin: "site",\n"key": {} };');
   const text = `import { route } from "./twice-part";\nexport default { routes: [], ...${TEXT},\nroutes: [route] };`;
-  const module = new URL("../../../control-plane/local/prepare/configuration.node.ts", import.meta.url);
+  const module = new URL("../../../../control-plane/local/prepare/configuration.node.ts", import.meta.url);
   const script = `const { loadConfiguration, noticesOf } = await import("${module}");
     console.log(JSON.stringify(noticesOf(await loadConfiguration(process.argv[1]))));`;
   const words = ["--input-type=module", "--eval", script, save("twice.ts", text)];

@@ -2,9 +2,9 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { RequestClock } from "../../../config/runtime/request-clock.ts";
-import { millis } from "../../../config/runtime/units.ts";
-import { HeldClock } from "../../fixtures/held-clock.ts";
+import { RequestClock } from "../../../../config/runtime/node/request-clock.ts";
+import { millis } from "../../../../config/runtime/units.ts";
+import { HeldClock } from "../../../fixtures/held-clock.ts";
 
 test("every reading is true and every delay ends once, after its time, however late the timers are", () => {
   const duration = fc.integer({ min: 0, max: 300 });

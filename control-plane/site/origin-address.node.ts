@@ -4,7 +4,7 @@
 
 import { isIP } from "node:net";
 import { type ConnectionOptions, checkServerIdentity } from "node:tls";
-import type { Origin } from "../../../config/schema/schema.ts";
+import type { Origin } from "../../config/schema/schema.ts";
 
 /** Where a socket connects, and the options of TLS if the origin uses it. */
 export interface OriginAddress {

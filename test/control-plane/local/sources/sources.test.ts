@@ -4,13 +4,13 @@ import { mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { loadSourceAgain } from "../../../control-plane/local/sources/config-source.node.ts";
+import { loadSourceAgain } from "../../../../control-plane/local/sources/config-source.node.ts";
 import {
   LOOKS_AT_NOTHING,
   type Stamps,
   stamp,
   WatchedFiles,
-} from "../../../control-plane/local/sources/stamps.node.ts";
+} from "../../../../control-plane/local/sources/stamps.node.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "meridian-sources-"));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -3,9 +3,9 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { ROUTES } from "../api/routes.ts";
-import type { WrittenSettings } from "../local/prepare/written-settings.ts";
 import type { ApiClient } from "./client.node.ts";
 import { differences } from "./config-differences.ts";
+import type { WrittenSettings } from "./written-settings.ts";
 
 /** Longer than a local run's counts are behind. */
 const COUNT_MILLIS = 3_000;

@@ -4,8 +4,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import type { Refusal } from "../../../control-plane/hub/commands.ts";
-import { importTokens } from "../../../control-plane/local/state/import-tokens.node.ts";
+import type { Refusal } from "../../../../control-plane/hub/commands.ts";
+import { importTokens } from "../../../../control-plane/local/state/import-tokens.node.ts";
 
 const RECORDS = JSON.stringify(["a", "b", "c"].map((name) => ({ name, sha256: name.repeat(64), scopes: ["read"] })));
 

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { readText, readTextFrom, TEXT_FILE_BYTES } from "../../../config/runtime/read-text.node.ts";
+import { readText, readTextFrom, TEXT_FILE_BYTES } from "../../../control-plane/input/read-text.node.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "meridian-text-"));
 afterAll(() => rmSync(folder, { recursive: true }));

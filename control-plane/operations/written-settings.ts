@@ -1,10 +1,10 @@
 // A run's routes and origins without the defaults that validation has filled in. A version stores these, so that it
 // gets the defaults of whichever release reads it. Pure. Invariant: validating the result gives the run's settings.
 
-import type { JsonMembers } from "../../../config/legacy/json-members.ts";
-import { upgradeSettings } from "../../../config/legacy/settings.ts";
-import { originSchema } from "../../../config/schema/origin-schema.ts";
-import { type Config, routeSchema } from "../../../config/schema/schema.ts";
+import type { JsonMembers } from "../../config/legacy/json-members.ts";
+import { upgradeSettings } from "../../config/legacy/settings.ts";
+import { originSchema } from "../../config/schema/origin-schema.ts";
+import { type Config, routeSchema } from "../../config/schema/schema.ts";
 
 /** Origins and routes as they are written. The control API checks them. */
 export interface WrittenSettings {

@@ -4,14 +4,14 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { readTextLeniently } from "../../config/runtime/read-text.node.ts";
 import { isTokenText } from "../client/cloudflare-access.ts";
-import type { LauncherAnswer, RegionStatus } from "../local/admin.node.ts";
-import { askLauncher, beginExperiment } from "../local/ask-launcher.node.ts";
-import { describeFileFault, type FileFault } from "../local/state/file-faults.ts";
-import { judgeRun, type RunRecord } from "../local/state/state-files.ts";
-import { bareValue } from "../operations/bare-value.ts";
+import { bareValue } from "../input/bare-value.ts";
+import { readTextLeniently } from "../input/read-text.node.ts";
 import { PROJECT, upwardFrom } from "../package/locations.node.ts";
+import type { LauncherAnswer, RegionStatus } from "./admin.node.ts";
+import { askLauncher, beginExperiment } from "./ask-launcher.node.ts";
+import { describeFileFault, type FileFault } from "./state/file-faults.ts";
+import { judgeRun, type RunRecord } from "./state/state-files.ts";
 
 /** The nearest `.meridian` at or above `folder`, else the project's own, which may not exist yet. */
 export function findStateFolder(folder: string): string {

@@ -2,16 +2,16 @@
 
 import { hash } from "node:crypto";
 import { resolve } from "node:path";
-import { isJsonObject } from "../../config/legacy/json-members.ts";
-import { upgradeSettings } from "../../config/legacy/settings.ts";
-import { REGION_IDS } from "../../config/runtime/world/regions.ts";
-import { lostCharacters } from "../../config/schema/lost-characters.ts";
-import { durationSeconds } from "../../config/schema/rules.ts";
-import { type Validation, validate, validateStored } from "../../config/schema/validate.ts";
-import { type FixedSettings, fixedSettings } from "../../config/version/fixed-settings.ts";
-import { invalidFile, readConfiguration, type Unusable, withoutEffect } from "../local/prepare/configuration.node.ts";
-import { effectiveSettings, type StartedFrom } from "../local/prepare/effective-config.ts";
-import { asWritten, type WrittenSettings } from "../local/prepare/written-settings.ts";
+import { isJsonObject } from "../../../config/legacy/json-members.ts";
+import { upgradeSettings } from "../../../config/legacy/settings.ts";
+import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import { lostCharacters } from "../../../config/schema/lost-characters.ts";
+import { durationSeconds } from "../../../config/schema/rules.ts";
+import { type Validation, validate, validateStored } from "../../../config/schema/validate.ts";
+import { type FixedSettings, fixedSettings } from "../../../config/version/fixed-settings.ts";
+import { asWritten, type WrittenSettings } from "../../operations/written-settings.ts";
+import { invalidFile, readConfiguration, type Unusable, withoutEffect } from "./configuration.node.ts";
+import { effectiveSettings, type StartedFrom } from "./effective-config.ts";
 
 export type SettingsFile =
   /** `fixed`: the other settings that the file decides. One with `regions` is whole, and decides their defaults too. */

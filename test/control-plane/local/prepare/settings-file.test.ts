@@ -1,15 +1,15 @@
 // `meridian config diff` in a local run: only what the user has changed in the file is a difference.
 
 import { describe, expect, test } from "vitest";
-import type { ConfigInput } from "../../../config/schema/schema.ts";
-import { validate } from "../../../config/schema/validate.ts";
+import type { ConfigInput } from "../../../../config/schema/schema.ts";
+import { validate } from "../../../../config/schema/validate.ts";
 import {
   effectiveConfig,
   effectiveSettings,
   type StartedFrom,
-} from "../../../control-plane/local/prepare/effective-config.ts";
-import { differences } from "../../../control-plane/operations/config-differences.ts";
-import { checkSettings, settingsInRun } from "../../../control-plane/operations/settings-file.node.ts";
+} from "../../../../control-plane/local/prepare/effective-config.ts";
+import { checkSettings, settingsInRun } from "../../../../control-plane/local/prepare/settings-file.node.ts";
+import { differences } from "../../../../control-plane/operations/config-differences.ts";
 
 const FILE = {
   origins: {
