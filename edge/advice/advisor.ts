@@ -1,5 +1,5 @@
 // The advisor: which settings or headers would turn observed misses into hits, how many, and at what price. Misses
-// with the same cure (cures.ts) make one piece of advice, which is tried once more as it is printed.
+// with the same member (remedy-search.ts) make one piece of advice, which is tried once more as it is printed.
 // Invariant: advice is given only if it turns a miss into a hit under the routes in use, or prevents wrong pages. So it
 // ends once it is followed.
 
@@ -8,24 +8,24 @@ import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { changingCookiesAdvice } from "./changing-cookies.ts";
 import { checksOf } from "./checks.ts";
+import { type Evidence, routedMisses, routeOf } from "./evidence.ts";
+import { forecastOf, type RoutedMiss } from "./forecast.ts";
+import { neverRepeats, withLearning, wonBy } from "./gain.ts";
+import { withoutQuery } from "./miss.ts";
+import { folderPatterns, matcherOf, patternsFor, patternsLike } from "./patterns.ts";
+import { cookiesToConfirm, type DraftAdvice, type Misses, type Remedy, VARIANT_HEADERS } from "./remedies.ts";
 import {
-  type Cures,
-  casesIn,
-  cureFor,
   groupsOf,
   isAtOrigin,
   isForPaths,
   isSetting,
   mended,
+  missesIn,
+  type RemediedMisses,
   remediesOf,
+  withRemedies,
   withSettings,
-} from "./cures.ts";
-import { casesOf, type Evidence, routeOf } from "./evidence.ts";
-import { type Case, forecastOf } from "./forecast.ts";
-import { neverRepeats, withLearning, wonBy } from "./gain.ts";
-import { withoutQuery } from "./miss.ts";
-import { folderPatterns, matcherOf, patternsFor, patternsLike } from "./patterns.ts";
-import { type Cases, cookiesToConfirm, type Proposal, type Remedy, VARIANT_HEADERS } from "./remedies.ts";
+} from "./remedy-search.ts";
 import { additionSteps, changeSteps, confirmationStep, freeName } from "./route-steps.ts";
 
 /** Pieces of advice at a time, and the cookies that each asks about. */
@@ -38,71 +38,71 @@ const TELLING_MISSES = 20;
 
 /** The advice: against wrong pages first, then by gain, and checks last. With `about`, only that for this URL's path. */
 export function advise(evidence: Evidence, about?: string): Advice[] {
-  const byRoute = Map.groupBy(casesOf(evidence), ({ route }) => route);
+  const byRoute = Map.groupBy(routedMisses(evidence), ({ route }) => route);
   const names = new Set(evidence.routes.map(({ name }) => name));
-  const proposals = [...byRoute.values()].flatMap((ofRoute) => {
+  const drafts = [...byRoute.values()].flatMap((ofRoute) => {
     const misses = ofRoute.filter((one) => one.requests > 0 && forecastOf(one).kind === "miss");
-    const cures = misses.flatMap((one) => cureFor(one, evidence) ?? []);
-    const incurable = misses.filter((one) => !cures.some((cure) => cure.one === one));
-    const proposed = groupsOf(cures, evidence).flatMap(
-      (group) => propose(group, { evidence, ofRoute, cures, names }) ?? [],
+    const remedied = misses.flatMap((one) => withRemedies(one, evidence) ?? []);
+    const withoutRemedy = misses.filter((one) => !remedied.some((member) => member.one === one));
+    const drafted = groupsOf(remedied, evidence).flatMap(
+      (group) => draftAdvice(group, { evidence, ofRoute, remedied, names }) ?? [],
     );
-    return [...proposed, ...checksOf(incurable, evidence)];
+    return [...drafted, ...checksOf(withoutRemedy, evidence)];
   });
-  const isWanted = ({ kind, cases, requests }: Proposal): boolean =>
+  const isWanted = ({ kind, misses, requests }: DraftAdvice): boolean =>
     about === undefined
       ? kind === "setting" || requests >= LEAST_SHARE * evidence.requests
-      : cases.some(({ miss }) => withoutQuery(miss.url) === withoutQuery(about));
+      : misses.some(({ miss }) => withoutQuery(miss.url) === withoutQuery(about));
   const urgent = evidence.routes
     .flatMap((route) => changingCookiesAdvice(route, byRoute.get(route) ?? [], evidence) ?? [])
     .filter(({ paths }) => about === undefined || paths.includes(partsOfUrl(about).path));
-  const forHits = proposals
+  const forHits = drafts
     .filter(isWanted)
     .sort((a, b) => Number(a.kind === "check") - Number(b.kind === "check") || b.requests - a.requests)
-    .map((proposal) => adviceOf(proposal, evidence));
+    .map((draft) => adviceOf(draft, evidence));
   return [...urgent, ...forHits].slice(0, MOST_ADVICE);
 }
 
-function adviceOf({ cases, requests, ...texts }: Proposal, evidence: Evidence): Advice {
-  const paths = pathsOf(cases);
+function adviceOf({ misses, requests, ...texts }: DraftAdvice, evidence: Evidence): Advice {
+  const paths = pathsOf(misses);
   return {
     ...texts,
-    route: cases[0].route.name,
-    causes: [...new Set(cases.map(({ miss }) => miss.cause))],
+    route: misses[0].route.name,
+    causes: [...new Set(misses.map(({ miss }) => miss.cause))],
     paths,
     pathCount: paths.length,
     share: Math.min(1, requests / Math.max(1, evidence.requests)),
   };
 }
 
-const pathsOf = (cases: readonly Case[]): string[] => [...new Set(cases.map(({ path }) => path))];
+const pathsOf = (misses: readonly RoutedMiss[]): string[] => [...new Set(misses.map(({ path }) => path))];
 
 interface Surroundings {
   readonly evidence: Evidence;
-  /** All cases of the route. */
-  readonly ofRoute: readonly Case[];
-  readonly cures: Cures;
+  /** All misses of the route. */
+  readonly ofRoute: readonly RoutedMiss[];
+  readonly remedied: RemediedMisses;
   /** The names that routes have, or that advice has given. */
   readonly names: Set<string>;
 }
 
-function propose(whole: Cures, surroundings: Surroundings): Proposal | undefined {
+function draftAdvice(whole: RemediedMisses, surroundings: Surroundings): DraftAdvice | undefined {
   const { evidence, ofRoute } = surroundings;
   const group = worthCaching(whole, surroundings);
   if (group.length === 0) return undefined;
-  const [cases, remedies] = [casesIn(group), remediesOf(group)];
+  const [misses, remedies] = [missesIn(group), remediesOf(group)];
   const changed = changedRoute(group, surroundings);
-  const tried = withLearning(cases, ofRoute).map((one) => mended(one, remedies, changed, evidence));
+  const tried = withLearning(misses, ofRoute).map((one) => mended(one, remedies, changed, evidence));
   const requests = wonBy(tried, evidence);
-  const counted = cases.reduce((sum, one) => sum + one.counted, 0);
+  const counted = misses.reduce((sum, one) => sum + one.counted, 0);
   if (requests === 0 && counted >= TELLING_MISSES) return undefined;
   const inRoutes = routeSteps(group, changed, surroundings);
   if (inRoutes === undefined) return undefined;
-  const told = remedies.toReversed().map((remedy) => ({ remedy, own: casesFor(remedy, group, surroundings) }));
+  const told = remedies.toReversed().map((remedy) => ({ remedy, own: missesFor(remedy, group, surroundings) }));
   const prices = new Set(told.flatMap(({ remedy, own }) => remedy.price?.(own, evidence) ?? []));
   const findings = new Set(told.flatMap(({ remedy, own }) => remedy.finding(own, evidence) ?? []));
   const atOrigin = told.flatMap(({ remedy, own }) => (isAtOrigin(remedy) ? remedy.step(own) : []));
-  const paths = pathsOf(cases);
+  const paths = pathsOf(misses);
   const where = atOrigin.length > 0 && paths.length > HEADING_PATHS ? [{ text: "The paths are:", lines: paths }] : [];
   return {
     kind: atOrigin.length > 0 ? "origin" : remedies.some(isSetting) ? "setting" : "check",
@@ -110,43 +110,45 @@ function propose(whole: Cures, surroundings: Surroundings): Proposal | undefined
     steps: [...atOrigin, ...where, ...inRoutes],
     price: [...prices].join(" ") || undefined,
     ...(remedies.some(({ isUpperBound }) => isUpperBound) && { isUpperBound: true }),
-    cases,
+    misses,
     requests,
   };
 }
 
 /** A setting of the whole route has the same line in all pieces of advice, so that none undoes another. */
-const casesFor = (remedy: Remedy, group: Cures, { cures }: Surroundings): Cases =>
-  casesIn((isSetting(remedy) && !isForPaths(remedy) ? cures : group).filter((cure) => cure.remedies.includes(remedy)));
+const missesFor = (remedy: Remedy, group: RemediedMisses, { remedied }: Surroundings): Misses =>
+  missesIn(
+    (isSetting(remedy) && !isForPaths(remedy) ? remedied : group).filter((member) => member.remedies.includes(remedy)),
+  );
 
-const changedRoute = (group: Cures, surroundings: Surroundings): Route =>
+const changedRoute = (group: RemediedMisses, surroundings: Surroundings): Route =>
   withSettings(
-    casesIn(group)[0].route,
+    missesIn(group)[0].route,
     remediesOf(group),
-    (remedy) => casesFor(remedy, group, surroundings),
+    (remedy) => missesFor(remedy, group, surroundings),
     surroundings.evidence,
   );
 
 /** Leaves out paths whose URLs never repeat, and those with a `*`, which a route would read as a pattern. */
-function worthCaching(group: Cures, surroundings: Surroundings): Cures {
+function worthCaching(group: RemediedMisses, surroundings: Surroundings): RemediedMisses {
   const route = changedRoute(group, surroundings);
   const isWorthIt = (path: string): boolean => {
     const ofPath = surroundings.ofRoute.filter((one) => one.path === path).map((one) => ({ ...one, route }));
     return !path.includes("*") && !neverRepeats(ofPath, surroundings.evidence);
   };
-  const paths = new Set(pathsOf(casesIn(group)).filter(isWorthIt));
+  const paths = new Set(pathsOf(missesIn(group)).filter(isWorthIt));
   return group.filter(({ one }) => paths.has(one.path));
 }
 
 /** Undefined if the configuration would refuse them. */
-function routeSteps(group: Cures, changed: Route, surroundings: Surroundings): AdviceStep[] | undefined {
+function routeSteps(group: RemediedMisses, changed: Route, surroundings: Surroundings): AdviceStep[] | undefined {
   const { evidence, names } = surroundings;
-  const [cases, remedies] = [casesIn(group), remediesOf(group)];
-  const { route } = cases[0];
-  const paths = remedies.some(isForPaths) ? ownPaths(cases, remedies, surroundings) : undefined;
+  const [misses, remedies] = [missesIn(group), remediesOf(group)];
+  const { route } = misses[0];
+  const paths = remedies.some(isForPaths) ? ownPaths(misses, remedies, surroundings) : undefined;
   const target = paths ? { ...changed, name: freeName(paths, names), match: { ...route.match, paths } } : changed;
   names.add(target.name);
-  const afterwards = cases.map((one) => mended(one, remedies.filter(isAtOrigin), target, evidence));
+  const afterwards = misses.map((one) => mended(one, remedies.filter(isAtOrigin), target, evidence));
   const cookies = remedies.some(({ kind }) => kind === "question") ? cookiesToConfirm(afterwards, evidence) : [];
   // The line to confirm has the whole list, so no other line sets it.
   const before = cookies.length > 0 ? { ...route, ignoreCookies: target.ignoreCookies } : route;
@@ -154,12 +156,12 @@ function routeSteps(group: Cures, changed: Route, surroundings: Surroundings): A
   return steps && cookies.length > 0 ? [...steps, confirmationStep(target, cookies.slice(0, MOST_COOKIES))] : steps;
 }
 
-/** The paths of a route of their own for these cases; undefined if their present route is as narrow. */
-function ownPaths(cases: Cases, remedies: readonly Remedy[], { evidence }: Surroundings): string[] | undefined {
-  const { route } = cases[0];
-  const { routes, misses, hitUrls, hazards } = evidence;
-  const wanted = pathsOf(cases);
-  const answered = misses.flatMap(({ miss }) => (miss.status === 404 ? [] : miss.url));
+/** The paths of a route of their own for these misses; undefined if their present route is as narrow. */
+function ownPaths(misses: Misses, remedies: readonly Remedy[], { evidence }: Surroundings): string[] | undefined {
+  const { route } = misses[0];
+  const { routes, hitUrls, hazards } = evidence;
+  const wanted = pathsOf(misses);
+  const answered = evidence.misses.flatMap(({ miss }) => (miss.status === 404 ? [] : miss.url));
   const others = [...answered, ...hitUrls, ...hazards.map(({ url }) => url)]
     .filter((url) => routeOf(routes, url, route.name) === route)
     .map((url) => partsOfUrl(url).path)

@@ -6,24 +6,28 @@ import type { Advice } from "../../config/runtime/advice.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { anyOf } from "../route/match-route.ts";
 import type { Evidence } from "./evidence.ts";
-import { type Case, forecastOf } from "./forecast.ts";
+import { forecastOf, type RoutedMiss } from "./forecast.ts";
 import { theCookies, unknownCookiesOf } from "./remedies.ts";
 import { changeSteps } from "./route-steps.ts";
 
 /** The causes of a miss whose visitor got another page, or a private one. */
 const DIFFERENCES = ["compared", "cookie", "private", "no-store"];
 
-/** The advice for one route; undefined if it is safe already. `cases`: those of the route. */
-export function changingCookiesAdvice(route: Route, cases: readonly Case[], { traffic }: Evidence): Advice | undefined {
+/** The advice for one route; undefined if it is safe already. `misses`: those of the route. */
+export function changingCookiesAdvice(
+  route: Route,
+  misses: readonly RoutedMiss[],
+  { traffic }: Evidence,
+): Advice | undefined {
   if (route.mode !== "cache" || (route.unknownCookies ?? "compare") !== "compare") return undefined;
-  const having = (names: readonly string[]): Case[] =>
-    cases.filter(({ miss }) => DIFFERENCES.includes(miss.cause) && miss.cookies.some(anyOf(names)));
+  const having = (names: readonly string[]): RoutedMiss[] =>
+    misses.filter(({ miss }) => DIFFERENCES.includes(miss.cause) && miss.cookies.some(anyOf(names)));
   const isDueToNonce = (name: string): boolean =>
     having([name]).length > 0 && having([name]).every(({ miss }) => miss.isUnsteady);
   const suspects =
     traffic?.changingCookies.flatMap((cookie) => (cookie.route === route.name ? cookie.name : [])) ??
     unknownCookiesOf(
-      cases.filter((one) => one.isDoubted && one.miss.cause === "cookie" && forecastOf(one).kind === "miss"),
+      misses.filter((one) => one.isDoubted && one.miss.cause === "cookie" && forecastOf(one).kind === "miss"),
     );
   const names = suspects.filter((name) => !isDueToNonce(name));
   if (names.length === 0) return undefined;

@@ -4,11 +4,11 @@
 import { isCredential, kindOfField } from "../http/credentials.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
 import type { Evidence } from "./evidence.ts";
-import { type Case, forecastOf } from "./forecast.ts";
-import { type Cases, headerName, type Proposal } from "./remedies.ts";
+import { forecastOf, type RoutedMiss } from "./forecast.ts";
+import { type DraftAdvice, headerName, type Misses } from "./remedies.ts";
 
 /** The checks for these misses of one route. */
-export function checksOf(misses: readonly Case[], evidence: Evidence): Proposal[] {
+export function checksOf(misses: readonly RoutedMiss[], evidence: Evidence): DraftAdvice[] {
   const [first, ...others] = misses.filter((one) => {
     const forecast = forecastOf(one);
     return forecast.kind === "miss" && isDisagreement(forecast.cause) && one.needs === undefined;
@@ -17,28 +17,28 @@ export function checksOf(misses: readonly Case[], evidence: Evidence): Proposal[
 }
 
 /** The path comes from a client, so no character of it may mean something to a shell. */
-function doctorLine({ path, miss }: Case): string {
+function doctorLine({ path, miss }: RoutedMiss): string {
   const safe = path.replace(/[^\w/%.~+,:@=-]/g, (one) => `%${one.charCodeAt(0).toString(16).toUpperCase()}`);
   return `npx meridian doctor --url ${miss.url.includes("?") ? `'${safe}?QUERY'` : safe}`;
 }
 
-function refusedFills(cases: Cases, { traffic }: Evidence): Proposal {
+function refusedFills(misses: Misses, { traffic }: Evidence): DraftAdvice {
   // An application's own header is the likeliest.
-  const withheld = [...new Set(cases.flatMap(({ miss }) => miss.withheld))]
+  const withheld = [...new Set(misses.flatMap(({ miss }) => miss.withheld))]
     .filter((name) => !isCredential(name))
     .sort((a, b) => Number(kindOfField(a) === "usual") - Number(kindOfField(b) === "usual"));
   const lacking = withheld.length === 0 ? "their address" : withheld.map(headerName).join(", ");
   return {
     kind: "check",
-    cases,
-    requests: cases.reduce((sum, { requests }) => sum + requests, 0),
+    misses,
+    requests: misses.reduce((sum, { requests }) => sum + requests, 0),
     finding: `the origin answers visitors differently than Meridian's own request for the cache, the fill. They sent ${lacking}, and the fill did not.`,
     steps: [
       {
         text: traffic
           ? "This finds the header that matters, and the lines for it:"
           : "The doctor tries each of them. If none matters alone, the origin may read the visitor's address: compare both requests in its log.",
-        lines: traffic ? [doctorLine(cases[0])] : [],
+        lines: traffic ? [doctorLine(misses[0])] : [],
       },
     ],
     withheld,

@@ -1,4 +1,4 @@
-// Turns observed misses into cases for forecasts. Misses outlast the settings and the headers under which they happened, so
+// Turns observed misses into misses for forecasts. Misses outlast the settings and the headers under which they happened, so
 // each gets its present route, and one that the origin has mended since is left out. No visitor sees a fill's response,
 // so that is inferred from the responses to visitors without cookies.
 
@@ -11,11 +11,11 @@ import { isSentByRoute } from "../request/withheld.ts";
 import { matchRoute } from "../route/match-route.ts";
 import { isDeletion } from "../sharing/guest-cookies.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
-import { type Case, forecastOf } from "./forecast.ts";
+import { forecastOf, type RoutedMiss } from "./forecast.ts";
 import { formOf, hazardTest, looksUnshared } from "./hazards.ts";
 import { cachingOf, isHtml, withoutQuery } from "./miss.ts";
 
-export type ObservedMiss = Pick<Case, "miss" | "requests" | "counted" | "needs" | "pages">;
+export type ObservedMiss = Pick<RoutedMiss, "miss" | "requests" | "counted" | "needs" | "pages">;
 
 /** A cookie of a route that has been compared. `name` may end in `*`. */
 export interface ComparedCookie {
@@ -55,9 +55,9 @@ export function routeOf(routes: readonly Route[], url: string, name?: string): R
   return matchRoute(routes, { ...partsOfUrl(url), method: "GET", meets: (when) => JSON.stringify(when) === met });
 }
 
-/** The cases of successful responses on routes that cache, the most requested first. */
-export function casesOf({ routes, misses, hazards, hitUrls, traffic }: Evidence): Case[] {
-  const placed = misses.flatMap((observed): Case[] => {
+/** The misses of successful responses on routes that cache, the most requested first. */
+export function routedMisses({ routes, misses, hazards, hitUrls, traffic }: Evidence): RoutedMiss[] {
+  const placed = misses.flatMap((observed): RoutedMiss[] => {
     const { url, status, route: name } = observed.miss;
     const route = routeOf(routes, url, name);
     if (route?.mode !== "cache" || !(status < 300 || status === 304)) return [];
@@ -66,10 +66,10 @@ export function casesOf({ routes, misses, hazards, hitUrls, traffic }: Evidence)
   const byPath = Map.groupBy(placed, ({ miss }) => withoutQuery(miss.url));
   const guestCookies = guestCookiesOf(placed);
   const hasHazard = hazardTest(hazards, [...byPath.keys(), ...hitUrls]);
-  const judged = (ofPath: readonly Case[]): Case[] => {
+  const judged = (ofPath: readonly RoutedMiss[]): RoutedMiss[] => {
     const form = formOf(ofPath);
     // A cookie for each guest may be there for a token, so such a page has to be read first.
-    const mayHaveToken = ({ miss, fillCookies }: Case): boolean =>
+    const mayHaveToken = ({ miss, fillCookies }: RoutedMiss): boolean =>
       form === "unread" ? traffic !== undefined && isHtml(miss) && fillCookies.length > 0 : form === "token";
     const isUnshared = ofPath.some((one) => looksUnshared(one) || mayHaveToken(one) || hasHazard(one.miss, ofPath));
     return ofPath.map((one) => ({ ...one, isUnshared }));
@@ -79,17 +79,21 @@ export function casesOf({ routes, misses, hazards, hitUrls, traffic }: Evidence)
     .sort((a, b) => b.requests - a.requests || (a.miss.url < b.miss.url ? -1 : 1));
 }
 
-const kindOf = ({ route, miss }: Case): string => `${route.name} ${miss.wants}`;
+const kindOf = ({ route, miss }: RoutedMiss): string => `${route.name} ${miss.wants}`;
 
 /** The cookies that visitors who lacked them have got, by route and purpose. */
-function guestCookiesOf(cases: readonly Case[]): ReadonlyMap<string, readonly string[]> {
-  const shared = cases.filter((one) => !looksUnshared(one));
-  const given = ({ miss }: Case): string[] =>
+function guestCookiesOf(misses: readonly RoutedMiss[]): ReadonlyMap<string, readonly string[]> {
+  const shared = misses.filter((one) => !looksUnshared(one));
+  const given = ({ miss }: RoutedMiss): string[] =>
     miss.setCookies.filter((name) => !isDeletion(name) && !miss.cookies.includes(name));
   return new Map([...Map.groupBy(shared, kindOf)].map(([kind, same]) => [kind, [...new Set(same.flatMap(given))]]));
 }
 
-function completed(one: Case, ofPath: readonly Case[], guestCookies: ReturnType<typeof guestCookiesOf>): Case {
+function completed(
+  one: RoutedMiss,
+  ofPath: readonly RoutedMiss[],
+  guestCookies: ReturnType<typeof guestCookiesOf>,
+): RoutedMiss {
   const latestFirst = ofPath.map(({ miss }) => miss).sort((a, b) => b.lastAt - a.lastAt);
   // If no visitor without the cookie was seen here, the path is taken to be like the others. That guess must not
   // decide about a page with a nonce, for which it would demand a change of the origin.
@@ -104,7 +108,7 @@ function completed(one: Case, ofPath: readonly Case[], guestCookies: ReturnType<
   };
 }
 
-const steady = ({ miss: { isUnsteady: _, ...miss } }: Case): Miss => miss;
+const steady = ({ miss: { isUnsteady: _, ...miss } }: RoutedMiss): Miss => miss;
 
 /** A 304 lacks the media type. */
 function withType(miss: Miss, ofPath: readonly Miss[]): Miss {
@@ -117,9 +121,9 @@ function withType(miss: Miss, ofPath: readonly Miss[]): Miss {
 const PAGE: Miss["fields"] = { "content-type": "text/html" };
 
 /** Leaves out the misses of a path that ended when other headers began, and refused fills that now send more. */
-function withoutMended(ofPath: readonly Case[]): Case[] {
+function withoutMended(ofPath: readonly RoutedMiss[]): RoutedMiss[] {
   const hits = ofPath.filter((one) => forecastOf(one).kind === "hit").map(({ miss }) => miss);
-  const isMended = ({ miss, route, needs }: Case): boolean =>
+  const isMended = ({ miss, route, needs }: RoutedMiss): boolean =>
     hits.some((later) => later.firstAt > miss.lastAt && cachingOf(later) !== cachingOf(miss)) ||
     (isDisagreement(miss.cause) && needs === undefined && miss.withheld.some((name) => isSentByRoute(route, name)));
   return ofPath.filter((one) => !isMended(one));

@@ -19,7 +19,7 @@ import { isSentByRoute, unlistedIn } from "../request/withheld.ts";
 import { fillFor, withoutGuestCookies } from "../sharing/guest-cookies.ts";
 import { wholeStatus } from "../sharing/outline.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
-import { doubtedTraits, lessonOf, objectionTo } from "../sharing/suitability.ts";
+import { doubtedTraits, objectionTo, shareabilityOf } from "../sharing/suitability.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 import { requestOf, responseOf } from "./miss.ts";
 
@@ -32,7 +32,7 @@ const RETENTION_SECONDS = 86_400;
 export const CAMPAIGN_PARAMETERS = ["utm_*", "fbclid", "gclid", "gad_source", "gbraid", "wbraid", "msclkid", "mc_eid"];
 
 /** A miss on its present route, with what other observations add to it. */
-export interface Case {
+export interface RoutedMiss {
   readonly miss: Miss;
   readonly route: Route;
   readonly path: string;
@@ -59,7 +59,7 @@ export type Forecast =
 const missed = (cause: string): Forecast => ({ kind: "miss", cause });
 
 /** What the cache would do with the requests of a case. */
-export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: Case): Forecast {
+export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: RoutedMiss): Forecast {
   const { url, cause, lastAt: at } = miss;
   const request = requestOf(miss);
   const barred = route.mode === "cache" ? privateByCookies(url, request, route) : "bypass";
@@ -67,8 +67,9 @@ export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: Case)
   const policy = policyOf(route, RETENTION_SECONDS);
   const visitor = visitorOf(request, { url }, route);
   const head = { status: wholeStatus(miss.status), bornAt: at, receivedAt: at };
-  const lesson = lessonOf({ ...head, fields: responseOf(miss, miss.setCookies) }, visitor, policy);
-  if (lesson.kind !== "shareable") return missed(lesson.kind === "private" ? lesson.reason : "origin-error");
+  const shareability = shareabilityOf({ ...head, fields: responseOf(miss, miss.setCookies) }, visitor, policy);
+  if (shareability.kind !== "shareable")
+    return missed(shareability.kind === "private" ? shareability.reason : "origin-error");
 
   const fill = { fields: withoutCredentials(request, route, url), context: { url, fill: fillFor(visitor) } };
   const { fields } = withoutGuestCookies(

@@ -6,7 +6,7 @@ import { Fields } from "../http/fields.ts";
 import { cacheKey } from "../request/cache-key.ts";
 import { AGREEING_VALUES } from "../sharing/comparisons.ts";
 import type { Evidence } from "./evidence.ts";
-import { type Case, forecastOf } from "./forecast.ts";
+import { forecastOf, type RoutedMiss } from "./forecast.ts";
 
 /** Counts are halved every ten minutes, so they stand for about this long. */
 const COUNTED_MILLIS = 900_000;
@@ -14,32 +14,32 @@ const COUNTED_MILLIS = 900_000;
 /** Misses by which the cache learns about a URL, or about a cookie. */
 const LEARNING = ["new", "scout", "compared"];
 
-/** The cases, and the misses of their paths for learning. A gain subtracts those, so it has to count them first. */
-export function withLearning(cases: readonly Case[], ofRoute: readonly Case[]): Case[] {
-  const paths = new Set(cases.map(({ path }) => path));
+/** The misses, and the misses of their paths for learning. A gain subtracts those, so it has to count them first. */
+export function withLearning(misses: readonly RoutedMiss[], ofRoute: readonly RoutedMiss[]): RoutedMiss[] {
+  const paths = new Set(misses.map(({ path }) => path));
   const learning = ofRoute.filter(
-    (one) => paths.has(one.path) && LEARNING.includes(one.miss.cause) && !cases.includes(one),
+    (one) => paths.has(one.path) && LEARNING.includes(one.miss.cause) && !misses.includes(one),
   );
-  return [...cases, ...learning.map((one) => ({ ...one, isDoubted: false }))];
+  return [...misses, ...learning.map((one) => ({ ...one, isDoubted: false }))];
 }
 
 /** So many URLs of a path without a repetition show that they are made to differ. */
 const UNIQUE_URLS = 4;
 
 /** Whether a path's URLs never repeat, as with jQuery's `?_=TIME`. Caching such a path would add a fill to each request. */
-export function neverRepeats(ofPath: readonly Case[], { traffic }: Evidence): boolean {
-  const keyOf = ({ miss, route }: Case): string => cacheKey({ url: miss.url, fields: new Fields() }, route).key;
+export function neverRepeats(ofPath: readonly RoutedMiss[], { traffic }: Evidence): boolean {
+  const keyOf = ({ miss, route }: RoutedMiss): string => cacheKey({ url: miss.url, fields: new Fields() }, route).key;
   const urls = [...Map.groupBy(ofPath, keyOf).values()];
   // A request of a sample counts as several, but has one time.
-  const isRepeated = ([first, ...others]: readonly Case[]): boolean =>
+  const isRepeated = ([first, ...others]: readonly RoutedMiss[]): boolean =>
     others.length > 0 || first?.miss.firstAt !== first?.miss.lastAt;
   if (ofPath.every((one) => /[?&]_=\d{10}/.test(keyOf(one)))) return true;
   return traffic !== undefined && urls.length >= UNIQUE_URLS && !urls.some(isRepeated);
 }
 
-/** The requests of these cases that would be hits. */
-export function wonBy(cases: readonly Case[], { traffic }: Evidence): number {
-  const hits = cases.flatMap((one) => {
+/** The requests of these misses that would be hits. */
+export function wonBy(misses: readonly RoutedMiss[], { traffic }: Evidence): number {
+  const hits = misses.flatMap((one) => {
     const forecast = forecastOf(one);
     return forecast.kind === "hit" ? [{ ...one, ...forecast }] : [];
   });

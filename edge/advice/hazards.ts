@@ -11,7 +11,7 @@ import { kindOfField } from "../http/credentials.ts";
 import type { Fields } from "../http/fields.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { cookiesIn, roleOf } from "../request/cookies.ts";
-import type { Case } from "./forecast.ts";
+import type { RoutedMiss } from "./forecast.ts";
 import { isHtml, isRendered, withoutQuery } from "./miss.ts";
 
 const UNSHARED_NAMES = [
@@ -30,7 +30,7 @@ const OWNER_HEADER = /(?<!request|trace|correlation|span|cf)-id$/;
 const GRAPHQL = /graphql|[?&](?:query|operationName|extensions)=/i;
 
 /** Whether names and headers say that a response belongs to one visitor or to one moment. */
-export function looksUnshared({ path, miss }: Pick<Case, "path" | "miss">): boolean {
+export function looksUnshared({ path, miss }: Pick<RoutedMiss, "path" | "miss">): boolean {
   if (!isRendered(miss)) return UNSHARED_PATH.test(miss.wants === "asset" ? path.replace(ASSET_NAME, "/") : path);
   const { "content-type": type = "", "cache-control": control = "" } = miss.fields;
   if (UNSHARED_PATH.test(path) || /jwk/i.test(type)) return true;
@@ -99,13 +99,13 @@ const REFUSALS = new Map<number, Hazard["kind"]>([
   [403, "denial"],
 ]);
 
-const isOfGuest = ({ miss }: Case): boolean => miss.cookies.length === 0 && !hasCredential(miss.withheld);
+const isOfGuest = ({ miss }: RoutedMiss): boolean => miss.cookies.length === 0 && !hasCredential(miss.withheld);
 
-/** Tests whether a hazard concerns a case, given all cases of its path. `readUrls`: all that visitors have read. */
+/** Tests whether a hazard concerns a case, given all misses of its path. `readUrls`: all that visitors have read. */
 export function hazardTest(
   hazards: readonly Hazard[],
   readUrls: readonly string[],
-): (miss: Miss, ofPath: readonly Case[]) => boolean {
+): (miss: Miss, ofPath: readonly RoutedMiss[]) => boolean {
   const read = new Set(readUrls.map(resourceOf));
   return (miss, ofPath) => {
     const [own, resource] = [listed(miss.url), resourceOf(miss.url)];
@@ -137,9 +137,9 @@ const folderOf = (url: string): string => url.slice(0, url.lastIndexOf("/"));
  * What the bodies of a path have shown. Members' pages often have a token for logging out, so only visitors without
  * cookies count if there were any, and otherwise the majority.
  */
-export function formOf(ofPath: readonly Case[]): "token" | "plain" | "unread" {
-  for (const cases of [ofPath.filter(isOfGuest), ofPath]) {
-    const count = (kind: "token" | "plain"): number => cases.reduce((sum, { pages }) => sum + (pages?.[kind] ?? 0), 0);
+export function formOf(ofPath: readonly RoutedMiss[]): "token" | "plain" | "unread" {
+  for (const misses of [ofPath.filter(isOfGuest), ofPath]) {
+    const count = (kind: "token" | "plain"): number => misses.reduce((sum, { pages }) => sum + (pages?.[kind] ?? 0), 0);
     if (count("token") + count("plain") > 0) return count("token") >= count("plain") ? "token" : "plain";
   }
   return "unread";

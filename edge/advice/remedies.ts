@@ -1,5 +1,5 @@
 // The remedies that the advisor tries: settings of a route, and other headers from the origin. A remedy says for which
-// cases it is safe to try, what it alters, and its price. It never says that it helps: only a forecast does (forecast.ts).
+// misses it is safe to try, what it alters, and its price. It never says that it helps: only a forecast does (forecast.ts).
 // No remedy overrides a lifetime or a limit that the owner has set, and none lets a login get a shared page.
 // None changes what browsers and other caches may store, or what a visitor with a session gets.
 
@@ -20,31 +20,32 @@ import { isNeverSent } from "../request/withheld.ts";
 import { anyOf } from "../route/match-route.ts";
 import { isDeletion } from "../sharing/guest-cookies.ts";
 import type { ComparedCookie, Evidence } from "./evidence.ts";
-import { type Case, campaignParametersIn, lacksStrongTag } from "./forecast.ts";
+import { campaignParametersIn, lacksStrongTag, type RoutedMiss } from "./forecast.ts";
 import { isRendered, withoutQuery } from "./miss.ts";
 
 /** Short enough for a site that does not purge. */
 const LIFETIME_SECONDS = 300;
 
-/** The cases that one piece of advice is about. They have one route. */
-export type Cases = readonly [Case, ...Case[]];
+/** The misses that one piece of advice is about. They have one route. */
+export type Misses = readonly [RoutedMiss, ...RoutedMiss[]];
 
-/** A piece of advice, and the cases that it is about. */
-export interface Proposal extends Pick<Advice, "kind" | "finding" | "steps" | "price" | "withheld" | "isUpperBound"> {
-  readonly cases: Cases;
+/** A piece of advice, and the misses that it is about. */
+export interface DraftAdvice
+  extends Pick<Advice, "kind" | "finding" | "steps" | "price" | "withheld" | "isUpperBound"> {
+  readonly misses: Misses;
   /** The requests that it wins, or that are at stake. */
   readonly requests: number;
 }
 
 interface Common {
-  readonly fits: (one: Case, evidence: Evidence) => boolean;
+  readonly fits: (one: RoutedMiss, evidence: Evidence) => boolean;
   /** What is wrong, as a clause. */
-  readonly finding: (cases: Cases, evidence: Evidence) => string | undefined;
+  readonly finding: (misses: Misses, evidence: Evidence) => string | undefined;
   /** It shares responses that the origin has not offered to share. */
   readonly shares?: true;
   /** Its forecast assumes something that no request has shown. */
   readonly isUpperBound?: true;
-  readonly price?: (cases: Cases, evidence: Evidence) => string | undefined;
+  readonly price?: (misses: Misses, evidence: Evidence) => string | undefined;
 }
 
 export interface SettingRemedy extends Common {
@@ -52,21 +53,21 @@ export interface SettingRemedy extends Common {
   /** `route`: it suits all paths of the route. The others need a route of their own. */
   readonly extent: "route" | "paths" | "lifetime";
   /** The members of `route` that it replaces. */
-  readonly settings: (route: Route, cases: Cases, evidence: Evidence) => Partial<Route>;
+  readonly settings: (route: Route, misses: Misses, evidence: Evidence) => Partial<Route>;
 }
 
 export interface OriginRemedy extends Common {
   readonly kind: "origin";
   /** The case as it would be afterwards. */
-  readonly mend: (one: Case) => Case;
-  readonly step: (cases: Cases) => AdviceStep;
+  readonly mend: (one: RoutedMiss) => RoutedMiss;
+  readonly step: (misses: Misses) => AdviceStep;
 }
 
 /** A setting that only the owner can vouch for. */
 interface Question extends Common {
   readonly kind: "question";
   /** The case if the owner agrees. */
-  readonly mend: (one: Case, evidence: Evidence) => Case;
+  readonly mend: (one: RoutedMiss, evidence: Evidence) => RoutedMiss;
 }
 
 export type Remedy = SettingRemedy | OriginRemedy | Question;
@@ -82,28 +83,28 @@ export const theCookies = (names: readonly string[]): string =>
 
 // --- lifetimes
 
-const partOf = ({ miss }: Case): ReturnType<typeof streamPartOf> =>
+const partOf = ({ miss }: RoutedMiss): ReturnType<typeof streamPartOf> =>
   streamPartOf(Fields.from(Object.entries(miss.fields)), miss.url);
 
 /** A stream's segment that was written within this time may belong to a live broadcast. */
 const LIVE_MILLIS = 3_600_000;
 
 /** With a lifetime, a live stream would stand still, or mix two broadcasts. */
-function mayBeLive(one: Case): boolean {
+function mayBeLive(one: RoutedMiss): boolean {
   const { fields, lastAt } = one.miss;
   const isOld = lastAt - (parseHttpDate(fields["last-modified"]) ?? lastAt) > LIVE_MILLIS;
   return partOf(one) === "playlist" || (partOf(one) === "segment" && !isOld);
 }
 
 /** Whether the origin has told Meridian not to cache the response, or lets it cache only that of other visitors. */
-const isKeptOut = ({ miss }: Case, { hitUrls }: Evidence): boolean =>
+const isKeptOut = ({ miss }: RoutedMiss, { hitUrls }: Evidence): boolean =>
   /no-store|private/.test(miss.fields[OWN_TARGETED_FIELD] ?? "") ||
   (miss.cookies.length > 0 &&
     miss.cause !== "stale" &&
     hitUrls.some((url) => withoutQuery(url) === withoutQuery(miss.url)));
 
 /** A credential asks for a personal answer. */
-const mayGetLifetime = (one: Case, evidence: Evidence): boolean =>
+const mayGetLifetime = (one: RoutedMiss, evidence: Evidence): boolean =>
   !isKeptOut(one, evidence) &&
   !one.isUnshared &&
   !mayBeLive(one) &&
@@ -111,21 +112,21 @@ const mayGetLifetime = (one: Case, evidence: Evidence): boolean =>
   !one.miss.withheld.some((name) => kindOfField(name) === "credential");
 
 /** The header that controls this cache, by its name in lower case. */
-const controlOf = ({ miss, route }: Case): string =>
+const controlOf = ({ miss, route }: RoutedMiss): string =>
   targetsOf(route).find((name) => miss.fields[name] !== undefined) ?? "cache-control";
 
 /** The header that gives or refuses a lifetime; undefined if none does. */
-function lifetimeHeader(one: Case): string | undefined {
+function lifetimeHeader(one: RoutedMiss): string | undefined {
   const { fields } = one.miss;
   const name = /max-?age|no-cache|no-store|private/i.test(fields[controlOf(one)] ?? "") ? controlOf(one) : "expires";
   return fields[name] === undefined ? undefined : `${headerName(name)}: ${fields[name]}`;
 }
 
-const lifetimeFinding = ([first]: Cases): string => `the origin sends ${lifetimeHeader(first) ?? "no lifetime"}`;
+const lifetimeFinding = ([first]: Misses): string => `the origin sends ${lifetimeHeader(first) ?? "no lifetime"}`;
 
-function lifetimePrice(cases: Cases, { isPurged, traffic }: Evidence): string {
+function lifetimePrice(misses: Misses, { isPurged, traffic }: Evidence): string {
   const old = isPurged ? "unless a purge removes them" : "because nothing purges these pages";
-  const stream = cases.some((one) => partOf(one) === "segment")
+  const stream = misses.some((one) => partOf(one) === "segment")
     ? "A live stream that starts again there needs new names for its segments."
     : "All guests get the same response, so it must be neither personal nor translated.";
   const unseen = traffic ? "" : " Leave out what visitors edit: they would save over newer changes.";
@@ -144,7 +145,7 @@ const lifetime = (setting: "edgeSeconds" | "defaultSeconds" | "fileSeconds"): Se
 });
 
 /** Whether the response lives by a default that the owner has chosen. */
-function hasRouteLifetime(one: Case): boolean {
+function hasRouteLifetime(one: RoutedMiss): boolean {
   const { defaultSeconds, fileSeconds } = one.route.ttl;
   const isOfFile = fileSeconds !== undefined && one.miss.cause === "stale";
   return lifetimeHeader(one) === undefined && (defaultSeconds !== undefined || isOfFile);
@@ -153,7 +154,7 @@ function hasRouteLifetime(one: Case): boolean {
 /** Unlike `s-maxage`, it keeps the route's protection from outages. */
 const SHARED = `max-age=${LIFETIME_SECONDS}`;
 
-const withFields = (one: Case, fields: Miss["fields"]): Case => ({
+const withFields = (one: RoutedMiss, fields: Miss["fields"]): RoutedMiss => ({
   ...one,
   miss: { ...one.miss, fields: { ...one.miss.fields, ...fields } },
 });
@@ -183,7 +184,7 @@ const BAR_UNKNOWN_COOKIES: SettingRemedy = {
 };
 
 /** The remedies, with the setting that makes a new lifetime safe if they need it. */
-export function guarded(remedies: readonly Remedy[], one: Case, evidence: Evidence): Remedy[] {
+export function guarded(remedies: readonly Remedy[], one: RoutedMiss, evidence: Evidence): Remedy[] {
   const isNeeded = remedies.some(({ shares }) => shares) && BAR_UNKNOWN_COOKIES.fits(one, evidence);
   return REMEDIES.filter((remedy) => (remedy === BAR_UNKNOWN_COOKIES ? isNeeded : remedies.includes(remedy)));
 }
@@ -201,12 +202,12 @@ const STRONG_TAG: OriginRemedy = {
 
 // --- headers of requests
 
-const variesBy = ({ miss }: Case): string[] => miss.fields.vary?.toLowerCase().match(/[\w*-]+/g) ?? [];
+const variesBy = ({ miss }: RoutedMiss): string[] => miss.fields.vary?.toLowerCase().match(/[\w*-]+/g) ?? [];
 
 /** Nearly every visitor has another value. */
 const UNLISTABLE = ["user-agent", "referer"];
 
-function headersToList(one: Case): string[] {
+function headersToList(one: RoutedMiss): string[] {
   const { miss, route, needs = [] } = one;
   const named = miss.withheld.filter((name) => variesBy(one).includes(name) && isNeverSent(route, name));
   return [...named, ...needs, ...(miss.cause === "cross-origin" && !miss.isUnsteady ? ["origin"] : [])].filter(
@@ -214,17 +215,17 @@ function headersToList(one: Case): string[] {
   );
 }
 
-const namesToList = (cases: Cases): string[] => distinct(cases.flatMap(headersToList)).map(headerName);
+const namesToList = (misses: Misses): string[] => distinct(misses.flatMap(headersToList)).map(headerName);
 
 export const VARIANT_HEADERS: SettingRemedy = {
   kind: "setting",
   extent: "paths",
   fits: (one) => headersToList(one).length > 0,
-  settings: ({ variantHeaders }, cases) => ({ variantHeaders: [...variantHeaders, ...namesToList(cases)] }),
-  finding: (cases) => `the response depends on ${namesToList(cases).join(" and ")}, which fills do not send`,
+  settings: ({ variantHeaders }, misses) => ({ variantHeaders: [...variantHeaders, ...namesToList(misses)] }),
+  finding: (misses) => `the response depends on ${namesToList(misses).join(" and ")}, which fills do not send`,
 };
 
-const unlistable = ({ needs = [] }: Case): string[] => needs.filter((name) => UNLISTABLE.includes(name));
+const unlistable = ({ needs = [] }: RoutedMiss): string[] => needs.filter((name) => UNLISTABLE.includes(name));
 
 const ACCEPT_FILLS: OriginRemedy = {
   kind: "origin",
@@ -250,31 +251,31 @@ const ORIGIN_VARY: OriginRemedy = {
   }),
 };
 
-const namedVary = (one: Case): string =>
+const namedVary = (one: RoutedMiss): string =>
   distinct(variesBy(one).map((name) => headerName(name === "*" ? "cookie" : name))).join(", ");
 
 // --- cookies
 
-const harmlessOf = (cases: readonly Case[], { traffic }: Evidence): ComparedCookie[] =>
+const harmlessOf = (misses: readonly RoutedMiss[], { traffic }: Evidence): ComparedCookie[] =>
   (traffic?.harmlessCookies ?? []).filter(({ route, name }) =>
-    cases.some(({ miss }) => miss.route === route && miss.cookies.some(anyOf([name]))),
+    misses.some(({ miss }) => miss.route === route && miss.cookies.some(anyOf([name]))),
   );
 
-const harmlessNames = (cases: Cases, evidence: Evidence): string[] =>
-  distinct(harmlessOf(cases, evidence).map(({ name }) => name));
+const harmlessNames = (misses: Misses, evidence: Evidence): string[] =>
+  distinct(harmlessOf(misses, evidence).map(({ name }) => name));
 
 const IGNORE_COOKIES: SettingRemedy = {
   kind: "setting",
   extent: "route",
   fits: (one, evidence) => harmlessOf([one], evidence).length > 0,
-  settings: ({ ignoreCookies = [] }, cases, evidence) => ({
-    ignoreCookies: distinct([...ignoreCookies, ...harmlessNames(cases, evidence)]),
+  settings: ({ ignoreCookies = [] }, misses, evidence) => ({
+    ignoreCookies: distinct([...ignoreCookies, ...harmlessNames(misses, evidence)]),
   }),
-  finding: (cases, evidence) =>
-    `requests go to the origin because of ${theCookies(harmlessNames(cases, evidence))}, and no comparison showed a difference`,
-  price(cases, evidence) {
-    const set = harmlessOf(cases, evidence).filter(({ isSetByOrigin }) => isSetByOrigin);
-    const patterns = harmlessNames(cases, evidence).filter((name) => name.endsWith("*"));
+  finding: (misses, evidence) =>
+    `requests go to the origin because of ${theCookies(harmlessNames(misses, evidence))}, and no comparison showed a difference`,
+  price(misses, evidence) {
+    const set = harmlessOf(misses, evidence).filter(({ isSetByOrigin }) => isSetByOrigin);
+    const patterns = harmlessNames(misses, evidence).filter((name) => name.endsWith("*"));
     const cautions = [
       "Meridian no longer notices if such a cookie begins to change a page.",
       set.length > 0 &&
@@ -285,10 +286,10 @@ const IGNORE_COOKIES: SettingRemedy = {
   },
 };
 
-/** The names of the cases' cookies that no list knows. */
-export const unknownCookiesOf = (cases: readonly Case[]): string[] =>
+/** The names of the misses' cookies that no list knows. */
+export const unknownCookiesOf = (misses: readonly RoutedMiss[]): string[] =>
   distinct(
-    cases.flatMap(({ miss, route }) =>
+    misses.flatMap(({ miss, route }) =>
       miss.cookies.filter((name) => roleOf({ name, value: "1" }, route) === "unknown"),
     ),
   );
@@ -296,10 +297,10 @@ export const unknownCookiesOf = (cases: readonly Case[]): string[] =>
 /** Clients invent names. A route's lists accept these (RFC 6265 section 4.1.1). */
 export const isListable = (name: string): boolean => /^[!#$%&'+.^_`|~0-9A-Za-z-]+$/.test(name);
 
-/** The cookies that keep these cases from the cache without a comparison, and against which nothing is known. */
-export function cookiesToConfirm(cases: readonly Case[], { traffic }: Evidence): string[] {
+/** The cookies that keep these misses from the cache without a comparison, and against which nothing is known. */
+export function cookiesToConfirm(misses: readonly RoutedMiss[], { traffic }: Evidence): string[] {
   const hasDiffered = anyOf(traffic?.changingCookies.map(({ name }) => name) ?? []);
-  const barred = cases.filter((one) => one.route.unknownCookies === "origin" || variesBy(one).includes("cookie"));
+  const barred = misses.filter((one) => one.route.unknownCookies === "origin" || variesBy(one).includes("cookie"));
   return unknownCookiesOf(barred).filter(
     (name) => isListable(name) && !hasDiffered(name) && !commonRoleOf(name).isSession,
   );
@@ -327,13 +328,13 @@ const IGNORE_UNKNOWN_COOKIES: SettingRemedy = {
   fits: ({ miss, route, isUnshared }) => miss.isUnsteady === true && route.unknownCookies !== "origin" && !isUnshared,
   settings: () => ({ unknownCookies: "ignore" }),
   finding: () => "the body changes by itself, as with a nonce or a timing, so no comparison of a cookie agrees",
-  price: (cases) =>
-    `Visitors with an unknown cookie, such as ${unknownCookiesOf(cases).join(", ")}, get the guests' page. First list your logins in bypassCookies, and preferences in key.cookies.`,
+  price: (misses) =>
+    `Visitors with an unknown cookie, such as ${unknownCookiesOf(misses).join(", ")}, get the guests' page. First list your logins in bypassCookies, and preferences in key.cookies.`,
 };
 
-const cookiesSet = (cases: readonly Case[]): string[] =>
+const cookiesSet = (misses: readonly RoutedMiss[]): string[] =>
   distinct(
-    cases
+    misses
       .flatMap(({ miss, fillCookies }) => [...miss.setCookies, ...fillCookies])
       .map((name) => name.replace(/=$/, "")),
   );
@@ -348,8 +349,8 @@ const SET_NO_COOKIE: OriginRemedy = {
     miss: { ...one.miss, setCookies: [], cookies: one.miss.cookies.filter((name) => !one.fillCookies.includes(name)) },
     fillCookies: [],
   }),
-  finding(cases) {
-    const names = cookiesSet(cases);
+  finding(misses) {
+    const names = cookiesSet(misses);
     const isLogin = names.some((name) => commonRoleOf(name).isSession);
     return `the origin sends guests Set-Cookie for ${names.join(", ")}${isLogin ? ", which counts as a login" : ""}`;
   },
@@ -362,18 +363,19 @@ const SET_NO_COOKIE: OriginRemedy = {
 
 // --- queries
 
-const campaignsOf = (cases: Cases): string[] => distinct(cases.flatMap(({ miss }) => campaignParametersIn(miss.url)));
+const campaignsOf = (misses: Misses): string[] =>
+  distinct(misses.flatMap(({ miss }) => campaignParametersIn(miss.url)));
 
 const DROP_CAMPAIGNS: SettingRemedy = {
   kind: "setting",
   extent: "route",
   fits: ({ miss, route: { key } }) =>
     campaignParametersIn(miss.url).length > 0 && (typeof key.query === "string" || "except" in key.query),
-  settings({ key }, cases) {
+  settings({ key }, misses) {
     const except = typeof key.query === "object" && "except" in key.query ? key.query.except : [];
-    return { key: { ...key, query: { except: distinct([...except, ...campaignsOf(cases)]) } } };
+    return { key: { ...key, query: { except: distinct([...except, ...campaignsOf(misses)]) } } };
   },
-  finding: (cases) => `each value of ${campaignsOf(cases).join(", ")} is cached by itself`,
+  finding: (misses) => `each value of ${campaignsOf(misses).join(", ")} is cached by itself`,
   price: () => "The origin no longer sees these parameters with cached pages. Scripts in the browser still do.",
 };
 

@@ -1,47 +1,52 @@
-// Copies a body into a spool at the pace of its readers, and passes on how it ended: a truncated body ends with an
-// error. It belongs to no request: it continues while a request reads, or while the spool keeps the body for the store.
+// Copies a body into a buffer at the pace of its readers, and passes on how it ended: a truncated body ends with an
+// error. It belongs to no request: it continues while a request reads, or while the buffer keeps the body for the store.
 // A body that only the store needs must arrive at a minimum rate; a slow one could otherwise occupy its flight and the
 // origin's connection indefinitely.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { After } from "../../config/runtime/timers.ts";
 import { millis } from "../../config/runtime/units.ts";
+import type { BodyBuffer } from "./body-buffer.ts";
 import { flightMemory } from "./flight-memory.ts";
 import type { ByteSource } from "./source.ts";
-import type { Spool } from "./spool.ts";
 
 /** A reader that takes nothing for this long while others wait for it is cut off. */
 export const STALLED_READER_MILLIS = 10_000;
 
-/** Copies a body into a spool at the pace of its readers. Never rejects: the spool passes errors to its readers. */
-export async function pump(after: After, source: ByteSource, spool: Spool, length: number | undefined): Promise<void> {
+/** Copies a body into a buffer at the pace of its readers. Never rejects: the buffer passes errors to its readers. */
+export async function pump(
+  after: After,
+  source: ByteSource,
+  buffer: BodyBuffer,
+  length: number | undefined,
+): Promise<void> {
   let received = 0;
   const stop = watchRate(
     after,
     () => received,
     () => {
-      if (spool.isRead) return;
+      if (buffer.isRead) return;
       source.cancel();
-      spool.break(new Error("a body that no request reads arrived too slowly"));
+      buffer.break(new Error("a body that no request reads arrived too slowly"));
     },
   );
   try {
-    await readersIn(after, spool);
+    await readersIn(after, buffer);
     for (let chunk = await source.read(); chunk !== undefined; chunk = await source.read()) {
       received += chunk.byteLength;
-      spool.write(chunk);
+      buffer.write(chunk);
       // It would otherwise stay in memory until the next one arrives.
       chunk = undefined;
-      if (spool.abandoned) {
+      if (buffer.abandoned) {
         source.cancel();
-        return spool.break(new Error("this body has no readers left"));
+        return buffer.break(new Error("this body has no readers left"));
       }
-      await roomIn(after, spool);
+      await roomIn(after, buffer);
     }
     if (length !== undefined && received !== length) throw new Error(`body ended after ${received} of ${length} bytes`);
-    spool.end();
+    buffer.end();
   } catch (cause) {
-    spool.break(cause);
+    buffer.break(cause);
   } finally {
     stop();
   }
@@ -49,11 +54,11 @@ export async function pump(after: After, source: ByteSource, spool: Spool, lengt
 
 /**
  * Waits until requests have attached, which they do in the task in which the header arrives. Bytes that none of them
- * reads yet would be dropped if the spool does not keep them or memory is short, and each request would ask the origin
+ * reads yet would be dropped if the buffer does not keep them or memory is short, and each request would ask the origin
  * again.
  */
-async function readersIn(after: After, spool: Spool): Promise<void> {
-  if (spool.isRead || !(spool.abandoned || flightMemory.isCrowded)) return;
+async function readersIn(after: After, buffer: BodyBuffer): Promise<void> {
+  if (buffer.isRead || !(buffer.abandoned || flightMemory.isCrowded)) return;
   await new Promise<void>((resolve) => after(millis(0), resolve));
 }
 
@@ -79,12 +84,12 @@ function watchRate(after: After, received: () => number, slow: () => void): () =
  * Waits until the readers have caught up. A reader that delays others for too long is cut off. `isAwaitedBeyond`:
  * whether requests wait for what comes after this body.
  */
-export async function roomIn(after: After, spool: Spool, isAwaitedBeyond = () => false): Promise<void> {
-  for (let room = spool.room(); room !== undefined; room = spool.room()) {
+export async function roomIn(after: After, buffer: BodyBuffer, isAwaitedBeyond = () => false): Promise<void> {
+  for (let room = buffer.room(); room !== undefined; room = buffer.room()) {
     let cancel = (): void => undefined;
     const stalled = new Promise<void>((resolve) => {
       cancel = after(millis(STALLED_READER_MILLIS), () => {
-        spool.cutStalled(isAwaitedBeyond());
+        buffer.cutStalled(isAwaitedBeyond());
         resolve();
       });
     });

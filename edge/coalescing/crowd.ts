@@ -8,7 +8,7 @@ import type { CopyRequest } from "../copies/copy.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import type { SharedAnswer } from "./likeness.ts";
-import type { Line, Waiting } from "./line.ts";
+import type { Waiting, WaitingList } from "./waiting-list.ts";
 
 /** What a request needs to wait for others, and to ask for them. All of it belongs to that request's invocation. */
 export interface CrowdPorts {
@@ -40,7 +40,7 @@ export type News = SharedAnswer | "copied" | { readonly names: readonly string[]
 export interface Crowd {
   /** The hash of its key. */
   readonly hash: number;
-  readonly line: Line<Member, News>;
+  readonly waitingList: WaitingList<Member, News>;
   /** The fields by which its requests are known to be the same variant. */
   readonly names: readonly string[];
   hadScout: boolean;

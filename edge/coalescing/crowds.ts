@@ -22,7 +22,7 @@ import {
 } from "./crowd.ts";
 import { Lead } from "./lead.ts";
 import { collapsed, mayTake, questionOf } from "./likeness.ts";
-import { Line } from "./line.ts";
+import { WaitingList } from "./waiting-list.ts";
 
 /** What a follower keeps in the heap, besides the text of its URL and fields, and what the runtime needs for it. */
 export const FOLLOWER_BYTES = 4 * KiB;
@@ -72,13 +72,13 @@ export class Crowds {
   /** Takes a slot in the member's crowd, or waits for one or for a leader's news. */
   join(member: Member, ports: CrowdPorts): Joined | Promise<Joined> {
     const crowd = this.#crowdOf(member);
-    const slot = crowd.line.enter();
+    const slot = crowd.waitingList.enter();
     if (slot !== undefined)
       return { kind: "lead", lead: new Lead(crowd, slot, member, this.#memory, ports), hasWaited: false };
     // The fill that they wait for needs memory, too.
     if (this.#flights.free < member.bytes + LEFT_BY_FOLLOWERS_BYTES)
       return { kind: "gone", failure: { ...REGION_FAILURES.crowded, region: member.request.region } };
-    return crowd.line.wait(member, ports.after, ports.signal()).then((call): Joined => {
+    return crowd.waitingList.wait(member, ports.after, ports.signal()).then((call): Joined => {
       switch (call.kind) {
         case "lead":
           return { kind: "lead", lead: new Lead(crowd, call.slot, member, this.#memory, ports), hasWaited: true };
@@ -115,10 +115,10 @@ export class Crowds {
     if (known !== undefined) return known;
     const hash = hash32(key);
     const width = this.#memory.widths.get(hash) ?? usualWidth(member);
-    const line = new Line<Member, News>(width, this.#memory.now, this.#flights.hold, () => {
-      if (this.#crowds.get(key)?.line === line) this.#crowds.delete(key);
+    const waitingList = new WaitingList<Member, News>(width, this.#memory.now, this.#flights.hold, () => {
+      if (this.#crowds.get(key)?.waitingList === waitingList) this.#crowds.delete(key);
     });
-    const crowd = { hash, line, names, hadScout: false, lateLeaders: 0, isStreaming: false };
+    const crowd = { hash, waitingList, names, hadScout: false, lateLeaders: 0, isStreaming: false };
     this.#crowds.set(key, crowd);
     return crowd;
   }
@@ -128,7 +128,7 @@ export class Crowds {
     const now = this.#memory.now();
     if (Math.abs(now - this.#sweptAt) < EDGE_LIMITS.lineCheckedMillis) return;
     this.#sweptAt = now;
-    for (const { line } of this.#crowds.values()) line.sweep();
+    for (const { waitingList } of this.#crowds.values()) waitingList.sweep();
   }
 }
 

@@ -17,8 +17,8 @@ import { hash32 } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { type EpochMillis, MiB, millis } from "../../config/runtime/units.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
-import { bodyLoans, type Loan } from "../body/body-loans.ts";
 import { Cancellation } from "../body/in-flight.ts";
+import { bodyMemory, type Reservation } from "../body/memory-pool.ts";
 import { discard } from "../body/source.ts";
 import { gathered } from "../body/whole-body.ts";
 import { variantOf } from "../copies/copy.ts";
@@ -32,7 +32,7 @@ import { type Content, contentOf, type Referral } from "../tier/reply.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import { type Crowd, type CrowdMemory, type CrowdPorts, inPieces, type Member, usualWidth } from "./crowd.ts";
 import { arrivedInTime, releasableUntil, type SharedAnswer } from "./likeness.ts";
-import type { Slot } from "./line.ts";
+import type { Slot } from "./waiting-list.ts";
 
 /** Leaders of a crowd if each request needs its own response: an eighth of what a shard has memory for. */
 export const LEADERS_OF_OWN = 256;
@@ -70,7 +70,7 @@ export class Lead {
   /** Requests up to this number had arrived before it was last sent. */
   #sentAfter = 0;
   /** Counts its body while that is read and passed on. */
-  #loan: Loan<unknown> | undefined;
+  #reservation: Reservation<unknown> | undefined;
   #leftAt: EpochMillis | undefined;
   #stopTimer: () => void;
 
@@ -89,13 +89,13 @@ export class Lead {
 
   /** Whether this is the only request for many clients, which a sender must not refuse as excess load. */
   get isForAll(): boolean {
-    const { followers, leaders } = this.#crowd.line;
+    const { followers, leaders } = this.#crowd.waitingList;
     return followers >= UNREFUSED_FOLLOWERS && leaders === 1;
   }
 
   /** The requests that wait for it, and its own. */
   get visitors(): number {
-    return 1 + this.#crowd.line.followers;
+    return 1 + this.#crowd.waitingList.followers;
   }
 
   /** Must be called right before each request to a shard. */
@@ -111,20 +111,20 @@ export class Lead {
     const { body, facts } = answer;
     if (share === undefined || facts === undefined || body.kind !== "stream") return reply;
     // A body that is still arriving at the shard gets one try. After that, only a stored one is worth the wait.
-    if (crowd.isStreaming ? !isStored(answer) : crowd.line.followers === 0) return reply;
+    if (crowd.isStreaming ? !isStored(answer) : crowd.waitingList.followers === 0) return reply;
     const most = body.length ?? SHARED_BODY_BYTES;
     const size = { byteLength: most };
-    crowd.isStreaming = most > SHARED_BODY_BYTES || !bodyLoans.hasRoom(size, now());
+    crowd.isStreaming = most > SHARED_BODY_BYTES || !bodyMemory.hasRoom(size, now());
     if (crowd.isStreaming) return reply;
-    const borrower = { now, waitUntil: this.#ports.waitUntil };
-    const reading = bodyLoans.lend(size, undefined, borrower);
+    const holder = { now, waitUntil: this.#ports.waitUntil };
+    const reading = bodyMemory.reserveFor(size, undefined, holder);
     const usual = isStored(answer) ? STORED_BODY_MILLIS : ARRIVING_BODY_MILLIS;
     // The leader's own client must get the response while its lease lasts.
     const leaseLeft = releasableUntil({ answer: { ...answer, facts } }) - now();
     const whole = await gathered(body, most, millis(Math.max(0, Math.min(usual, leaseLeft / 2))), this.#ports.after);
     reading.end();
-    this.#loan?.end();
-    this.#loan = whole.kind === "bytes" ? bodyLoans.lend(whole.bytes, undefined, borrower) : undefined;
+    this.#reservation?.end();
+    this.#reservation = whole.kind === "bytes" ? bodyMemory.reserveFor(whole.bytes, undefined, holder) : undefined;
     crowd.isStreaming = whole.kind === "stream";
     return contentOf({ ...answer, body: whole });
   }
@@ -134,7 +134,7 @@ export class Lead {
     // The invocation runs until `end`, as the constructor has asked.
     void this.#share(reply).finally(() => this.end());
     if (reply.kind === "refused") return this.#client?.aborted ? REGION_FAILURES.late : reply;
-    if (!this.#client?.aborted) return this.#loan ? inPieces(reply, this.#memory, this.#ports) : reply;
+    if (!this.#client?.aborted) return this.#reservation ? inPieces(reply, this.#memory, this.#ports) : reply;
     discard(reply.answer.body);
     return REGION_FAILURES.late;
   }
@@ -144,23 +144,23 @@ export class Lead {
    * its leader must not be the one client that gets an error for that.
    */
   shouldWait(reply: RegionsReply): boolean {
-    return isFromLoad(reply) && this.#crowd.line.followers > 0 && !this.#client?.aborted;
+    return isFromLoad(reply) && this.#crowd.waitingList.followers > 0 && !this.#client?.aborted;
   }
 
   /** Returns the slot. `finish` does that by itself. */
   end(): void {
     this.#stopTimer();
     this.#client?.removeEventListener("abort", this.#onLeft);
-    this.#loan?.end();
-    this.#crowd.line.leave(this.#slot);
+    this.#reservation?.end();
+    this.#crowd.waitingList.leave(this.#slot);
     this.#ended.resolve();
   }
 
   readonly #renew = (): void => {
-    const { line } = this.#crowd;
-    line.renew(this.#slot);
+    const { waitingList } = this.#crowd;
+    waitingList.renew(this.#slot);
     const leftFor = this.#leftAt === undefined ? 0 : this.#memory.now() - this.#leftAt;
-    if (leftFor >= LEADS_WITHOUT_CLIENT_MILLIS) line.leave(this.#slot);
+    if (leftFor >= LEADS_WITHOUT_CLIENT_MILLIS) waitingList.leave(this.#slot);
     else this.#stopTimer = this.#ports.after(millis(EDGE_LIMITS.slotRenewedMillis), this.#renew);
   };
 
@@ -170,20 +170,20 @@ export class Lead {
     const unwanted = Promise.withResolvers<void>();
     void unwanted.promise.then(() => this.signal.abort());
     this.#slot.onUnwanted = unwanted.resolve;
-    if (this.#crowd.line.followers === 0) unwanted.resolve();
+    if (this.#crowd.waitingList.followers === 0) unwanted.resolve();
   };
 
   /** Learns from the reply, and calls the followers that it concerns. The leader keeps its slot meanwhile. */
   async #share(reply: RegionsReply): Promise<void> {
     if (this.signal.aborted) return;
     const crowd = this.#crowd;
-    const { line } = crowd;
+    const { waitingList } = crowd;
     const { after } = this.#ports;
     if (reply.kind === "refused") {
       if (reply.code === REGION_FAILURES.late.code) crowd.lateLeaders += 1;
       // If the regions are lost or too far, each follower finds that out without waiting for those before it.
       const mayEnd = isFromLoad(reply) && crowd.lateLeaders <= EDGE_LIMITS.leaderAttempts;
-      line.width = mayEnd ? 1 : LEADERS_OF_OWN;
+      waitingList.width = mayEnd ? 1 : LEADERS_OF_OWN;
       return;
     }
     crowd.lateLeaders = 0;
@@ -192,7 +192,7 @@ export class Lead {
     const isCopied = reply.copy !== undefined || facts?.answered.by === "edge";
     const names = this.#learnNames(reply);
     const isStreamed = grant !== undefined && answer.body.kind === "stream" && crowd.isStreaming;
-    if (isStreamed) line.width = LEADERS_OF_OWN;
+    if (isStreamed) waitingList.width = LEADERS_OF_OWN;
     else this.#learnWidth(reply, isCopied);
     let shared: SharedAnswer | undefined;
     if (facts !== undefined && grant !== undefined && answer.body.kind !== "stream") {
@@ -200,7 +200,7 @@ export class Lead {
       crowd.isStreaming = false;
     }
     const isSplit = names.some((name) => !crowd.names.includes(name));
-    await line.tell((follower) => {
+    await waitingList.tell((follower) => {
       if (shared !== undefined && this.#memory.now() <= releasableUntil(shared)) {
         // mutant: late-followers
         if (follower.number <= this.#sentAfter || arrivedInTime(shared, follower.arrivedAt)) return shared;
@@ -209,7 +209,7 @@ export class Lead {
       return isCopied && !follower.hasLooked ? "copied" : undefined;
     }, after);
     if (!isStreamed) return;
-    line.advance();
+    waitingList.advance();
     await new Promise<void>((resolve) => after(millis(STREAM_KEEPS_SLOT_MILLIS), resolve));
   }
 
@@ -234,11 +234,11 @@ export class Lead {
     else if (!crowd.hadScout && this.#isScouts(reply)) {
       crowd.hadScout = true;
       const hasTraits = doubtedTraits(reply.answer, this.#member.request.visitor).length > 0;
-      if (hasTraits) crowd.line.width = Math.max(crowd.line.width, EDGE_LIMITS.leadersOfHits);
+      if (hasTraits) crowd.waitingList.width = Math.max(crowd.waitingList.width, EDGE_LIMITS.leadersOfHits);
       return;
     }
     // The data centre's store may answer requests for which the memory has no copy.
-    crowd.line.width = reply.answer.facts?.answered.by === "edge" ? EDGE_LIMITS.leadersOfHits : width;
+    crowd.waitingList.width = reply.answer.facts?.answered.by === "edge" ? EDGE_LIMITS.leadersOfHits : width;
     if (width === usual) widths.delete(crowd.hash);
     else setLatest(widths, crowd.hash, width, CROWD_HINTS);
   }

@@ -1,11 +1,11 @@
 // The bytes of copies, on their way in and out. A short body is read whole before it is sent on. A longer one is
-// collected while its client reads it, so that its first byte does not wait for its last. Longer ones need a loan in
-// both directions (body/body-loans.ts): a slow client would otherwise keep a copy in memory long after its eviction.
+// collected while its client reads it, so that its first byte does not wait for its last. Longer ones need a reservation in
+// both directions (body/memory-pool.ts): a slow client would otherwise keep a copy in memory long after its eviction.
 
 import { KiB } from "../../config/runtime/units.ts";
 import { readAhead } from "../../origin/read-ahead.ts";
-import { type Borrower, bodyLoans, collecting, type Loan, type Sending, sending } from "../body/body-loans.ts";
 import { lengthOf, sourceOf } from "../body/body-parts.ts";
+import { bodyMemory, collecting, type Holder, type Reservation, type Sending, sending } from "../body/memory-pool.ts";
 import type { Body } from "../body/source.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
@@ -22,7 +22,7 @@ const isShort = (byteLength: number): boolean => byteLength <= COPY_READ_BYTES;
  * The body for the client. `keep` gets its bytes once all have arrived, which never happens if its length is unknown or
  * memory is short. Undefined if a short body has failed.
  */
-export async function copiedBody(body: Body, borrower: Borrower, keep: Keep): Promise<Body | undefined> {
+export async function copiedBody(body: Body, holder: Holder, keep: Keep): Promise<Body | undefined> {
   if (body.kind === "bytes") keep(body.bytes);
   if (body.kind !== "stream" || body.length === undefined || body.length > EDGE_LIMITS.copyBytes) return body;
   const { length } = body;
@@ -38,25 +38,25 @@ export async function copiedBody(body: Body, borrower: Borrower, keep: Keep): Pr
     return undefined;
   }
   const size = { byteLength: length };
-  if (!bodyLoans.hasRoom(size, borrower.now())) return body;
-  const loan = bodyLoans.lend(size, new Uint8Array(length), borrower);
-  return { kind: "stream", length, open: () => collecting(body.open(), loan, keep) };
+  if (!bodyMemory.hasRoom(size, holder.now())) return body;
+  const reservation = bodyMemory.reserveFor(size, new Uint8Array(length), holder);
+  return { kind: "stream", length, open: () => collecting(body.open(), reservation, keep) };
 }
 
 /** Whether a request may use a copy with these bytes. */
-export const hasRoomFor = (bytes: Uint8Array, now: Borrower["now"]): boolean =>
-  isShort(bytes.byteLength) || bodyLoans.hasRoom(bytes, now());
+export const hasRoomFor = (bytes: Uint8Array, now: Holder["now"]): boolean =>
+  isShort(bytes.byteLength) || bodyMemory.hasRoom(bytes, now());
 
 /** Counts a copy's bytes while its shard is asked to confirm it. */
-export const whileConfirming = (bytes: Uint8Array, borrower: Borrower): Loan<unknown> | undefined =>
-  isShort(bytes.byteLength) ? undefined : bodyLoans.lend(bytes, undefined, borrower);
+export const whileConfirming = (bytes: Uint8Array, holder: Holder): Reservation<unknown> | undefined =>
+  isShort(bytes.byteLength) ? undefined : bodyMemory.reserveFor(bytes, undefined, holder);
 
 /** `content`, which consists of parts of a copy's `bytes`, as the body for a client. */
-export function sentBody(content: Body, bytes: Uint8Array, borrower: Borrower): Body {
+export function sentBody(content: Body, bytes: Uint8Array, holder: Holder): Body {
   if (content.kind === "none" || isShort(bytes.byteLength)) return content;
   if (content.kind === "bytes" && isShort(content.bytes.byteLength))
     return { kind: "bytes", bytes: content.bytes.slice() };
   const length = lengthOf(content) as number;
-  const loan = bodyLoans.lend<Sending>(bytes, { rest: NO_BYTES, source: sourceOf(content) }, borrower);
-  return { kind: "stream", length, open: () => sending(loan, length) };
+  const reservation = bodyMemory.reserveFor<Sending>(bytes, { rest: NO_BYTES, source: sourceOf(content) }, holder);
+  return { kind: "stream", length, open: () => sending(reservation, length) };
 }

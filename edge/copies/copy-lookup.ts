@@ -3,7 +3,7 @@
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import type { Loan } from "../body/body-loans.ts";
+import type { Reservation } from "../body/memory-pool.ts";
 import type { DataCentreStore } from "../store/data-centre-store.ts";
 import { type Content, contentOf, type Referral, type Reply } from "../tier/reply.ts";
 import type { RequestContext } from "../tier/wire.ts";
@@ -55,8 +55,8 @@ export class CopyLookup {
     return found && this.#answerFrom({ ...found, from: stored?.from ?? found.from });
   }
 
-  /** Counts the held copy's memory while shards are asked, until the loan is ended. */
-  hold(): Loan<unknown> | undefined {
+  /** Counts the held copy's memory while shards are asked, until the reservation is ended. */
+  hold(): Reservation<unknown> | undefined {
     return this.#held && whileConfirming(this.#held.body, { now: this.#now, waitUntil: this.#ports.waitUntil });
   }
 

@@ -7,8 +7,8 @@ import { LIMITS } from "../../config/limits.ts";
 import { hex } from "../../config/runtime/digest.worker.ts";
 import { now } from "../../config/runtime/node/timers.worker.ts";
 import { KiB, MiB, type Millis, millis } from "../../config/runtime/units.ts";
-import { BodyLoans, type Reservation } from "../body/body-loans.ts";
 import { flightMemory } from "../body/flight-memory.ts";
+import { type FixedReservation, MemoryPool } from "../body/memory-pool.ts";
 import type { Fields } from "../http/fields.ts";
 import {
   type Admitted,
@@ -32,7 +32,7 @@ const KEYED_CONTENTS_BYTES = 8 * MiB;
 /** After this time a request has been answered, or the platform has ended it. */
 const KEYED_CONTENT_HELD_MILLIS = LIMITS.requestBudgetMillis;
 
-const memory = new BodyLoans(KEYED_CONTENTS_BYTES, millis(KEYED_CONTENT_HELD_MILLIS), (size) =>
+const memory = new MemoryPool(KEYED_CONTENTS_BYTES, millis(KEYED_CONTENT_HELD_MILLIS), (size) =>
   flightMemory.hold(size),
 );
 
@@ -41,7 +41,7 @@ export class RequestContent {
   readonly #request: Request;
   /** A body can be read only once, but the request may be served again. With an upload it never is. */
   #read: ReadContent | undefined;
-  #memory: Reservation | undefined;
+  #memory: FixedReservation | undefined;
 
   constructor(request: Request) {
     this.#request = request;

@@ -4,7 +4,7 @@
 // The store cannot list its records, so one more record says which segments it probably has. That is only a hint.
 
 import { addMillis, between, type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
-import { type Borrower, bodyLoans, collecting, type Sending, sending } from "../body/body-loans.ts";
+import { bodyMemory, collecting, type Holder, type Sending, sending } from "../body/memory-pool.ts";
 import type { ByteSource } from "../body/source.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
 import type { DataCentreStore } from "../store/data-centre-store.ts";
@@ -14,7 +14,7 @@ import { rangeOf } from "./segments.ts";
 /** Segments that one response looks for in the store. Each may cost two of the response's calls of the Cache API. */
 export const STORE_SEGMENTS = 480;
 
-export interface NearPorts extends Borrower {
+export interface NearPorts extends Holder {
   readonly store: DataCentreStore;
 }
 
@@ -26,7 +26,7 @@ export class NearSegments {
   readonly #set: SegmentSet;
   readonly #until: EpochMillis;
   #lookups = 0;
-  /** Segments whose loan has expired. Their owners can wait for the client. */
+  /** Segments whose reservation has expired. Their owners can wait for the client. */
   readonly #stalled = new Set<number>();
   /** Whether the store has a segment, as far as this response has seen. */
   readonly #seen = new Map<number, boolean>();
@@ -55,15 +55,15 @@ export class NearSegments {
     const { store, now } = this.#ports;
     const size = { byteLength: this.#lengthOf(index) };
     this.#lookups += 1;
-    if (!bodyLoans.hasRoom(size, now())) return undefined;
-    const loan = bodyLoans.lend<Sending>(size, { rest: NO_BYTES }, this.#ports);
+    if (!bodyMemory.hasRoom(size, now())) return undefined;
+    const reservation = bodyMemory.reserveFor<Sending>(size, { rest: NO_BYTES }, this.#ports);
     const record = await store.get(this.#nameOf(index));
-    const lent = loan.use();
+    const reserved = reservation.use();
     const isFound = record?.body.byteLength === size.byteLength;
     this.#seen.set(index, isFound);
-    if (!isFound || lent === undefined) return void loan.end();
-    lent.rest = record.body;
-    return this.#noticingStalls(index, sending(loan, size.byteLength));
+    if (!isFound || reserved === undefined) return void reservation.end();
+    reserved.rest = record.body;
+    return this.#noticingStalls(index, sending(reservation, size.byteLength));
   }
 
   #noticingStalls(index: number, { read, cancel }: ByteSource): ByteSource {
@@ -78,18 +78,18 @@ export class NearSegments {
   storing(index: number, source: ByteSource): ByteSource {
     const { store, now } = this.#ports;
     const byteLength = this.#lengthOf(index);
-    if (this.#seen.get(index) !== false || !bodyLoans.hasRoom({ byteLength }, now())) return source;
-    const loan = bodyLoans.lend({ byteLength }, new Uint8Array(byteLength), this.#ports);
-    const collected = collecting(source, loan, (body) => {
+    if (this.#seen.get(index) !== false || !bodyMemory.hasRoom({ byteLength }, now())) return source;
+    const reservation = bodyMemory.reserveFor({ byteLength }, new Uint8Array(byteLength), this.#ports);
+    const collected = collecting(source, reservation, (body) => {
       const put = store.put(this.#nameOf(index), { head: "", body }, this.#keptFor);
       this.#inBackground(put.then((isWritten) => this.#seen.set(index, isWritten)));
     });
     // A range may end within the segment. Its owner is sending the rest anyway.
     const finish = async (): Promise<void> => {
-      while (loan.use() !== undefined) await collected.read();
+      while (reservation.use() !== undefined) await collected.read();
     };
     const cancel = (): void =>
-      loan.use() === undefined ? collected.cancel() : this.#inBackground(finish().finally(collected.cancel));
+      reservation.use() === undefined ? collected.cancel() : this.#inBackground(finish().finally(collected.cancel));
     return { read: collected.read, cancel };
   }
 

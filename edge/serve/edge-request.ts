@@ -29,7 +29,7 @@ import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { actBefore, type BeforePorts } from "../action/before.ts";
 import { countedOnce } from "../action/counted-once.ts";
 import { actionsOf, type RouteActions } from "../action/route-actions.ts";
-import type { Loan } from "../body/body-loans.ts";
+import type { Reservation } from "../body/memory-pool.ts";
 import { discard } from "../body/source.ts";
 import { afterInvalidation } from "../changes/edge-change.ts";
 import type { Member } from "../coalescing/crowd.ts";
@@ -146,7 +146,7 @@ export class EdgeRequest {
   #kept: { readonly destination: string; readonly answer: ClientAnswer } | undefined;
   /** What it holds while it asks a region. */
   #lead: Lead | undefined;
-  #loan: Loan<unknown> | undefined;
+  #reservation: Reservation<unknown> | undefined;
   #running: PromiseWithResolvers<void> | undefined;
 
   constructor(edge: EdgeIsolate, ports: EdgePorts, arrived: ArrivedRequest) {
@@ -185,7 +185,7 @@ export class EdgeRequest {
       return this.#deliver(state.outcome);
     } finally {
       this.#lead?.end();
-      this.#loan?.end();
+      this.#reservation?.end();
       this.#running?.resolve();
       if (this.#kept !== undefined) discard(this.#kept.answer.body);
     }
@@ -363,7 +363,7 @@ export class EdgeRequest {
   /** Looks for a copy in the data centre's store. One that may not answer by itself is held for its shard to confirm. */
   async #store(query: Query, lookup: CopyLookup): Promise<State> {
     const hit = this.#hit(query, await lookup.inStore());
-    if (hit === undefined) this.#loan = lookup.hold();
+    if (hit === undefined) this.#reservation = lookup.hold();
     return hit ?? this.#firstRegion(query);
   }
 
@@ -455,8 +455,8 @@ export class EdgeRequest {
   #reply(query: Query, given: RegionsReply): Next {
     const { serving } = query;
     const lead = this.#lead;
-    this.#loan?.end();
-    [this.#lead, this.#loan] = [undefined, undefined];
+    this.#reservation?.end();
+    [this.#lead, this.#reservation] = [undefined, undefined];
     const reply = lead?.finish(given) ?? given;
     if (lead !== undefined && ++query.leads < MOST.leads && lead.shouldWait(reply)) return { at: "wait", query };
     switch (reply.kind) {

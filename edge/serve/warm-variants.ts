@@ -9,7 +9,7 @@ import { Fields } from "../http/fields.ts";
 import { policyOf, type StoredResponse } from "../http/terms.ts";
 import { ownNames, varyOf } from "../http/vary.ts";
 import type { Admitted } from "../request/admit.ts";
-import { lessonOf } from "../sharing/suitability.ts";
+import { shareabilityOf } from "../sharing/suitability.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 
 /** Request fields, by lower-case name. */
@@ -26,8 +26,8 @@ export function lacksLifetime(
 ): boolean {
   const browser = { ...visitorOf(new Fields(), { url }, route), unkeyed: "usual" } as const;
   const policy = policyOf(route, config.maxRetentionSeconds);
-  const lesson = lessonOf({ status, fields, bornAt: now, receivedAt: now }, browser, policy);
-  return lesson.kind === "private" && lesson.reason === "no-freshness";
+  const shareability = shareabilityOf({ status, fields, bornAt: now, receivedAt: now }, browser, policy);
+  return shareability.kind === "private" && shareability.reason === "no-freshness";
 }
 
 export interface BrowserVariants {

@@ -33,7 +33,7 @@ import { clearanceOf } from "../sharing/comparisons.ts";
 import { mayWaitFor, type SharingDecision, type Wait } from "../sharing/decide.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
 import { mayAnswer } from "../sharing/recipient.ts";
-import { standsForWhole } from "../sharing/suitability.ts";
+import { equalsFill } from "../sharing/suitability.ts";
 import type { Entry } from "../store/entry.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { TierResponse, UpstreamAnswer, UpstreamFailure } from "../tier/tier.ts";
@@ -48,7 +48,7 @@ import { type ErrorMadeFor, type FetchResult, type Flight, isCurrent, withWholeB
 import { type FlightKind, type Flights, hasLooped, type JoinedFlight, joinFailure } from "./fetch/flights.ts";
 import { applyHead } from "./fetch/freshen-by-head.ts";
 import { asGet, fillsAsGet, isSmallEntry } from "./fetch/head-as-get.ts";
-import { lessonOfAnswer } from "./fetch/observations.ts";
+import { shareabilityOfAnswer } from "./fetch/observations.ts";
 import type { Ending } from "./fetch/observer.ts";
 import { answersFromPart, type HowToFetch, howToFetch, wantsOnlyItsRange } from "./fetch/part-wanted.ts";
 import { senderOf } from "./fetch/selection.ts";
@@ -275,7 +275,7 @@ export class CachedRequest {
     if (fills) return { at: "wait", for: "fill", ended: fills };
     if (sharing.kind === "scout" && needs === undefined) {
       // The response to a HEAD shows nothing that others could wait for.
-      return as(sharing.cohort === undefined || shardRequest.request.method === "HEAD" ? "own-request" : "scout");
+      return as(sharing.group === undefined || shardRequest.request.method === "HEAD" ? "own-request" : "scout");
     }
     if (wantsOnlyItsRange(shardRequest, found, () => judge.recall(shardRequest).known)) return as("own-request");
     return as(needs === "own-fill" || shardRequest.personal || this.#replaced > 1 ? "own-fill" : "shared-fill");
@@ -355,7 +355,7 @@ export class CachedRequest {
     if (handover !== undefined && judge.trust(this.#request) !== "refuse")
       return this.#handOver(state, joined, handover, slot);
     // 1. A fetch has its response's header.
-    // 2. While this request renews its lease, the body ends and the spool releases the bytes.
+    // 2. While this request renews its lease, the body ends and the buffer releases the bytes.
     // 3. The result still has them, even if the store has evicted the entry.
     const result = waitedFor && withWholeBody(waitedFor);
     // Must run in this task of the event loop: a body that has ended may no longer be readable in the next.
@@ -537,7 +537,7 @@ export class CachedRequest {
     const isRepeated = result.isFirstError === true && !isLeader;
     if (isRepeated) return { do: "retry-as", flightKind: "shared-fill", failedFor: madeFor?.sender };
     // mutant: fill-as-own-response
-    const isEnough = standsForWhole(visitor);
+    const isEnough = equalsFill(visitor);
     if (madeFor !== undefined) {
       const sharing = this.#parts.judge.decide(shardRequest, undefined);
       if (sharing.kind === "private" && !isEnough) return { do: "redecide", sharing };
@@ -550,10 +550,10 @@ export class CachedRequest {
       const fields = answer.fields.only((name) => name !== "content-length");
       return { do: "relay", result: { ...result, answer: { ...answer, fields, body: NO_BODY } } };
     }
-    const lesson = lessonOfAnswer(shardRequest, answer).kind;
+    const shareability = shareabilityOfAnswer(shardRequest, answer).kind;
     // A HEAD or a part that all may have is only fetched separately.
     const isForAll =
-      vary === undefined && !isUnlike && lesson === "shareable" && this.#parts.judge.suits(shardRequest, answer);
+      vary === undefined && !isUnlike && shareability === "shareable" && this.#parts.judge.suits(shardRequest, answer);
     const isOfRange = answer.status === 416;
     if (isLeader && (isEnough || isForAll || isOfRange)) return relay;
     // If the response was for one client only because of a field it varies by, this request may not have that field.
@@ -564,7 +564,7 @@ export class CachedRequest {
     if (isUnlike && isError && isEnough && mayWaitFor(shardRequest.waits, "fill")) return { do: "look" };
     const staysFill = isForAll || isOfRange || visitor.isFill || (isError && isEnough);
     if (staysFill) return { do: "retry-as", flightKind: "own-fill" };
-    const isLearned = (isUnlike || lesson === "private") && shardRequest.request.method === "GET";
+    const isLearned = (isUnlike || shareability === "private") && shardRequest.request.method === "GET";
     return isLearned && !isEnough && !visitor.isTrusted
       ? { do: "look" }
       : { do: "retry-as", flightKind: "own-request" };

@@ -11,7 +11,7 @@ import { tagsOf } from "../http/tags.ts";
 import { ageAt, ttlOf } from "../http/terms.ts";
 import { variantKey } from "../http/vary.ts";
 import { learnedFrom } from "../sharing/comparisons.ts";
-import { lastReason } from "../sharing/private-marks.ts";
+import { lastReason } from "../sharing/hit-for-pass.ts";
 import type { Entry } from "../store/entry.ts";
 import { fitsEdge } from "./answer/copy-grant.ts";
 import { siblingOf } from "./coding/siblings.ts";
@@ -112,7 +112,7 @@ function whyWhole(
     return { cause: "vary-withheld", isPrivate: true };
   if (sharing.kind !== "scout" && sharing.kind !== "compare") return undefined;
   // One private response does not end the scouts, but the next one is likely to be private for the same reason.
-  const last = lastReason(judge.recall(shardRequest).known.marks, shardRequest.visitor, ports.now());
+  const last = lastReason(judge.recall(shardRequest).known.markers, shardRequest.visitor, ports.now());
   return { cause: last ?? (sharing.kind === "compare" ? sharing.cause : "scout"), isPrivate: false };
 }
 

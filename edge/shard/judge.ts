@@ -12,7 +12,7 @@ import { decide, mayFallBack, type SharingDecision, uncleared } from "../sharing
 import type { Known } from "../sharing/known.ts";
 import { type Predictor, presentOf } from "../sharing/predictor.ts";
 import { mayAnswer, mayAnswerOthers } from "../sharing/recipient.ts";
-import { standsForWhole, suits } from "../sharing/suitability.ts";
+import { equalsFill, suits } from "../sharing/suitability.ts";
 import { type Entry, purgeTargetOf } from "../store/entry.ts";
 import type { TierRequest, UpstreamAnswer } from "../tier/tier.ts";
 import type { FetchResult } from "./fetch/flight.ts";
@@ -119,7 +119,7 @@ export class Judge {
   suits(shardRequest: ShardRequest, answer: UpstreamAnswer): boolean {
     const { visitor } = shardRequest;
     const isCleared = uncleared(this.recall(shardRequest).known, visitor, answer, this.#ports.now()).length === 0;
-    return standsForWhole(visitor) || (isCleared && mayAnswerOthers(answer, visitor));
+    return equalsFill(visitor) || (isCleared && mayAnswerOthers(answer, visitor));
   }
 
   /** Looks up what is stored for a request, and how it may be used. */
@@ -162,7 +162,7 @@ export class Judge {
     // mutant: no-check-at-release, with this.#isTooOld(shardRequest, result)
     // mutant: followers-check-no-tags, with this.#ports.knowledge.purges.verdict({ ...result.entry.target, tags: [] }, result.entry.seen) === "hard"
     if (this.isOutdated(shardRequest, result)) return false;
-    if (result.spool !== undefined && !result.spool.joinable) return false;
+    if (result.buffer !== undefined && !result.buffer.joinable) return false;
     if (!answersFromPart(shardRequest.request, result.entry)) return false;
     // Another variant needs another fill. After any other mismatch, `decide` says how the request goes on.
     const pairing = { asked: shardRequest.request.fields, madeFor: result };

@@ -9,8 +9,8 @@ import { KiB } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
+import { bodyFrom } from "../body/body-buffer.ts";
 import { flightMemory } from "../body/flight-memory.ts";
-import { bodyFrom } from "../body/spool.ts";
 import {
   type ChangeExtent,
   type ChangePorts,
@@ -286,7 +286,7 @@ export class ShardCore {
     const { status, upgrade } = answer;
     const terms = termsOfPost(shardRequest, answer, config.routes);
     const kept = terms && this.#flights.keep(shardRequest, vector, answer, terms);
-    const body = kept?.spool === undefined ? answer.body : bodyFrom(kept.spool, answer);
+    const body = kept?.buffer === undefined ? answer.body : bodyFrom(kept.buffer, answer);
     const stored = kept?.settling === false;
     const outcome: Outcome = { ...passed.outcome, stored };
     const facts = factsOf(context.tier, this.#releaser.releasing(shardRequest, outcome, { answer }));

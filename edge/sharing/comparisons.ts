@@ -24,7 +24,7 @@ const MOST_VALUES = 16;
 const MOST_TOKENS = 80;
 
 /** A trait without its value, which may be a secret. */
-export interface Tried {
+export interface HashedTrait {
   readonly name: string;
   readonly token: string;
   readonly proof: Proof;
@@ -32,7 +32,7 @@ export interface Tried {
 
 /** A visitor's own cacheable response, and when its request left. */
 export interface Sample {
-  readonly traits: readonly Tried[];
+  readonly traits: readonly HashedTrait[];
   readonly outline: ResponseOutline;
   readonly sentAt: EpochMillis;
 }
@@ -62,7 +62,7 @@ export interface Comparisons {
 }
 
 /** An uncleared trait, and what is known of it. */
-export interface Lacking extends Tried {
+export interface UnclearedTrait extends HashedTrait {
   /** How many other values would have to agree to clear it. */
   readonly values: number;
   /** How often in a row its name has been set back, and whether this value was among those. */
@@ -72,10 +72,14 @@ export interface Lacking extends Tried {
 
 export const NO_COMPARISONS: Comparisons = { names: [], sampledAt: epochMillis(0) };
 
-export const triedOf = (trait: Trait): Tried => ({ name: trait.name, token: valueToken(trait), proof: trait.proof });
+export const hashedTrait = (trait: Trait): HashedTrait => ({
+  name: trait.name,
+  token: valueToken(trait),
+  proof: trait.proof,
+});
 
 /** Adds that a visitor with these traits got the shared content. */
-export const agreed = (before: Comparisons, traits: readonly Tried[], now: EpochMillis): Comparisons =>
+export const agreed = (before: Comparisons, traits: readonly HashedTrait[], now: EpochMillis): Comparisons =>
   changed(before, traits, now, (known, { name, token, proof }) => {
     const value: Value = proof === "name" || name === CROSS_ORIGIN.name ? [token, now] : [token, now, true];
     const run = goesByName(proof) && !known.run.includes(token) ? [...known.run, token] : known.run;
@@ -89,13 +93,14 @@ export const agreed = (before: Comparisons, traits: readonly Tried[], now: Epoch
 /** Adds that a visitor with these traits got another response, to a request that left at `sentAt`. */
 export function differed(
   before: Comparisons,
-  traits: readonly Tried[],
+  traits: readonly HashedTrait[],
   sentAt: EpochMillis,
   now: EpochMillis,
 ): Comparisons {
   const wasCleared = (at: EpochMillis | undefined): boolean => isRecent(at, sentAt) && at <= sentAt;
-  const byName = ({ name, proof }: Tried): boolean => proof === "name" && wasCleared(nameIn(before, name).clearedAt);
-  const byValue = ({ name, token }: Tried): boolean =>
+  const byName = ({ name, proof }: HashedTrait): boolean =>
+    proof === "name" && wasCleared(nameIn(before, name).clearedAt);
+  const byValue = ({ name, token }: HashedTrait): boolean =>
     nameIn(before, name).agreed.some(([other, at]) => other === token && wasCleared(at));
   // If all of them were cleared, one was cleared wrongly.
   const isExplained = traits.some((trait) => !byName(trait) && !byValue(trait));
@@ -113,7 +118,7 @@ export function differed(
 /** After a purge or new content, only the differences remain. */
 export const forgetAgreement = ({ names, sampledAt }: Comparisons): Comparisons => ({
   names: names
-    .filter((known) => isSetBack(known) || known.differed?.length)
+    .filter((known) => isSuspect(known) || known.differed?.length)
     .map((known) => ({ ...known, run: [], agreed: [], clearedAt: undefined })),
   sampledAt,
 });
@@ -135,8 +140,8 @@ export function clearanceOf(comparisons: Comparisons, now: EpochMillis, traits?:
   return { at: now, sampledAt, tokens: tokens.slice(0, MOST_TOKENS).sort().join(" ") };
 }
 
-export function lackingFor(comparisons: Comparisons, trait: Trait, now: EpochMillis): Lacking {
-  const tried = triedOf(trait);
+export function unclearedTrait(comparisons: Comparisons, trait: Trait, now: EpochMillis): UnclearedTrait {
+  const tried = hashedTrait(trait);
   const known = nameIn(comparisons, trait.name);
   const hasDiffered = known.differed?.some(([token, at]) => token === tried.token && isRecent(at, now)) ?? false;
   const lacking = isRecent(known.clearedAt, now) ? 1 : neededFor(known) - known.run.length;
@@ -145,9 +150,9 @@ export function lackingFor(comparisons: Comparisons, trait: Trait, now: EpochMil
 }
 
 /** Whether a trait is a cookie against which nothing speaks. If it is `HttpOnly`, several values must have agreed. */
-export function isInDoubtOnly(comparisons: Comparisons, trait: Trait): boolean {
+export function isProbablyHarmless(comparisons: Comparisons, trait: Trait): boolean {
   const known = nameIn(comparisons, trait.name);
-  if (isSetBack(known) || known.differed?.some(([token]) => token === valueToken(trait))) return false;
+  if (isSuspect(known) || known.differed?.some(([token]) => token === valueToken(trait))) return false;
   return (
     trait.proof === "name" || (trait.proof === "value" && isCookie(trait) && known.agreed.length >= AGREEING_VALUES)
   );
@@ -157,15 +162,15 @@ export function isInDoubtOnly(comparisons: Comparisons, trait: Trait): boolean {
 export function learnedFrom({ names }: Comparisons, now: EpochMillis): LearnedTraits | undefined {
   const namesOf = (test: (known: Name) => boolean): string[] => names.filter(test).map(({ name }) => name);
   const harmless = namesOf(({ clearedAt }) => isRecent(clearedAt, now));
-  const suspect = namesOf(isSetBack);
+  const suspect = namesOf(isSuspect);
   const compared = namesOf(({ name }) => !harmless.includes(name) && !suspect.includes(name));
   return names.length === 0 ? undefined : { harmless, suspect, compared };
 }
 
 const goesByName = (proof: Proof): boolean => proof === "name" || proof === "sample";
-const isSetBack = ({ differences }: Name): boolean => differences !== undefined;
+const isSuspect = ({ differences }: Name): boolean => differences !== undefined;
 // mutant: suspects-are-cleared, with () => AGREEING_VALUES
-const neededFor = (known: Name): number => (isSetBack(known) ? AGREEING_AFTER_DIFFERENCE : AGREEING_VALUES);
+const neededFor = (known: Name): number => (isSuspect(known) ? AGREEING_AFTER_DIFFERENCE : AGREEING_VALUES);
 
 const isRecent = (at: EpochMillis | undefined, now: EpochMillis): at is EpochMillis =>
   at !== undefined && now - at < CLEARED_MILLIS;
@@ -179,9 +184,9 @@ const nameIn = ({ names }: Comparisons, name: string): Name =>
 /** Changes the name of each trait. A request may have several cookies of one name, and one response counts once. */
 function changed(
   before: Comparisons,
-  traits: readonly Tried[],
+  traits: readonly HashedTrait[],
   now: EpochMillis,
-  change: (known: Name, trait: Tried) => Name,
+  change: (known: Name, trait: HashedTrait) => Name,
 ): Comparisons {
   const news = new Map<string, Name>();
   for (const trait of traits.slice(0, MOST_NAMES)) {
@@ -192,6 +197,6 @@ function changed(
   // Each group has its own limit. So invented names evict no difference, and members' `basket_1007`, `basket_1008` and so
   // on evict no harmless name. Among the others, names that several visitors have cleared stay longest.
   const rank = (known: Name): number => (isRecent(known.clearedAt, now) ? 0 : 1);
-  const others = names.filter((known) => !isSetBack(known)).sort((one, other) => rank(one) - rank(other));
-  return { ...before, names: [...others.slice(0, MOST_NAMES), ...names.filter(isSetBack).slice(0, MOST_NAMES)] };
+  const others = names.filter((known) => !isSuspect(known)).sort((one, other) => rank(one) - rank(other));
+  return { ...before, names: [...others.slice(0, MOST_NAMES), ...names.filter(isSuspect).slice(0, MOST_NAMES)] };
 }

@@ -6,18 +6,18 @@
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Policy, StoredResponse } from "../http/terms.ts";
-import { clearanceOf, isInDoubtOnly, type Lacking, lackingFor } from "./comparisons.ts";
+import { clearanceOf, isProbablyHarmless, type UnclearedTrait, unclearedTrait } from "./comparisons.ts";
+import { GUESTS, markersFor, privateBy, visitorGroupOf } from "./hit-for-pass.ts";
 import { expectedOf, type Known } from "./known.ts";
-import { cohortOf, GUESTS, marksFor, privateBy } from "./private-marks.ts";
 import type { PrivateReason } from "./reasons.ts";
 import {
   doubtedTraits,
+  equalsFill,
   type Head,
   headOf,
   isOwnPage,
   objectionByHead,
   objectionTo,
-  standsForWhole,
 } from "./suitability.ts";
 import { isCleared } from "./traits.ts";
 import type { Trait, VisitorFacts } from "./visitor.ts";
@@ -49,14 +49,14 @@ export type SharingDecision =
   /** It joins a shared fill, or begins one. */
   | { readonly kind: "fill" }
   /**
-   * It goes whole while others of its `cohort` wait, or waits for the one that does. Without one it goes alone.
+   * It goes whole while others of its `group` wait, or waits for the one that does. Without one it goes alone.
    * `awaitsFill`: if a fill is under way, that shows the same.
    */
-  | { readonly kind: "scout"; readonly cohort: string | undefined; readonly awaitsFill?: true }
+  | { readonly kind: "scout"; readonly group: string | undefined; readonly awaitsFill?: true }
   /** It goes whole to clear its traits. If `mayWait`, it waits for comparisons under way that can do that. */
   | {
       readonly kind: "compare";
-      readonly traits: readonly Lacking[];
+      readonly traits: readonly UnclearedTrait[];
       readonly mayWait: boolean;
       readonly cause: PrivateReason | "compared";
     }
@@ -80,10 +80,10 @@ export function decide(known: Known, visit: Visit, stored: Stored | undefined, n
     // mutant: traits-without-doubt
     if (comparison !== undefined) return comparison;
     const isFillInDoubt = fills.kind === "failing" || fills.kind === "doubted" || fills.kind === "refused";
-    if (!stored.needsFill || !isFillInDoubt || standsForWhole(visitor)) return STORED;
+    if (!stored.needsFill || !isFillInDoubt || equalsFill(visitor)) return STORED;
   }
   if (visitor.isFill) return FILL;
-  const reason = privateBy(known.marks, visitor, waits.length > 0, now);
+  const reason = privateBy(known.markers, visitor, waits.length > 0, now);
   if (reason !== undefined) return own(reason);
   const expected = isFillExpected(known, visit) ? expectedOf(known) : undefined;
   const head = expected && headOf(expected);
@@ -96,9 +96,9 @@ export function decide(known: Known, visit: Visit, stored: Stored | undefined, n
   }
   // An event stream never ends, so no request may wait for it.
   if (visitor.wants === "events") return own("event-stream");
-  if (fills.kind === "refused" && !standsForWhole(visitor)) return own(fills.reason);
+  if (fills.kind === "refused" && !equalsFill(visitor)) return own(fills.reason);
   // mutant: no-scouts
-  return standsForWhole(visitor) ? FILL : scoutFor(known, visit);
+  return equalsFill(visitor) ? FILL : scoutFor(known, visit);
 }
 
 /**
@@ -106,7 +106,7 @@ export function decide(known: Known, visit: Visit, stored: Stored | undefined, n
  * are neither logins nor suspect.
  */
 export const mayFallBack = (known: Known, visitor: VisitorFacts, response: Head, now: EpochMillis): boolean =>
-  uncleared(known, visitor, response, now).every((trait) => isInDoubtOnly(known.comparisons, trait));
+  uncleared(known, visitor, response, now).every((trait) => isProbablyHarmless(known.comparisons, trait));
 
 /** The traits that keep a visitor from a shared response. */
 export function uncleared(known: Known, visitor: VisitorFacts, response: Head, now: EpochMillis): readonly Trait[] {
@@ -121,8 +121,8 @@ export const mayWaitFor = (waits: readonly Wait[], wait: Wait): boolean =>
   waits.filter((earlier) => earlier === wait).length < MOST_WAITS[wait];
 
 /** After a private response, only a scout can show that such visitors share again. */
-function isFillExpected({ fills, marks }: Known, { visitor, waits }: Visit): boolean {
-  if (marksFor(marks, visitor).length > 0) return false;
+function isFillExpected({ fills, markers }: Known, { visitor, waits }: Visit): boolean {
+  if (markersFor(markers, visitor).length > 0) return false;
   return fills.kind === "scouted" || fills.kind === "shared" || (fills.kind === "failing" && waits.includes("scout"));
 }
 
@@ -130,26 +130,26 @@ function isFillExpected({ fills, marks }: Known, { visitor, waits }: Visit): boo
 function fillFor(known: Known, visit: Visit): SharingDecision {
   const { fills, page } = known;
   const { visitor, waits } = visit;
-  if (!mayWaitFor(waits, "fill")) return { kind: "scout", cohort: undefined };
-  const had = fills.kind === "scouted" && page === undefined && !standsForWhole(visitor) ? (fills.cookies ?? []) : [];
+  if (!mayWaitFor(waits, "fill")) return { kind: "scout", group: undefined };
+  const had = fills.kind === "scouted" && page === undefined && !equalsFill(visitor) ? (fills.cookies ?? []) : [];
   if (had.every((cookie) => visitor.traits.some(({ name }) => name === cookie))) return FILL;
   return { ...scoutFor(known, visit), awaitsFill: true };
 }
 
 /** The first scout of a URL serves all. Later ones serve visitors like their own. */
-function scoutFor({ fills, marks }: Known, { visitor, waits }: Visit): SharingDecision & { readonly kind: "scout" } {
-  // A scout that has left the doubt was one with traits, and so will the next of its cohort be.
+function scoutFor({ fills, markers }: Known, { visitor, waits }: Visit): SharingDecision & { readonly kind: "scout" } {
+  // A scout that has left the doubt was one with traits, and so will the next of its group be.
   const isInVain = fills.kind === "doubted" && waits.at(-1) === "scout" && visitor.traits.length > 0;
-  if (isInVain || !mayWaitFor(waits, "scout")) return { kind: "scout", cohort: undefined };
-  return { kind: "scout", cohort: fills.kind === "unknown" && marks.length === 0 ? GUESTS : cohortOf(visitor) };
+  if (isInVain || !mayWaitFor(waits, "scout")) return { kind: "scout", group: undefined };
+  return { kind: "scout", group: fills.kind === "unknown" && markers.length === 0 ? GUESTS : visitorGroupOf(visitor) };
 }
 
 /** The way of a visitor whose traits keep it from the shared response; undefined if none does. */
 function comparisonFor(known: Known, visit: Visit, shared: Head, now: EpochMillis): SharingDecision | undefined {
   const { visitor, waits } = visit;
-  const traits = uncleared(known, visitor, shared, now).map((trait) => lackingFor(known.comparisons, trait, now));
+  const traits = uncleared(known, visitor, shared, now).map((trait) => unclearedTrait(known.comparisons, trait, now));
   if (traits.length === 0) return undefined;
-  const reason = privateBy(known.marks, visitor, waits.length > 0, now);
+  const reason = privateBy(known.markers, visitor, waits.length > 0, now);
   if (reason !== undefined) return own(reason);
   const differences = Math.max(...traits.map((trait) => trait.differences));
   // After one difference a request waits once, and after two in a row not at all.

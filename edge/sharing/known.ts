@@ -17,7 +17,7 @@
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import { type Comparisons, NO_COMPARISONS, type Sample } from "./comparisons.ts";
-import type { PrivateMark } from "./private-marks.ts";
+import type { HitForPass } from "./hit-for-pass.ts";
 import type { Disagreement } from "./reasons.ts";
 
 /** What fills are expected to get. `scout` is the visitor's response that a fill has to agree with. */
@@ -51,7 +51,7 @@ export interface Known {
   readonly comparisons: Comparisons;
   /** Visitors' responses that wait for the content of a fill, oldest first. */
   readonly samples: readonly Sample[];
-  readonly marks: readonly PrivateMark[];
+  readonly markers: readonly HitForPass[];
   /** The fills that may still be sent although no visitor waits for them. */
   readonly spareFills: number;
   /** One of them should follow the next cacheable response. */
@@ -78,7 +78,7 @@ export const NOTHING_KNOWN: Known = {
   fills: { kind: "unknown" },
   comparisons: NO_COMPARISONS,
   samples: [],
-  marks: [],
+  markers: [],
   spareFills: SPARE_FILLS,
   isFillDue: false,
   hasHit: false,

@@ -6,10 +6,10 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import { verdictOf } from "./agreement.ts";
-import { agreed, clearanceOf, differed, forgetAgreement, type Sample, type Tried } from "./comparisons.ts";
+import { agreed, clearanceOf, differed, forgetAgreement, type HashedTrait, type Sample } from "./comparisons.ts";
+import { lapsed, marked, type PrivateResponse, unmarked, unmarkedForGuests, used } from "./hit-for-pass.ts";
 import { expectedOf, type Fills, type Known, RETRY_MILLIS, RETRY_VISITORS, SPARE_FILLS } from "./known.ts";
 import { agrees, compareContent, hasContent, haveOtherTags, withoutContent } from "./outline.ts";
-import { lapsed, marked, type PrivateResponse, unmarked, unmarkedForGuests, used } from "./private-marks.ts";
 import type { Disagreement } from "./reasons.ts";
 import { doubtedTraits, headOf } from "./suitability.ts";
 import { isCleared, isCookie } from "./traits.ts";
@@ -28,7 +28,7 @@ export type Observation =
       readonly kind: "private";
       readonly visitor: VisitorFacts;
       readonly response: PrivateResponse;
-      readonly blamed: readonly Tried[];
+      readonly blamed: readonly HashedTrait[];
       readonly sentAt: EpochMillis;
     }
   /** The origin has answered a visitor's own request with an error. */
@@ -36,7 +36,7 @@ export type Observation =
   /** A visitor was sent to the origin as private. */
   | { readonly kind: "referred"; readonly visitor: VisitorFacts }
   /** The next tier has cleared these traits. */
-  | { readonly kind: "cleared"; readonly traits: readonly Tried[] }
+  | { readonly kind: "cleared"; readonly traits: readonly HashedTrait[] }
   /** A comparison leaves that tries a new credential. */
   | { readonly kind: "sampling" }
   /** A stored response has answered. */
@@ -45,13 +45,13 @@ export type Observation =
   | { readonly kind: "spare-fill" }
   /**
    * A response is shared. It is observed with its header (`isArriving`), and again with its content. `isWanted`: a visitor
-   * could use its fill. `isHeld`: the origin took as long as for a long poll.
+   * could use its fill. `isLongPoll`: the origin took as long as for a long poll.
    */
   | {
       readonly kind: "shared";
       readonly outline: ResponseOutline;
       readonly isWanted: boolean;
-      readonly isHeld: boolean;
+      readonly isLongPoll: boolean;
       readonly isArriving?: true | undefined;
     }
   /** A fill's response is unlike what visitors got. Without `outline`, it is private. */
@@ -63,7 +63,7 @@ export type Observation =
 
 /** What is known after an observation. */
 export function learn(known: Known, observation: Observation, now: EpochMillis): Known {
-  const { fills, comparisons, marks } = known;
+  const { fills, comparisons, markers } = known;
   switch (observation.kind) {
     case "cacheable":
       return afterCacheable(known, observation, now);
@@ -75,7 +75,7 @@ export function learn(known: Known, observation: Observation, now: EpochMillis):
       // Visitors get errors too, so the origin was down, and has not refused the fills.
       return fills.kind === "refused" && fills.reason === "fill-fails" ? withFills(known, UNKNOWN) : known;
     case "referred":
-      return { ...known, marks: used(marks, observation.visitor, now) };
+      return { ...known, markers: used(markers, observation.visitor, now) };
     case "cleared":
       return { ...known, comparisons: agreed(comparisons, observation.traits, now) };
     case "sampling":
@@ -109,7 +109,7 @@ const withFills = (known: Known, fills: Fills): Known =>
 function afterCacheable(known: Known, { visitor, outline }: Observed<"cacheable">, now: EpochMillis): Known {
   const { fills, page, retryAfter } = known;
   const isLikeGuest = mayUseFill(known, visitor, outline, now);
-  const counted = { ...known, marks: unmarked(known.marks, visitor, isLikeGuest), passed: known.passed + 1 };
+  const counted = { ...known, markers: unmarked(known.markers, visitor, isLikeGuest), passed: known.passed + 1 };
   const cookies = visitor.traits.filter(isCookie).map(({ name }) => name);
   const scouted = { kind: "scouted", scout: outline, cookies } as const;
   // Only another guest can show whether fills still differ from guests.
@@ -203,7 +203,7 @@ function afterPrivate(known: Known, observed: Observed<"private">, now: EpochMil
   const isLikeFill = fills.kind === "doubted" && response.unless === undefined && visitor.traits.length === 0;
   return {
     ...(isLikeFill ? withFills(known, UNKNOWN) : known),
-    marks: marked(known.marks, visitor, response, now),
+    markers: marked(known.markers, visitor, response, now),
     comparisons: differed(known.comparisons, blamed, sentAt, now),
   };
 }
@@ -216,7 +216,7 @@ function afterShared(known: Known, observed: Observed<"shared">, now: EpochMilli
     fills: { kind: "shared" },
     page: outline,
     samples: [],
-    marks: unmarkedForGuests(known.marks),
+    markers: unmarkedForGuests(known.markers),
     spareFills: 0,
     isFillDue: false,
     passed: 0,
@@ -276,7 +276,7 @@ function afterPurge(known: Known): Known {
     page: page && { ...page, isPurged: true },
     comparisons: forgetAgreement(known.comparisons),
     samples: [],
-    marks: lapsed(known.marks),
+    markers: lapsed(known.markers),
     spareFills: SPARE_FILLS,
     isFillDue: isScouted,
     retryAfter: RETRY_VISITORS,

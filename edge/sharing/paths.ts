@@ -3,10 +3,10 @@
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
+import { GUESTS, markersFor, PRIVATE_IDLE_MILLIS } from "./hit-for-pass.ts";
 import { type Known, NOTHING_KNOWN } from "./known.ts";
 import type { Observation } from "./learn.ts";
 import { withoutContent } from "./outline.ts";
-import { GUESTS, marksFor, PRIVATE_IDLE_MILLIS } from "./private-marks.ts";
 import type { PrivateReason } from "./reasons.ts";
 
 /** After this many private URLs of a path, and no cacheable one, its new URLs are expected to be private. */
@@ -27,7 +27,7 @@ export function guessFrom(path: KnownPath | undefined, url: string, now: EpochMi
   }
   if (path.kind !== "private" || path.urls < PRIVATE_URLS_OF_PATH) return NOTHING_KNOWN;
   const { reason, at } = path;
-  return { ...NOTHING_KNOWN, marks: [{ reason, at, cohort: GUESTS, weight: "success", isConfirmed: true }] };
+  return { ...NOTHING_KNOWN, markers: [{ reason, at, group: GUESTS, weight: "success", isConfirmed: true }] };
 }
 
 /** What is known of a path after an observation at one of its URLs. `before`: what was known of that URL. */
@@ -41,14 +41,15 @@ export function learnOfPath(
   switch (observation.kind) {
     case "private": {
       const { response, visitor } = observation;
-      const isNews = marksFor(before.marks, visitor).length === 0 && response.weight !== "status" && !response.unless;
+      const isNews =
+        markersFor(before.markers, visitor).length === 0 && response.weight !== "status" && !response.unless;
       if (!isNews || (path !== undefined && path.kind !== "private")) return known;
       return { kind: "private", reason: response.reason, urls: (path?.urls ?? 0) + 1, at: now };
     }
     case "referred":
       return path?.kind === "private" ? { ...path, at: now } : known;
     case "shared":
-      if (!observation.isHeld) return path?.kind === "held" ? known : { kind: "cacheable", at: now };
+      if (!observation.isLongPoll) return path?.kind === "held" ? known : { kind: "cacheable", at: now };
       return { kind: "held", names: namesOf(url), outline: withoutContent(observation.outline), at: now };
     case "cacheable":
       return path?.kind === "held" ? known : { kind: "cacheable", at: now };

@@ -15,11 +15,11 @@ import { ownNames, variantKey } from "../http/vary.ts";
 import { contentFields } from "../request/withheld.ts";
 import type { CacheKey, TierRequest } from "../tier/tier.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
+import { visitorGroupOf } from "./hit-for-pass.ts";
 import { expectedOf, type Known, NOTHING_KNOWN } from "./known.ts";
 import { learn, type Observation } from "./learn.ts";
 import { withoutContent } from "./outline.ts";
 import { guessFrom, type KnownPath, learnOfPath } from "./paths.ts";
-import { cohortOf } from "./private-marks.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
 /** What an isolate remembers of URLs: two to five thousand. It counts as memory for entries. */
@@ -109,7 +109,7 @@ export class Predictor {
     const earlier = this.#items.get(id);
     const item = withVary(earlier, request.route, evidence?.vary);
     // A private path lets only the first request for a URL pass.
-    const guess = earlier === undefined && { ...this.recall(request, present).known, marks: [] };
+    const guess = earlier === undefined && { ...this.recall(request, present).known, markers: [] };
     const before = guess || this.#knownIn(item, request, present);
     const known = learn(before, observation, now);
     const variant = variantOf(item, request);
@@ -200,7 +200,7 @@ const idOf = ({ key }: Predicted, { shard }: Present): string => `${shard} key $
 /** Undefined for a URL without a query. */
 function pathIdOf({ url, route, visitor }: Predicted, { shard }: Present): string | undefined {
   const query = url.indexOf("?");
-  return query < 0 ? undefined : `${shard} path ${cohortOf(visitor)} ${route.name} ${url.slice(0, query)}`;
+  return query < 0 ? undefined : `${shard} path ${visitorGroupOf(visitor)} ${route.name} ${url.slice(0, query)}`;
 }
 
 const variantOf = ({ selecting }: Pick<Item, "selecting">, { route, request }: Predicted): number =>

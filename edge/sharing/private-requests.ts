@@ -1,11 +1,11 @@
 // Which requests an edge expects to be private, such as those for a login form or a cart. A shard would only refer them to
 // the origin, so they need not fail while it is overloaded. A request with credentials counts as private, and any other as
-// shared, unless the last reply for its URL and its cohort has shown the opposite. It is a hint: a wrong one costs an
+// shared, unless the last reply for its URL and its group has shown the opposite. It is a hint: a wrong one costs an
 // origin request or a 503, and never shares a response.
 
 import { hash32 } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
-import { cohortOf } from "./private-marks.ts";
+import { visitorGroupOf } from "./hit-for-pass.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
 /** The exceptions that an isolate remembers, as hashes. */
@@ -18,7 +18,7 @@ const usualFor = ({ unkeyed, wants }: VisitorFacts): Sharing =>
     ? "private"
     : "shared";
 
-const nameOf = (key: string, visitor: VisitorFacts): number => hash32(`${key}\n${cohortOf(visitor)}`);
+const nameOf = (key: string, visitor: VisitorFacts): number => hash32(`${key}\n${visitorGroupOf(visitor)}`);
 
 /** What one isolate has seen of private requests. */
 export class PrivateRequests {

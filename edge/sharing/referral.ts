@@ -7,7 +7,7 @@ import { policyOf, type StoredResponse } from "../http/terms.ts";
 import { type AdmittedRequest, handlingWithoutCache } from "../request/admit.ts";
 import type { Content, Referral } from "../tier/reply.ts";
 import { outlineOf } from "./outline.ts";
-import { lessonOf } from "./suitability.ts";
+import { shareabilityOf } from "./suitability.ts";
 import { visitorOf } from "./visitor.ts";
 
 /** The request as it is forwarded after a referral. */
@@ -26,9 +26,9 @@ export function reportOf(
   const { route, config } = admitted;
   const response = { status, fields, bornAt: now, receivedAt: now };
   const visitor = visitorOf(serving.fields, admitted, route);
-  const lesson = lessonOf(response, visitor, policyOf(route, config.maxRetentionSeconds));
+  const shareability = shareabilityOf(response, visitor, policyOf(route, config.maxRetentionSeconds));
   // mutant: no-reports
-  if (method !== "GET" || lesson.kind !== "shareable") return undefined;
+  if (method !== "GET" || shareability.kind !== "shareable") return undefined;
   // A browser revalidates its ranges too. That 304 does not show whether the file is still too large (ranges.ts).
   if (status === 304 && serving.fields.has("range")) return undefined;
   return { ...serving, arrivedAt: now, sharing: { cacheable: outlineOf(response, visitor.parameters) } };

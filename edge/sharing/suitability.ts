@@ -60,7 +60,7 @@ export const unclearedTraits = (
 ): readonly Trait[] => doubtedTraits(response, visitor).filter((trait) => !isCleared(trait, clearance, now));
 
 /** Whether a visitor's fill withholds nothing, so that it may have a response which cannot be shared. */
-export const standsForWhole = ({ unkeyed, isTrusted, isForwarded }: VisitorFacts): boolean =>
+export const equalsFill = ({ unkeyed, isTrusted, isForwarded }: VisitorFacts): boolean =>
   unkeyed === "nothing" || (isTrusted && isForwarded);
 
 /** Why a cacheable response is certainly not what the origin would send to this visitor. */
@@ -90,7 +90,7 @@ export function objectionByHead(response: Head, visitor: VisitorFacts): PrivateR
 }
 
 /** What a response shows about its URL. */
-export type Lesson =
+export type Shareability =
   /** An error of the origin, or an answer to the client's own range or condition. */
   | { readonly kind: "nothing" }
   | { readonly kind: "shareable" }
@@ -98,15 +98,16 @@ export type Lesson =
   | { readonly kind: "private"; readonly reason: PrivateReason; readonly unless?: readonly string[] };
 
 /** What the response to a visitor's GET shows about sharing its URL with such visitors. */
-export function lessonOf(answer: StoreResponse, visitor: VisitorFacts, policy: Policy): Lesson {
+export function shareabilityOf(answer: StoreResponse, visitor: VisitorFacts, policy: Policy): Shareability {
   const { status } = answer;
-  if (!isOriginError(status)) return lessonOfContent(answer, visitor, policy);
+  if (!isOriginError(status)) return shareabilityOfContent(answer, visitor, policy);
   // An error never shows that its URL is private.
-  const isShareable = isListedError(status, policy) && lessonOfContent(answer, visitor, policy).kind === "shareable";
+  const isShareable =
+    isListedError(status, policy) && shareabilityOfContent(answer, visitor, policy).kind === "shareable";
   return { kind: isShareable ? "shareable" : "nothing" };
 }
 
-function lessonOfContent(answer: StoreResponse, visitor: VisitorFacts, policy: Policy): Lesson {
+function shareabilityOfContent(answer: StoreResponse, visitor: VisitorFacts, policy: Policy): Shareability {
   if (answer.status === 412 || answer.status === 416) return { kind: "nothing" };
   const given = withoutPlatformCookies(answer.fields);
   const unless = cookiesSetBy(given, answer.receivedAt);

@@ -10,9 +10,9 @@ import type { Environment } from "../../config/runtime/node/environment.worker.t
 import { after, now } from "../../config/runtime/node/timers.worker.ts";
 import type { After } from "../../config/runtime/timers.ts";
 import { type EpochMillis, KiB, MiB, type Millis, millis } from "../../config/runtime/units.ts";
-import { BodyLoans } from "../body/body-loans.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import { waitFor } from "../body/in-flight.ts";
+import { MemoryPool } from "../body/memory-pool.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { type DataCentreStore, STORE_RECORD_BYTES, type StoreRecord } from "./data-centre-store.ts";
 import { type Seal, sealed, sealedSize, sealOf, unsealed } from "./record-seal.worker.ts";
@@ -46,15 +46,15 @@ export interface StoreIsolate {
   readonly after: After;
   readonly health: StoreHealth;
   /** The memory of records on their way. Writes have their own, so that they cannot keep clients from reading. */
-  readonly reading: BodyLoans;
-  readonly writing: BodyLoans;
+  readonly reading: MemoryPool;
+  readonly writing: MemoryPool;
 }
 
 /** The platform does not promise to return a `Content-Length`. */
 const SIZE_FIELD = "meridian-record-bytes";
 
-const transitMemory = (): BodyLoans =>
-  new BodyLoans(STORE_TRANSIT_BYTES, millis(2 * EDGE_LIMITS.storeWriteMillis), flightMemory.hold);
+const transitMemory = (): MemoryPool =>
+  new MemoryPool(STORE_TRANSIT_BYTES, millis(2 * EDGE_LIMITS.storeWriteMillis), flightMemory.hold);
 
 const isolate: StoreIsolate = {
   open: () => caches.open("meridian-store"),

@@ -24,7 +24,7 @@ const PATTERNS = {
     "test/cost/{current,fallback,round-trips}.test.ts",
   ],
   /** Units that need a process of their own: they replace globals and leave timers behind, or measure the heap. */
-  isolated: ["test/**/*.worker.test.ts", "test/**/{held-bytes,spool}.test.ts"],
+  isolated: ["test/**/*.worker.test.ts", "test/**/{held-bytes,body-buffer}.test.ts"],
   unit: ["test/**/*.test.ts"],
 } as const;
 

@@ -94,7 +94,7 @@ class World {
   /** The configuration of each region's nodes: a deploy reaches them one after the other. */
   readonly #deployed = new Map<RegionId, Config>();
   /** Bytes that earlier runs of this process left behind. */
-  readonly #spooledBefore = flightMemory.held;
+  readonly #bufferedBefore = flightMemory.held;
   #asked = 0;
   /** Whether a shard was reset during a fill. */
   #resetBusy = false;
@@ -529,8 +529,8 @@ class World {
         if (bytes > this.#plan.capacity) this.#findings.report("too-many-bytes", `${region} holds ${bytes}`);
       }
     }
-    const spooled = flightMemory.held - this.#spooledBefore;
-    if (spooled < 0) this.#findings.report("account-below-zero", `${spooled} bytes of bodies under way`);
+    const buffered = flightMemory.held - this.#bufferedBefore;
+    if (buffered < 0) this.#findings.report("account-below-zero", `${buffered} bytes of bodies under way`);
   }
 
   /** Nothing is pending, every client was answered, and all hubs have the same events. */
@@ -538,9 +538,10 @@ class World {
     const regions = this.#configured();
     const report = (check: Check, detail: string): void => this.#findings.report(check, detail);
     if (!this.#time.isIdle) report("never-at-rest", "something is still planned");
-    const spooled = flightMemory.held - this.#spooledBefore;
+    const buffered = flightMemory.held - this.#bufferedBefore;
     // A reset object loses its accounting of bodies in flight, since the timers that would settle it are gone.
-    if (spooled !== 0 && !this.#resetBusy) report("bodies-left-behind", `${spooled} bytes of bodies that nobody reads`);
+    if (buffered !== 0 && !this.#resetBusy)
+      report("bodies-left-behind", `${buffered} bytes of bodies that nobody reads`);
     for (const { edge, shards } of regions) {
       for (const client of edge.clients) {
         if (client.outcome === "waiting") report("never-answered", `client ${client.id} of ${client.askedAt}`);

@@ -15,7 +15,7 @@ import { DOOR_REQUEST_HEAD_BYTES } from "../../control-plane/local/door/door.nod
 import { LOCAL_LIMITS } from "../../control-plane/local/limits.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { PURGE_RECORDS } from "../../control-plane/purge/room.ts";
-import { SLOT_LAPSES_MILLIS } from "../../edge/coalescing/line.ts";
+import { SLOT_LAPSES_MILLIS } from "../../edge/coalescing/waiting-list.ts";
 import { CHANGED_UNSTORED_MILLIS } from "../../edge/copies/edge-cache.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
 import { REQUEST_FIELD_BYTES } from "../../edge/request/admit.ts";

@@ -2,9 +2,9 @@
 // from an error. It decides nothing about freshness or purges: its caller has just checked both.
 
 import { between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
+import { bodyFrom } from "../../body/body-buffer.ts";
 import { sourceOf } from "../../body/body-parts.ts";
 import { type Body, NO_BODY } from "../../body/source.ts";
-import { bodyFrom } from "../../body/spool.ts";
 import type { Outcome } from "../../http/cache-status.ts";
 import { announcingCodings } from "../../http/compression.ts";
 import { Fields } from "../../http/fields.ts";
@@ -57,8 +57,8 @@ export class Releaser {
 
   /** The response from a fill that has been stored or is being stored; its body may still be arriving. */
   kept(shardRequest: ShardRequest, result: Kept, why: ForwardReason): TierResponse {
-    const { entry, spool, answer, settling, withheld } = result;
-    const body = spool === undefined ? bodyOf(entry) : bodyFrom(spool, answer);
+    const { entry, buffer, answer, settling, withheld } = result;
+    const body = buffer === undefined ? bodyOf(entry) : bodyFrom(buffer, answer);
     if (settling) {
       const outcome = forwarded(why, answer, isFromOtherCache(answer) ? "other-cache" : "settling");
       const released = this.#release(shardRequest, entry, { outcome, body, result });

@@ -11,12 +11,12 @@ import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
+import { BodyBuffer } from "../../body/body-buffer.ts";
 import { lengthOf, sourceOf } from "../../body/body-parts.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import { InFlight } from "../../body/in-flight.ts";
 import { pump } from "../../body/pump.ts";
 import { type Body, watched } from "../../body/source.ts";
-import { Spool } from "../../body/spool.ts";
 import { gathered } from "../../body/whole-body.ts";
 import { acceptedForm, chosenCoding } from "../../http/accept-encoding.ts";
 import {
@@ -74,9 +74,9 @@ interface Plain {
   readonly encodable: boolean;
 }
 
-/** A plain response whose body several requests read; without `spool`, it is a value. */
+/** A plain response whose body several requests read; without `buffer`, it is a value. */
 interface Shared extends Plain {
-  readonly spool?: Spool;
+  readonly buffer?: BodyBuffer;
   readonly madeFor: MadeFor;
 }
 
@@ -195,15 +195,15 @@ export class Negotiation {
       else end();
       return this.#inCoding(wanted, answer);
     }
-    const spool = new Spool("whole", this.#ports.hold);
-    const reader = spool.read();
-    land({ ...shared, spool });
-    void pump(this.#ports.after, body.open(), spool, body.length);
+    const buffer = new BodyBuffer("whole", this.#ports.hold);
+    const reader = buffer.read();
+    land({ ...shared, buffer });
+    void pump(this.#ports.after, body.open(), buffer, body.length);
     const coded = this.#inCoding(wanted, { ...answer, body: { ...body, open: () => reader } });
     // An encoder ends some tasks after its input. Until then nothing is stored, so requests must still find this body.
     const encoded = watched(sourceOf(coded.body), () => {
       endSoon();
-      this.#ports.after(millis(0), () => spool.release());
+      this.#ports.after(millis(0), () => buffer.release());
     });
     return { ...coded, body: { kind: "stream", length: lengthOf(coded.body), open: () => encoded } };
   }
@@ -222,7 +222,7 @@ export class Negotiation {
     if (known === undefined || this.#isTooOld(known)) return this.#lead(wanted, id);
     known.followers.push(request);
     const shared = await known.head;
-    if (shared === undefined || shared.spool?.joinable === false) {
+    if (shared === undefined || shared.buffer?.joinable === false) {
       // By the next task the response may be stored: revalidated, or completely received.
       await new Promise<void>((resolve) => this.#ports.after(millis(0), resolve));
       return answerFromSibling(this.#ports, wanted) ?? this.#alone(wanted);
@@ -302,16 +302,16 @@ export class Negotiation {
   #confirmedBy({ request, key }: CodingRequest): Fields | undefined {
     const { store } = this.#ports;
     const tag = request.fields.get("if-none-match");
-    const item = store.atHand(key, variantKey(store.varyOf(key) ?? [], request.fields));
+    const item = store.inMemory(key, variantKey(store.varyOf(key) ?? [], request.fields));
     if (item?.kind !== "entry" || plainFacts(item.response.fields) === undefined) return undefined;
     return tag === item.response.fields.get("etag") ? item.response.fields : undefined;
   }
 }
 
 /** The response for a request that has joined. It attaches to the body at once. */
-function joined({ spool, madeFor: _checked, ...plain }: Shared): Plain {
-  if (spool === undefined) return plain;
-  const reader = spool.read();
+function joined({ buffer, madeFor: _checked, ...plain }: Shared): Plain {
+  if (buffer === undefined) return plain;
+  const reader = buffer.read();
   return { ...plain, body: { kind: "stream", length: lengthOf(plain.body), open: () => reader } };
 }
 

@@ -126,7 +126,7 @@ export function siblingOf(
   if (names === undefined || !names.includes("accept-encoding")) return undefined;
   const usable: Entry[] = [];
   for (const form of ACCEPTED_FORMS) {
-    const item = store.atHand(key, variantKey(names, inForm(request, form).fields));
+    const item = store.inMemory(key, variantKey(names, inForm(request, form).fields));
     if (item?.kind !== "entry" || isHead(item) || item.part !== undefined) continue;
     if (!plainFacts(item.response.fields)?.shared) continue;
     if (mayAnswer(item.response, visitor, "same-variant") !== "yes") continue;

@@ -2,10 +2,10 @@
 // fill's body is read whole only if it cannot be shared before its content is known (sharing/agreement.ts).
 
 import { MiB, millis } from "../../../config/runtime/units.ts";
+import { BodyBuffer, bodyFrom } from "../../body/body-buffer.ts";
 import { lengthOf } from "../../body/body-parts.ts";
 import { flightMemory } from "../../body/flight-memory.ts";
 import { pump } from "../../body/pump.ts";
-import { bodyFrom, Spool } from "../../body/spool.ts";
 import { gathered } from "../../body/whole-body.ts";
 import { isOriginError } from "../../http/store.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
@@ -37,12 +37,12 @@ export function digested(ports: FetchPorts, fetch: Fetch, result: FetchResult): 
     const digest = digestOf(ports.digester, fields, body.kind === "bytes" ? body.bytes : new Uint8Array());
     return { ...result, content: Promise.resolve(digest) };
   }
-  // The spool reads ahead of a slow client, because others may be waiting for the digest.
-  const spool = new Spool("unread", ports.hold);
-  const relayed = bodyFrom(spool, answer);
+  // The buffer reads ahead of a slow client, because others may be waiting for the digest.
+  const buffer = new BodyBuffer("unread", ports.hold);
+  const relayed = bodyFrom(buffer, answer);
   const digester = ports.digester(fields.get("content-encoding"));
-  const content = pump(ports.after, digesting(sourceOf(ports, fetch, body), digester), spool, body.length).then(() =>
-    spool.isComplete ? digester.end() : void digester.cancel(),
+  const content = pump(ports.after, digesting(sourceOf(ports, fetch, body), digester), buffer, body.length).then(() =>
+    buffer.isComplete ? digester.end() : void digester.cancel(),
   );
   return { ...result, answer: { ...answer, body: relayed }, content };
 }

@@ -78,7 +78,7 @@ export async function fromDroppedFile(
     const { store: put, ...listed } = listing(ports, plain, { answer, seen }, response, form);
     put(body);
     ports.finished(fetch.flight);
-    return { kind: "kept", ...listed, entry: { ...listed.entry, body }, spool: undefined, answer };
+    return { kind: "kept", ...listed, entry: { ...listed.entry, body }, buffer: undefined, answer };
   }
   const coding = codingOf(entry);
   const source = coding && ports.decode?.(once(body ?? new Uint8Array()), coding);

@@ -10,7 +10,7 @@ import type { ShardRequest } from "../request/shard-request.ts";
 import type { FetchResult } from "./flight.ts";
 import { isSmallByHeader } from "./head-as-get.ts";
 import type { FetchPorts } from "./keep.ts";
-import { cacheable, evidenceOf, isFromOrigin, lessonOfAnswer } from "./observations.ts";
+import { cacheable, evidenceOf, isFromOrigin, shareabilityOfAnswer } from "./observations.ts";
 
 type Ports = Pick<FetchPorts, "predictor" | "store" | "knowledge" | "now">;
 
@@ -32,7 +32,7 @@ export function noteHead(ports: Ports, asked: ShardRequest, result: FetchResult)
   const present = presentOf(ports);
   if (result.kind !== "relay" || ports.predictor.knows(asked, present)) return;
   const { answer, seen } = result;
-  if (lessonOfAnswer(asked, answer).kind !== "shareable" || !isSmallByHeader(answer)) return;
+  if (shareabilityOfAnswer(asked, answer).kind !== "shareable" || !isSmallByHeader(answer)) return;
   // Some servers compute the entity tag from the body, which a HEAD lacks.
   const outline = { ...outlineOf(answer, asked.visitor.parameters), etag: undefined };
   ports.predictor.observe(ofHeads(asked), cacheable(asked.visitor, outline), present, evidenceOf(seen, answer));

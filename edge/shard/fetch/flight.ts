@@ -6,7 +6,7 @@ import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { type PurgeTarget, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
-import type { Spool } from "../../body/spool.ts";
+import type { BodyBuffer } from "../../body/body-buffer.ts";
 import type { MadeFor } from "../../sharing/recipient.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
@@ -20,7 +20,7 @@ export interface ErrorMadeFor extends MadeFor {
 
 /** The result of a fetch, known as soon as its answer's head is. */
 export type FetchResult =
-  /** The response is being stored: all waiting requests may use it. `spool` is the body while it is still arriving. */
+  /** The response is being stored: all waiting requests may use it. `buffer` is the body while it is still arriving. */
   | {
       readonly kind: "kept";
       readonly entry: Entry;
@@ -38,8 +38,8 @@ export type FetchResult =
       readonly isInvalidated?: boolean;
       /** Request fields that it varies by and that are not sent on shared fills. */
       readonly withheld?: readonly string[] | undefined;
-      readonly spool: Spool | undefined;
-      /** The body once it has arrived whole and the spool has released it. */
+      readonly buffer: BodyBuffer | undefined;
+      /** The body once it has arrived whole and the buffer has released it. */
       readonly wholeBody?: () => Uint8Array | undefined;
       /** Resolves when a body that is arriving has ended, whole or not. */
       readonly ended?: Promise<void>;
@@ -92,7 +92,7 @@ export interface Flight {
   /** Its response is the same for all codings, and waits for a comparison of its content. */
   isCompared?: boolean;
   /** Its body, once there is one. */
-  spool: Spool | undefined;
+  buffer: BodyBuffer | undefined;
 }
 
 /** How the request of a fetch goes on that got no connection; undefined after any other result. */
@@ -101,14 +101,14 @@ export const handoverOf = (result: FetchResult | undefined): Handover | undefine
 
 /** A result whose body has arrived whole meanwhile, with that body: the store may have evicted it already. */
 export function withWholeBody(result: FetchResult): FetchResult {
-  if (result.kind !== "kept" || result.spool === undefined || result.spool.joinable) return result;
+  if (result.kind !== "kept" || result.buffer === undefined || result.buffer.joinable) return result;
   const body = result.wholeBody?.();
-  return body === undefined ? result : { ...result, entry: { ...result.entry, body }, spool: undefined };
+  return body === undefined ? result : { ...result, entry: { ...result.entry, body }, buffer: undefined };
 }
 
 /** Whether a request for `target` may share `flight`, by all purges known now. */
 export function mayJoin(flight: Flight, target: PurgeTarget, purges: PurgeSet): boolean {
-  if (flight.invalidated || flight.abandoned || (flight.spool !== undefined && !flight.spool.joinable)) return false;
+  if (flight.invalidated || flight.abandoned || (flight.buffer !== undefined && !flight.buffer.joinable)) return false;
   // mutant: join-any-flight
   return purges.verdict(target, flight.vector) === "alive";
 }

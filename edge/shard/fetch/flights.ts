@@ -26,7 +26,7 @@ import { learnable } from "../../request/withheld.ts";
 import { expectationOf } from "../../sharing/agreement.ts";
 import type { SharingDecision } from "../../sharing/decide.ts";
 import { outlineOf } from "../../sharing/outline.ts";
-import { standsForWhole } from "../../sharing/suitability.ts";
+import { equalsFill } from "../../sharing/suitability.ts";
 import type { Entry } from "../../store/entry.ts";
 import { FAILURES } from "../../tier/failures.ts";
 import type { Upstream, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
@@ -201,7 +201,7 @@ export class Flights {
   /** What the response to a fill must agree with; undefined if the fill is its visitor's whole request. */
   #expectation(shardRequest: ShardRequest, stale: Entry | undefined): Expectation | undefined {
     const { key, visitor, personal, whole } = shardRequest;
-    if (personal || (standsForWhole(visitor) && !visitor.isFill)) return undefined;
+    if (personal || (equalsFill(visitor) && !visitor.isFill)) return undefined;
     const { kind } = this.#judge.recall(shardRequest).known.fills;
     const isStaleKnown = stale !== undefined && kind === "unknown" && !isOriginError(stale.response.status);
     const others = [whole.context.fill?.like ?? [], isStaleKnown ? outlineOf(stale.response) : []].flat();
@@ -282,7 +282,7 @@ export class Flights {
       shared: false,
       isWhole: false,
       abandon: () => undefined,
-      spool: undefined,
+      buffer: undefined,
     };
     this.#inFlight.add(flight);
     const ports = { ...this.#ports, finished: () => this.#inFlight.end(flight) };
@@ -308,10 +308,10 @@ export class Flights {
     how: HowToFetch & SentFor & Pick<Fetch, "confirm" | "expects">,
     send: Upstream,
   ): Flight {
-    const state: Pick<Flight, "invalidated" | "abandoned" | "spool"> = {
+    const state: Pick<Flight, "invalidated" | "abandoned" | "buffer"> = {
       invalidated: this.#mayChangeUnreported(shardRequest),
       abandoned: false,
-      spool: undefined,
+      buffer: undefined,
     };
     const signal = new Cancellation();
     const { now } = this.#ports;
@@ -420,7 +420,7 @@ function keyToJoin(
   const { key, route, request } = shardRequest;
   // One scout serves all codings and request directives.
   // mutant: a-scout-for-each
-  return `scout ${key}\n${sharing.cohort}\n${variantKey(ownNames(route), request.fields)}`;
+  return `scout ${key}\n${sharing.group}\n${variantKey(ownNames(route), request.fields)}`;
 }
 
 /** The key of a flight whose body is arriving, among those that vary by `names`. */

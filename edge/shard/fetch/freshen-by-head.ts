@@ -26,7 +26,7 @@ export function applyHead(
   // An answer for this client alone says nothing about what others get.
   if (names === undefined || shardRequest.personal || vary !== undefined) return;
   const variant = variantKey(names, shardRequest.request.fields);
-  const entry = store.atHand(shardRequest.key, variant);
+  const entry = store.inMemory(shardRequest.key, variant);
   if (entry?.kind !== "entry" || knowledge.purges.verdict(entry.target, entry.seen) === "hard") return;
   const bornAt = bornAtOfAnswer(answer);
   // A response fetched by a GET since then is newer than this.

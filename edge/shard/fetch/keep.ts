@@ -1,16 +1,16 @@
 // What happens to an answer: it is stored while its readers read along, stored in segments, or relayed to its client
 // without being stored. A stored response is stamped with the purges that were known when its origin fetch began
-// (docs/consistency.md). The shard pumps the body into a spool, so it is stored even if every reader leaves.
+// (docs/consistency.md). The shard pumps the body into a buffer, so it is stored even if every reader leaves.
 
 import type { After } from "../../../config/runtime/timers.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
+import { BodyBuffer } from "../../body/body-buffer.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import { pump } from "../../body/pump.ts";
 import { received } from "../../body/received.ts";
 import type { Body, ByteSource } from "../../body/source.ts";
-import { Spool } from "../../body/spool.ts";
 import type { ByteRange } from "../../http/range.ts";
 import { isOriginError } from "../../http/store.ts";
 import { tagsOf } from "../../http/tags.ts";
@@ -51,7 +51,7 @@ export interface Fetch extends SentFor, CacheKey, Pick<ShardRequest, "whole" | "
   readonly personal: boolean;
   /** A stored response whose validators the next tier is asked to confirm; never one that a purge has invalidated. */
   readonly confirm: Entry | undefined;
-  readonly flight: Pick<Flight, "invalidated"> & { spool: Spool | undefined };
+  readonly flight: Pick<Flight, "invalidated"> & { buffer: BodyBuffer | undefined };
   /** The range it asks for, if not the whole object. */
   readonly part?: PartWanted | undefined;
   /** What its response must agree with to be shared; absent if the fill is its visitor's whole request. */
@@ -172,27 +172,27 @@ export function keep(
     const body = answer.body.kind === "bytes" ? answer.body.bytes : undefined;
     store(body);
     ports.finished(fetch.flight);
-    return { kind: "kept", ...listed, entry: { ...entry, body }, spool: undefined, answer };
+    return { kind: "kept", ...listed, entry: { ...entry, body }, buffer: undefined, answer };
   }
   const { length } = answer.body;
   const isTooLarge = length === undefined ? isExpectedTooLarge(answer) : length > EDGE_LIMITS.entryBytes;
   // A body of unknown length may fit after all.
-  const spool = new Spool(isTooLarge && length !== undefined ? "unread" : "whole", ports.hold);
-  fetch.flight.spool = spool;
+  const buffer = new BodyBuffer(isTooLarge && length !== undefined ? "unread" : "whole", ports.hold);
+  fetch.flight.buffer = buffer;
   // A "no-cache" response may answer the requests that wait for it, but none that arrives after the origin has answered
   // (RFC 9111 section 5.2.2.4). The same holds for responses from an origin that a purge gives time to settle.
   if (response.terms.alwaysRevalidate || listed.settling) ports.finished(fetch.flight);
   const source = sourceOf(ports, fetch, answer.body);
   let body: Uint8Array | undefined;
-  const ended = pump(ports.after, source, spool, length).then(() => {
-    if (spool.whole) {
-      body = spool.bytes();
+  const ended = pump(ports.after, source, buffer, length).then(() => {
+    if (buffer.whole) {
+      body = buffer.bytes();
       store(body);
     }
     ports.finished(fetch.flight);
-    spool.release();
+    buffer.release();
   });
-  return { kind: "kept", ...listed, entry, isTooLarge, spool, wholeBody: () => body, ended, answer };
+  return { kind: "kept", ...listed, entry, isTooLarge, buffer, wholeBody: () => body, ended, answer };
 }
 
 /** Whether the tier that asks the origin expects a body of unknown length to be too large (coding/oversized.ts). */
@@ -213,7 +213,7 @@ export function keepInSegments(
   ports.finished(fetch.flight);
   const isUnranged = answer.status === 200 && fetch.part?.kind === "aligned";
   if (isHead(entry)) ports.large.take(fetch, entry, { answer, covered, isUnranged });
-  return { kind: "kept", ...listed, entry, settling: false, spool: undefined, answer };
+  return { kind: "kept", ...listed, entry, settling: false, buffer: undefined, answer };
 }
 
 /** The bytes of a body that is arriving. It fails if the origin is silent for too long. */

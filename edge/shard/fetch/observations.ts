@@ -4,14 +4,14 @@
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { isOriginError } from "../../http/store.ts";
 import { tagsOf } from "../../http/tags.ts";
-import { triedOf } from "../../sharing/comparisons.ts";
+import { hashedTrait } from "../../sharing/comparisons.ts";
 import { isDeletion } from "../../sharing/guest-cookies.ts";
+import type { PrivateResponse } from "../../sharing/hit-for-pass.ts";
 import type { Known } from "../../sharing/known.ts";
 import type { Observation } from "../../sharing/learn.ts";
 import { outlineOf } from "../../sharing/outline.ts";
 import type { Evidence } from "../../sharing/predictor.ts";
-import type { PrivateResponse } from "../../sharing/private-marks.ts";
-import { doubtedTraits, headOf, type Lesson, lessonOf, standsForWhole } from "../../sharing/suitability.ts";
+import { doubtedTraits, equalsFill, headOf, type Shareability, shareabilityOf } from "../../sharing/suitability.ts";
 import { asFill, type VisitorFacts } from "../../sharing/visitor.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
@@ -22,17 +22,17 @@ import type { FetchResult } from "./flight.ts";
 /** Statuses for a malformed or oversized request, such as one with too many cookies. */
 const CLIENT_FAULTS: ReadonlySet<number> = new Set([400, 414, 431]);
 /** An origin that takes so long may be holding a long poll, and nobody should wait for two of those. */
-export const HELD_MILLIS = 2_000;
+export const LONG_POLL_MILLIS = 2_000;
 
 type Asked = Pick<ShardRequest, "visitor" | "policy">;
 
 /** What an answer shows about sharing its URL with visitors like that of the request. */
-export const lessonOfAnswer = ({ visitor, policy }: Asked, answer: UpstreamAnswer): Lesson =>
+export const shareabilityOfAnswer = ({ visitor, policy }: Asked, answer: UpstreamAnswer): Shareability =>
   answer.facts?.answered.by === "none"
     ? { kind: "nothing" }
-    : lessonOf({ ...answer, bornAt: bornAtOfAnswer(answer), receivedAt: answer.responseAt }, visitor, policy);
+    : shareabilityOf({ ...answer, bornAt: bornAtOfAnswer(answer), receivedAt: answer.responseAt }, visitor, policy);
 
-export const isHeld = ({ timings }: UpstreamAnswer): boolean => (timings.origin ?? 0) >= HELD_MILLIS;
+export const isLongPoll = ({ timings }: UpstreamAnswer): boolean => (timings.origin ?? 0) >= LONG_POLL_MILLIS;
 
 /** The observation that a visitor's own response with this outline is cacheable. */
 export function cacheable(visitor: VisitorFacts, outline: ResponseOutline): Observation & { kind: "cacheable" } {
@@ -51,14 +51,14 @@ export function ofOwnAnswer(
   }: { readonly known: Known; readonly sentAt: EpochMillis; readonly isTransient: boolean },
 ): Observation | undefined {
   const { visitor } = request;
-  const lesson = lessonOfAnswer(request, answer);
-  if (isErrorOfOrigin(answer) && (isTransient || lesson.kind !== "shareable")) return { kind: "error" };
-  if (lesson.kind === "nothing" || CLIENT_FAULTS.has(answer.status)) return undefined;
-  if (lesson.kind === "shareable") return cacheable(visitor, outlineOf(answer, visitor.parameters));
+  const shareability = shareabilityOfAnswer(request, answer);
+  if (isErrorOfOrigin(answer) && (isTransient || shareability.kind !== "shareable")) return { kind: "error" };
+  if (shareability.kind === "nothing" || CLIENT_FAULTS.has(answer.status)) return undefined;
+  if (shareability.kind === "shareable") return cacheable(visitor, outlineOf(answer, visitor.parameters));
   // A missing page is missing for all, and a missing cookie is not the fault of the others.
-  const isBlamed = (lesson.unless ?? []).every(isDeletion) && (answer.status < 400 || known.page !== undefined);
-  const blamed = isBlamed ? visitor.traits.filter(({ proof }) => proof !== "none").map(triedOf) : [];
-  return { kind: "private", visitor, response: privateResponse(lesson, answer), blamed, sentAt };
+  const isBlamed = (shareability.unless ?? []).every(isDeletion) && (answer.status < 400 || known.page !== undefined);
+  const blamed = isBlamed ? visitor.traits.filter(({ proof }) => proof !== "none").map(hashedTrait) : [];
+  return { kind: "private", visitor, response: privateResponse(shareability, answer), blamed, sentAt };
 }
 
 /** What the response to a shared fill shows that was not stored. */
@@ -68,14 +68,20 @@ export function ofUnstoredFill(
 ): Observation | undefined {
   if (isErrorOfOrigin(answer)) return { kind: "fill-fails" };
   const visitor = asFill(request.visitor);
-  const lesson = lessonOfAnswer({ ...request, visitor }, answer);
-  if (lesson.kind !== "private") {
+  const shareability = shareabilityOfAnswer({ ...request, visitor }, answer);
+  if (shareability.kind !== "private") {
     return reason === "fill-differs" ? { kind: "fill-differs", outline: outlineOf(answer) } : undefined;
   }
   // The fill was a guest's whole request, or its visitor lacked a cookie that every guest is given.
-  const isGuests = lesson.unless !== undefined || (standsForWhole(request.visitor) && !request.visitor.isFill);
+  const isGuests = shareability.unless !== undefined || (equalsFill(request.visitor) && !request.visitor.isFill);
   if (!isGuests) return { kind: "fill-differs" };
-  return { kind: "private", visitor, response: privateResponse(lesson, answer), blamed: [], sentAt: answer.requestAt };
+  return {
+    kind: "private",
+    visitor,
+    response: privateResponse(shareability, answer),
+    blamed: [],
+    sentAt: answer.requestAt,
+  };
 }
 
 /** An error of a shield itself says nothing about a URL. */
@@ -91,10 +97,10 @@ export function evidenceOf(seen: Evidence["seen"], response: Pick<UpstreamAnswer
 }
 
 function privateResponse(
-  { reason, unless }: Lesson & { readonly kind: "private" },
+  { reason, unless }: Shareability & { readonly kind: "private" },
   answer: UpstreamAnswer,
 ): PrivateResponse {
   const isSuccess = answer.status < 300 || answer.status === 304;
-  const weight = isSuccess && isHeld(answer) ? "held" : isSuccess || unless !== undefined ? "success" : "status";
+  const weight = isSuccess && isLongPoll(answer) ? "held" : isSuccess || unless !== undefined ? "success" : "status";
   return { reason, unless, weight };
 }

@@ -10,7 +10,7 @@ import { ttlOf } from "../../http/terms.ts";
 import { variantKey } from "../../http/vary.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import { awaitsContent, verdictOf } from "../../sharing/agreement.ts";
-import { type Lacking, type Sample, triedOf } from "../../sharing/comparisons.ts";
+import { hashedTrait, type Sample, type UnclearedTrait } from "../../sharing/comparisons.ts";
 import { digestOf } from "../../sharing/content.ts";
 import { type SharingDecision, uncleared } from "../../sharing/decide.ts";
 import type { Known } from "../../sharing/known.ts";
@@ -25,7 +25,7 @@ import type { ShardRequest } from "../request/shard-request.ts";
 import { noteHead, noteScout } from "./first-visits.ts";
 import { type FetchResult, type Flight, handoverOf } from "./flight.ts";
 import type { FetchPorts } from "./keep.ts";
-import { cacheable, evidenceOf, isHeld, ofOwnAnswer, ofUnstoredFill } from "./observations.ts";
+import { cacheable, evidenceOf, isLongPoll, ofOwnAnswer, ofUnstoredFill } from "./observations.ts";
 import { needsOtherVariant } from "./selection.ts";
 import { isTransientError } from "./stored-errors.ts";
 
@@ -79,7 +79,7 @@ export class Observer {
     if (lacking?.some(({ proof }) => proof === "sample")) this.observe(request, { kind: "sampling" });
     const ending = head.then((result) => this.#ownEnded(request, result, { sentAt, isWhole }));
     const variant = this.#ports.predictor.variantOf(request, presentOf(this.#ports));
-    for (const { name, token } of lacking ?? (sharing?.kind === "scout" ? visitor.traits.map(triedOf) : [])) {
+    for (const { name, token } of lacking ?? (sharing?.kind === "scout" ? visitor.traits.map(hashedTrait) : [])) {
       this.#comparisons.add(`${variant} ${name}`, token, ending);
     }
     const cookies = (lacking ?? []).filter(isCookie).map(({ name }) => name.slice(0, -1));
@@ -142,7 +142,7 @@ export class Observer {
   }
 
   /** The comparisons under way that clear all these traits if they agree; undefined if there are too few. */
-  clearing(request: ShardRequest, traits: readonly Lacking[]): Promise<Ending[]> | undefined {
+  clearing(request: ShardRequest, traits: readonly UnclearedTrait[]): Promise<Ending[]> | undefined {
     const content = this.contentFor(request);
     if (content !== undefined) return content;
     const variant = this.#ports.predictor.variantOf(request, presentOf(this.#ports));
@@ -207,7 +207,7 @@ export class Observer {
     const { outline } = observation;
     const reason = answer.facts?.refused;
     if (reason !== undefined) this.observe(request, { kind: "refused", reason }, evidence);
-    const traits = doubtedTraits(headOf(this.#known(request).page ?? outline), request.visitor).map(triedOf);
+    const traits = doubtedTraits(headOf(this.#known(request).page ?? outline), request.visitor).map(hashedTrait);
     // The origin may set this visitor's cookie for the fill, whose body must then equal a visitor's (agreement.ts). So
     // the fill stays due until a response has a whole body.
     const isTooEarly = answer.status === 206 && !isTaggedFile(answer) && traits.some(isCookie);
@@ -243,7 +243,7 @@ export class Observer {
     const { response, seen } = result.entry;
     if (isTransientError(this.#ports, request, response.status)) return "failed";
     this.#fills.add(request.key, result, Promise.resolve(this.#kept(request, result, true)));
-    const traits = uncleared(this.#known(request), request.visitor, response, this.#ports.now()).map(triedOf);
+    const traits = uncleared(this.#known(request), request.visitor, response, this.#ports.now()).map(hashedTrait);
     if (traits.length > 0) this.observe(request, { kind: "cleared", traits }, evidenceOf(seen, response));
     return "same";
   }
@@ -256,7 +256,11 @@ export class Observer {
       return this.observe(request, { kind: "fill-differs" }, evidence);
     }
     const shared = (outline: ResponseOutline, isArriving?: true): Known =>
-      this.observe(request, { kind: "shared", outline, isWanted, isHeld: isHeld(answer), isArriving }, evidence);
+      this.observe(
+        request,
+        { kind: "shared", outline, isWanted, isLongPoll: isLongPoll(answer), isArriving },
+        evidence,
+      );
     // Few visitors of a script or an image have a trait that counts, so its digest waits until one does.
     if (request.visitor.wants === "asset" && isTaggedFile(response)) return shared(this.#outlineOf(entry, undefined));
     if (ended === undefined) return shared(this.#outlineOf(entry, entry.body));
@@ -271,7 +275,7 @@ export class Observer {
     if (entry === undefined || !isForBrowsers(entry.response, request.visitor, request.policy)) return;
     const outline = this.#outlineOf(entry, entry.body);
     if (page !== undefined && !page.isPurged && outline.digest === undefined) return;
-    const observation = { kind: "shared", outline, isWanted: false, isHeld: false } as const;
+    const observation = { kind: "shared", outline, isWanted: false, isLongPoll: false } as const;
     this.observe(request, observation, evidenceOf(entry.seen, entry.response));
   }
 
@@ -285,7 +289,7 @@ export class Observer {
     const { store, now } = this.#ports;
     const vary = store.varyOf(request.key) ?? [];
     if (needsOtherVariant(request, named, vary)) return undefined;
-    const entry = store.atHand(request.key, variantKey(vary, request.request.fields));
+    const entry = store.inMemory(request.key, variantKey(vary, request.request.fields));
     if (entry === undefined || store.verdictOf(entry) !== "alive") return undefined;
     if (isTransientError(this.#ports, request, entry.response.status)) return undefined;
     return ttlOf(entry.response.terms, now()) > 0 ? entry : undefined;

@@ -5,9 +5,9 @@
 
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
+import { BodyBuffer, bodyFrom } from "../../body/body-buffer.ts";
 import { pump } from "../../body/pump.ts";
 import { discard } from "../../body/source.ts";
-import { bodyFrom, Spool } from "../../body/spool.ts";
 import { equalsStrongly } from "../../http/entity-tag.ts";
 import { Fields } from "../../http/fields.ts";
 import { type ByteRange, readContentRange } from "../../http/range.ts";
@@ -20,7 +20,7 @@ import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { FetchResult } from "./flight.ts";
 import { type Fetch, type Fetched, type FetchPorts, keep, keepInSegments, listing, relay, sourceOf } from "./keep.ts";
-import { lessonOfAnswer } from "./observations.ts";
+import { shareabilityOfAnswer } from "./observations.ts";
 import { type PartWanted, partToAsk } from "./part-wanted.ts";
 
 /**
@@ -103,12 +103,12 @@ const leavesStored = ({ now }: FetchPorts, fetch: Fetch, answer: UpstreamAnswer)
   now() - fetch.confirm.storedAt < UNCONFIRMED_MILLIS &&
   !fetch.personal &&
   answer.facts?.personal !== true &&
-  lessonOfAnswer(fetch, answer).kind === "shareable";
+  shareabilityOfAnswer(fetch, answer).kind === "shareable";
 
 /** Whether an answer is private, and its visitor will send their whole request in any case. */
 function isDropped(fetch: Fetch, answer: UpstreamAnswer): boolean {
   const hasVisitor = fetch.visitor.isFill ? fetch.whole.context.fill?.like !== undefined : fetch.expects !== undefined;
-  return hasVisitor && lessonOfAnswer(fetch, answer).kind === "private";
+  return hasVisitor && shareabilityOfAnswer(fetch, answer).kind === "private";
 }
 
 /** Asks once more: for the client's range as it was written, or for everything. */
@@ -140,12 +140,12 @@ function keepPart(
   if (answer.body.kind !== "stream") throw new Error("a part has a body");
   const part = { first: where.first, total: where.total };
   const { entry, store } = listing(ports, fetch, { answer, seen }, response, { part });
-  const spool = new Spool("whole", ports.hold);
-  const body = bodyFrom(spool, answer);
-  void pump(ports.after, sourceOf(ports, fetch, answer.body), spool, answer.body.length).then(() => {
-    if (spool.whole && spool.held > 0 && spool.held <= lengthOf(where)) store(spool.bytes());
+  const buffer = new BodyBuffer("whole", ports.hold);
+  const body = bodyFrom(buffer, answer);
+  void pump(ports.after, sourceOf(ports, fetch, answer.body), buffer, answer.body.length).then(() => {
+    if (buffer.whole && buffer.held > 0 && buffer.held <= lengthOf(where)) store(buffer.bytes());
     ports.finished(fetch.flight);
-    spool.release();
+    buffer.release();
   });
   return { kind: "relay", answer: { ...answer, body }, seen: entry.seen, shared: false, reason: "part" };
 }
@@ -169,10 +169,10 @@ async function combine(
   const fills = lengthOf(where) + own.byteLength === part.total;
   if (!isSame || isPurged || !isYounger || !touches || !fills) return fetchAgain(fetch, answer, "whole");
 
-  const spool = new Spool("whole", ports.hold);
-  await pump(ports.after, sourceOf(ports, fetch, answer.body), spool, lengthOf(where));
-  const received = spool.whole ? spool.bytes() : undefined;
-  spool.release();
+  const buffer = new BodyBuffer("whole", ports.hold);
+  await pump(ports.after, sourceOf(ports, fetch, answer.body), buffer, lengthOf(where));
+  const received = buffer.whole ? buffer.bytes() : undefined;
+  buffer.release();
   const fields = fieldsOfWhole(mergeNotModified(stored, answer), part.total);
   const decision = decideWhole(fetch, fields, answer, epochMillis(Math.min(bornAt, stored.terms.bornAt)));
   if (received === undefined || decision.kind === "refuse") return { kind: "again", part: undefined };

@@ -17,7 +17,7 @@ import { digested, disagreementOf, onceComparable } from "./compared-bodies.ts";
 import { fromDroppedFile, isDropped, wouldEvictFile } from "./dropped-file.ts";
 import type { FetchResult } from "./flight.ts";
 import { type Fetch, type Fetched, type FetchPorts, keep, listing, relay } from "./keep.ts";
-import { lessonOfAnswer } from "./observations.ts";
+import { shareabilityOfAnswer } from "./observations.ts";
 import { concludePart } from "./part-fill.ts";
 import { ownByVary, selection, withheldOf, withheldToReport, withWithheld } from "./selection.ts";
 import { wouldReplaceByError } from "./stored-errors.ts";
@@ -52,9 +52,9 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
   const own = answer.facts !== undefined && answer.facts.personal !== true ? undefined : fetch.own;
   const sent = { ...fetch, own, confirm };
   const received = isOwn || answer.facts !== undefined ? answer : withoutGuestCookies(answer, request, fetch.policy);
-  const lesson = own === "whole" ? lessonOfAnswer(fetch, answer) : undefined;
+  const shareability = own === "whole" ? shareabilityOfAnswer(fetch, answer) : undefined;
   // Listing a field would not help a response that is private anyway.
-  const isPrivate = lesson !== undefined && lesson.kind !== "shareable";
+  const isPrivate = shareability !== undefined && shareability.kind !== "shareable";
   const reported = { ...sent, withheld: isPrivate ? undefined : withheldToReport(sent, answer, withheld) };
   const comparable = own === undefined ? onceComparable(ports, reported, received) : undefined;
   if (comparable !== undefined) ports.comparing?.(received);
@@ -124,9 +124,9 @@ function relayOwn(ports: FetchPorts, fetch: Fetch, fetched: Fetched): Promise<Fe
 
 /** Why the response to a whole request is not stored. `scout`: only because the request was whole. */
 function whyOwn(fetch: Fetch, answer: UpstreamAnswer): string {
-  const lesson = lessonOfAnswer(fetch, answer);
-  if (lesson.kind === "private") return lesson.reason;
-  return lesson.kind === "nothing" ? "status" : fetch.request.method === "GET" ? "scout" : "method";
+  const shareability = shareabilityOfAnswer(fetch, answer);
+  if (shareability.kind === "private") return shareability.reason;
+  return shareability.kind === "nothing" ? "status" : fetch.request.method === "GET" ? "scout" : "method";
 }
 
 /**
@@ -172,5 +172,5 @@ async function mergeConfirmation(
   const { entry, store, ...listed } = listing(ports, fetch, { answer, seen }, response, { ...confirm, isShelved });
   store(confirm.body);
   ports.finished(fetch.flight);
-  return { kind: "kept", ...listed, entry: { ...entry, body: confirm.body }, spool: undefined, answer };
+  return { kind: "kept", ...listed, entry: { ...entry, body: confirm.body }, buffer: undefined, answer };
 }

@@ -5,11 +5,11 @@
 
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { Urgency } from "../../../origin/ports.ts";
+import { BodyBuffer, bodyFrom } from "../../body/body-buffer.ts";
 import { InFlight, waitFor } from "../../body/in-flight.ts";
 import { pump } from "../../body/pump.ts";
 import { received } from "../../body/received.ts";
 import { discard } from "../../body/source.ts";
-import { bodyFrom, Spool } from "../../body/spool.ts";
 import { changeTo } from "../../changes/invalidation.ts";
 import { Fields } from "../../http/fields.ts";
 import { isOriginError } from "../../http/store.ts";
@@ -34,7 +34,7 @@ export interface OwnerPorts extends SegmentPorts {
 interface ComingSegment {
   readonly kind: "coming";
   readonly entry: Entry;
-  readonly spool: Spool;
+  readonly buffer: BodyBuffer;
   readonly answer: UpstreamAnswer;
 }
 
@@ -42,7 +42,7 @@ interface SegmentFlight {
   readonly head: Promise<ComingSegment | NoSegment>;
   readonly wanted: WantedSegment;
   readonly vector: Vector;
-  readonly spool: Spool;
+  readonly buffer: BodyBuffer;
 }
 
 export class SegmentOwner {
@@ -55,8 +55,8 @@ export class SegmentOwner {
     this.#store = store;
     this.#inFlight = new InFlight(
       SHARD_LIMITS.flights,
-      ({ spool, wanted, vector }) =>
-        spool.joinable && ports.knowledge.purges.verdict(wanted.target, vector) === "alive",
+      ({ buffer, wanted, vector }) =>
+        buffer.joinable && ports.knowledge.purges.verdict(wanted.target, vector) === "alive",
     );
   }
 
@@ -80,11 +80,11 @@ export class SegmentOwner {
       const isOthers = known !== undefined && wanted.route.forward === "all" && isOriginsRefusal(result);
       if (isOthers && attempt === 0) continue;
       if (result.kind !== "coming") return result;
-      const { entry, spool, answer } = result;
-      // The spool has dropped its first bytes, as happens when memory is short. Try again.
-      if (!spool.joinable) continue;
+      const { entry, buffer, answer } = result;
+      // The buffer has dropped its first bytes, as happens when memory is short. Try again.
+      if (!buffer.joinable) continue;
       const outcome = forwarded(known === undefined ? "partial" : "collapsed", answer);
-      return { kind: "segment", entry, body: bodyFrom(spool, answer), outcome, answer };
+      return { kind: "segment", entry, body: bodyFrom(buffer, answer), outcome, answer };
     }
     return { kind: "failed", failure: FAILURES.overloaded };
   }
@@ -93,9 +93,9 @@ export class SegmentOwner {
   #begin(wanted: WantedSegment): SegmentFlight | undefined {
     if (this.#inFlight.isFull) return undefined;
     const vector = this.#ports.knowledge.joined(wanted.request.context.vector);
-    const spool = new Spool("whole", this.#ports.hold);
-    const head = this.#fetch(wanted, vector, spool, () => this.#inFlight.end(flight));
-    const flight: SegmentFlight = { head, wanted, vector, spool };
+    const buffer = new BodyBuffer("whole", this.#ports.hold);
+    const head = this.#fetch(wanted, vector, buffer, () => this.#inFlight.end(flight));
+    const flight: SegmentFlight = { head, wanted, vector, buffer };
     this.#inFlight.list(flight, wanted.id);
     return flight;
   }
@@ -103,7 +103,7 @@ export class SegmentOwner {
   async #fetch(
     wanted: WantedSegment,
     vector: Vector,
-    spool: Spool,
+    buffer: BodyBuffer,
     finished: () => void,
   ): Promise<ComingSegment | NoSegment> {
     const { segment, route, url } = wanted;
@@ -119,13 +119,13 @@ export class SegmentOwner {
     const stamp = { seen: answer.facts?.seen ?? vector, bornAt: bornAtOfAnswer(answer) };
     const { first, last } = rangeOf(segment, segment.index);
     const length = last - first + 1;
-    void pump(this.#ports.after, received(answer.body, route.origin, this.#ports), spool, length).then(() => {
-      if (spool.whole) this.#store.put(wanted, stamp, spool.bytes());
+    void pump(this.#ports.after, received(answer.body, route.origin, this.#ports), buffer, length).then(() => {
+      if (buffer.whole) this.#store.put(wanted, stamp, buffer.bytes());
       finished();
-      spool.release();
+      buffer.release();
     });
     const entry = segmentEntry(wanted, stamp, this.#ports.now());
-    return { kind: "coming", entry, spool, answer: { ...answer, body: { ...answer.body, length } } };
+    return { kind: "coming", entry, buffer, answer: { ...answer, body: { ...answer.body, length } } };
   }
 
   /** The answer that should contain the segment. */

@@ -7,11 +7,11 @@ import { hash32 } from "../../../config/runtime/hash.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import type { After } from "../../../config/runtime/timers.ts";
 import { addMillis, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import { BodyBuffer } from "../../body/body-buffer.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import { roomIn } from "../../body/pump.ts";
 import { received } from "../../body/received.ts";
 import { type ByteSource, discard } from "../../body/source.ts";
-import { Spool } from "../../body/spool.ts";
 import { Fields } from "../../http/fields.ts";
 import type { ByteRange } from "../../http/range.ts";
 import { isOriginError } from "../../http/store.ts";
@@ -223,7 +223,7 @@ export class StreamingBody {
   readonly #covered: ByteRange;
   readonly #ports: StreamingPorts;
   /** Segments that have been requested, and the one being received. */
-  readonly #spools = new Map<number, Spool>();
+  readonly #buffers = new Map<number, BodyBuffer>();
   readonly #requested = new Set<number>();
   /** The last segment of this body. */
   readonly last: number;
@@ -246,12 +246,12 @@ export class StreamingBody {
   /** How many segments come before this one; undefined if the body cannot provide it from its first byte. */
   distanceTo(index: number): number | undefined {
     if (this.#hasEnded || index < this.#position || index > this.last) return undefined;
-    return this.#spools.get(index)?.joinable === false ? undefined : index - this.#position;
+    return this.#buffers.get(index)?.joinable === false ? undefined : index - this.#position;
   }
 
   /** A segment that has a `distanceTo`. The body advances to it at full speed. */
   segment(index: number): ByteSource {
-    const source = this.#spoolOf(index).read();
+    const source = this.#bufferOf(index).read();
     this.#requested.add(index);
     this.#wake?.();
     return source;
@@ -266,18 +266,18 @@ export class StreamingBody {
       cause = broken;
     }
     this.#hasEnded = true;
-    for (const spool of this.#spools.values()) {
-      spool.break(cause);
-      spool.release();
+    for (const buffer of this.#buffers.values()) {
+      buffer.break(cause);
+      buffer.release();
     }
     // A connection can be reused once its body was read to the end; otherwise it is closed.
     if (!(await this.#isAtEnd())) this.#source.cancel();
   }
 
-  #spoolOf(index: number): Spool {
-    const spool = this.#spools.get(index) ?? new Spool("whole", this.#ports.hold);
-    this.#spools.set(index, spool);
-    return spool;
+  #bufferOf(index: number): BodyBuffer {
+    const buffer = this.#buffers.get(index) ?? new BodyBuffer("whole", this.#ports.hold);
+    this.#buffers.set(index, buffer);
+    return buffer;
   }
 
   /** Whether the source has been read to its end. */
@@ -298,25 +298,25 @@ export class StreamingBody {
     await taken.skip(this.#position * this.#set.size - this.#covered.first);
     for (; this.#position <= this.last && (await this.#isWanted()); this.#position += 1) {
       const index = this.#position;
-      const spool = this.#spoolOf(index);
+      const buffer = this.#bufferOf(index);
       const { first, last } = rangeOf(this.#set, index);
       for (let left = last - first + 1; left > 0; ) {
         const chunk = await taken.upTo(left);
         left -= chunk.byteLength;
         // Its owner stores it.
-        if (this.#requested.has(index)) spool.release();
-        spool.write(chunk);
-        await roomIn(this.#ports.after, spool, () => this.#isAwaitedAfter(index));
+        if (this.#requested.has(index)) buffer.release();
+        buffer.write(chunk);
+        await roomIn(this.#ports.after, buffer, () => this.#isAwaitedAfter(index));
       }
-      spool.end();
-      if (!this.#requested.delete(index) && spool.whole) this.#ports.store(index, spool.bytes());
-      this.#spools.delete(index);
-      spool.release();
+      buffer.end();
+      if (!this.#requested.delete(index) && buffer.whole) this.#ports.store(index, buffer.bytes());
+      this.#buffers.delete(index);
+      buffer.release();
     }
   }
 
   #isAwaitedAfter(index: number): boolean {
-    return [...this.#spools].some(([at, spool]) => at > index && spool.isAwaited);
+    return [...this.#buffers].some(([at, buffer]) => at > index && buffer.isAwaited);
   }
 
   /** Waits until a segment is requested; false if none is. */

@@ -4,8 +4,8 @@ import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { sharesOf } from "../../../config/runtime/memory-budget.ts";
 import { bytes, KiB, MiB } from "../../../config/runtime/units.ts";
+import { BodyBuffer } from "../../../edge/body/body-buffer.ts";
 import { FlightMemory, flightMemory, LEAST_READ_BYTES, ObjectMemory } from "../../../edge/body/flight-memory.ts";
-import { Spool } from "../../../edge/body/spool.ts";
 import { EntryStore } from "../../../edge/store/entries.ts";
 import { CONFIG, ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 
@@ -96,28 +96,28 @@ describe("while flights hold all memory", () => {
 
 describe("bodies that arrive at the same time", () => {
   test("pause sooner the less memory is free", async () => {
-    const spool = new Spool("unread", hold);
-    const reader = spool.read();
-    spool.write(new Uint8Array(64 * KiB));
-    expect(spool.room()).toBeUndefined();
-    await whileHeld(SHARES.flights + SHARES.entries - MiB, async () => expect(spool.room()).toBeDefined());
+    const buffer = new BodyBuffer("unread", hold);
+    const reader = buffer.read();
+    buffer.write(new Uint8Array(64 * KiB));
+    expect(buffer.room()).toBeUndefined();
+    await whileHeld(SHARES.flights + SHARES.entries - MiB, async () => expect(buffer.room()).toBeDefined());
     reader.cancel();
   });
 
   test.each([10, 100, 400])("never need more than all memory, if clients read nothing: %i", (count) => {
     const before = flightMemory.held;
     const bodies = Array.from({ length: count }, () => {
-      const spool = new Spool("whole", hold);
-      return { spool, reader: spool.read() };
+      const buffer = new BodyBuffer("whole", hold);
+      return { buffer, reader: buffer.read() };
     });
     for (let round = 0; round < 128; round += 1) {
-      for (const { spool } of bodies)
-        if (spool.room() === undefined) spool.write(new Uint8Array(flightMemory.readBytes));
+      for (const { buffer } of bodies)
+        if (buffer.room() === undefined) buffer.write(new Uint8Array(flightMemory.readBytes));
     }
     const most = flightMemory.held - before;
-    for (const { spool, reader } of bodies) {
+    for (const { buffer, reader } of bodies) {
       reader.cancel();
-      spool.release();
+      buffer.release();
     }
     // When nothing is free, each may still read one of the smallest chunks.
     expect(most).toBeLessThanOrEqual(SHARES.flights + SHARES.entries + count * LEAST_READ_BYTES);
@@ -155,15 +155,15 @@ describe("while memory is short", () => {
 });
 
 test("a body up to the size of an entry is kept within the flights' share, whatever the size of its chunks", () => {
-  const spool = new Spool("whole", hold);
+  const buffer = new BodyBuffer("whole", hold);
   // Each small chunk begins a block of its own, so the memory is twice the content.
   for (let sent = 0; sent < 5 * MiB; sent += 64 * KiB) {
-    spool.write(new Uint8Array(100));
-    spool.write(new Uint8Array(64 * KiB));
+    buffer.write(new Uint8Array(100));
+    buffer.write(new Uint8Array(64 * KiB));
   }
-  spool.end();
-  expect(spool.whole).toBe(true);
-  spool.release();
+  buffer.end();
+  expect(buffer.whole).toBe(true);
+  buffer.release();
 });
 
 test("a waiting upload counts with its beginning, which is held until the origin takes it", async () => {

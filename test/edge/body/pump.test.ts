@@ -1,12 +1,12 @@
-// Transferring a body into its spool, with a clock that the test controls.
+// Transferring a body into its buffer, with a clock that the test controls.
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import type { After } from "../../../config/runtime/timers.ts";
+import { BodyBuffer } from "../../../edge/body/body-buffer.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { pump } from "../../../edge/body/pump.ts";
 import type { ByteSource } from "../../../edge/body/source.ts";
-import { Spool } from "../../../edge/body/spool.ts";
 
 const { hold } = flightMemory;
 
@@ -54,14 +54,14 @@ class Written implements ByteSource {
 }
 
 function begin() {
-  const [timers, source, spool] = [new Timers(), new Written(), new Spool("whole", hold)];
-  const over = pump(timers.after, source, spool, undefined);
-  return { timers, source, spool, over };
+  const [timers, source, buffer] = [new Timers(), new Written(), new BodyBuffer("whole", hold)];
+  const over = pump(timers.after, source, buffer, undefined);
+  return { timers, source, buffer, over };
 }
 
 describe("a body that only the store needs", () => {
   test("is aborted if it arrives below the minimum rate", async () => {
-    const { timers, source, spool, over } = begin();
+    const { timers, source, buffer, over } = begin();
     await source.give(LIMITS.leastRateBytes);
     timers.fire();
     expect(source.isCancelled).toBe(false);
@@ -69,14 +69,14 @@ describe("a body that only the store needs", () => {
     timers.fire();
     expect(source.isCancelled).toBe(true);
     await over;
-    expect(spool.whole).toBe(false);
+    expect(buffer.whole).toBe(false);
     expect(timers.count).toBe(0);
-    spool.release();
+    buffer.release();
   });
 
   test("may be slow as long as a request reads it", async () => {
-    const { timers, source, spool, over } = begin();
-    const reader = spool.read();
+    const { timers, source, buffer, over } = begin();
+    const reader = buffer.read();
     for (let window = 0; window < 5; window += 1) {
       await source.give(1);
       timers.fire();
@@ -84,20 +84,20 @@ describe("a body that only the store needs", () => {
     expect(source.isCancelled).toBe(false);
     await source.give("end");
     await over;
-    expect(spool.whole).toBe(true);
+    expect(buffer.whole).toBe(true);
     expect(timers.count).toBe(0);
     reader.cancel();
-    spool.release();
+    buffer.release();
   });
 });
 
 test("a body that ends before its length fails instead of counting as complete", async () => {
-  const [timers, source, spool] = [new Timers(), new Written(), new Spool("whole", hold)];
-  const over = pump(timers.after, source, spool, 10);
+  const [timers, source, buffer] = [new Timers(), new Written(), new BodyBuffer("whole", hold)];
+  const over = pump(timers.after, source, buffer, 10);
   await source.give(4);
   await source.give("end");
   await over;
-  expect(spool.whole).toBe(false);
-  expect(spool.joinable).toBe(false);
-  spool.release();
+  expect(buffer.whole).toBe(false);
+  expect(buffer.joinable).toBe(false);
+  buffer.release();
 });

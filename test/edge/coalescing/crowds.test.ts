@@ -14,7 +14,7 @@ import {
   STREAM_KEEPS_SLOT_MILLIS,
   UNREFUSED_FOLLOWERS,
 } from "../../../edge/coalescing/lead.ts";
-import { CALLED_TOGETHER, SLOT_LAPSES_MILLIS } from "../../../edge/coalescing/line.ts";
+import { CALLED_TOGETHER, SLOT_LAPSES_MILLIS } from "../../../edge/coalescing/waiting-list.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
 import { ABANDONED_AFTER_MILLIS } from "../../../edge/shard/fetch/flights.ts";
 import { navigationFields, withCookie } from "../../fixtures/browser-fields.ts";

@@ -3,9 +3,9 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { MiB } from "../../../config/runtime/units.ts";
-import { BODY_LOAN_MILLIS, BODY_LOANS_BYTES } from "../../../edge/body/body-loans.ts";
 import { sourceOf } from "../../../edge/body/body-parts.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
+import { BODY_MEMORY_BYTES, RESERVATION_MILLIS } from "../../../edge/body/memory-pool.ts";
 import { discard } from "../../../edge/body/source.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { setWaits } from "../../../edge/local/patience.ts";
@@ -149,7 +149,7 @@ describe("a large object that a shard has answered", () => {
     const { world, origin, near, begin, download } = site();
     await near();
     const answer = await begin();
-    await world.pass(BODY_LOAN_MILLIS);
+    await world.pass(RESERVATION_MILLIS);
     await download();
     const { bytes, broke } = await untilDone(world, origin, taken(answer));
     expect([broke, Buffer.compare(bytes, bytesOf(1, 0, TOTAL - 1))]).toEqual([false, 0]);
@@ -187,7 +187,7 @@ describe("clients that read nothing", () => {
     const stalled: TierResponse[] = [];
     for (const url of urls) stalled.push(await begin(undefined, url));
     const sources = stalled.map(({ body }) => sourceOf(body));
-    expect(flightMemory.held).toBe(BODY_LOANS_BYTES);
+    expect(flightMemory.held).toBe(BODY_MEMORY_BYTES);
     expect(await download(0, total - 1, urls.at(-1))).toMatch(/^meridian-shard;hit/);
     for (const source of sources) source.cancel();
     await world.settle();

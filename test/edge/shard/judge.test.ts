@@ -75,7 +75,7 @@ function begin() {
     vary: [],
     variant: "",
     settling: false,
-    spool: undefined,
+    buffer: undefined,
     answer: { kind: "answer", status: 200, requestAt: world.now, responseAt: world.now } as UpstreamAnswer,
     ...over,
   });

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
-import { HELD_MILLIS } from "../../../edge/shard/fetch/observations.ts";
+import { LONG_POLL_MILLIS } from "../../../edge/shard/fetch/observations.ts";
 import { AGREEING_VALUES, CLEARED_MILLIS } from "../../../edge/sharing/comparisons.ts";
 import { RETRY_MILLIS, RETRY_VISITORS } from "../../../edge/sharing/known.ts";
 import { SAMPLED_MILLIS } from "../../../edge/sharing/traits.ts";
@@ -379,7 +379,7 @@ describe("an origin in maintenance", () => {
 });
 
 test("the next round of a shared long poll needs no scout, but another kind of URL does", async () => {
-  const world = new TwoTiers({}, () => ({ fields: PUBLIC, tookMillis: HELD_MILLIS }));
+  const world = new TwoTiers({}, () => ({ fields: PUBLIC, tookMillis: LONG_POLL_MILLIS }));
   await crowd(world, fetchFields, "/changes?cursor=1");
   expect(await costOf(world, () => crowd(world, fetchFields, "/changes?cursor=2"))).toBe(1);
   expect(await costOf(world, () => crowd(world, fetchFields, "/changes?ticket=2"))).toBe(2);

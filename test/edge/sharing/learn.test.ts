@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { policyOf } from "../../../edge/http/terms.ts";
-import { AGREEING_AFTER_DIFFERENCE, AGREEING_VALUES, triedOf } from "../../../edge/sharing/comparisons.ts";
+import { AGREEING_AFTER_DIFFERENCE, AGREEING_VALUES, hashedTrait } from "../../../edge/sharing/comparisons.ts";
 import { decide } from "../../../edge/sharing/decide.ts";
 import { NOTHING_KNOWN, SPARE_FILLS } from "../../../edge/sharing/known.ts";
 import { learn } from "../../../edge/sharing/learn.ts";
@@ -29,11 +29,11 @@ const page = (digest?: string, status = 200) => ({ status, type: "text/html", di
 
 const own = (visitor, outline) => [
   { kind: "cacheable", visitor, outline: { ...outline, digest: undefined } },
-  { kind: "content", sample: { traits: visitor.traits.map(triedOf), outline, sentAt: NOW } },
+  { kind: "content", sample: { traits: visitor.traits.map(hashedTrait), outline, sentAt: NOW } },
 ];
 const privateFor = (visitor) => {
   const response = { reason: "private", weight: "success" };
-  return [{ kind: "private", visitor, response, blamed: visitor.traits.map(triedOf), sentAt: NOW }];
+  return [{ kind: "private", visitor, response, blamed: visitor.traits.map(hashedTrait), sentAt: NOW }];
 };
 
 /** What one response shows. Each visitor with a cookie has a value of their own. */
@@ -44,7 +44,7 @@ const EVENTS = {
   different: (id) => own(visitorWith(`id=${id}`), page(`own ${id}`)),
   unknown: (id) => own(visitorWith(`id=${id}`), page()),
   private: (id) => privateFor(visitorWith(`id=${id}`)),
-  shared: () => [{ kind: "shared", outline: page("page"), isWanted: true, isHeld: false }],
+  shared: () => [{ kind: "shared", outline: page("page"), isWanted: true, isLongPoll: false }],
   "fill differs": () => [{ kind: "fill-differs", outline: page("missing", 404) }],
   "fill fails": () => [{ kind: "fill-fails" }],
   purged: () => [{ kind: "purged" }],

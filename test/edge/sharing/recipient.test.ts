@@ -93,7 +93,7 @@ describe("the fields that Meridian sets for each client", () => {
       const reload = { "cache-control": "no-cache" };
       expect((await world.get("/a", reload, "GET", { country: "DE" })).text).toBe("DE");
       const { key } = cacheKey({ url: URL, fields: new Fields() }, routeOf(route));
-      const stored = [world.shard, world.shield].flatMap(({ store }) => store.allAtHand(key));
+      const stored = [world.shard, world.shield].flatMap(({ store }) => store.allInMemory(key));
       expect(stored.filter(({ response }) => response.fields.has("vary"))).toEqual([]);
     });
   });
@@ -122,7 +122,7 @@ describe("the fields that Meridian sets for each client", () => {
     const world = new TwoTiers({}, () => ({ fields: PUBLIC }));
     await world.get("/a");
     const route = routeOf({});
-    const [entry = expect.unreachable()] = world.shard.store.allAtHand(
+    const [entry = expect.unreachable()] = world.shard.store.allInMemory(
       cacheKey({ url: URL, fields: new Fields() }, route).key,
     );
     entry.response.fields.set("vary", "Meridian-Country");

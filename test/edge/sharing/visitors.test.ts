@@ -5,9 +5,9 @@ import { describe, expect, test } from "vitest";
 import { FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { AGREEING_VALUES } from "../../../edge/sharing/comparisons.ts";
+import { PRIVATE_IDLE_MILLIS } from "../../../edge/sharing/hit-for-pass.ts";
 import { PRIVATE_URLS_OF_PATH } from "../../../edge/sharing/paths.ts";
 import { PREDICTOR_BYTES } from "../../../edge/sharing/predictor.ts";
-import { PRIVATE_IDLE_MILLIS } from "../../../edge/sharing/private-marks.ts";
 import { fetchFields, navigationFields, subresourceFields, withCookie } from "../../fixtures/browser-fields.ts";
 import { ShardWorld, statusOf } from "../../fixtures/shard-world.ts";
 import { type Got, type Said, type Seen, TwoTiers } from "../../fixtures/two-tiers.ts";
@@ -352,7 +352,7 @@ test("whatever visitors send and the origin answers, each response is made from 
   });
   const property = fc.asyncProperty(fc.boolean(), fc.array(round, { maxLength: 4 }), async (hasGuests, rounds) => {
     let said: Said = {};
-    const marksOf = (seen: Seen) => JSON.stringify([seen.path, ...seen.fields]).match(/mark\d+/g) ?? [];
+    const marksOf = (seen: Seen) => JSON.stringify([seen.path, ...seen.fields]).match(/marker\d+/g) ?? [];
     const world: TwoTiers = new TwoTiers(CAMPAIGNS, (seen) => {
       const number = `${world.seen.length - 1}`;
       const isNew = hasGuests && !cookieOf(seen).includes("guest=");
@@ -362,17 +362,17 @@ test("whatever visitors send and the origin answers, each response is made from 
     for (const { status, cacheControl, vary, requests, afterwards } of rounds) {
       said = { status, fields: { "cache-control": cacheControl, vary, "content-type": "text/html" } };
       const visits = requests.map(async ({ kind, cookie, field: name }) => {
-        const mark = `mark${++visitors}`;
-        const got = await world.get(`/a?utm_id=${mark}`, {
-          ...withCookie(kind === "fetch" ? fetchFields(1) : visitor(1), `${cookie}=${mark}`),
-          [name]: mark,
+        const marker = `marker${++visitors}`;
+        const got = await world.get(`/a?utm_id=${marker}`, {
+          ...withCookie(kind === "fetch" ? fetchFields(1) : visitor(1), `${cookie}=${marker}`),
+          [name]: marker,
         });
         const source = world.seen[Number(got.text)] as Seen;
         const { isOwn } = got;
-        expect(marksOf(source)).toEqual(isOwn ? [mark, mark, mark] : []);
+        expect(marksOf(source)).toEqual(isOwn ? [marker, marker, marker] : []);
         // If the comparison of its cookie gets an error, a visitor gets the stored page.
         const isSent = isOwn || got.cache.includes("detail=origin-500");
-        const sent = world.seen.filter((seen) => marksOf(seen).some((other) => other === mark));
+        const sent = world.seen.filter((seen) => marksOf(seen).some((other) => other === marker));
         expect(isSent && !isOwn ? [0, 1] : [Number(isOwn)]).toContain(sent.length);
         expect(got.answer.fields.has("set-cookie")).toBe(hasGuests && cookie !== "guest");
         if (cookie === "sessionid" || got.answer.fields.has("set-cookie")) expect(isOwn).toBe(true);

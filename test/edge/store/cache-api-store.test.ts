@@ -4,7 +4,7 @@
 import { describe, expect, it } from "vitest";
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
 import { epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
-import { BodyLoans } from "../../../edge/body/body-loans.ts";
+import { MemoryPool } from "../../../edge/body/memory-pool.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { STORE_SEGMENTS } from "../../../edge/segments/near-segments.ts";
 import {
@@ -49,7 +49,7 @@ function dataCentre() {
     delete: cache.delete,
   };
   const memory = () =>
-    new BodyLoans(STORE_TRANSIT_BYTES, HOUR, (bytes) => {
+    new MemoryPool(STORE_TRANSIT_BYTES, HOUR, (bytes) => {
       state.held += bytes;
     });
   const isolate = {

@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
+import { BodyBuffer, bodyFrom } from "../../../edge/body/body-buffer.ts";
 import type { Body } from "../../../edge/body/source.ts";
-import { bodyFrom, Spool } from "../../../edge/body/spool.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import {
@@ -40,11 +40,11 @@ test("a stored body without Content-Length reaches the edge with its length, whi
 describe("a response that the runtime neither reads nor cancels", () => {
   function arrivingBody() {
     const memory = { held: 0 };
-    const spool = new Spool("unread", (bytes) => {
+    const buffer = new BodyBuffer("unread", (bytes) => {
       memory.held += bytes;
     });
-    const body = bodyFrom(spool, { body: { kind: "none" } });
-    spool.write(new Uint8Array(100_000));
+    const body = bodyFrom(buffer, { body: { kind: "none" } });
+    buffer.write(new Uint8Array(100_000));
     return { body, memory };
   }
 

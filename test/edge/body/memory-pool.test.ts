@@ -2,13 +2,19 @@
 
 import { describe, expect, it } from "vitest";
 import { epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
-import { BODY_LOAN_MILLIS, BODY_LOANS_BYTES, BodyLoans, collecting, sending } from "../../../edge/body/body-loans.ts";
+import {
+  BODY_MEMORY_BYTES,
+  collecting,
+  MemoryPool,
+  RESERVATION_MILLIS,
+  sending,
+} from "../../../edge/body/memory-pool.ts";
 import type { ByteSource } from "../../../edge/body/source.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 
 function isolate() {
   const state = { time: 0, held: 0, running: 0 };
-  const loans = new BodyLoans(BODY_LOANS_BYTES, millis(BODY_LOAN_MILLIS), (bytes) => {
+  const reservations = new MemoryPool(BODY_MEMORY_BYTES, millis(RESERVATION_MILLIS), (bytes) => {
     state.held += bytes;
   });
   const now = () => epochMillis(state.time);
@@ -17,12 +23,15 @@ function isolate() {
     void work.then(() => state.running--);
   };
   const send = (bytes: Uint8Array) =>
-    loans.hasRoom(bytes, now())
-      ? sending(loans.lend(bytes, { rest: bytes }, { now, waitUntil }), bytes.length)
+    reservations.hasRoom(bytes, now())
+      ? sending(reservations.reserveFor(bytes, { rest: bytes }, { now, waitUntil }), bytes.length)
       : undefined;
   const collect = (length: number, source: ByteSource) => {
     const [bytes, kept] = [new Uint8Array(length), [] as number[][]];
-    return { kept, ...collecting(source, loans.lend(bytes, bytes, { now, waitUntil }), (all) => kept.push([...all])) };
+    return {
+      kept,
+      ...collecting(source, reservations.reserveFor(bytes, bytes, { now, waitUntil }), (all) => kept.push([...all])),
+    };
   };
   return { state, send, collect };
 }
@@ -54,7 +63,7 @@ describe("a body that is sent from memory", () => {
     const first = send(popular);
     const others = Array.from({ length: 100 }, () => send(new Uint8Array(MiB))).filter((one) => one !== undefined);
     const later = Array.from({ length: 1_000 }, () => send(popular) as ByteSource);
-    expect([others.length + 1, state.held]).toEqual([BODY_LOANS_BYTES / MiB, BODY_LOANS_BYTES]);
+    expect([others.length + 1, state.held]).toEqual([BODY_MEMORY_BYTES / MiB, BODY_MEMORY_BYTES]);
     for (const source of [first, ...others, ...later]) source?.cancel();
     expect(state.held).toBe(0);
   });
@@ -63,7 +72,7 @@ describe("a body that is sent from memory", () => {
     const { send, state } = isolate();
     const [slow, stalled] = [send(new Uint8Array(MiB)), send(new Uint8Array(MiB))];
     for (let round = 0; round < 4; round++) {
-      state.time += BODY_LOAN_MILLIS - 1;
+      state.time += RESERVATION_MILLIS - 1;
       send(new Uint8Array(1))?.cancel();
       await slow?.read();
     }
@@ -98,7 +107,7 @@ describe("a body that is collected", () => {
     const { collect, send, state } = isolate();
     const { read, kept } = collect(2, piecesOf([1], [2]));
     await read();
-    state.time += BODY_LOAN_MILLIS;
+    state.time += RESERVATION_MILLIS;
     send(new Uint8Array(1))?.cancel();
     expect([state.held, await read(), kept]).toEqual([0, Uint8Array.of(2), []]);
   });
@@ -109,7 +118,7 @@ describe("a reservation", () => {
 
   function begin() {
     let counted = 0;
-    const memory = new BodyLoans(100, millis(1_000), (size) => {
+    const memory = new MemoryPool(100, millis(1_000), (size) => {
       counted += size;
     });
     return { memory, counted: () => counted };

@@ -29,14 +29,14 @@ export type Call<News> =
   | { readonly kind: "news"; readonly news: News }
   | { readonly kind: "gone" };
 
-/** What a line must know of a follower. */
+/** What a waiting list must know of a follower. */
 export interface Waiting {
   readonly deadline: EpochMillis;
   /** The memory that it takes. */
   readonly bytes: number;
 }
 
-export class Line<Follower extends Waiting, News> {
+export class WaitingList<Follower extends Waiting, News> {
   /** How many leaders may ask at once. */
   width: number;
   readonly #now: () => EpochMillis;
@@ -45,7 +45,7 @@ export class Line<Follower extends Waiting, News> {
   readonly #slots = new Set<Slot>();
   readonly #followers = new Map<Follower, (call: Call<News>) => void>();
 
-  /** `onEmpty` is called when the last request has left the line. */
+  /** `onEmpty` is called when the last request has left the waiting list. */
   constructor(width: number, now: () => EpochMillis, hold: Hold, onEmpty: () => void) {
     this.width = width;
     this.#now = now;
@@ -98,7 +98,7 @@ export class Line<Follower extends Waiting, News> {
     const giveUp = (): void => this.#call(follower, { kind: "gone" });
     let stopTimer = (): void => undefined;
     const check = (): void => {
-      // The longer the line, the rarer each follower's checks: one of them is enough to replace a leader.
+      // The longer the waiting list, the rarer each follower's checks: one of them is enough to replace a leader.
       const pause = Math.min(EDGE_LIMITS.slotRenewedMillis + 5 * this.followers, EDGE_LIMITS.lineCheckedMillis);
       stopTimer = after(millis(Math.max(0, Math.min(pause, follower.deadline - this.#now()))), () => {
         if (!this.#followers.has(follower)) return;

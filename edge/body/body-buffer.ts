@@ -1,5 +1,5 @@
 // A body that several readers read while it arrives: written by one flight, read by every request that shares it. The
-// whole body is kept while it may become an entry. Otherwise the spool is paced and holds only the bytes that some
+// whole body is kept while it may become an entry. Otherwise the buffer is paced and holds only the bytes that some
 // reader still needs, so that a body of any size passes in bounded memory. A truncated body always ends with an error.
 // Large chunks are held as they arrive. Small ones are copied into blocks that grow with the body: each chunk costs
 // hundreds of bytes in addition to its content, so an origin that sends byte by byte could otherwise fill the isolate
@@ -42,7 +42,7 @@ type End =
   | { readonly kind: "complete" }
   | { readonly kind: "broken"; readonly cause: unknown };
 
-export class Spool {
+export class BodyBuffer {
   #blocks: Block[] = [];
   /** Number of the first block still held. */
   #base = 0;
@@ -213,7 +213,7 @@ export class Spool {
     return body;
   }
 
-  /** No new readers will attach: from now on the spool holds only what current readers need. */
+  /** No new readers will attach: from now on the buffer holds only what current readers need. */
   release(): void {
     this.#keeps = false;
     this.#dropRead();
@@ -308,8 +308,8 @@ export class Spool {
 /**
  * A body that is still arriving. Its reader attaches at once, because a paced body drops bytes that no reader needs.
  */
-export function bodyFrom(spool: Spool, answer: { readonly body: Body }): Body {
-  const reader = spool.read();
+export function bodyFrom(buffer: BodyBuffer, answer: { readonly body: Body }): Body {
+  const reader = buffer.read();
   const length = answer.body.kind === "stream" ? answer.body.length : undefined;
   return { kind: "stream", length, open: () => reader };
 }

@@ -5,9 +5,14 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import {
+  BODY_READER_BYTES,
+  BodyBuffer,
+  PACED_FLIGHT_BYTES,
+  SMALL_CHUNK_BYTES,
+} from "../../../edge/body/body-buffer.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import type { ByteSource } from "../../../edge/body/source.ts";
-import { BODY_READER_BYTES, PACED_FLIGHT_BYTES, SMALL_CHUNK_BYTES, Spool } from "../../../edge/body/spool.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 
 const { hold } = flightMemory;
@@ -43,134 +48,134 @@ async function isWaiting(promise: Promise<unknown>): Promise<boolean> {
   return !isSettled;
 }
 
-describe("a spool that keeps the whole body", () => {
+describe("a buffer that keeps the whole body", () => {
   test("gives each reader the whole body, whenever it attaches before the end of the flight", async () => {
-    const spool = new Spool("whole", hold);
-    const early = spool.read();
-    spool.write(bytesOf("ab"));
+    const buffer = new BodyBuffer("whole", hold);
+    const early = buffer.read();
+    buffer.write(bytesOf("ab"));
     expect(textOf(await early.read())).toBe("ab");
-    const late = spool.read();
-    spool.write(bytesOf("cd"));
-    spool.end();
+    const late = buffer.read();
+    buffer.write(bytesOf("cd"));
+    buffer.end();
     expect(await allOf(early)).toBe("cd");
     expect(await allOf(late)).toBe("abcd");
-    expect(textOf(spool.bytes())).toBe("abcd");
-    spool.release();
+    expect(textOf(buffer.bytes())).toBe("abcd");
+    buffer.release();
   });
 
   test("returns the received bytes at once, and makes readers wait for the rest", async () => {
-    const spool = new Spool("whole", hold);
-    const reader = spool.read();
+    const buffer = new BodyBuffer("whole", hold);
+    const reader = buffer.read();
     const first = reader.read();
     expect(await isWaiting(first)).toBe(true);
-    spool.write(bytesOf("a"));
+    buffer.write(bytesOf("a"));
     expect(textOf(await first)).toBe("a");
-    spool.write(bytesOf("b"));
+    buffer.write(bytesOf("b"));
     expect(textOf(await reader.read())).toBe("b");
-    spool.break(new Error("over"));
-    spool.release();
+    buffer.break(new Error("over"));
+    buffer.release();
   });
 
   test("passes on the error of a body that failed", async () => {
-    const spool = new Spool("whole", hold);
-    const reader = spool.read();
-    spool.write(bytesOf("ab"));
-    spool.break(new Error("cut"));
+    const buffer = new BodyBuffer("whole", hold);
+    const reader = buffer.read();
+    buffer.write(bytesOf("ab"));
+    buffer.break(new Error("cut"));
     expect(textOf(await reader.read())).toBe("ab");
     await expect(reader.read()).rejects.toThrow("cut");
-    expect(spool.whole).toBe(false);
-    expect(spool.joinable).toBe(false);
-    expect(() => spool.read()).toThrow();
-    expect(() => spool.bytes()).toThrow("only a whole body");
-    spool.release();
+    expect(buffer.whole).toBe(false);
+    expect(buffer.joinable).toBe(false);
+    expect(() => buffer.read()).toThrow();
+    expect(() => buffer.bytes()).toThrow("only a whole body");
+    buffer.release();
   });
 
   test("is paced and accepts no new readers once it is larger than an entry", async () => {
-    const spool = new Spool("whole", hold);
-    const reader = spool.read();
+    const buffer = new BodyBuffer("whole", hold);
+    const reader = buffer.read();
     const chunk = new Uint8Array(EDGE_LIMITS.entryBytes / 4);
-    for (let count = 0; count < 5; count += 1) spool.write(chunk);
-    expect(spool.room()).toBeDefined();
+    for (let count = 0; count < 5; count += 1) buffer.write(chunk);
+    expect(buffer.room()).toBeDefined();
     for (let count = 0; count < 5; count += 1) await reader.read();
-    expect(spool.joinable).toBe(false);
-    expect(spool.whole).toBe(false);
-    spool.break(new Error("over"));
+    expect(buffer.joinable).toBe(false);
+    expect(buffer.whole).toBe(false);
+    buffer.break(new Error("over"));
   });
 
   test("passes its memory to the entry, where current readers continue", async () => {
-    const spool = new Spool("whole", hold);
-    const reader = spool.read();
-    for (const text of ["ab", "cd", "ef"]) spool.write(bytesOf(text));
-    spool.end();
+    const buffer = new BodyBuffer("whole", hold);
+    const reader = buffer.read();
+    for (const text of ["ab", "cd", "ef"]) buffer.write(bytesOf(text));
+    buffer.end();
     const held = flightMemory.held;
-    const body = spool.bytes();
+    const body = buffer.bytes();
     expect(flightMemory.held).toBeLessThan(held);
     const piece = await reader.read();
     expect(piece?.buffer).toBe(body.buffer);
     expect(textOf(piece)).toBe("abcdef");
-    spool.release();
+    buffer.release();
   });
 });
 
-describe("a paced spool", () => {
+describe("a paced buffer", () => {
   test("waits for its readers once it holds more than its limit, and continues when they have caught up", async () => {
-    const spool = new Spool("unread", hold);
-    const reader = spool.read();
+    const buffer = new BodyBuffer("unread", hold);
+    const reader = buffer.read();
     const chunk = new Uint8Array(PACED_FLIGHT_BYTES);
-    spool.write(chunk);
-    expect(spool.room()).toBeUndefined();
-    spool.write(chunk);
-    const room = spool.room() ?? expect.unreachable();
+    buffer.write(chunk);
+    expect(buffer.room()).toBeUndefined();
+    buffer.write(chunk);
+    const room = buffer.room() ?? expect.unreachable();
     await reader.read();
     // The first chunk is being sent, and so in memory, until the reader asks for the next one.
     expect(await isWaiting(room)).toBe(true);
     await reader.read();
     expect(await isWaiting(room)).toBe(false);
     reader.cancel();
-    expect(spool.abandoned).toBe(true);
+    expect(buffer.abandoned).toBe(true);
   });
 
   test("cuts off a reader that delays others, with an error", async () => {
-    const spool = new Spool("unread", hold);
-    const [slow, fast] = [spool.read(), spool.read()];
+    const buffer = new BodyBuffer("unread", hold);
+    const [slow, fast] = [buffer.read(), buffer.read()];
     const chunk = new Uint8Array(SMALL_CHUNK_BYTES);
-    for (let count = 0; count < 3; count += 1) spool.write(chunk);
+    for (let count = 0; count < 3; count += 1) buffer.write(chunk);
     for (let count = 0; count < 2; count += 1) await fast.read();
-    spool.cutStalled();
+    buffer.cutStalled();
     await expect(slow.read()).rejects.toThrow("cut off");
     expect(textOf(await fast.read())?.length).toBe(chunk.byteLength);
     fast.cancel();
   });
 
   test("cuts off a reader that delays others within one chunk, as happens while memory is short", async () => {
-    const spool = new Spool("unread", hold);
-    const [slow, fast] = [spool.read(), spool.read()];
-    spool.write(bytesOf("ab"));
+    const buffer = new BodyBuffer("unread", hold);
+    const [slow, fast] = [buffer.read(), buffer.read()];
+    buffer.write(bytesOf("ab"));
     for (const reader of [slow, fast]) await reader.read();
     const next = fast.read();
-    spool.cutStalled();
+    buffer.cutStalled();
     await expect(slow.read()).rejects.toThrow("cut off");
-    spool.write(bytesOf("cd"));
+    buffer.write(bytesOf("cd"));
     expect(textOf(await next)).toBe("cd");
     fast.cancel();
   });
 
   test("cuts off no reader if all are at the same place", async () => {
-    const spool = new Spool("unread", hold);
-    const readers = [spool.read(), spool.read()];
-    spool.write(bytesOf("ab"));
-    spool.cutStalled();
+    const buffer = new BodyBuffer("unread", hold);
+    const readers = [buffer.read(), buffer.read()];
+    buffer.write(bytesOf("ab"));
+    buffer.cutStalled();
     for (const reader of readers) expect(textOf(await reader.read())).toBe("ab");
     for (const reader of readers) reader.cancel();
   });
 
   test("holds no bytes while its only reader waits for more", async () => {
     const before = flightMemory.held;
-    const spool = new Spool("unread", hold);
-    const reader = spool.read();
+    const buffer = new BodyBuffer("unread", hold);
+    const reader = buffer.read();
     let next = reader.read();
     for (let count = 0; count < 100; count += 1) {
-      spool.write(bytesOf("a"));
+      buffer.write(bytesOf("a"));
       expect(textOf(await next)).toBe("a");
       next = reader.read();
       expect(flightMemory.held - before).toBe(BODY_READER_BYTES);
@@ -190,21 +195,21 @@ describe("chunks of any size", () => {
   test("make no difference to what readers and the store get", () => {
     return fc.assert(
       fc.asyncProperty(sizes, fc.array(fc.nat(60), { maxLength: 4 }), async (lengths, attachAfter) => {
-        const spool = new Spool("whole", hold);
+        const buffer = new BodyBuffer("whole", hold);
         const whole: number[] = [];
-        const readers: ByteSource[] = [spool.read()];
+        const readers: ByteSource[] = [buffer.read()];
         for (const [index, length] of lengths.entries()) {
           const chunk = Uint8Array.from({ length }, (_, at) => (index * 31 + at) % 251);
           whole.push(...chunk);
-          spool.write(chunk);
-          if (attachAfter.includes(index)) readers.push(spool.read());
-          if (index % 3 === 0) readers.push(await halfRead(spool));
+          buffer.write(chunk);
+          if (attachAfter.includes(index)) readers.push(buffer.read());
+          if (index % 3 === 0) readers.push(await halfRead(buffer));
         }
-        spool.end();
+        buffer.end();
         const expected = Uint8Array.from(whole);
-        expect(Buffer.compare(spool.bytes(), expected)).toBe(0);
+        expect(Buffer.compare(buffer.bytes(), expected)).toBe(0);
         for (const reader of readers) expect(Buffer.compare(await bytesFrom(reader), expected)).toBe(0);
-        spool.release();
+        buffer.release();
       }),
       { numRuns: 60 },
     );
@@ -212,44 +217,44 @@ describe("chunks of any size", () => {
 
   test.each([1, 7, 100, 3_000, 5_000, 65_536])("take at most twice their content: %i bytes each", (length) => {
     const before = flightMemory.held;
-    const spool = new Spool("whole", hold);
+    const buffer = new BodyBuffer("whole", hold);
     const total = 1_000_000;
-    for (let sent = 0; sent < total; sent += length) spool.write(new Uint8Array(length));
+    for (let sent = 0; sent < total; sent += length) buffer.write(new Uint8Array(length));
     expect(flightMemory.held - before).toBeGreaterThanOrEqual(total);
     expect(flightMemory.held - before).toBeLessThanOrEqual(2 * (total + length));
-    spool.break(new Error("over"));
-    spool.release();
+    buffer.break(new Error("over"));
+    buffer.release();
     expect(flightMemory.held).toBe(before);
   });
 
   test("of one byte use as much memory as is counted, not hundreds of bytes each", () => {
     const before = live();
-    const spool = new Spool("whole", hold);
+    const buffer = new BodyBuffer("whole", hold);
     const total = 100_000;
-    for (let sent = 0; sent < total; sent += 1) spool.write(new Uint8Array(1));
+    for (let sent = 0; sent < total; sent += 1) buffer.write(new Uint8Array(1));
     // With one chunk for each, it would take 23 MB.
     expect(live() - before).toBeLessThan(20 * total);
-    spool.end();
-    expect(spool.bytes().byteLength).toBe(total);
-    spool.release();
+    buffer.end();
+    expect(buffer.bytes().byteLength).toBe(total);
+    buffer.release();
   });
 
   test("that are parts of larger buffers do not keep these in memory", () => {
-    const spool = new Spool("whole", hold);
-    const [reader] = [spool.read()];
-    spool.write(new Uint8Array(65_536).subarray(0, 5_000));
-    spool.write(new Uint8Array(65_536).subarray(0, 5_000));
-    spool.end();
+    const buffer = new BodyBuffer("whole", hold);
+    const [reader] = [buffer.read()];
+    buffer.write(new Uint8Array(65_536).subarray(0, 5_000));
+    buffer.write(new Uint8Array(65_536).subarray(0, 5_000));
+    buffer.end();
     return reader.read().then((piece) => {
       expect(piece?.buffer.byteLength).toBeLessThanOrEqual(10_000);
-      spool.release();
+      buffer.release();
     });
   });
 });
 
 /** A reader that gets its first chunk again, so that there are readers at many positions. */
-async function halfRead(spool: Spool): Promise<ByteSource> {
-  const reader = spool.read();
+async function halfRead(buffer: BodyBuffer): Promise<ByteSource> {
+  const reader = buffer.read();
   let first = await reader.read();
   return {
     read: async () => {
