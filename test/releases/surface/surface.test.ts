@@ -1,8 +1,8 @@
 // Whatever was written against a recorded release keeps working: its public surface is still there, and what it
-// answered, saved and signed is understood.
+// answered, saved and signed is understood. And a version names one surface, so that `--version` tells releases apart.
 
 import { createHmac } from "node:crypto";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -24,10 +24,32 @@ import { FakeApi, problemReply } from "../../control-plane/cli/fake-api.ts";
 import { runCommand } from "../../control-plane/cli/run-command.ts";
 import { type OpenApi, surfaceOf } from "./checkout.node.ts";
 import type { ReleaseRecord } from "./record.node.ts";
-import { type JsonSchema, losses, schemaSurface } from "./surface.ts";
+import { differences, type JsonSchema, losses, schemaSurface } from "./surface.ts";
 
 const here = import.meta.dirname;
 const present = await surfaceOf(resolve(here, "../../.."), openApiDocument(Object.values(ROUTES)) as OpenApi);
+
+test("the public surface is the one that is recorded for the version in package.json", () => {
+  const { version } = JSON.parse(readFileSync(resolve(here, "../../../package.json"), "utf8")) as { version: string };
+  const file = join(here, `${version}.json`);
+  const record = `npm run surface -- ${version} && npm run format`;
+  expect(existsSync(file), `${version} has no record. Run: ${record}`).toBe(true);
+  const { surface } = JSON.parse(readFileSync(file, "utf8")) as ReleaseRecord;
+  const advice = `The public surface differs from the record of ${version}.
+If ${version} is released, leave its record alone, and raise the version (.github/CONTRIBUTING.md).
+If not, run: rm test/releases/surface/${version}.json && ${record}
+`;
+  expect(differences(surface, present), advice).toEqual([]);
+});
+
+test.each<[string, Record<string, string>, string[]]>([
+  ["another order", { up: "b<=8 --a" }, []],
+  ["a new flag", { up: "--a b<=8 --c" }, ["+ up: --c"]],
+  ["a new command without flags", { up: "--a b<=8", down: "" }, ["+ down"]],
+  ["a wider bound", { up: "--a b<=9" }, ["- up: b<=8", "+ up: b<=9"]],
+])("a surface with %s is compared with its record fact by fact", (_what, changed, found) => {
+  expect(differences({ up: "--a b<=8" }, changed)).toEqual(found);
+});
 
 describe.each(readdirSync(here).filter((name) => name.endsWith(".json")))("the release in %s", (name) => {
   const { surface, answers, latency, signed } = JSON.parse(readFileSync(join(here, name), "utf8")) as ReleaseRecord;

@@ -68,6 +68,23 @@ export function losses(released: Surface, present: Surface): string[] {
   });
 }
 
+/** Every place and fact that only one side has: `+ command up: --watch` is new, and `- command up: --port` is gone. */
+export function differences(recorded: Surface, present: Surface): string[] {
+  const [before, after] = [linesOf(recorded), linesOf(present)];
+  return [
+    ...[...before].filter((line) => !after.has(line)).map((line) => `- ${line}`),
+    ...[...after].filter((line) => !before.has(line)).map((line) => `+ ${line}`),
+  ];
+}
+
+const linesOf = (surface: Surface): ReadonlySet<string> =>
+  new Set(
+    Object.entries(surface).flatMap(([place, facts]) => [
+      place,
+      ...(facts.match(/[^ ]+/g) ?? []).map((fact) => `${place}: ${fact}`),
+    ]),
+  );
+
 /** A bound also holds if it has become wider or is gone, and a value if any text is allowed. */
 function holds(fact: string, present: readonly string[]): boolean {
   const [, bounded, limit] = /^(.*[<>]=)(.+)$/.exec(fact) ?? [];
