@@ -2,13 +2,14 @@
 // Only nginx has a port. WordPress sends no mail and may request nothing but the control API, and a content security
 // policy keeps its pages from loading anything from other hosts.
 
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { NGINX_PACKAGES, type Nginx, startNginx } from "./nginx.node.ts";
 import { type Program, run, start } from "./program.node.ts";
-import { recipeCode } from "./recipes.node.ts";
+
+const PLUGIN = new URL("../../control-plane/client/wordpress/meridian.php", import.meta.url);
 
 /** What `startWordpress` needs. */
 export const WORDPRESS_PACKAGES: readonly string[] = [
@@ -104,7 +105,7 @@ export async function startWordpress(port: number, home: string): Promise<Wordpr
     await configure({});
     await nginx.deploy({
       "wp-content/mu-plugins/confinement.php": CONFINEMENT,
-      "wp-content/mu-plugins/meridian.php": recipeCode("WordPress", "php"),
+      "wp-content/mu-plugins/meridian.php": readFileSync(PLUGIN, "utf8"),
     });
     await run("php", ["-r", `const WP_INSTALLING = true; ${load} ${INSTALLATION}`]);
     await workers.until(() => existsSync(gateway));

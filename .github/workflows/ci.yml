@@ -1,0 +1,42 @@
+# Runs .ci/run. The tests install Debian 12's packages as root, so the job runs in a container of that system.
+# This file passes actionlint, but has not run on GitHub yet.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    # Longer than the script's own limit, so that a run that hangs still prints its report.
+    timeout-minutes: 90
+    container:
+      # The oldest Node that users may have. The script fetches the one that Meridian runs on.
+      image: node:20-bookworm
+      # Tests check that killed processes are gone, so something must reap them. Chromium needs the shared memory.
+      options: --init --shm-size=1g
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - name: Let root use the checkout, which belongs to the runner's user
+        run: git config --system --add safe.directory '*'
+      - name: Install what the script expects
+        run: |
+          apt-get update -qq
+          apt-get install -y -qq --no-install-recommends procps
+          npm install --global npm@11
+      - name: Install micromamba, with which a test installs SeaweedFS
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: .ci/run
