@@ -3,6 +3,7 @@
 // before anything is started, until its server binds it; a failed start leaves nothing behind.
 
 import { hash } from "node:crypto";
+import { existsSync } from "node:fs";
 import type { Server } from "node:http";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -12,7 +13,6 @@ import { countryPlace } from "../../config/runtime/world/country-places.ts";
 import { regionPlace } from "../../config/runtime/world/places.ts";
 import { isRegionId, type RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
-import { secretNames } from "../../config/schema/secrets.ts";
 import { validate } from "../../config/schema/validate.ts";
 import { compiledText } from "../../config/version/compiled.ts";
 import { fixedSettings } from "../../config/version/fixed-settings.ts";
@@ -35,8 +35,13 @@ import { purgeNotices } from "./door/refused-purges.node.ts";
 import type { LaunchEvent } from "./events.ts";
 import { ExampleOrigin } from "./example-origin.node.ts";
 import { Cables, layLinks } from "./link/links.node.ts";
+import { EMPTIED, prepareCacheFor } from "./own-code/cached-by-hook.node.ts";
+import { NO_BINDINGS, type ReadBindings, readBindings } from "./own-code/declared-bindings.node.ts";
+import { type GivenBindings, givenBindings, type Variables } from "./own-code/given-bindings.ts";
+import { hookDigest, withVariables } from "./own-code/hook-digest.node.ts";
+import { OwnLines } from "./own-code/own-lines.node.ts";
 import { cannotLaunch, clearLeftovers, holdPorts } from "./prepare/before-start.node.ts";
-import { bundleProject, LOCAL_ENTRY } from "./prepare/bundle.node.ts";
+import { bundleProject, COMPATIBILITY, LOCAL_ENTRY, ownWorkerOf, splitScript } from "./prepare/bundle.node.ts";
 import { CannotLaunch } from "./prepare/cannot-launch.ts";
 import { checkOrigins, recheckOrigins } from "./prepare/check-origins.node.ts";
 import {
@@ -48,7 +53,7 @@ import {
   unservableRoutes,
 } from "./prepare/effective-config.ts";
 import { type EmulatedOrigin, emulatedOrigin } from "./prepare/emulated-origin.ts";
-import { HeldPorts, holdFreePort } from "./prepare/free-ports.node.ts";
+import { HeldPorts, holdFreePort, PortInUse } from "./prepare/free-ports.node.ts";
 import { DEFAULT_FRONT_DOOR, type PortPlan, portPlan } from "./prepare/ports.ts";
 import { settingsName } from "./prepare/settings-name.ts";
 import { withLocalShelves } from "./prepare/shelf-size.ts";
@@ -97,6 +102,8 @@ export interface LaunchOptions {
   readonly reloads?: boolean;
   /** Secrets by name, in addition to those of this process's environment. */
   readonly secrets?: Readonly<Record<string, string | undefined>>;
+  /** A test's variables and secrets, which replace all others of their names. */
+  readonly env?: Variables | undefined;
   /** Called when the regions have joined, before the doors open. */
   readonly beforeOpening?: (cluster: Cluster) => Promise<void>;
   readonly onEvent?: (event: LaunchEvent) => void;
@@ -115,6 +122,8 @@ export interface Plan {
   readonly wantsExample: boolean;
   readonly folder: StateFolder;
   readonly held: HeldPorts;
+  /** The bindings of the team's own code, and the digest of its `fetchOrigin`. */
+  readonly own: { readonly declared: ReadBindings; readonly hook?: string | undefined };
   readonly onEvent: (event: LaunchEvent) => void;
 }
 
@@ -125,6 +134,7 @@ export interface Launched {
   /** Change it with `usePlan`. */
   plan: Plan;
   script: string;
+  readonly ownLines: OwnLines;
   /** Called with the outcome of each request at the front door. */
   recheck?: ReturnType<typeof recheckOrigins>;
 }
@@ -165,34 +175,33 @@ async function start(plan: Plan): Promise<Launched> {
   const cluster = new Cluster({ ...plan, token, waits: plan.options.waits });
   try {
     const originStarted = plan.wantsExample ? addExampleOrigin(cluster, plan) : undefined;
-    const bundled = (plan.options.bundle ?? bundleProject)(
-      plan.options.workerEntry ?? LOCAL_ENTRY,
-      plan.options.configFile,
-    );
+    const { bundle = bundleProject, workerEntry = LOCAL_ENTRY, configFile } = plan.options;
+    const bundled = withCode(plan, () => bundle(workerEntry, configFile));
     // If one fails, the other must have ended before the run is stopped.
     await Promise.allSettled([originStarted, bundled]);
-    const [script] = await Promise.all([bundled, originStarted]);
-    step(`bundled the Worker (${Math.round(script.length / 1024)} KiB) and read the address database`);
+    const [next] = await Promise.all([bundled, originStarted]);
+    step(
+      `bundled the Worker (${Math.round(splitScript(next.script).code.length / 1024)} KiB) and read the address database`,
+    );
     if (cluster.origin !== undefined) step(`started the example origin on ${cluster.origin.url}`);
-    const run: Launched = { cluster, plan, script, gates: { front: new Gate(), control: new Gate() } };
-    usePlan(run, plan);
-    await addRegions(cluster, plan, script);
+    const notice = (text: string): void => plan.onEvent({ kind: "notice", text });
+    const gates = { front: new Gate(), control: new Gate() };
+    const run: Launched = { cluster, ...next, gates, ownLines: new OwnLines(notice) };
+    usePlan(run, next.plan);
     const { frontDoor, control } = plan.ports;
     const at = (port: number): string => `http://127.0.0.1:${port}`;
     cluster.addresses = { frontDoor: at(frontDoor), control: at(control), direct: "", admin: "" };
-    // Written before anything is started that could be left behind.
-    await cluster.record();
     // Reported before it is done, because a slow machine may need half a minute for it.
     step(
       `starting ${plan.regions.length === 1 ? "one region" : `${plan.regions.length} regions, one process each`}: ${plan.regions.join(" ")}`,
     );
-    await joinRegions(cluster);
+    if ((await startRegions(run, next)) === "emptied") notice(EMPTIED);
     step("every region has joined");
     await importOldTokens(cluster, plan);
     await plan.options.beforeOpening?.(cluster);
     await openDoors(run, findAddress);
     await cluster.record();
-    for (const text of await unreachable) plan.onEvent({ kind: "notice", text });
+    for (const text of await unreachable) notice(text);
     return run;
   } catch (error) {
     await cluster.stop();
@@ -200,12 +209,51 @@ async function start(plan: Plan): Promise<Launched> {
   }
 }
 
-/** Starts the regions that were added, and waits until they are ready for visitors. */
-export async function joinRegions(cluster: Cluster): Promise<void> {
-  await cluster.startRegions();
+/** What regions are started with. */
+export type Startable = Pick<Launched, "plan" | "script">;
+
+/** Bundles the script, and adds to the plan what belongs to the team's own code. Rejects like `bundle`. */
+export async function withCode(plan: Plan, bundle: () => Promise<string>): Promise<Startable> {
+  const file = plan.options.configFile && ownWorkerOf(plan.options.configFile);
+  if (!file || !existsSync(file)) return { plan: { ...plan, own: { declared: NO_BINDINGS } }, script: await bundle() };
+  // In turn, because `bundle` may stop the bundler.
+  const building = hookDigest(file).then(async (hook) => ({ hook, script: await bundle() }));
+  const [declared, { hook, script }] = await Promise.all([readBindings(file, plan.own.declared), building]);
+  return { plan: { ...plan, own: { declared, hook } }, script };
+}
+
+/** Starts the regions, of which none may be running, and waits until they are ready. Returns what became of their caches. */
+export async function startRegions(run: Launched, next: Startable): Promise<"kept" | "emptied"> {
+  const { cluster, ownLines } = run;
+  const { own, regions, folder, onEvent, held } = next.plan;
+  const { fault, unread } = own.declared;
+  const { variables, notices } = bindingsOf(next.plan);
+  for (const text of [fault && `your code gets no variables: ${fault}`, unread, ...notices]) {
+    if (text !== undefined) onEvent({ kind: "notice", text });
+  }
+  const caches = regions.map((id) => prepareCacheFor(withVariables(own.hook, variables), folder.regionState(id)));
+  ownLines.use(next.script);
+  const startWith = async (flags: readonly string[]): Promise<void> => {
+    if (!cluster.isStopping) await addRegions(run, next, flags).finally(() => held.release());
+    // Written before anything is started that could be left behind.
+    await cluster.record();
+    if (cluster.isStopping) throw new Error("the run has been stopped");
+    await cluster.startRegions().catch((error: Error) => {
+      throw Object.assign(error, { message: ownLines.withSourcePlaces(error.message) });
+    });
+  };
+  const flags = own.declared.flags.filter((flag) => !COMPATIBILITY.flags.some((usual) => usual === flag));
+  await startWith(flags).catch(async (error: Error) => {
+    if (flags.length === 0 || error instanceof PortInUse) throw error;
+    // The platform may know a flag that this runtime does not.
+    await cluster.removeRegions();
+    await startWith([]);
+    onEvent({ kind: "notice", text: `running without the flags ${flags.join(", ")}. With them, ${error.message}` });
+  });
   await cluster.record();
   await cluster.greetRegions();
   await cluster.untilHubsAgree();
+  return caches.includes("emptied") ? "emptied" : "kept";
 }
 
 /** Makes the doors and the next record of the run follow a plan. */
@@ -243,6 +291,7 @@ export function settle(options: LaunchOptions): Plan {
     wantsExample: options.originUrls === undefined && Object.values(options.config.origins).some(isExampleOrigin),
     folder: new StateFolder(options.stateFolder ?? DEFAULT_STATE_FOLDER, (text) => onEvent({ kind: "notice", text })),
     held: new HeldPorts(),
+    own: { declared: NO_BINDINGS },
     onEvent,
   };
 }
@@ -277,7 +326,11 @@ export async function addExampleOrigin(cluster: Cluster, plan: Plan): Promise<vo
 }
 
 /** Assigns each region its ports, links and settings. Nothing runs yet; its ports are reserved. */
-export async function addRegions(cluster: Cluster, plan: Plan, script: string): Promise<void> {
+async function addRegions(
+  { cluster, ownLines }: Launched,
+  { plan, script }: Startable,
+  flags: readonly string[],
+): Promise<void> {
   const taken = new Set<number>();
   const ports = new Map<RegionId, LocalRegionPorts>();
   for (const id of plan.regions) {
@@ -290,13 +343,7 @@ export async function addRegions(cluster: Cluster, plan: Plan, script: string): 
   cluster.ways = cabling.ways;
   cluster.cables = new Cables(cabling.links);
   const geoFolder = await plan.folder.keepGeoDatabase(plan.geoDatabase);
-  const secrets = localSecrets(plan);
-  for (const name of secrets.missing) {
-    const text = `the configuration refers to a secret that is not set in the environment: ${name}`;
-    plan.onEvent({ kind: "notice", text });
-  }
   const bindings = {
-    ...secrets.bindings,
     MERIDIAN_CONFIG: compiledText({
       ...(await withLocalLog(plan.config, plan.folder.requestLog(), cluster.receivers)),
       ...writtenInRun(plan),
@@ -307,12 +354,14 @@ export async function addRegions(cluster: Cluster, plan: Plan, script: string): 
     CLUSTER_KEY: await plan.folder.clusterKey(),
     API_TOKENS: JSON.stringify([await plan.folder.adminRecord()]),
   };
-  const onLine = lossNotices((text) => plan.onEvent({ kind: "notice", text }));
+  const noticeLoss = lossNotices((text) => plan.onEvent({ kind: "notice", text }));
   for (const [id, regionPorts] of ports) {
     const process = new LocalRegion({
       region: id,
       ports: regionPorts,
-      script,
+      script: splitScript(script).code,
+      variables: bindingsOf(plan).variables,
+      flags,
       geoFolder,
       bindings: { ...bindings, MERIDIAN_REGION: id, MERIDIAN_DESTINATIONS: JSON.stringify(cabling.destinations[id]) },
       peers: cabling.bindings[id] ?? {},
@@ -320,7 +369,10 @@ export async function addRegions(cluster: Cluster, plan: Plan, script: string): 
       logFile: plan.folder.regionLog(id),
       mend: () => mendRegion(plan, id),
       onLost: () => cluster.lost(process, "its process exited"),
-      onLine,
+      onLine: (line) => {
+        noticeLoss(line);
+        return ownLines.take(line);
+      },
       onError: (region, text) =>
         plan.onEvent({ kind: "notice", text: `region ${region}: ${text} (more in ${plan.folder.regionLog(region)})` }),
     });
@@ -409,19 +461,6 @@ function stepTimer(onEvent: (event: LaunchEvent) => void): (step: string) => voi
   };
 }
 
-interface LocalSecrets {
-  /** Values by name, as bindings. */
-  readonly bindings: Readonly<Record<string, string>>;
-  readonly missing: readonly string[];
-}
-
-/**
- * Takes the secrets that the configuration refers to from the environment. A missing one does not prevent a start: the
- * feature that needs it fails with an error.
- */
-export function localSecrets({ config, options }: Plan): LocalSecrets {
-  const environment = { ...process.env, ...options.secrets };
-  const names = secretNames(config);
-  const set = names.flatMap((name) => (environment[name] ? [[name, environment[name]] as const] : []));
-  return { bindings: Object.fromEntries(set), missing: names.filter((name) => !environment[name]) };
-}
+/** The user's variables and secrets in a plan. */
+export const bindingsOf = ({ config, own, options }: Plan): GivenBindings =>
+  givenBindings(config, own.declared, { ...process.env, ...options.secrets }, options.env);

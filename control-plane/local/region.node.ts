@@ -11,6 +11,7 @@ import { convertV4MiniflareOptions, LogLevel, Miniflare, Response, Log as Runtim
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { packageFile } from "../package/locations.node.ts";
 import { LOCAL_LIMITS } from "./limits.ts";
+import type { Variables } from "./own-code/given-bindings.ts";
 import { COMPATIBILITY } from "./prepare/bundle.node.ts";
 import { becomesFree, PortInUse } from "./prepare/free-ports.node.ts";
 import { LogFile } from "./state/log-file.node.ts";
@@ -55,6 +56,10 @@ export interface RegionOptions {
   readonly geoFolder: string;
   /** Text bindings: configuration, keys, the region's own name. */
   readonly bindings: Readonly<Record<string, string>>;
+  /** The user's variables and secrets. */
+  readonly variables: Variables;
+  /** The user's compatibility flags. */
+  readonly flags: readonly string[];
   /** HTTP service bindings by name: the local port that each leads to. */
   readonly peers: Readonly<Record<string, number>>;
   readonly stateFolder: string;
@@ -65,8 +70,8 @@ export interface RegionOptions {
   readonly onLost: (region: RegionId) => void;
   /** Called with an error of the runtime, in one line. */
   readonly onError: (region: RegionId, text: string) => void;
-  /** Called with every line of the runtime. */
-  readonly onLine?: (line: RuntimeLine) => void;
+  /** Called with every line of the runtime. Returns whether it has reported the line to the user. */
+  readonly onLine?: (line: RuntimeLine) => boolean;
 }
 
 /** A region's process. `start` and `stop` wait for each other; calling either twice does nothing more. */
@@ -178,7 +183,7 @@ export class LocalRegion {
 
   #heard(line: RuntimeLine): void {
     this.#log?.line(`${line.level}: ${line.message}`);
-    this.options.onLine?.(line);
+    if (this.options.onLine?.(line)) return;
     const news = originNews(line);
     // Every shard has its own breaker; only the first change is reported.
     if (news !== undefined && this.#breakerTexts.get(news.origin) !== news.text) {
@@ -193,7 +198,7 @@ export class LocalRegion {
   }
 
   #configuration(onLost: () => void): ConstructorParameters<typeof Miniflare>[0] {
-    const { ports, script, geoFolder, bindings, peers, stateFolder } = this.options;
+    const { ports, script, geoFolder, bindings, variables, flags, peers, stateFolder } = this.options;
     const host = "127.0.0.1";
     const object = (className: string) => ({ className, useSQLite: true });
     const leadingTo = (port: number) => ({ external: { address: `${host}:${port}`, http: {} } });
@@ -213,8 +218,13 @@ export class LocalRegion {
           modules: [{ type: "ESModule", path: "main.js", contents: MAIN_MODULE }],
           unsafeUseModuleFallbackService: true,
           compatibilityDate: COMPATIBILITY.date,
-          compatibilityFlags: [...COMPATIBILITY.flags],
-          bindings: { ...bindings, ...this.laterBindings, MERIDIAN_STARTED_AT: String(Date.now()) },
+          compatibilityFlags: [...COMPATIBILITY.flags, ...flags],
+          bindings: {
+            ...(variables as object),
+            ...bindings,
+            ...this.laterBindings,
+            MERIDIAN_STARTED_AT: String(Date.now()),
+          },
           durableObjects: {
             // A shard that starts again after an eviction opens a database, which fails if the disk is full.
             SHARD: { ...object("Shard"), unsafePreventEviction: true },

@@ -14,11 +14,11 @@ import { sendReload } from "./ask-region.node.ts";
 import type { Cluster } from "./cluster.node.ts";
 import {
   addExampleOrigin,
-  addRegions,
-  joinRegions,
+  bindingsOf,
   type Launched,
-  localSecrets,
   type Plan,
+  type Startable,
+  startRegions,
   usePlan,
 } from "./launcher.node.ts";
 import { Cables, linkName } from "./link/links.node.ts";
@@ -43,15 +43,17 @@ export function fixedChanges(before: Plan, after: Plan): string[] {
 
 /** A start tolerates two faults that a version must not have. */
 const canBeVersion = (plan: Plan): boolean =>
-  localSecrets(plan).missing.length === 0 && whyTooLarge(plan.config) === undefined;
+  bindingsOf(plan).missing.length === 0 && whyTooLarge(plan.config) === undefined;
 
 /** Prepares the running regions for a version with the plan's routes and origins, if they can use one. */
 export async function prepareVersion(run: Launched, plan: Plan): Promise<"prepared" | "needs-restart"> {
   const { cluster } = run;
-  const bindings = cluster.listening()[0]?.options.bindings;
+  const { bindings, variables } = cluster.listening()[0]?.options ?? {};
   if (bindings === undefined || fixedChanges(run.plan, plan).length > 0 || !canBeVersion(plan)) return "needs-restart";
   const { config: compiled } = JSON.parse(bindings.MERIDIAN_CONFIG as string) as CompiledConfig;
-  const hasSecrets = Object.entries(localSecrets(plan).bindings).every(([name, value]) => bindings[name] === value);
+  const hasSecrets = Object.entries(bindingsOf(plan).variables).every(([name, value]) =>
+    isDeepStrictEqual(variables?.[name], value),
+  );
   // A version must not send a secret to a new address.
   if (!hasSecrets || withSettings(compiled, settingsText(plan.config)).kind === "invalid") return "needs-restart";
   await startExample(cluster, plan);
@@ -91,13 +93,13 @@ export async function takeOver(cluster: Cluster, version: VersionId): Promise<vo
 
 /**
  * Restarts the regions with another plan or script, and calls `beforeOpening` while requests still wait. Rejects if
- * either fails.
+ * either fails. Returns what became of the caches.
  */
 export async function restart(
   run: Launched,
-  next: Pick<Launched, "plan" | "script">,
+  next: Startable,
   beforeOpening?: () => Promise<void>,
-): Promise<void> {
+): Promise<"kept" | "emptied"> {
   const { cluster, gates } = run;
   // Under the same name, the version in use stays valid, and so do the cache keys of its routes.
   const plan = canBeVersion(next.plan) ? { ...next.plan, settingsName: run.plan.settingsName } : next.plan;
@@ -106,26 +108,21 @@ export async function restart(
   await gates.front.close(FINISH_MILLIS);
   await gates.control.close(FINISH_MILLIS);
   try {
-    await replaceRegions(cluster, plan, next.script);
+    await cluster.removeRegions();
+    const caches = await startRegions(run, { plan, script: next.script });
     await beforeOpening?.();
     run.script = next.script;
     usePlan(run, plan);
+    return caches;
   } catch (error) {
-    await replaceRegions(cluster, run.plan, run.script);
+    await cluster.removeRegions();
+    await startRegions(run, run);
     throw error;
   } finally {
     await cluster.record();
     gates.control.open();
     gates.front.open();
   }
-}
-
-async function replaceRegions(cluster: Cluster, plan: Plan, script: string): Promise<void> {
-  await cluster.removeRegions();
-  if (!cluster.isStopping) await addRegions(cluster, plan, script).finally(() => plan.held.release());
-  await cluster.record();
-  if (cluster.isStopping) throw new Error("the run has been stopped");
-  await joinRegions(cluster);
 }
 
 async function startExample(cluster: Cluster, plan: Plan): Promise<void> {

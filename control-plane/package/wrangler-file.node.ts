@@ -11,12 +11,12 @@ import { IS_CLONE, PROJECT, upwardFrom, withDocumentPaths } from "./locations.no
 export const COMPATIBILITY = { date: "2026-10-01", flags: ["enable_request_signal"] } as const;
 
 /** In the order in which wrangler looks for them, from the working folder upward. */
-const NAMES = ["wrangler.json", "wrangler.jsonc", "wrangler.toml"];
+export const WRANGLER_NAMES: readonly string[] = ["wrangler.json", "wrangler.jsonc", "wrangler.toml"];
 const OWN_FOLDER = "meridian-cdn";
 /** Only Meridian's file names this script. */
 const SCRIPT = ".meridian/script/worker.js";
 
-const filesIn = (folder: string): string[] => NAMES.map((name) => join(folder, name)).filter(existsSync);
+const filesIn = (folder: string): string[] => WRANGLER_NAMES.map((name) => join(folder, name)).filter(existsSync);
 
 /** Why wrangler, which knows only UTF-8, would misread one of its files; undefined if it would not, or there is none. */
 export function whyWranglerMisreads(file: string): string | undefined {

@@ -79,3 +79,15 @@ export function checkStatus(method: string, status: unknown): void {
   if (status === undefined || (Number.isInteger(status) && Number(status) >= 200 && Number(status) <= 599)) return;
   throw wrongArgument(method, "a whole number from 200 to 599 in status", status);
 }
+
+const isJson = (value: unknown): boolean =>
+  isOptions(value) || Array.isArray(value)
+    ? Object.values(value).every(isJson)
+    : ["String", "Boolean", "Null", "Undefined"].includes(tagOf(value)) || Number.isFinite(value);
+
+/** Throws a `TypeError` unless `env` is absent or has only JSON values. It shows no value, which may be a secret. */
+export function checkEnv(env: unknown = {}): void {
+  if (!isOptions(env)) throw new TypeError('startCdn takes an object such as { API_KEY: "secret" } in env.');
+  const wrong = Object.keys(env).find((name) => !isJson(env[name]));
+  if (wrong !== undefined) throw new TypeError(`startCdn takes a text or a JSON value in env.${wrong}.`);
+}

@@ -7,7 +7,16 @@ import { epochMillis, millis } from "../../config/runtime/units.ts";
 import { MeridianClient } from "../client/client.web.ts";
 import type { Receipt } from "../client/messages.ts";
 import { CookieJar } from "../site/cookie-jar.ts";
-import { checkStatus, isOptions, isUrl, optionsOf, REQUEST_OPTIONS, urlOf, wrongArgument } from "./arguments.node.ts";
+import {
+  checkEnv,
+  checkStatus,
+  isOptions,
+  isUrl,
+  optionsOf,
+  REQUEST_OPTIONS,
+  urlOf,
+  wrongArgument,
+} from "./arguments.node.ts";
 import { type CacheReport, cacheReportOf } from "./cache-report.ts";
 import { LauncherProcess } from "./launcher-process.node.ts";
 import type { CdnOptions, Control, OriginRequest, RunAddresses, RunOptions } from "./messages.ts";
@@ -110,6 +119,7 @@ async function withSite(launcher: LauncherProcess, { origin: given, ...others }:
   const { config = "" } = others;
   if (config !== null && typeof config !== "string" && !isOptions(config))
     throw wrongArgument("startCdn", "a file's path or an object as defineConfig takes it in config", config);
+  checkEnv(others.env);
   const origin =
     typeof given === "function" ? await given(await launcher.ask({ kind: "reserve", options: others })) : given;
   if (origin === undefined) return others;

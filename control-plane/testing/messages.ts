@@ -23,6 +23,8 @@ export interface CdnOptions {
   readonly origin?: string | URL | StartSite | undefined;
   /** By default all of the configuration. Each is a process, so fewer start faster. */
   readonly regions?: readonly RegionId[] | undefined;
+  /** Variables and secrets, as texts or JSON values. They replace those of wrangler's files and of the environment. */
+  readonly env?: Readonly<Record<string, unknown>> | undefined;
 }
 
 /** The options as the launcher gets them. */

@@ -19,7 +19,7 @@ import { moduleFile } from "../package/locations.node.ts";
 import type { Control, RunOptions } from "./messages.ts";
 import { claimPorts } from "./port-block.node.ts";
 
-const OPTIONS = ["config", "origin", "regions"] as const satisfies readonly (keyof RunOptions)[];
+const OPTIONS = ["config", "origin", "regions", "env"] as const satisfies readonly (keyof RunOptions)[];
 
 export interface TestRun {
   readonly cluster: Cluster;
@@ -46,6 +46,7 @@ export async function startForTests(options: RunOptions, stateFolder: string): P
     ...(await configurationFor(options)),
     ...(origin !== undefined && { originUrls: [new URL(origin).origin] }),
     ...(regions !== undefined && { regions: [...new Set(regions)] }),
+    env: options.env,
     stateFolder,
     distances: "none",
     schemes: "claimed",
@@ -95,7 +96,8 @@ async function configurationFor({
   }
   const checked = validate(given);
   if (checked.kind === "invalid") throw new Error(invalidFile("config", checked.errors).lines.join("\n"));
-  return { config: checked.config, written: given };
+  // It stands in for the project's file, so the project's own code runs.
+  return { config: checked.config, written: given, configFile: DEFAULT_CONFIG };
 }
 
 const defaultsFor = (origin: string): ConfigInput => ({

@@ -177,7 +177,7 @@ test.each([
 });
 
 test.each([
-  [{ region: ["weur"] }, "startCdn has no option region. It takes config, origin, regions."],
+  [{ region: ["weur"] }, "startCdn has no option region. It takes config, origin, regions, env."],
   [{ regions: ["europe"] }, 'regions is ["europe"], but must list some of '],
   [{ origin: "localhost:3000" }, 'origin is "localhost:3000", but must be scheme, host and port'],
   ["http://127.0.0.1:3000", 'startCdn takes an object such as { origin: "http://127.0.0.1:3000" }, not "http'],

@@ -55,7 +55,13 @@ const joined = (entry: string, own: string): Plugin => ({
     onResolve({ filter: /^meridian\/worker$/ }, () => ({ path: entry }));
     onResolve({ filter: new RegExp(`^${JOINED_ENTRY}$`) }, ({ path }) => ({ path, namespace: "joined" }));
     onLoad({ filter: /./, namespace: "joined" }, () => ({ contents, resolveDir: dirname(own) }));
-    // The bundler, like Node, would take the team's files for UTF-8.
+  },
+});
+
+/** The bundler, like Node, would take the team's files for UTF-8. */
+export const decoding: Plugin = {
+  name: "decoding",
+  setup({ onLoad }) {
     onLoad({ filter: /\.[cm]?[jt]sx?$/, namespace: "file" }, ({ path }) => {
       try {
         return isOwnSource(path) ? { contents: sourceOf(path), loader: "default" } : undefined;
@@ -65,7 +71,20 @@ const joined = (entry: string, own: string): Plugin => ({
       }
     });
   },
-});
+};
+
+const mapping: Plugin = {
+  name: "mapping",
+  setup: ({ initialOptions }) => void Object.assign(initialOptions, { sourcemap: "inline", sourcesContent: false }),
+};
+
+const MAP_BEGINS = "\n//# sourceMappingURL=data:application/json;base64,";
+
+/** A script's code, and its source map in base64 if it has one. */
+export function splitScript(script: string): { readonly code: string; readonly map?: string } {
+  const at = script.lastIndexOf(MAP_BEGINS);
+  return at < 0 ? { code: script } : { code: script.slice(0, at), map: script.slice(at + MAP_BEGINS.length) };
+}
 
 /** Where the team's own Worker is, if it has one. The example stands in for the project's own configuration. */
 export const ownWorkerOf = (configFile: string): string =>
@@ -79,8 +98,10 @@ export function bundleProject(
   plugins: readonly Plugin[] = [],
 ): Promise<string> {
   const own = configFile && ownWorkerOf(configFile);
+  // Only a deployed script has its configuration in it.
+  const local = configuration === undefined ? [mapping] : [];
   return own && existsSync(own)
-    ? bundleWorker(JOINED_ENTRY, [...plugins, joined(entry, own)], configuration)
+    ? bundleWorker(JOINED_ENTRY, [...plugins, joined(entry, own), decoding, ...local], configuration)
     : bundleWorker(entry, [], configuration);
 }
 

@@ -13,13 +13,13 @@ import { loadConfiguration, noticesOf, type Unusable } from "../prepare/configur
 import { type Stamps, stamp, WatchedFiles } from "./stamps.node.ts";
 
 /** How long a configuration may take to load on a busy machine. */
-const LOAD_MILLIS = 120_000;
+export const LOAD_MILLIS = 120_000;
 /** How often a slow load checks for a further save, which may have mended an endless loop. */
 const OUTDATED_MILLIS = 2_000;
 /** Begins the paths of what a configuration imports from Meridian. */
 const SCHEMA = moduleFile("config/schema");
 /** The environment before any configuration has changed it, for example by loading `.env`. */
-const ENVIRONMENT = { ...process.env };
+export const ENVIRONMENT: NodeJS.ProcessEnv = { ...process.env };
 
 /** A valid configuration, with its warnings and the values of its secrets. */
 export interface UsableSource {

@@ -1,7 +1,6 @@
 // Bundles the regions' script, and notes the team's files that it is made from: meridian.worker.ts and its imports,
 // whether they exist or not. Installed packages and Meridian's own code are left out.
 
-import { SourceMap } from "node:module";
 import { resolve } from "node:path";
 import type { Plugin } from "esbuild";
 import { isOwnSource } from "../../package/import-configuration.node.ts";
@@ -37,24 +36,4 @@ export function bundleSource(configFile: string, stamps: Stamps): Promise<string
   stamps.clear();
   stamp(stamps, ownWorkerOf(configFile));
   return bundleAndStop(LOCAL_ENTRY, configFile, undefined, [stamping(stamps)]);
-}
-
-const IN_SCRIPT = /\bworker\.js:(\d+):(\d+)/g;
-
-const mapping: Plugin = {
-  name: "mapping",
-  setup: ({ initialOptions }) => void Object.assign(initialOptions, { sourcemap: "inline", sourcesContent: false }),
-};
-
-/** An error of the runtime, with places in the source files instead of those in the script. Never rejects. */
-export async function withSourcePlaces(message: string, configFile: string): Promise<string> {
-  if (message.search(IN_SCRIPT) < 0) return message;
-  const script = await bundleAndStop(LOCAL_ENTRY, configFile, undefined, [mapping]).catch(() => "");
-  const [, encoded] = /sourceMappingURL=\S+,(\S+)\s*$/.exec(script) ?? [];
-  if (encoded === undefined) return message;
-  const map = new SourceMap(JSON.parse(Buffer.from(encoded, "base64").toString()));
-  return message.replaceAll(IN_SCRIPT, (place, line, column) => {
-    const found = map.findOrigin(Number(line), Number(column));
-    return "fileName" in found ? `${found.fileName}:${found.lineNumber}` : place;
-  });
 }

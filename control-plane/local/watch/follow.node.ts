@@ -15,15 +15,17 @@ import {
   type Plan,
   settle,
   usePlan,
+  withCode,
   writtenInRun,
 } from "../launcher.node.ts";
-import { ownWorkerOf } from "../prepare/bundle.node.ts";
+import { EMPTIED } from "../own-code/cached-by-hook.node.ts";
+import { ownWorkerOf, splitScript } from "../prepare/bundle.node.ts";
 import { checkOrigins } from "../prepare/check-origins.node.ts";
 import { DEFAULT_CONFIG, EXAMPLE_CONFIG, ownOrExample } from "../prepare/configuration.node.ts";
 import { fixedChanges, prepareVersion, restart } from "../reload.node.ts";
 import { loadSourceAgain, type UsableSource } from "../sources/config-source.node.ts";
 import { LOOK_MILLIS, type Stamps, stamp, WatchedFiles } from "../sources/stamps.node.ts";
-import { bundleSource, withSourcePlaces } from "../sources/worker-source.node.ts";
+import { bundleSource } from "../sources/worker-source.node.ts";
 import { applySaved, changesText } from "./file-version.node.ts";
 
 /** The files of a run, as they were when it read them. */
@@ -44,6 +46,8 @@ export class Follower {
   readonly #optionsFor: Followed["optionsFor"];
   readonly #config: WatchedFiles;
   readonly #worker: WatchedFiles;
+  /** The files with the variables of that Worker. */
+  readonly #bindings: WatchedFiles;
   #file: string;
 
   constructor(run: Launched, { configFile, config, worker, optionsFor }: Followed) {
@@ -52,13 +56,14 @@ export class Follower {
     this.#optionsFor = optionsFor;
     this.#config = new WatchedFiles(config);
     this.#worker = new WatchedFiles(worker);
+    this.#bindings = new WatchedFiles(new Map(run.plan.own.declared.stamps));
   }
 
   /** Follows the files until the run stops. Never rejects. */
   async follow(): Promise<void> {
     while (!this.#run.cluster.isStopping) {
       await this.#reload(this.#config.look(), (files) => this.#reloadConfig(files));
-      await this.#reload(this.#worker.look(), (files) => this.#reloadWorker(files));
+      await this.#reload([...this.#worker.look(), ...this.#bindings.look()], (files) => this.#reloadWorker(files));
       await sleep(LOOK_MILLIS);
     }
   }
@@ -86,7 +91,7 @@ export class Follower {
     // A file that is moved into place keeps the time at which it was written, but not this one.
     const savedAt = Math.max(...files.map((file) => statSync(file, { throwIfNoEntry: false })?.ctimeMs ?? Date.now()));
     const before = run.plan;
-    const plan = settle(this.#optionsFor(await this.#load(), this.#file, before));
+    const plan = { ...settle(this.#optionsFor(await this.#load(), this.#file, before)), own: before.own };
     const notice = (text: string): void => plan.onEvent({ kind: "notice", text });
     const settings = settingsOf(plan);
     let paths = differences(settingsOf(before), settings).map(({ path }) => path);
@@ -101,7 +106,7 @@ export class Follower {
       await run.cluster.record();
     } else {
       this.#say("restarting", files, "restarting the regions, while requests wait");
-      await restart(run, { plan, script: run.script }, apply);
+      if ((await restart(run, { plan, script: run.script }, apply)) === "emptied") notice(EMPTIED);
     }
     if (!isDeepStrictEqual(before.config.origins, plan.config.origins))
       void checkOrigins(othersOrigins(plan)).then((faults) => faults.forEach(notice));
@@ -122,12 +127,18 @@ export class Follower {
 
   async #reloadWorker(files: readonly string[]): Promise<string> {
     const run = this.#run;
-    const script = await bundleSource(this.#file, this.#worker.stamps);
-    if (script === run.script) return "the code has not changed";
+    const next = await withCode(run.plan, () => bundleSource(this.#file, this.#worker.stamps));
+    const [before, after] = [run.plan.own.declared, next.plan.own.declared];
+    this.#bindings.stamps = new Map(after.stamps);
+    if (after.fault !== undefined && before.fault === undefined && before.stamps.size > 0) throw new Error(after.fault);
+    const isSameCode = splitScript(next.script).code === splitScript(run.script).code;
+    if (isSameCode && isDeepStrictEqual({ ...before, stamps: after.stamps }, after)) {
+      // A new comment moves the lines.
+      Object.assign(run, next).ownLines.use(next.script);
+      return "the code has not changed";
+    }
     this.#say("restarting", files, "restarting the regions, while requests wait");
-    await restart(run, { plan: run.plan, script }).catch(async ({ message }: Error) => {
-      throw new Error(await withSourcePlaces(message, this.#file));
-    });
-    return "changed the code";
+    const emptied = (await restart(run, next)) === "emptied" ? `, and ${EMPTIED}` : "";
+    return `changed the ${isSameCode ? "code's bindings" : "code"}${emptied}`;
   }
 }

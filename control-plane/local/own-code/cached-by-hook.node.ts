@@ -1,0 +1,23 @@
+// Empties a stopped region's cache if another `fetchOrigin` has filled it. Each region records a digest of its hook and
+// variables, and has no record without a hook. **Decided: the shards' files are deleted.** They hold only responses. A purge
+// would have to wait for the hubs, and would miss a region that next runs without the others.
+
+import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { readTextLeniently } from "../../input/read-text.node.ts";
+
+/** What the user reads about it. */
+export const EMPTIED = "emptied the cache, because fetchOrigin or its variables have changed";
+
+/** Prepares a region's folder for the hook with this digest, or for none. */
+export function prepareCacheFor(digest: string | undefined, regionFolder: string): "kept" | "emptied" {
+  const [record, shards] = [join(regionFolder, "fetch-origin.digest"), join(regionFolder, "do", "meridian-Shard")];
+  if (digest === (existsSync(record) ? readTextLeniently(record) : undefined)) return "kept";
+  const outcome = existsSync(shards) ? "emptied" : "kept";
+  // The record changes last, so that the next start completes an interrupted one.
+  rmSync(shards, { recursive: true, force: true });
+  mkdirSync(regionFolder, { recursive: true });
+  if (digest === undefined) rmSync(record);
+  else writeFileSync(record, digest, { mode: 0o600 });
+  return outcome;
+}

@@ -1,0 +1,71 @@
+// Finds the files that give a team's own code its variables, secrets and bindings, and has wrangler read them: Meridian's
+// wrangler file, and `.dev.vars` or `.env` beside it. Without any of them, wrangler is not loaded.
+// No message contains a value.
+
+import { fork } from "node:child_process";
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { moduleFile, PROJECT, shown } from "../../package/locations.node.ts";
+import { WRANGLER_NAMES, whyWranglerMisreads, wranglerFile } from "../../package/wrangler-file.node.ts";
+import { ENVIRONMENT, LOAD_MILLIS } from "../sources/config-source.node.ts";
+import { type Stamps, stamp } from "../sources/stamps.node.ts";
+import type { DeclaredBindings } from "./given-bindings.ts";
+
+export interface ReadBindings extends DeclaredBindings {
+  /** The files as they were before they were read, whether they exist or not. */
+  readonly stamps: Stamps;
+  /** Why nothing could be read. */
+  readonly fault?: string;
+  /** A notice about a file that the user may expect to be read. */
+  readonly unread?: string | undefined;
+}
+
+export const NO_BINDINGS: ReadBindings = { variables: {}, required: [], types: {}, flags: [], stamps: new Map() };
+
+const SECRET_FILES = [".dev.vars", ".env", ".env.local"];
+
+/** Reads the bindings for the code in `ownFile`. Returns `before` if no file has changed since. Never rejects. */
+export async function readBindings(ownFile: string, before: ReadBindings): Promise<ReadBindings> {
+  const stamps: Stamps = new Map();
+  const present = (folder: string, names: readonly string[]): string[] =>
+    names.map((name) => join(folder, name)).filter((file) => stamp(stamps, file));
+  // A configuration in another folder may have its own files there.
+  const beside = dirname(ownFile);
+  const isApart =
+    beside !== dirname(PROJECT.configuration) && present(beside, [...WRANGLER_NAMES, ...SECRET_FILES]).length > 0;
+  const project = isApart ? beside : PROJECT.folder;
+  const [anyWranglerFile] = present(project, WRANGLER_NAMES);
+  const file = wranglerFile(project);
+  const hasFile = stamp(stamps, file);
+  const folder = hasFile ? dirname(file) : project;
+  const files = [...(hasFile ? [file] : []), ...present(folder, SECRET_FILES)];
+  if (JSON.stringify([...stamps]) === JSON.stringify([...before.stamps])) return before;
+
+  let unread: string | undefined;
+  if (!hasFile && anyWranglerFile !== undefined)
+    unread = `${shown(anyWranglerFile)} does not deploy Meridian, so your code gets nothing from it. npx meridian deploy --dry-run writes ${shown(file)}`;
+  if (folder !== project && anyWranglerFile === undefined && existsSync(join(project, ".dev.vars")))
+    unread = `your code gets nothing from ${shown(join(project, ".dev.vars"))}: wrangler looks for it beside ${shown(file)}`;
+  const nothing = { ...NO_BINDINGS, stamps, unread };
+  if (files.length === 0) return nothing;
+  // wrangler reads no `.env` if there is a `.dev.vars`.
+  const used = files.slice(0, files.indexOf(join(folder, ".dev.vars")) + 1 || undefined);
+  const [misread] = used.flatMap((each) => whyWranglerMisreads(each) ?? []);
+  const declared = misread === undefined ? await askWrangler(hasFile ? file : "", folder) : undefined;
+  const fault = misread ?? `wrangler cannot read ${shown(files[0] as string)} (npx meridian deploy --dry-run says why)`;
+  return { ...nothing, ...(declared ?? { fault }) };
+}
+
+function askWrangler(file: string, folder: string): Promise<DeclaredBindings | undefined> {
+  const child = fork(moduleFile("control-plane/deploy/bindings-main.node.ts"), [file, folder], {
+    env: { ...ENVIRONMENT, WRANGLER_WRITE_LOGS: "false" },
+    // An error's text may quote a value.
+    stdio: ["ignore", "ignore", "ignore", "ipc"],
+    timeout: LOAD_MILLIS,
+    killSignal: "SIGKILL",
+  });
+  return new Promise((resolve) => {
+    child.once("message", (declared) => resolve(declared as DeclaredBindings));
+    for (const event of ["error", "close"]) child.on(event, () => resolve(undefined));
+  });
+}

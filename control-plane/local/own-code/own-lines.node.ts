@@ -1,0 +1,72 @@
+// Words the runtimes' lines about a team's own code: its exceptions, with places in its source files, and the warning
+// about changed URLs. One instance serves all regions of a run, so the user reads each once. The source map comes with
+// the script, so the places stay right while files are edited.
+
+import { SourceMap, type SourceOrigin } from "node:module";
+import { resolve } from "node:path";
+import { unescape as unescapePath } from "node:querystring";
+import { readLogLine } from "../../../config/runtime/log-line.ts";
+import { moduleFile } from "../../package/locations.node.ts";
+import { splitScript } from "../prepare/bundle.node.ts";
+import { Repetition, type RuntimeLine } from "../supervision/runtime-lines.ts";
+
+/** Characters of an exception's text on the screen. The region's log has all of it. */
+const EXCEPTION_CHARACTERS = 500;
+
+const IN_SCRIPT = /\bworker\.js:(\d+):(\d+)/g;
+const OF_MERIDIAN = ["edge/", "origin/", "control-plane/", "config/runtime/"].map(moduleFile);
+
+const isOwn = (place: string): boolean =>
+  !/node_modules|^joined:/.test(place) && !OF_MERIDIAN.some((folder) => resolve(place).startsWith(folder));
+
+export class OwnLines {
+  readonly #notify: (text: string) => void;
+  /** Parsed when it is first needed. */
+  #map: SourceMap | string | undefined;
+  #said = new Repetition();
+  #hasWarned = false;
+
+  constructor(notify: (text: string) => void) {
+    this.#notify = notify;
+  }
+
+  /** Sets the script that the following lines come from. */
+  use(script: string): void {
+    this.#map = splitScript(script).map;
+    this.#said = new Repetition();
+  }
+
+  /** A text of the runtime, with places in the source files instead of those in the script. */
+  withSourcePlaces(text: string): string {
+    return text.replaceAll(IN_SCRIPT, (place, line, column) => this.#placeOf(line, column) ?? place);
+  }
+
+  /** Reports a line if it is about own code, and returns whether it is. */
+  take({ level, message }: RuntimeLine): boolean {
+    const logged = readLogLine(message);
+    if (logged?.message === "own code changed a URL") {
+      if (!this.#hasWarned) this.#notify(String(logged.problem));
+      this.#hasWarned = true;
+      return true;
+    }
+    const isCaught = logged?.message === "own code failed";
+    if (!isCaught && (logged !== undefined || level !== "error")) return false;
+    const stack = isCaught ? String(logged.problem) : message;
+    const places = [...stack.matchAll(IN_SCRIPT)].flatMap(([, line, column]) => this.#placeOf(line, column) ?? []);
+    const own = [...new Set(places.filter(isOwn))];
+    if (!isCaught && own.length === 0) return false;
+    const [error = ""] = stack.split(/\n\s+at /, 1);
+    const subject = isCaught ? `your ${logged.handler} failed` : "error in your code";
+    const where = own.length === 0 ? "" : ` (at ${own.join(", called from ")})`;
+    const text = `${subject}: ${error.replaceAll(/\s+/g, " ").slice(0, EXCEPTION_CHARACTERS)}${where}`;
+    if (this.#said.isNews(text, performance.now())) this.#notify(text);
+    return true;
+  }
+
+  #placeOf(line: string | undefined, column: string | undefined): string | undefined {
+    if (typeof this.#map === "string")
+      this.#map = new SourceMap(JSON.parse(Buffer.from(this.#map, "base64").toString()));
+    const found: Partial<SourceOrigin> = this.#map?.findOrigin(Number(line), Number(column)) ?? {};
+    return found.fileName && `${unescapePath(found.fileName)}:${found.lineNumber}`;
+  }
+}
