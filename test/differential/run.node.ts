@@ -1,6 +1,8 @@
 // npm run differential -- [--sites N] [--robots N] [--seed S] [--only CACHE]: plays generated sites through nginx,
 // Varnish and Meridian, and prints a table. Robots visit only the cache that is judged: Meridian, or that of `--only`.
 // It describes the sites at which that cache has failed, and then exits with 1.
+// Visitors connect from 127.0.0.11 to 127.0.0.18, which macOS needs as aliases. A seed determines the requests, but not
+// the order in which a crowd arrives. Whole downloads of large objects and `Vary: User-Agent` are not generated.
 
 import { randomInt } from "node:crypto";
 import { parseArgs } from "node:util";

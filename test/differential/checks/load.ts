@@ -5,6 +5,7 @@
 //   after a purge of changed content. One more is added only if the origin's answer to a fill failed or differed.
 // - A HEAD or a range costs the bytes that it asks for, unless it is the one that fetches the response for the others.
 // hits.ts has the tighter bound for visitors who can share a response, and robots.ts those for programs.
+// Bytes are counted before compression, and in full even if the cache cancels a body.
 
 import { isPrivate, type Request, type Response } from "../messages.ts";
 import type { Arrival } from "../origin.ts";

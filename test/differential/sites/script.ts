@@ -1,5 +1,7 @@
 // Generates what happens at a site: three rounds in which every visitor asks once, in turn or as a crowd, in any order.
 // The script is fixed before a run, so all caches get the same requests.
+// A site that expires begins with a lifetime of one second, and has a long one after a pause. Hits are demanded only
+// after the pause, so the machine's speed changes no result.
 
 import { type Chance, Chances } from "../../sim/chance.ts";
 import type { Fields, Request } from "../messages.ts";

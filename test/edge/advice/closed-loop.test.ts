@@ -1,5 +1,6 @@
 // The owner of a generated site follows the advice blindly, in the routes and at the origin. Then the same visitors come
 // again, through the real edge, shard and shield. Nobody may get another's response, lose a write or be logged out.
+// Hits must rise by the promised share within ten points, unless it says "at most". `ADVICE_SEEDS=500` runs more sites.
 
 import { expect, test } from "vitest";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";

@@ -1,6 +1,8 @@
 // `npm run soak`: nine regions for ten minutes by default. Prints the events, then a table, and the evidence for each
 // response that was older than promised. Exit codes: 0 no finding, 1 a finding, 2 invalid options, 130 interrupted.
 //   --minutes 10  --purges 300  --regions 9  --seed 1  --clients 3  --purgers 4  --port 24400  --mutant NAME (test/sim/mutants.ts)
+// A seed determines the faults but not their interleaving, so reproduce a finding in the simulator.
+// `--mutant complete-at-once` shows that the run can fail.
 
 import { parseArgs } from "node:util";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";

@@ -4,6 +4,7 @@
 // - a route with `residency` never takes it, and one that refuses when cut off takes it only if a shard has answered;
 // - a path with an access rule or a full waiting room stays closed;
 // - no request goes round a full gate or an open breaker, and no cacheable page goes round an overloaded shard.
+// Assumed: a connection that has lost a request for a page, or its response, is reset within 15 seconds.
 
 import { LIMITS } from "../../../config/limits.ts";
 import type { Handover } from "../../../edge/tier/wire.ts";
