@@ -3,6 +3,9 @@
 // them if it is installed. Requests use real sockets. Blocks of each kind alternate, so that other work on the machine
 // affects all of them. Results are medians over blocks with the middle half, and ratios are calculated within a round.
 // It reports and never fails because of a time. Compare different machines and days only by the ratios.
+// `--beside FOLDER` measures another checkout at the same time. In a short run, the floors of the two have differed by
+// 13 % although their code is the same. Profiles by `perf` are flat: no function takes more than about 2 %. About two
+// thirds of a shard's hit, and half of a miss, are the runtime and the calls into it.
 
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";

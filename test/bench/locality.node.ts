@@ -3,6 +3,7 @@
 // Isolates end and begin. Each object has one of 1,000 tags, and one of these is purged every ten seconds. Bodies are
 // short, because every size up to `copyBytes` follows the same rules. The second half of the time counts. The ceiling
 // is a store that needs no lease, on the same requests and purges.
+// Each lease takes about 25 minutes on two cores.
 
 import { parseArgs } from "node:util";
 import Table from "cli-table3";

@@ -1,4 +1,6 @@
 // What a logged site's origin gets without Meridian: directly, and behind a model of nginx.
+// The model is one server with `proxy_cache_lock`, `proxy_cache_revalidate`, room for everything and the URL as its
+// key.
 
 import { fieldsOf, isRead, Load, type LoggedSite } from "./logged-site.ts";
 

@@ -1,5 +1,6 @@
 // Sends a logged site's requests through the deployed script, on virtual time (test/cost/) and from an empty cache. It has
 // the five regions and the key that `init` writes. Clients are assigned in turn to data centres with one isolate each.
+// Nothing is compressed.
 
 import { CAMPAIGN_PARAMETERS } from "../../../edge/advice/forecast.ts";
 import { type Loaded, type ObjectClass, type StartIsolate, scriptOf } from "../../cost/isolate.node.ts";
