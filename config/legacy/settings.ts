@@ -1,6 +1,6 @@
 // Settings of earlier releases, and how each is read. `validate` applies this first, so it holds for configuration
 // files and for applied versions alike, and no other code meets an old form. What is not recognised here is left for
-// the schema to refuse. docs/upgrading.md lists the same forms.
+// the schema to refuse.
 
 import { LIMITS } from "../limits.ts";
 import { normalHost } from "../runtime/spelling/normal-host.ts";
