@@ -23,11 +23,20 @@ describe("the page of commands", () => {
       .addOption(new Option("--secret").hideHelp())
       .addHelpText("after", "\nExample:\n  npx meridian a b c");
     const page = commandsPage(program);
-    expect(page).toContain("### a b\n\n`npx meridian a b [options] <host>`\n\nDo b. [Common options]");
-    expect(page).toContain('| `host` | such as \\*.example |\n| `--limit <n>` | how many (default: "20") |');
+    expect(page).toContain("### a b\n\n`npx meridian a b [options] [--api] [--token] [--json] <host>`\n\nDo b.");
+    expect(page).toContain('- `host`: such as \\*.example\n- `--limit <n>`: how many (default: "20")');
     expect(page).toContain("```text\nExample:\n  npx meridian a b c\n```");
     expect(page.match(/--api <url>/g)).toHaveLength(1);
     expect(page).not.toContain("--secret");
+  });
+
+  test("explains an option that subcommands share once, and again for another command", () => {
+    const program = new Command();
+    const a = program.command("a");
+    for (const one of [a.command("b"), a.command("c"), program.command("d")]) one.option("--all", "every one");
+    const page = commandsPage(program);
+    expect(page).toContain("`npx meridian a c [--all]`");
+    expect(page.match(/every one/g)).toHaveLength(2);
   });
 
   test("lists every variable of Meridian that a command reads", () => {

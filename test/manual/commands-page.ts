@@ -59,24 +59,21 @@ const INTRODUCTION = `Run each command as \`npx meridian COMMAND\`; \`--help\` p
 version. Results go to standard output and messages to standard error.
 
 A repeated list adds up: \`--places JP --places DE\`. If an option takes one value and gets two, the last one counts, with
-a warning.`;
+a warning. An option that subcommands share is explained at the first of them.`;
 
 /** The page for a program with all its commands. */
 export function commandsPage(program: Command): string {
-  const overview = program.commands.map((each) => [
-    `[${code(each.name())}](#${each.name()})`,
-    prose(each.description()),
-  ]);
+  const overview = program.commands.map((each) => `[${code(each.name())}](#${each.name()})`);
   const exitCodes = Object.entries(EXIT_CODES).map(([name, text]) => [`${EXIT[name as keyof typeof EXIT]}`, text]);
   const variables = Object.entries(VARIABLES).map(([name, text]) => [code(name), text]);
   const parts = [
     "# Commands",
     "<!-- `npm run pages` generates this page from the command line's definitions. -->",
     INTRODUCTION,
-    table(["command", "what it does"], overview),
+    overview.join(", "),
     "## Common options",
     "Commands that call the control API have these options. With a local run you need none of them.",
-    table(["option", "meaning"], COMMON.map(optionRow)),
+    list(COMMON.map(optionRow)),
     "## Exit codes",
     table(["code", "meaning"], exitCodes),
     'With `--json`, a command that fails without a result prints `{"error":{"code":"usage","detail":"..."}}`. The `code` is ' +
@@ -84,37 +81,47 @@ export function commandsPage(program: Command): string {
     "## Environment variables",
     table(["variable", "meaning"], variables),
     "The local run also takes the secrets that your configuration names from variables of the same names.",
-    ...program.commands.flatMap((command) => sectionsOf(command, [])),
+    ...program.commands.flatMap((command) => sectionsOf(command, [], new Set())),
   ];
   return `${asInstalled(parts.join("\n\n"))}\n`;
 }
 
 /** The paragraphs about a command and the commands below it. `above`: the names of the commands above it. */
-function sectionsOf(command: Command, above: readonly string[]): string[] {
+function sectionsOf(command: Command, above: readonly string[], described: Described): string[] {
   const names = [...above, command.name()];
   const options = command.options.filter(({ hidden }) => !hidden);
-  const common = options.filter(isCommon).map(({ long = "" }) => code(long));
+  const own = options.filter((option) => !isCommon(option));
+  const isNew = (row: readonly string[]): boolean => !described.has(row.join());
   const rows = [
     ...command.registeredArguments
       .filter(({ description }) => description !== "")
       .map((argument) => [code(argument.name()), prose(help.argumentDescription(argument))]),
-    ...options.filter((option) => !isCommon(option)).map(optionRow),
+    ...own.map(optionRow),
+  ].filter(isNew);
+  const repeated = options.filter((option) => isCommon(option) || !isNew(optionRow(option)));
+  for (const row of rows) described.add(row.join());
+  const flags = [
+    ...(repeated.length < options.length ? ["[options]"] : []),
+    ...repeated.map(({ long }) => `[${long}]`),
   ];
-  const about = [
-    sentence(prose(command.description())),
-    ...command.aliases().map((alias) => `Also called ${code(alias)}.`),
-    ...(common.length > 0 ? [`[Common options](#common-options): ${common.join(", ")}.`] : []),
-  ];
+  const usage = ["npx meridian", ...names, command.usage().replace("[options]", flags.join(" ")).trim()];
+  const aliases = command.aliases().map((alias) => `Also called ${code(alias)}.`);
   const notes = notesOf(command);
   return [
     `${"#".repeat(names.length + 1)} ${names.join(" ")}`,
-    code(["npx meridian", ...names, command.usage()].join(" ").trim()),
-    about.join(" "),
-    ...(rows.length > 0 ? [table(["argument or option", "meaning"], rows)] : []),
+    code(usage.join(" ").trim()),
+    [sentence(prose(command.description())), ...aliases].join(" "),
+    ...(rows.length > 0 ? [list(rows)] : []),
     ...(notes === "" ? [] : [`\`\`\`text\n${notes}\n\`\`\``]),
-    ...command.commands.flatMap((below) => sectionsOf(below, names)),
+    ...command.commands.flatMap((below) => sectionsOf(below, names, described)),
   ];
 }
+
+/** The arguments and options that a command's section has explained so far. Its subcommands do not repeat them. */
+type Described = Set<string>;
+
+/** Most commands have only a few options, so a table's head would be as long as its rows. */
+const list = (rows: readonly (readonly string[])[]): string => rows.map((row) => `- ${row.join(": ")}`).join("\n");
 
 const isCommon = ({ flags, description }: Option): boolean =>
   COMMON.some((common) => common.flags === flags && common.description === description);
@@ -124,7 +131,7 @@ const optionRow = (option: Option): string[] => [
   `${prose(help.optionDescription(option))}${option.mandatory ? " (required)" : ""}`,
 ];
 
-/** What `--help` prints after the options: examples, notes and exit codes. */
+/** What `--help` prints after the options: examples, notes, and the exit codes that the page's table does not explain. */
 function notesOf(command: Command): string {
   let notes = "";
   command.configureHelp({ formatHelp: () => "" });
@@ -134,7 +141,11 @@ function notesOf(command: Command): string {
     },
   });
   command.outputHelp();
-  return notes.replace(/^\n+/, "").trimEnd();
+  return notes
+    .replaceAll(/\b(?:0 done|1 failed|2 bad usage), /g, "")
+    .replace("Exit codes:", "Special exit codes:")
+    .replace(/^\n+/, "")
+    .trimEnd();
 }
 
 /** Plain text as Markdown that shows the same. */

@@ -89,31 +89,40 @@ function marked(text: string): string {
   return before.replaceAll(CODE_IN_TEXT, code) + (link ?? "");
 }
 
+/** A sentence of advice that so many rows of a table have is printed once, above it. */
+const REPEATED_FROM = 3;
+
+/** A table whose last cell has a row's meaning and its advice. Each row is its first cells, its meaning and its advice. */
+function section(heading: string, head: readonly string[], rows: readonly [string[], string, string][]): string[] {
+  const sentencesOf = (advice: string): string[] => advice.split(/(?<=[.?]) /);
+  const all = rows.flatMap(([, , advice]) => sentencesOf(advice));
+  // Only a command that shows more helps with every row. A remedy, such as adding shards, stays in its own.
+  const general = [...new Set(all)].filter(
+    (one) => one.startsWith("npx meridian") && all.filter((other) => other === one).length >= REPEATED_FROM,
+  );
+  const cells = rows.map(([first, meaning, advice]) => {
+    const own = sentencesOf(advice).filter((one) => !general.includes(one));
+    return [...first, marked([sentence(meaning), ...own].join(" ").trim())];
+  });
+  return [`### ${heading}`, ...general.map(marked), table([...head, "meaning and remedy"], cells)];
+}
+
 /** The page. */
 export function errorsPage(): string {
-  const errors = Object.entries(ERROR_SECTIONS).flatMap(([heading, texts]) => [
-    `### ${heading}`,
-    table(
-      ["code", "status", "meaning", "what to do"],
-      Object.entries(texts).map(([name, [status, text, advice]]) => [
-        code(name),
-        `${status}`,
-        marked(sentence(text)),
-        marked(advice),
-      ]),
+  const errors = Object.entries(ERROR_SECTIONS).flatMap(([heading, texts]) =>
+    section(
+      heading,
+      ["code", "status"],
+      Object.entries(texts).map(([name, [status, text, advice]]) => [[code(name), `${status}`], text, advice]),
     ),
-  ]);
-  const causes = Object.entries(CAUSE_SECTIONS).flatMap(([heading, texts]) => [
-    `### ${heading}`,
-    table(
-      ["cause", "meaning", "what to do"],
-      Object.entries(texts).map(([name, { text, advice = "" }]) => [
-        code(name),
-        marked(sentence(text)),
-        marked(advice),
-      ]),
+  );
+  const causes = Object.entries(CAUSE_SECTIONS).flatMap(([heading, texts]) =>
+    section(
+      heading,
+      ["cause"],
+      Object.entries(texts).map(([name, { text, advice = "" }]) => [[code(name)], text, advice]),
     ),
-  ]);
+  );
   const note = "<!-- `npm run pages` generates this page from config/runtime/errors.ts and causes.ts. -->";
   const parts = ["# Errors and misses", note, INTRODUCTION, "## Errors", ERRORS, ...errors];
   return `${[...parts, "## Causes of misses", CAUSES, ...causes, "## Expired responses", STALE].join("\n\n")}\n`;
