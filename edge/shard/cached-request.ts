@@ -1,19 +1,22 @@
-// One request on a cached route, as a state machine. Each state is a function that returns the next state:
+// One request on a cached route at a shard, as a state machine. Each state is a method that returns the next state:
 //
-//     look ──> done            a stored response may answer
-//       ├────> wait ──> look   others' comparisons, or the first fill, show what it may share
-//       └────> fetch ─> done   the fetched response may be released, or the edge is referred to the origin
-//                └────> look | fetch    a new lookup is needed, or a response of the client's own
+//     look ──> fetch ──> header ──> result ──> done
+//      │ │       └── referral, or no time left ──^
+//      │ └────────── hit ────────────────────────┘
+//      └──> wait, lease
 //
-// `fetch` sends or joins a flight of any kind. Each lookup asks `decide` (sharing/decide.ts), which also limits how often
-// a request waits for scouts, fills and comparisons.
+// A failure or a stale response goes from any state to `done`. These arrows lead back:
 //
-// After a pause the lease may still be pending. A fetch begins without it. Whatever would release a stored response goes
-// to the state `lease` instead, and from there to a new lookup.
+//     wait ────> look    other visitors' comparisons have ended, or the first fill has         `MOST_WAITS` (decide.ts)
+//     lease ───> look    a stored response had to wait for a pending lease                     once
+//     header ──> look    the flight got no connection                                          `MOST.unsentFills`
+//     result ──> look    a scout or a fill has shown more about the URL                        `MOST_WAITS`
+//     result ──> look    the response was purged on its way, or is another variant             `MOST.attempts`
+//     result ──> look    the request needs its own fetch, or a second fill after an error      the client's time
+//     result ──> fetch   the response does not suit this visitor (or to `wait`)                `MOST_WAITS`
 //
-// Knowledge of purges, leases and variants may change during every wait, so each earlier decision is checked again
-// afterwards. Where that matters, the interleaving is written at the check. A request that never gets a response it may
-// release repeats the lookup `SHARD_LIMITS.fetchAttempts` times and then fails.
+// This file only carries out decisions. Who may share a response is decided in sharing/decide.ts at each lookup, and in
+// sharing/after-fetch.ts at `result`. judge.ts checks purges and leases, again after every wait.
 
 import type { After } from "../../config/runtime/timers.ts";
 import { type EpochMillis, epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
@@ -24,28 +27,34 @@ import { waitFor } from "../body/in-flight.ts";
 import { discard, NO_BODY } from "../body/source.ts";
 import { equalsStrongly } from "../http/entity-tag.ts";
 import { onlyIfCached } from "../http/reuse.ts";
-import { isErrorForAll, isOriginError } from "../http/store.ts";
-import { selectDirectives } from "../http/targeted.ts";
+import { isOriginError } from "../http/store.ts";
 import { ttlOf } from "../http/terms.ts";
 import { SHARD_LIMITS } from "../limits.ts";
+import {
+  type AfterFetch,
+  afterFailedScout,
+  decideUnstored,
+  type FlightKind,
+  isForFollowers,
+  type Waiter,
+  whyForwardedInFull,
+} from "../sharing/after-fetch.ts";
 import { needsWholeBody } from "../sharing/agreement.ts";
 import { clearanceOf } from "../sharing/comparisons.ts";
-import { mayWaitFor, type SharingDecision, type Wait } from "../sharing/decide.ts";
-import { isDisagreement } from "../sharing/reasons.ts";
-import { mayAnswer } from "../sharing/recipient.ts";
-import { equalsFill } from "../sharing/suitability.ts";
+import type { SharingDecision, Wait } from "../sharing/decide.ts";
+import type { Known } from "../sharing/known.ts";
 import type { Entry } from "../store/entry.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { TierResponse, UpstreamAnswer, UpstreamFailure } from "../tier/tier.ts";
 import type { Clearance, Handover } from "../tier/wire.ts";
 import { withDemand } from "../upstream/demand.ts";
 import { type CopyPorts, confirmation, grantCopy, recallIfReplaced } from "./answer/copy-grant.ts";
-import type { Relayed, Releaser } from "./answer/releaser.ts";
+import type { Releaser } from "./answer/releaser.ts";
 import { withShare } from "./answer/share-grant.ts";
 import { COMPARED_FILE_BYTES } from "./fetch/compared-bodies.ts";
 import { recallFirstVisit } from "./fetch/first-visits.ts";
-import { type ErrorMadeFor, type FetchResult, type Flight, isCurrent, withWholeBody } from "./fetch/flight.ts";
-import { type FlightKind, type Flights, hasLooped, type JoinedFlight, joinFailure } from "./fetch/flights.ts";
+import { type FetchResult, type Flight, isCurrent, type Kept, type Relayed, withWholeBody } from "./fetch/flight.ts";
+import { type Flights, hasLooped, type JoinedFlight, joinFailure } from "./fetch/flights.ts";
 import { applyHead } from "./fetch/freshen-by-head.ts";
 import { asGet, fillsAsGet, isSmallEntry } from "./fetch/head-as-get.ts";
 import { shareabilityOfAnswer } from "./fetch/observations.ts";
@@ -62,8 +71,13 @@ import type { Hit } from "./store/shard-store.ts";
  * made for long polls.
  */
 export const STALE_AFTER_MILLIS = 10_000;
-/** After so many fills that got no connection, a visitor who has waited for them goes alone. */
-const MOST_UNSENT_FILLS = 2;
+/** How often a request may take each way back. */
+const MOST = {
+  /** Responses that could not be used. Then the request fails. */
+  attempts: SHARD_LIMITS.fetchAttempts,
+  /** Fills that got no connection. Then the visitor's own request is forwarded. */
+  unsentFills: 2,
+} as const;
 
 type RequestState =
   /** `needs`: the kind of flight that an earlier result calls for, unless the lookup finds a better way. */
@@ -87,27 +101,15 @@ interface FetchState {
   readonly needs?: FlightKind | undefined;
 }
 
-/** The outcome of a fetch; `result` is undefined if it did not arrive in time. */
-interface FetchOutcome extends FetchState {
+interface HeaderState extends FetchState {
   readonly joined: JoinedFlight;
-  readonly result: FetchResult | undefined;
-  readonly isHeadAsGet?: boolean;
+  readonly isHeadAsGet: boolean;
 }
 
-/** What to do with the result of a fetch. */
-type Decision =
-  | { readonly do: "release"; readonly result: FetchResult & { readonly kind: "kept" } }
-  | { readonly do: "relay"; readonly result: Relayed }
-  | { readonly do: "serve-stale"; readonly entry: Entry; readonly detail: string }
-  /** `learned`: fields that select variants of this URL, as far as the response has shown. */
-  | { readonly do: "retry"; readonly learned?: readonly string[] | undefined }
-  /** The result was not for this request, which needs a flight of this kind unless a lookup finds a better way. */
-  | { readonly do: "retry-as"; readonly flightKind: FlightKind; readonly failedFor?: string }
-  /** The result of a fill is for nobody. What it has shown decides how the request goes on. */
-  | { readonly do: "look" }
-  /** The result is a shared response that does not suit this visitor. */
-  | { readonly do: "redecide"; readonly sharing: SharingDecision }
-  | { readonly do: "fail"; readonly failure: UpstreamFailure };
+interface ResultState extends HeaderState {
+  /** Undefined if it did not arrive in time. */
+  readonly result: FetchResult | undefined;
+}
 
 export interface CacheParts {
   readonly ports: JudgePorts & CopyPorts & { readonly after: After };
@@ -118,6 +120,7 @@ export interface CacheParts {
 
 const LOOK: RequestState = { at: "look" };
 const LEASE: RequestState = { at: "lease" };
+const OTHER_VARIANT: Found = { kind: "miss", reason: "vary-miss" };
 const done = (answer: TierResponse): RequestState => ({ at: "done", answer });
 
 export class CachedRequest {
@@ -133,7 +136,7 @@ export class CachedRequest {
   #joinableAt: EpochMillis;
   /** How often a large object was replaced during this request. */
   readonly #replaced: number;
-  #attemptsLeft: number = SHARD_LIMITS.fetchAttempts;
+  #attemptsLeft: number = MOST.attempts;
   #unsentFills = 0;
   /** A later lookup must not take this request for an earlier visitor. */
   #hasLooked = false;
@@ -235,20 +238,17 @@ export class CachedRequest {
   }
 
   #clearance(): Clearance | undefined {
-    const { ports, judge } = this.#parts;
     if (this.#request.request.context.tier !== "shard") return undefined;
-    const clearance = clearanceOf(judge.recall(this.#request).known.comparisons, ports.now());
+    const clearance = clearanceOf(this.#known.comparisons, this.#parts.ports.now());
     return clearance.tokens === "" ? undefined : clearance;
+  }
+
+  get #known(): Known {
+    return this.#parts.judge.recall(this.#request).known;
   }
 
   get #isPending(): boolean {
     return this.#request.leaseState.kind === "pending";
-  }
-
-  /** Repeats the lookup, because a response could not be released. */
-  #lookAgain(needs: FlightKind | undefined): RequestState {
-    this.#attemptsLeft -= 1;
-    return this.#attemptsLeft === 0 ? this.#fail(FAILURES.alwaysPurged) : { at: "look", needs };
   }
 
   #lookAfter(wait: Wait): RequestState {
@@ -258,27 +258,35 @@ export class CachedRequest {
 
   /** The next step of a request that no stored response answers. */
   #toFetch(sharing: SharingDecision, found: Found, needs?: FlightKind): RequestState {
-    const { judge, flights } = this.#parts;
+    const { judge } = this.#parts;
     const shardRequest = this.#request;
     const as = (flightKind: FlightKind): FetchState => ({ at: "fetch", found, flightKind, sharing, needs });
     if (sharing.kind === "private" || needs === "own-request" || judge.hasUnlistedField(shardRequest, this.#learned))
       return as("own-request");
-    const mayWait = !this.#mustNotFetch() && !hasLooped(shardRequest);
+    return this.#toWait(sharing) ?? as(this.#flightKind(sharing, found, needs));
+  }
+
+  /** Undefined unless other requests' flights will show what this one may share. */
+  #toWait(sharing: SharingDecision): WaitState | undefined {
+    const { observer } = this.#parts.flights;
     const needsFill = sharing.kind === "compare" || (sharing.kind === "scout" && sharing.awaitsFill);
-    if (mayWait && needsFill) flights.observer.fillIfPutOff(shardRequest);
-    if (sharing.kind === "compare") {
-      const ended = mayWait && sharing.mayWait ? flights.observer.clearing(shardRequest, sharing.traits) : undefined;
-      return ended === undefined ? as("own-request") : { at: "wait", for: "comparison", ended };
-    }
-    const fills =
-      mayWait && sharing.kind === "scout" && sharing.awaitsFill && flights.observer.fillsOf(shardRequest.key);
-    if (fills) return { at: "wait", for: "fill", ended: fills };
-    if (sharing.kind === "scout" && needs === undefined) {
-      // The response to a HEAD shows nothing that others could wait for.
-      return as(sharing.group === undefined || shardRequest.request.method === "HEAD" ? "own-request" : "scout");
-    }
-    if (wantsOnlyItsRange(shardRequest, found, () => judge.recall(shardRequest).known)) return as("own-request");
-    return as(needs === "own-fill" || shardRequest.personal || this.#replaced > 1 ? "own-fill" : "shared-fill");
+    if (!needsFill || this.#mustNotFetch() || hasLooped(this.#request)) return undefined;
+    observer.fillIfPutOff(this.#request);
+    const isCompared = sharing.kind === "compare";
+    const ended = isCompared
+      ? sharing.mayWait && observer.clearing(this.#request, sharing.traits)
+      : observer.fillsOf(this.#request.key);
+    return ended ? { at: "wait", for: isCompared ? "comparison" : "fill", ended } : undefined;
+  }
+
+  #flightKind(sharing: SharingDecision, found: Found, needs: FlightKind | undefined): FlightKind {
+    const { request, personal } = this.#request;
+    if (sharing.kind === "compare") return "own-request";
+    // The response to a HEAD shows nothing that others could wait for.
+    if (sharing.kind === "scout" && needs === undefined)
+      return sharing.group === undefined || request.method === "HEAD" ? "own-request" : "scout";
+    if (wantsOnlyItsRange(this.#request, found, () => this.#known)) return "own-request";
+    return needs === "own-fill" || personal || this.#replaced > 1 ? "own-fill" : "shared-fill";
   }
 
   /** Whether the request wants only a stored response. */
@@ -302,8 +310,8 @@ export class CachedRequest {
     return this.#stale(fallback.entry, endings === undefined ? "late" : "origin-error");
   }
 
-  /** Joins a flight, or begins one, and waits for the header of its response. */
-  async #fetch(state: FetchState): Promise<RequestState> {
+  /** Joins a flight or starts one, unless the edge can forward the request itself. */
+  #fetch(state: FetchState): RequestState | Promise<RequestState> {
     const { found, flightKind, sharing } = state;
     const { ports, judge, flights, releaser } = this.#parts;
     const shardRequest = this.#request;
@@ -333,6 +341,15 @@ export class CachedRequest {
       how: this.#howToFetch(state),
     });
     if (joined === undefined) return this.#staleOrFail(stored, joinFailure(shardRequest));
+    return this.#header({ ...state, joined, isHeadAsGet }, left);
+  }
+
+  /** Waits for the header of the flight's response. `left`: how long the client still waits. */
+  async #header(state: HeaderState, left: Millis): Promise<RequestState> {
+    const { ports, judge, flights } = this.#parts;
+    const { found, joined, sharing } = state;
+    const shardRequest = this.#request;
+    const stored = this.#fallback ?? found;
     const isForOthers = joined.flight.shared || sharing.kind === "compare";
     const mayLeaveEarly = isForOthers && left > STALE_AFTER_MILLIS && this.#mayServeStale(stored);
     if (mayLeaveEarly && (await this.#isSlow(joined)) && this.#mayServeStale(stored)) {
@@ -343,29 +360,27 @@ export class CachedRequest {
       return this.#stale(stored.entry, "late");
     }
     const waitedFor = await flights.wait(joined, timeLeft(shardRequest, ports.now()), this.#signal);
-    const isSharedFill = waitedFor?.kind === "kept" && !(joined.isLeader && joined.flight.isWhole);
-    const content = isSharedFill && flights.observer.contentFor(shardRequest);
+    const isFill = waitedFor?.kind === "kept" && !(joined.isLeader && joined.flight.isWhole);
+    const content = isFill && flights.observer.contentFor(shardRequest);
     if (content) await waitFor(content, timeLeft(shardRequest, ports.now()), ports.after, this.#signal);
-    if (this.#signal?.aborted) return this.#conclude({ ...state, joined, result: waitedFor });
+    if (this.#signal?.aborted) return this.#result({ ...state, result: waitedFor });
     // 1. A request arrives under a lease and waits here.
     // 2. The lease expires, and a purge completes without this shard.
     // 3. The fetch returns: without a new lease its response could be older than that purge.
     this.#request = await judge.withLease(shardRequest);
     const { handover, slot } = waitedFor?.kind === "failed" ? waitedFor.failure : {};
-    if (handover !== undefined && judge.trust(this.#request) !== "refuse")
-      return this.#handOver(state, joined, handover, slot);
+    if (handover !== undefined && judge.trust(this.#request) !== "refuse") return this.#handOver(state, handover, slot);
     // 1. A fetch has its response's header.
     // 2. While this request renews its lease, the body ends and the buffer releases the bytes.
     // 3. The result still has them, even if the store has evicted the entry.
     const result = waitedFor && withWholeBody(waitedFor);
     // Must run in this task of the event loop: a body that has ended may no longer be readable in the next.
-    return this.#conclude({ ...state, joined, result, isHeadAsGet });
+    return this.#result({ ...state, result });
   }
 
   /** The flight got no connection (fetch/handover.ts). Its first request goes back to its edge, and the others begin again. */
   #handOver(
-    { found, needs }: FetchState,
-    { flight, isLeader }: JoinedFlight,
+    { found, needs, joined: { flight, isLeader } }: HeaderState,
     handover: Handover,
     lentHere: LentSlot | undefined,
   ): RequestState {
@@ -376,7 +391,7 @@ export class CachedRequest {
     // Only the shard that has lent the slot hears what the scout shows. If that is the shield, the others wait there.
     const isLentAbove = handover.slot !== undefined && lentHere === undefined;
     if (flight.isWhole) return isLentAbove ? { at: "look", needs: "own-request" } : this.#lookAfter("scout");
-    const goesAlone = ++this.#unsentFills >= MOST_UNSENT_FILLS && !this.#request.visitor.isFill;
+    const goesAlone = ++this.#unsentFills >= MOST.unsentFills && !this.#request.visitor.isFill;
     return { at: "look", needs: goesAlone ? "own-request" : needs };
   }
 
@@ -384,7 +399,7 @@ export class CachedRequest {
     const shardRequest = this.#request;
     const how = howToFetch(shardRequest, found, flightKind === "scout" ? "own-request" : flightKind, this.#replaced);
     // A part could not be compared, so its fill would be in vain, and would cast doubt on later ones.
-    const isInVain = how.part?.kind === "aligned" && needsWholeBody(this.#parts.judge.recall(shardRequest).known);
+    const isInVain = how.part?.kind === "aligned" && needsWholeBody(this.#known);
     return isInVain ? { ...how, part: undefined } : how;
   }
 
@@ -405,115 +420,126 @@ export class CachedRequest {
     return judge.trust(this.#request) !== "refuse";
   }
 
-  /** Carries out the decision about the result of a fetch. */
-  #conclude(outcome: FetchOutcome): RequestState {
-    const { ports, judge, releaser } = this.#parts;
-    const { found, joined, result, needs } = outcome;
-    const shardRequest = this.#request;
-    const why = joined.isLeader ? forwardReason(found) : "collapsed";
-    if (why === "request" && found.kind === "entry") {
+  #result(state: ResultState): RequestState {
+    const { ports, judge } = this.#parts;
+    const { found, joined, result } = state;
+    if (whyForwarded(state) === "request" && found.kind === "entry") {
       if (result?.kind === "kept") recallIfReplaced(ports, found.entry, result.entry.response);
       else if (result?.kind === "relay" && joined.flight.shared) recallIfReplaced(ports, found.entry, result.answer);
     }
-    const decision = this.#decide(outcome);
     this.#waitedFor(joined.flight);
-    // A scout's error may be caused by its own input.
-    const isForAll = joined.flight.shared && !joined.flight.isWhole;
-    switch (decision.do) {
-      case "release": {
-        const { entry, vary } = decision.result;
-        const answer = releaser.kept(shardRequest, decision.result, why);
-        return joined.flight.shared ? this.#shared(answer, entry, vary) : done(answer);
+    if (this.#signal?.aborted) return this.#failAfter(state, FAILURES.clientGone);
+    if (judge.trust(this.#request) === "refuse") return this.#failAfter(state, FAILURES.cutOff);
+    if (result?.kind === "kept") return this.#kept(state, result);
+    const isAnswer = result?.kind === "relay" && !isOriginError(result.answer.status);
+    return isAnswer ? this.#unstored(state, result) : this.#error(state, result);
+  }
+
+  /** The response is being stored. */
+  #kept(state: ResultState, result: Kept): RequestState {
+    const { judge, releaser } = this.#parts;
+    const { flight, isLeader } = state.joined;
+    if (!judge.mayRelease(this.#request, result)) {
+      // A purge of `product-7` may have arrived during the fetch. Only the response shows that it has this tag, so this
+      // is the first chance to keep further requests from joining the flight.
+      // mutant: joins-what-is-spent, with judge.entryVerdict(result.entry) === "hard"
+      if (judge.isOutdated(this.#request, result)) flight.invalidated = true;
+      return this.#retry(state, result.vary);
+    }
+    // If the next tier answers a full request with a shared response, it has checked the visitor itself.
+    const sharing = isLeader && flight.isWhole ? undefined : judge.decide(this.#request, result.entry);
+    if (sharing !== undefined && sharing.kind !== "stored") return this.#toFetch(sharing, OTHER_VARIANT);
+    const answer = releaser.kept(this.#request, result, whyForwarded(state));
+    return flight.shared ? this.#shared(answer, result.entry, result.vary) : done(answer);
+  }
+
+  /** The next tier has sent an error, or no response. */
+  #error(state: ResultState, result: Exclude<FetchResult, Kept> | undefined): RequestState {
+    const { flight, isLeader } = state.joined;
+    const stored = this.#fallback ?? state.found;
+    if (this.#mayServeStale(stored)) {
+      discardUnused(state);
+      const detail = result?.kind === "relay" ? `origin-${result.answer.status}` : (result?.failure.code ?? "late");
+      return this.#stale(stored.entry, detail);
+    }
+    if (result === undefined) return this.#fail(FAILURES.tooLate);
+    const error = result.kind === "relay" ? result.answer : undefined;
+    if (flight.isWhole && !isLeader) return { at: "look", needs: afterFailedScout(this.#request, error) };
+    return result.kind === "failed" ? this.#failAfter(state, result.failure) : this.#unstored(state, result);
+  }
+
+  /** The response is not stored. */
+  #unstored(state: ResultState, result: Relayed): RequestState {
+    const { ports, judge } = this.#parts;
+    const isPurged = judge.isPurgedRelay(this.#request, result);
+    const next: AfterFetch =
+      isPurged || (state.sharing.kind === "compare" && this.#hasStoredTwin(result.answer))
+        ? { kind: "retry" }
+        : decideUnstored(this.#known, this.#asWaiter(state.joined, result), result, ports.now());
+    if (next.kind !== "take" || state.isHeadAsGet) discardUnused(state);
+    switch (next.kind) {
+      case "take":
+        return this.#relay(state, result);
+      case "take-header": {
+        const fields = result.answer.fields.only((name) => name !== "content-length");
+        return this.#relay(state, { ...result, answer: { ...result.answer, fields, body: NO_BODY } });
       }
-      case "relay": {
-        const isHead = shardRequest.request.method === "HEAD";
-        const { isWhole, invalidated } = joined.flight;
-        if (outcome.isHeadAsGet) discardUnused(outcome);
-        else if (isHead && joined.isLeader && !isWhole && !invalidated) applyHead(ports, shardRequest, decision.result);
-        const answer = this.#relayed(outcome, decision.result, why);
-        // mutant: own-responses-shared
-        if (!isForAll || !decision.result.shared) return done(answer);
-        if (decision.result.isFirstError) return done(answer);
-        const { vary = [], sender } = decision.result.madeFor ?? {};
-        // The followers at the edge are other clients, and the origin may have refused only this one.
-        // mutant: one-clients-error-shared-at-the-edge
-        if (sender !== undefined && (this.#failedFor ?? sender) === sender) return done(answer);
-        return this.#shared(answer, undefined, [...new Set([...vary, ...this.#learned])].sort());
-      }
-      case "serve-stale":
-        discardUnused(outcome);
-        return this.#stale(decision.entry, decision.detail);
       case "retry":
-        discardUnused(outcome);
-        // Purges match by tags, which are known only from the response. So the flight can be closed only here, before
-        // more requests join it in vain.
-        // mutant: joins-what-is-spent, with result?.kind === "kept" && judge.entryVerdict(result.entry) === "hard"
-        if (result?.kind === "kept" && judge.isOutdated(shardRequest, result)) joined.flight.invalidated = true;
-        this.#learned = decision.learned ?? this.#learned;
-        return joined.flight.isWhole && !joined.isLeader ? this.#lookAfter("scout") : this.#lookAgain(needs);
+        return this.#retry(state, next.learned);
       case "retry-as":
-        discardUnused(outcome);
-        this.#failedFor = decision.failedFor ?? this.#failedFor;
-        return { at: "look", needs: decision.flightKind };
-      case "look":
-        discardUnused(outcome);
+        this.#failedFor = next.failedFor ?? this.#failedFor;
+        return { at: "look", needs: next.flightKind };
+      case "decide-again":
         return this.#lookAfter("fill");
-      case "redecide":
-        discardUnused(outcome);
-        return this.#toFetch(decision.sharing, { kind: "miss", reason: "vary-miss" });
-      case "fail":
-        discardUnused(outcome);
-        if (!isForAll || result?.kind !== "failed" || result.failure !== decision.failure)
-          return this.#fail(decision.failure);
-        return this.#shared(releaser.failed(shardRequest, decision.failure), undefined);
+      case "private":
+        return this.#toFetch(next, OTHER_VARIANT);
     }
   }
 
-  /** A response that is not stored. If it is cacheable, `Cache-Status` says why its request was whole. */
-  #relayed({ sharing }: FetchOutcome, result: Relayed, why: ForwardReason): TierResponse {
-    const { releaser, judge } = this.#parts;
-    const shardRequest = this.#request;
-    if (result.reason !== "scout") return releaser.relayed(shardRequest, result, why);
-    const { fills } = judge.recall(shardRequest).known;
-    const ofScout = fills.kind === "refused" ? fills.reason : fills.kind === "doubted" ? "fill-differs" : "scout";
-    const cause = sharing.kind === "compare" ? sharing.cause : sharing.kind === "private" ? sharing.reason : ofScout;
-    const answer = releaser.relayed(shardRequest, result, why, cause);
-    if (shardRequest.request.context.tier !== "shield" || fills.kind !== "refused") return answer;
-    return { ...answer, facts: { ...answer.facts, refused: fills.reason } };
+  #asWaiter({ flight, isLeader }: JoinedFlight, { answer }: Relayed): Waiter {
+    const { tier, fill } = this.#request.whole.context;
+    return {
+      ...this.#request,
+      sender: senderOf(this.#request.request),
+      isLeader,
+      isWhole: flight.isWhole,
+      shareability: shareabilityOfAnswer(this.#request, answer).kind,
+      failedFor: this.#failedFor,
+      discardsDifferent: tier === "shield" && fill?.like !== undefined,
+    };
   }
 
-  #decide({ found, joined, result, sharing: planned }: FetchOutcome): Decision {
-    const { judge } = this.#parts;
-    const shardRequest = this.#request;
-    if (this.#signal?.aborted) return { do: "fail", failure: FAILURES.clientGone };
-    if (judge.trust(shardRequest) === "refuse") return { do: "fail", failure: FAILURES.cutOff };
-    if (result?.kind === "kept") {
-      // 1. A fetch begins.
-      // 2. A purge that matches its response arrives, or the response turns out to be another variant.
-      // 3. The fetch returns: this request repeats the lookup and the fetch, now knowing both.
-      if (!judge.mayRelease(shardRequest, result)) return { do: "retry", learned: result.vary };
-      // The next tier has judged a whole request itself.
-      if (joined.isLeader && joined.flight.isWhole) return { do: "release", result };
-      const sharing = judge.decide(shardRequest, result.entry);
-      return sharing.kind === "stored" ? { do: "release", result } : { do: "redecide", sharing };
-    }
-    const error = errorOf(result);
-    const stored = this.#fallback ?? found;
-    if (error !== undefined && this.#mayServeStale(stored)) {
-      return { do: "serve-stale", entry: stored.entry, detail: error };
-    }
-    if (result === undefined) return { do: "fail", failure: FAILURES.tooLate };
-    // A scout's own input may have caused its error. One shared fill spares a failing origin a request for each client.
-    if (error !== undefined && joined.flight.isWhole && !joined.isLeader) {
-      const isForAll =
-        result.kind === "failed" ||
-        isErrorForAll(result.answer, selectDirectives(result.answer.fields, shardRequest.policy.targets));
-      return { do: "retry-as", flightKind: isForAll ? "shared-fill" : "own-request" };
-    }
-    if (result.kind === "failed") return { do: "fail", failure: result.failure };
-    if (judge.isPurgedRelay(shardRequest, result)) return { do: "retry" };
-    if (planned.kind === "compare" && this.#hasStoredTwin(result.answer)) return { do: "retry" };
-    return this.#decideUnstored(joined, result);
+  /** Ends with a response that is not stored. */
+  #relay(state: ResultState, result: Relayed): RequestState {
+    const { ports, releaser } = this.#parts;
+    const { flight, isLeader } = state.joined;
+    const { method, context } = this.#request.request;
+    const isHeadFill = method === "HEAD" && !state.isHeadAsGet && isLeader && !flight.isWhole;
+    if (isHeadFill && !flight.invalidated) applyHead(ports, this.#request, result);
+    const known = result.reason === "scout" ? this.#known : undefined;
+    const detail = known && whyForwardedInFull(known, state.sharing);
+    let answer = releaser.relayed(this.#request, result, whyForwarded(state), detail);
+    if (context.tier === "shield" && known?.fills.kind === "refused")
+      answer = { ...answer, facts: { ...answer.facts, refused: known.fills.reason } };
+    if (!isForFollowers(result, { isSharedFill: isSharedFill(flight), failedFor: this.#failedFor }))
+      return done(answer);
+    return this.#shared(answer, undefined, [...new Set([...(result.madeFor?.vary ?? []), ...this.#learned])].sort());
+  }
+
+  /** Looks up again, because the response could not be used. Waiting for another visitor's scout costs no attempt. */
+  #retry({ joined, needs }: ResultState, learned = this.#learned): RequestState {
+    this.#learned = learned;
+    if (joined.flight.isWhole && !joined.isLeader) return this.#lookAfter("scout");
+    this.#attemptsLeft -= 1;
+    return this.#attemptsLeft === 0 ? this.#fail(FAILURES.alwaysPurged) : { at: "look", needs };
+  }
+
+  /** Ends with a failure. If it is that of a shared fill, the followers at the edge get it too. */
+  #failAfter({ joined, result }: ResultState, failure: UpstreamFailure): RequestState {
+    discardUnused({ joined, result });
+    const answer = this.#parts.releaser.failed(this.#request, failure);
+    const isOfFill = isSharedFill(joined.flight) && result?.kind === "failed" && result.failure === failure;
+    return isOfFill ? this.#shared(answer, undefined) : done(answer);
   }
 
   /** Whether a large response has just turned out to be the stored one. Then the origin need not send its body. */
@@ -522,69 +548,6 @@ export class CachedRequest {
     const { found } = this.#parts.judge.plan(this.#request);
     if (found.kind !== "entry" || found.reuse.kind !== "fresh") return false;
     return equalsStrongly(fields.get("etag") ?? "", found.entry.response.fields.get("etag") ?? "W/");
-  }
-
-  /** Who gets a response that is not stored. */
-  #decideUnstored(joined: JoinedFlight, result: Relayed): Decision {
-    const { flight, isLeader } = joined;
-    const shardRequest = this.#request;
-    const { visitor } = shardRequest;
-    const { answer, madeFor, vary, reason } = result;
-    const relay = { do: "relay", result } as const;
-    const isError = isOriginError(answer.status);
-    if (flight.isWhole) return isLeader ? relay : { do: "retry" };
-    // mutant: first-error-for-all, with false
-    const isRepeated = result.isFirstError === true && !isLeader;
-    if (isRepeated) return { do: "retry-as", flightKind: "shared-fill", failedFor: madeFor?.sender };
-    // mutant: fill-as-own-response
-    const isEnough = equalsFill(visitor);
-    if (madeFor !== undefined) {
-      const sharing = this.#parts.judge.decide(shardRequest, undefined);
-      if (sharing.kind === "private" && !isEnough) return { do: "redecide", sharing };
-      return this.#insteadOfError(joined, result, madeFor) ?? relay;
-    }
-    const isUnlike = isDisagreement(reason);
-    const { tier, fill } = shardRequest.whole.context;
-    // A shard that has said what it expects will drop this response, so it needs only the header.
-    if (isUnlike && !isLeader && tier === "shield" && fill?.like !== undefined) {
-      const fields = answer.fields.only((name) => name !== "content-length");
-      return { do: "relay", result: { ...result, answer: { ...answer, fields, body: NO_BODY } } };
-    }
-    const shareability = shareabilityOfAnswer(shardRequest, answer).kind;
-    // A HEAD or a part that all may have is only fetched separately.
-    const isForAll =
-      vary === undefined && !isUnlike && shareability === "shareable" && this.#parts.judge.suits(shardRequest, answer);
-    const isOfRange = answer.status === 416;
-    if (isLeader && (isEnough || isForAll || isOfRange)) return relay;
-    // If the response was for one client only because of a field it varies by, this request may not have that field.
-    if (vary !== undefined) return { do: "retry", learned: vary };
-    // The page may just have changed, so the fills that have waited share one more.
-    if (isUnlike && visitor.isFill && shardRequest.waits.length === 0) return { do: "look" };
-    // These requests equal a fill, so they can share the error of one that they lead. A failing origin gets no crowd.
-    if (isUnlike && isError && isEnough && mayWaitFor(shardRequest.waits, "fill")) return { do: "look" };
-    const staysFill = isForAll || isOfRange || visitor.isFill || (isError && isEnough);
-    if (staysFill) return { do: "retry-as", flightKind: "own-fill" };
-    const isLearned = (isUnlike || shareability === "private") && shardRequest.request.method === "GET";
-    return isLearned && !isEnough && !visitor.isTrusted
-      ? { do: "look" }
-      : { do: "retry-as", flightKind: "own-request" };
-  }
-
-  /** What a request does that must not take a shared fill's error; undefined if the error is its own too. */
-  #insteadOfError({ isLeader }: JoinedFlight, { answer }: Relayed, madeFor: ErrorMadeFor): Decision | undefined {
-    const { request, visitor } = this.#request;
-    // mutant: errors-for-all-waiters
-    const verdict = mayAnswer(answer, visitor, { asked: request.fields, madeFor });
-    if (verdict === "other-variant") return { do: "retry", learned: madeFor.vary };
-    if (verdict !== "yes") return { do: "retry-as", flightKind: "own-request" };
-    const { sender } = madeFor;
-    if (sender === undefined || isLeader) return undefined;
-    // Rate limits go by the client's address, and say so in no `Vary`. So the waiting requests share one more fill. Its
-    // error is for all of them, unless the same client has caused it again.
-    const isRepeated = this.#failedFor !== undefined && (this.#failedFor !== sender || sender === senderOf(request));
-    // mutant: one-clients-error-for-all
-    if (!isRepeated) return { do: "retry-as", flightKind: "shared-fill", failedFor: sender };
-    return undefined;
   }
 
   /**
@@ -629,14 +592,12 @@ export class CachedRequest {
   }
 }
 
-/** How the next tier failed; undefined if it did not. */
-function errorOf(result: Exclude<FetchResult, { kind: "kept" }> | undefined): string | undefined {
-  if (result === undefined) return "late";
-  if (result.kind === "failed") return result.failure.code;
-  return isOriginError(result.answer.status) ? `origin-${result.answer.status}` : undefined;
-}
+const isSharedFill = ({ shared, isWhole }: Flight): boolean => shared && !isWhole;
+
+const whyForwarded = ({ joined, found }: HeaderState): ForwardReason =>
+  joined.isLeader ? forwardReason(found) : "collapsed";
 
 /** A response that is neither stored nor sent: the request that began the fetch cancels its body. */
-function discardUnused({ joined, result }: Pick<FetchOutcome, "joined" | "result">): void {
+function discardUnused({ joined, result }: Pick<ResultState, "joined" | "result">): void {
   if (joined.isLeader && result?.kind === "relay") discard(result.answer.body);
 }

@@ -8,14 +8,14 @@ import type { Verdict } from "../../control-plane/purge/purge-set.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import { decideReuse, type Reuse } from "../http/reuse.ts";
 import { selectingNames, unlistedIn } from "../request/withheld.ts";
-import { decide, mayFallBack, type SharingDecision, uncleared } from "../sharing/decide.ts";
+import { decide, mayFallBack, type SharingDecision } from "../sharing/decide.ts";
 import type { Known } from "../sharing/known.ts";
 import { type Predictor, presentOf } from "../sharing/predictor.ts";
-import { mayAnswer, mayAnswerOthers } from "../sharing/recipient.ts";
-import { equalsFill, suits } from "../sharing/suitability.ts";
+import { mayAnswer } from "../sharing/recipient.ts";
+import { suits } from "../sharing/suitability.ts";
 import { type Entry, purgeTargetOf } from "../store/entry.ts";
-import type { TierRequest, UpstreamAnswer } from "../tier/tier.ts";
-import type { FetchResult } from "./fetch/flight.ts";
+import type { TierRequest } from "../tier/tier.ts";
+import type { Kept, Relayed } from "./fetch/flight.ts";
 import { answersFromPart } from "./fetch/part-wanted.ts";
 import { needsOtherVariant } from "./fetch/selection.ts";
 import { isProvenByConfirmation, type Trust, trustOf } from "./purges/cut-off.ts";
@@ -115,13 +115,6 @@ export class Judge {
     return decide(this.recall(shardRequest).known, shardRequest, stored, this.#ports.now());
   }
 
-  /** Whether a visitor may have a fill's cacheable response that is not stored, such as that to a HEAD. */
-  suits(shardRequest: ShardRequest, answer: UpstreamAnswer): boolean {
-    const { visitor } = shardRequest;
-    const isCleared = uncleared(this.recall(shardRequest).known, visitor, answer, this.#ports.now()).length === 0;
-    return equalsFill(visitor) || (isCleared && mayAnswerOthers(answer, visitor));
-  }
-
   /** Looks up what is stored for a request, and how it may be used. */
   look(shardRequest: ShardRequest): Found {
     const found = this.#ports.store.lookUp(shardRequest);
@@ -158,7 +151,7 @@ export class Judge {
   /**
    * The check at release: by now the tags are known, purges may have arrived, and the response may be another variant.
    */
-  mayRelease(shardRequest: ShardRequest, result: FetchResult & { kind: "kept" }): boolean {
+  mayRelease(shardRequest: ShardRequest, result: Kept): boolean {
     // mutant: no-check-at-release, with this.#isTooOld(shardRequest, result)
     // mutant: followers-check-no-tags, with this.#ports.knowledge.purges.verdict({ ...result.entry.target, tags: [] }, result.entry.seen) === "hard"
     if (this.isOutdated(shardRequest, result)) return false;
@@ -173,7 +166,7 @@ export class Judge {
    * Whether a fetched response may no longer be released. Either a purge has invalidated it, or it was fetched without
    * a lease and `releasableUntil` has passed.
    */
-  isOutdated(shardRequest: ShardRequest, result: FetchResult & { kind: "kept" }): boolean {
+  isOutdated(shardRequest: ShardRequest, result: Kept): boolean {
     return this.entryVerdict(result.entry) === "hard" || this.#isTooOld(shardRequest, result);
   }
 
@@ -187,10 +180,7 @@ export class Judge {
    * After a 304 both count only if a strong tag proves that the stored body is still the origin's.
    * Undefined if this shard has a lease, or if the route serves without one.
    */
-  releasableUntil(
-    shardRequest: ShardRequest,
-    result: FetchResult & { kind: "kept" | "relay" },
-  ): EpochMillis | undefined {
+  releasableUntil(shardRequest: ShardRequest, result: Kept | Relayed): EpochMillis | undefined {
     if (this.trust(shardRequest) !== "ask") return undefined;
     const { answer } = result;
     const { knowledge, now } = this.#ports;
@@ -214,7 +204,7 @@ export class Judge {
     return valid === undefined ? undefined : millis(Math.max(0, between(arrivedAt, now()) + valid));
   }
 
-  #isTooOld(shardRequest: ShardRequest, result: FetchResult & { kind: "kept" | "relay" }): boolean {
+  #isTooOld(shardRequest: ShardRequest, result: Kept | Relayed): boolean {
     const until = this.releasableUntil(shardRequest, result);
     return until !== undefined && this.#ports.now() > until;
   }
@@ -235,7 +225,7 @@ export class Judge {
    * several requests share, or that was made for all and is only unlike what visitors got. A response that the origin
    * made for one client is that client's own, and purges promise nothing about it.
    */
-  isPurgedRelay(shardRequest: ShardRequest, result: FetchResult & { kind: "relay" }): boolean {
+  isPurgedRelay(shardRequest: ShardRequest, result: Relayed): boolean {
     const { answer, seen, shared, reason } = result;
     const isForAll = shared || reason === "fill-differs" || answer.facts?.differs === true;
     if (!isForAll && (answer.facts === undefined || answer.facts.personal === true)) return false;
@@ -250,7 +240,7 @@ export class Judge {
   }
 
   /** The stamp of a relayed response for the requesting tier. */
-  stampOfRelay({ url, request }: ShardRequest, { answer, seen }: FetchResult & { kind: "relay" }): Vector {
+  stampOfRelay({ url, request }: ShardRequest, { answer, seen }: Relayed): Vector {
     return stampFor(request.context, this.#ports.knowledge.purges, purgeTargetOf(url, answer), seen);
   }
 }

@@ -14,7 +14,7 @@ import { type Entry, isHead } from "../../store/entry.ts";
 import { factsOf, type ReleaseFacts, releaseEntry, releaseFailure } from "../../store/release.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import { type Handover, lastOf, type Timings, timeSpent } from "../../tier/wire.ts";
-import type { FetchResult } from "../fetch/flight.ts";
+import type { Kept, Relayed } from "../fetch/flight.ts";
 import { bodyOf } from "../fetch/part-wanted.ts";
 import { selectionFacts } from "../fetch/selection.ts";
 import type { Judge, JudgePorts } from "../judge.ts";
@@ -24,9 +24,6 @@ import { type ForwardReason, forwarded, withDetails } from "../request/lookup-re
 import { type ShardRequest, withoutRange } from "../request/shard-request.ts";
 import type { LargeObjects } from "../segments/large-objects.ts";
 import type { OtherShards } from "../upstream/moved-keys.ts";
-
-type Kept = FetchResult & { readonly kind: "kept" };
-export type Relayed = FetchResult & { readonly kind: "relay" };
 
 /** The upstream answer that a release is based on, and until when it may be released if there is no lease. */
 interface From {

@@ -7,63 +7,46 @@ import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { type PurgeTarget, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { BodyBuffer } from "../../body/body-buffer.ts";
-import type { MadeFor } from "../../sharing/recipient.ts";
+import type { Unstored } from "../../sharing/after-fetch.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import type { Change, Handover } from "../../tier/wire.ts";
 
-/** The request that got an error which others may share. */
-export interface ErrorMadeFor extends MadeFor {
-  /** The client whose address and fields the origin has seen, on a route that forwards everything. */
-  readonly sender?: string | undefined;
+/** The result of a fetch, known as soon as the response's header has arrived. */
+export type FetchResult = Kept | Relayed | { readonly kind: "failed"; readonly failure: UpstreamFailure };
+
+/** A response that is being stored. All waiting requests may use it, even if one of the three flags prevents storing. */
+export interface Kept {
+  readonly kind: "kept";
+  readonly entry: Entry;
+  /** The request headers that selected it, and their values as one text. */
+  readonly vary: readonly string[];
+  readonly variant: string;
+  /** The origin may still be sending old content after a purge (purges/settling.ts). */
+  readonly settling: boolean;
+  /** Its known or expected length exceeds an entry's. */
+  readonly isTooLarge?: boolean;
+  /** A POST to its URL, or a new configuration, arrived before its header. */
+  readonly isInvalidated?: boolean;
+  /** Request headers that it varies by, but that shared fills do not send. */
+  readonly withheld?: readonly string[] | undefined;
+  /** The body while it is arriving. */
+  readonly buffer: BodyBuffer | undefined;
+  /** The body once it is complete and has left the buffer. */
+  readonly wholeBody?: () => Uint8Array | undefined;
+  /** Resolves when an arriving body has ended, complete or not. */
+  readonly ended?: Promise<void>;
+  readonly answer: UpstreamAnswer;
 }
 
-/** The result of a fetch, known as soon as its answer's head is. */
-export type FetchResult =
-  /** The response is being stored: all waiting requests may use it. `buffer` is the body while it is still arriving. */
-  | {
-      readonly kind: "kept";
-      readonly entry: Entry;
-      /** Which request fields selected it, and their values as one text. */
-      readonly vary: readonly string[];
-      readonly variant: string;
-      /**
-       * It is not stored after all, because a purge lets its origin settle: it only answers the requests that wait,
-       * here and below.
-       */
-      readonly settling: boolean;
-      /** It is not stored after all, because of its known or expected length: it only answers the requests that wait. */
-      readonly isTooLarge?: boolean;
-      /** It is not stored after all, because an unsafe method or another configuration came before its header. */
-      readonly isInvalidated?: boolean;
-      /** Request fields that it varies by and that are not sent on shared fills. */
-      readonly withheld?: readonly string[] | undefined;
-      readonly buffer: BodyBuffer | undefined;
-      /** The body once it has arrived whole and the buffer has released it. */
-      readonly wholeBody?: () => Uint8Array | undefined;
-      /** Resolves when a body that is arriving has ended, whole or not. */
-      readonly ended?: Promise<void>;
-      readonly answer: UpstreamAnswer;
-    }
-  /** The response is for the request that began the flight, or for all that wait already if `shared`. */
-  | {
-      readonly kind: "relay";
-      readonly answer: UpstreamAnswer;
-      readonly seen: Vector;
-      readonly shared: boolean;
-      readonly reason: string;
-      /** See above. */
-      readonly withheld?: readonly string[] | undefined;
-      /** What the URL's answers vary by, if that makes this one its client's own. */
-      readonly vary?: readonly string[] | undefined;
-      /** Present if it is `shared`. */
-      readonly madeFor?: ErrorMadeFor;
-      /** It is an error that the next fill may not get: the one before succeeded, or a shield has declined a spare one. */
-      readonly isFirstError?: boolean;
-      /** The digest of a visitor's own body, once that has passed; undefined if it is not known then. */
-      readonly content?: Promise<string | undefined>;
-    }
-  | { readonly kind: "failed"; readonly failure: UpstreamFailure };
+/** A response that is forwarded without being stored. */
+export interface Relayed extends Unstored, Pick<Kept, "withheld"> {
+  readonly kind: "relay";
+  readonly answer: UpstreamAnswer;
+  readonly seen: Vector;
+  /** Resolves to the digest of a visitor's own body when that has ended, or to undefined if it has none. */
+  readonly content?: Promise<string | undefined>;
+}
 
 export interface Flight {
   /** The canonical URL, by which unsafe methods invalidate. */

@@ -23,6 +23,7 @@ import type { Terms } from "../../http/terms.ts";
 import { ownNames, variantKey } from "../../http/vary.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import { learnable } from "../../request/withheld.ts";
+import type { FlightKind } from "../../sharing/after-fetch.ts";
 import { expectationOf } from "../../sharing/agreement.ts";
 import type { SharingDecision } from "../../sharing/decide.ts";
 import { outlineOf } from "../../sharing/outline.ts";
@@ -34,7 +35,7 @@ import type { Change } from "../../tier/wire.ts";
 import { inForm, siblingOf } from "../coding/siblings.ts";
 import type { Judge } from "../judge.ts";
 import { flightKeyOf, type ShardRequest, timeLeft, withBudget } from "../request/shard-request.ts";
-import { type FetchResult, type Flight, mayAffect, mayJoin } from "./flight.ts";
+import { type FetchResult, type Flight, type Kept, mayAffect, mayJoin } from "./flight.ts";
 import { answerUnder, type FetchPurpose, offerOf, RecentHandovers, urgencyOf, weightOf } from "./handover.ts";
 import { type Expectation, type Fetch, type FetchPorts, keep } from "./keep.ts";
 import { Observer } from "./observer.ts";
@@ -53,12 +54,6 @@ export interface JoinedFlight {
   readonly flight: Flight;
   readonly isLeader: boolean;
 }
-
-/**
- * `shared-fill`: a fill that others may join. `own-fill`: the same fill for one request. `own-request`: the client's
- * whole request, for a response of its own. `scout`: the same, and others wait for what its response shows.
- */
-export type FlightKind = "shared-fill" | "own-fill" | "own-request" | "scout";
 
 /** How a request joins a flight. */
 export interface JoinOptions {
@@ -263,12 +258,7 @@ export class Flights {
    * Stores an answer that came without a flight. While its body arrives, an unsafe method invalidates it like any
    * other.
    */
-  keep(
-    shardRequest: ShardRequest,
-    vector: Vector,
-    answer: UpstreamAnswer,
-    terms: Terms,
-  ): FetchResult & { kind: "kept" } {
+  keep(shardRequest: ShardRequest, vector: Vector, answer: UpstreamAnswer, terms: Terms): Kept {
     const { status, fields } = answer;
     const head = Promise.withResolvers<FetchResult>();
     const flight: Flight = {

@@ -35,7 +35,7 @@ import type { ShardRequest } from "../request/shard-request.ts";
 import type { LargeObjects } from "../segments/large-objects.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 import { readErrorBody } from "./error-body.ts";
-import type { FetchResult, Flight } from "./flight.ts";
+import type { FetchResult, Flight, Kept } from "./flight.ts";
 import { isErrorOfOrigin, isFromOrigin } from "./observations.ts";
 import type { PartWanted } from "./part-wanted.ts";
 import { errorMadeFor, type SentFor, selection } from "./selection.ts";
@@ -155,12 +155,7 @@ export async function relay(
 }
 
 /** Stores a response. Requests may read along from now on; once the body is complete it becomes an entry. */
-export function keep(
-  ports: FetchPorts,
-  fetch: Fetch,
-  fetched: Fetched,
-  response: StoredResponse,
-): FetchResult & { kind: "kept" } {
+export function keep(ports: FetchPorts, fetch: Fetch, fetched: Fetched, response: StoredResponse): Kept {
   const { answer } = fetched;
   const total = answer.body.kind === "stream" ? answer.body.length : undefined;
   const whole = listing(ports, fetch, fetched, response, { total });
@@ -208,7 +203,7 @@ export function keepInSegments(
   fetch: Fetch,
   { entry, store, ...listed }: Listing,
   { answer, covered }: { readonly answer: UpstreamAnswer; readonly covered: ByteRange },
-): FetchResult & { kind: "kept" } {
+): Kept {
   store(undefined);
   ports.finished(fetch.flight);
   const isUnranged = answer.status === 200 && fetch.part?.kind === "aligned";

@@ -17,7 +17,7 @@ import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
 import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import type { FetchResult } from "./flight.ts";
+import type { Relayed } from "./flight.ts";
 
 /** Statuses for a malformed or oversized request, such as one with too many cookies. */
 const CLIENT_FAULTS: ReadonlySet<number> = new Set([400, 414, 431]);
@@ -62,10 +62,7 @@ export function ofOwnAnswer(
 }
 
 /** What the response to a shared fill shows that was not stored. */
-export function ofUnstoredFill(
-  request: Asked,
-  { answer, reason }: FetchResult & { readonly kind: "relay" },
-): Observation | undefined {
+export function ofUnstoredFill(request: Asked, { answer, reason }: Relayed): Observation | undefined {
   if (isErrorOfOrigin(answer)) return { kind: "fill-fails" };
   const visitor = asFill(request.visitor);
   const shareability = shareabilityOfAnswer({ ...request, visitor }, answer);

@@ -23,7 +23,7 @@ import type { Entry } from "../../store/entry.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import { noteHead, noteScout } from "./first-visits.ts";
-import { type FetchResult, type Flight, handoverOf } from "./flight.ts";
+import { type FetchResult, type Flight, handoverOf, type Kept } from "./flight.ts";
 import type { FetchPorts } from "./keep.ts";
 import { cacheable, evidenceOf, isLongPoll, ofOwnAnswer, ofUnstoredFill } from "./observations.ts";
 import { needsOtherVariant } from "./selection.ts";
@@ -33,7 +33,6 @@ type ObserverPorts = Pick<
   FetchPorts,
   "predictor" | "allowance" | "store" | "knowledge" | "now" | "after" | "digester" | "countComparison"
 >;
-type Kept = FetchResult & { readonly kind: "kept" };
 type Sent = Pick<Flight, "isWhole"> & { readonly sentAt: EpochMillis };
 
 /** How a comparison has ended. `failed`: the origin did not answer, or sent an error. */

@@ -16,13 +16,14 @@ import {
   type Withheld,
   withheldFrom,
 } from "../../request/withheld.ts";
+import type { ErrorMadeFor } from "../../sharing/after-fetch.ts";
 import { mayAnswerOthers } from "../../sharing/recipient.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { TierRequest, UpstreamAnswer } from "../../tier/tier.ts";
 import type { ResponseFacts } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { ShardStore } from "../store/shard-store.ts";
-import type { ErrorMadeFor, FetchResult } from "./flight.ts";
+import type { Kept, Relayed } from "./flight.ts";
 import { type PartWanted, partToAsk } from "./part-wanted.ts";
 
 /** Which fields of a request are sent to the origin. */
@@ -173,7 +174,7 @@ export const senderOf = ({ context }: TierRequest): string => context.client.add
 export function selectionFacts(
   { store }: { readonly store: ShardStore },
   { key, request, route }: ShardRequest,
-  result?: FetchResult & { readonly kind: "kept" | "relay" },
+  result?: Kept | Relayed,
 ): Pick<ResponseFacts, "selectedBy" | "withheld" | "vetted"> {
   const withheld = result?.withheld;
   const vetted = route.forward === "all" ? true : undefined;

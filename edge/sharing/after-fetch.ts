@@ -1,0 +1,166 @@
+// What a request does when the fetch that it waited for brings a response that is not stored: take it, look up again,
+// or fetch again. Suppose that Ann's request starts a fill of /news, and Bob's joins it:
+//
+// - The origin has been down for a while, and sends 503. Both take that error.
+// - The origin sends `Cache-Control: private`. Neither takes it, because the fill lacked their headers and cookies.
+//
+// decide.ts makes the decision before a fetch, and for stored responses. The shard checks purges and leases.
+
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import { isErrorForAll, isOriginError } from "../http/store.ts";
+import { selectDirectives } from "../http/targeted.ts";
+import type { TierRequest } from "../tier/tier.ts";
+import { decide, mayWaitFor, type SharingDecision, uncleared, type Visit } from "./decide.ts";
+import type { Known } from "./known.ts";
+import { isDisagreement } from "./reasons.ts";
+import { type MadeFor, mayAnswer, mayAnswerOthers } from "./recipient.ts";
+import { equalsFill, type Head, type Shareability } from "./suitability.ts";
+
+/**
+ * `shared-fill`: a fill that others may join. `own-fill`: a fill for one request. `own-request`: the client's full
+ * request, with all its headers. `scout`: a full request for which others wait, to learn whether the URL is cacheable.
+ */
+export type FlightKind = "shared-fill" | "own-fill" | "own-request" | "scout";
+
+/** The request that got an error which others may share. */
+export interface ErrorMadeFor extends MadeFor {
+  /** Its client's address, if the origin has seen that (`forward: "all"`) and may have refused only this client. */
+  readonly sender?: string | undefined;
+}
+
+/** A fetched response that is not stored. */
+export interface Unstored {
+  readonly answer: Head;
+  /** Why it is not stored, as a detail of `Cache-Status`. */
+  readonly reason: string;
+  /** Whether it is an error that other waiting requests may get. Then `madeFor` is present. */
+  readonly shared: boolean;
+  readonly madeFor?: ErrorMadeFor;
+  /** Present if it belongs to one client only because it varies by one of these headers. */
+  readonly vary?: readonly string[] | undefined;
+  /** The next fill may not get this error: the previous fill succeeded, or a shield has declined a spare fill. */
+  readonly isFirstError?: boolean;
+}
+
+/** A request that has waited for a fetch. */
+export interface Waiter extends Visit {
+  readonly request: Pick<TierRequest, "method" | "fields">;
+  /** Its client's address. */
+  readonly sender: string;
+  /** Whether this request started the fetch, and whether the fetch was a full request instead of a fill. */
+  readonly isLeader: boolean;
+  readonly isWhole: boolean;
+  /** What the response shows about sharing its URL with this visitor. */
+  readonly shareability: Shareability["kind"];
+  /** The `sender` of the last error that this request did not take. */
+  readonly failedFor: string | undefined;
+  /** It is a shard's fill at a shield, and that shard discards a response which differs from what its visitors got. */
+  readonly discardsDifferent: boolean;
+}
+
+export type AfterFetch =
+  | { readonly kind: "take" | "take-header" }
+  /** The response was for another client or variant. `learned`: the headers that select variants. */
+  | { readonly kind: "retry"; readonly learned?: readonly string[] }
+  /** The request needs a fetch of this kind, unless a new lookup finds a response. */
+  | { readonly kind: "retry-as"; readonly flightKind: FlightKind; readonly failedFor?: string | undefined }
+  /** The fill has changed what is known of the URL, so `decide` is asked again. */
+  | { readonly kind: "decide-again" }
+  | (SharingDecision & { readonly kind: "private" });
+
+const TAKE: AfterFetch = { kind: "take" };
+const DECIDE_AGAIN: AfterFetch = { kind: "decide-again" };
+const retryAs = (flightKind: FlightKind, failedFor?: string): AfterFetch => ({
+  kind: "retry-as",
+  flightKind,
+  failedFor,
+});
+
+/** What a waiting request does with a response that is not stored. */
+export function decideUnstored(known: Known, waiter: Waiter, fetched: Unstored, now: EpochMillis): AfterFetch {
+  const { visitor, isLeader } = waiter;
+  const { answer, madeFor, vary, reason } = fetched;
+  if (waiter.isWhole) return isLeader ? TAKE : { kind: "retry" };
+  // One stray 500 must not reach a thousand visitors, so the followers share a second fill.
+  // mutant: first-error-for-all, with false
+  const isRepeated = fetched.isFirstError === true && !isLeader;
+  if (isRepeated) return retryAs("shared-fill", madeFor?.sender);
+  // mutant: fill-as-own-response
+  const isLikeFill = equalsFill(visitor);
+  if (madeFor !== undefined) {
+    const sharing = decide(known, waiter, undefined, now);
+    return sharing.kind === "private" && !isLikeFill ? sharing : afterSharedError(waiter, answer, madeFor);
+  }
+  // A cacheable response to a HEAD or a range is not stored, but a fill is still the right way to get it.
+  const isCacheable = vary === undefined && !isDisagreement(reason) && waiter.shareability === "shareable";
+  const isCleared = uncleared(known, visitor, answer, now).length === 0 && mayAnswerOthers(answer, visitor);
+  const fillSuffices = answer.status === 416 || (isCacheable && (isLikeFill || isCleared));
+  if (isLeader && (isLikeFill || fillSuffices)) return TAKE;
+  return insteadOfResponse(waiter, fetched, { isLikeFill, fillSuffices });
+}
+
+function afterSharedError(waiter: Waiter, error: Head, madeFor: ErrorMadeFor): AfterFetch {
+  const { visitor, request, failedFor } = waiter;
+  // mutant: errors-for-all-waiters
+  const verdict = mayAnswer(error, visitor, { asked: request.fields, madeFor });
+  if (verdict === "other-variant") return { kind: "retry", learned: madeFor.vary };
+  if (verdict !== "yes") return retryAs("own-request");
+  const { sender } = madeFor;
+  if (sender === undefined || waiter.isLeader) return TAKE;
+  // A 429 for Ann's address says nothing about Bob, and no `Vary` shows that. So Bob joins one more fill. He takes its
+  // error, unless that fill was Ann's again.
+  const isRepeated = failedFor !== undefined && (failedFor !== sender || sender === waiter.sender);
+  // mutant: one-clients-error-for-all
+  if (!isRepeated) return retryAs("shared-fill", sender);
+  return TAKE;
+}
+
+/** How a request continues that cannot have the fill's response. */
+function insteadOfResponse(
+  { visitor, request, waits, isLeader, shareability, discardsDifferent }: Waiter,
+  { answer, vary, reason }: Unstored,
+  { isLikeFill, fillSuffices }: Readonly<Record<"isLikeFill" | "fillSuffices", boolean>>,
+): AfterFetch {
+  const differs = isDisagreement(reason);
+  if (differs && !isLeader && discardsDifferent) return { kind: "take-header" };
+  // With `Vary: X-Tenant`, the response was the leader's own. This request may have no X-Tenant, and can then share.
+  if (vary !== undefined) return { kind: "retry", learned: vary };
+  // Fills that waited at a shield share one more fill, because the page may just have changed. So do requests that equal
+  // a fill after an error, so that a failing origin does not get each of them.
+  const isOwnError = isOriginError(answer.status) && isLikeFill;
+  const sharesAgain = (visitor.isFill && waits.length === 0) || (isOwnError && mayWaitFor(waits, "fill"));
+  if (differs && sharesAgain) return DECIDE_AGAIN;
+  if (fillSuffices || visitor.isFill || isOwnError) return retryAs("own-fill");
+  const isLearned = (differs || shareability === "private") && request.method === "GET";
+  return isLearned && !isLikeFill && !visitor.isTrusted ? DECIDE_AGAIN : retryAs("own-request");
+}
+
+/**
+ * How the requests that waited for a scout continue after its `error`, or after no response. Ann's broken cookie may
+ * have caused a 500, so Bob must not get it. One shared fill spares a failing origin a request from each client.
+ */
+export const afterFailedScout = ({ policy }: Pick<Visit, "policy">, error: Head | undefined): FlightKind =>
+  error === undefined || isErrorForAll(error, selectDirectives(error.fields, policy.targets))
+    ? "shared-fill"
+    : "own-request";
+
+/** Whether the clients that wait behind a request at its edge may also get the response that it has taken. */
+export function isForFollowers(
+  { shared, isFirstError, madeFor }: Unstored,
+  { isSharedFill, failedFor }: Pick<Waiter, "failedFor"> & { readonly isSharedFill: boolean },
+): boolean {
+  // mutant: own-responses-shared
+  if (!isSharedFill || !shared) return false;
+  const sender = madeFor?.sender;
+  // Until a second address has got the error, the origin may have refused only this one.
+  // mutant: one-clients-error-shared-at-the-edge
+  if (sender !== undefined && (failedFor ?? sender) === sender) return false;
+  return !isFirstError;
+}
+
+/** Why a request was forwarded in full although its response is cacheable, as a detail of `Cache-Status`. */
+export function whyForwardedInFull({ fills }: Known, sharing: SharingDecision): string {
+  if (sharing.kind === "compare") return sharing.cause;
+  if (sharing.kind === "private") return sharing.reason;
+  return fills.kind === "refused" ? fills.reason : fills.kind === "doubted" ? "fill-differs" : "scout";
+}
