@@ -71,17 +71,15 @@ function givenValue(
   return usage(`${name} is empty. Is a secret missing where it is set? Give it a value, or omit it`);
 }
 
-export { isLoopback };
-
 /** What a command prints, as JSON and for people, and its exit code. */
 export interface CommandResult {
   readonly kind: "done";
-  readonly value: unknown;
+  readonly value: object;
   readonly text: string;
   readonly code: ExitCode;
 }
 
-export const done = (value: unknown, text: string, code: ExitCode = EXIT.done): CommandResult => ({
+export const done = (value: object, text: string, code: ExitCode = EXIT.done): CommandResult => ({
   kind: "done",
   value,
   text,

@@ -4,6 +4,7 @@
 import { access, constants, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import type { Command } from "commander";
+import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
 import { bareValue } from "../input/bare-value.ts";
 import { parseSlowdownLimit, type SlowdownLimit } from "../latency/compare/gate.ts";
 import { readSavedRun, type SavedRun } from "../latency/compare/saved-run.node.ts";
@@ -12,7 +13,7 @@ import type { GlobalpingOptions } from "../latency/probes/globalping.node.ts";
 import { requestPath } from "../latency/request-path.ts";
 import { readRun } from "../local/installation.node.ts";
 import type { RunRecord } from "../local/state/state-files.ts";
-import { type CommonOptions, isLoopback } from "./common-options.node.ts";
+import type { CommonOptions } from "./common-options.node.ts";
 import type { Terminal } from "./terminal.node.ts";
 
 /**

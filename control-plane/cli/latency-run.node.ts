@@ -2,23 +2,18 @@
 // the history, and prints the table and the comparison. Returns the exit code.
 
 import { writeFile } from "node:fs/promises";
-import { join } from "node:path";
-import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
-import { isRegionId, REGION_IDS, REGIONS } from "../../config/runtime/world/regions.ts";
-import { ROUTES } from "../api/routes.ts";
 import { processClock } from "../latency/clock.node.ts";
 import { compareRuns } from "../latency/compare/compare.ts";
 import { exceeding, isChecked, isMachineToBlame } from "../latency/compare/gate.ts";
 import { historyLine } from "../latency/history/history.ts";
-import { appendToHistory } from "../latency/history/history-file.node.ts";
+import { appendToHistory, historyFile } from "../latency/history/history-file.node.ts";
 import { type MeasureOptions, measure } from "../latency/measure.node.ts";
 import { completeness } from "../latency/notes.ts";
-import { HERE, PLACE_OF_REGION, type ProbePlace } from "../latency/places.ts";
+import { HERE } from "../latency/places.ts";
 import { measureByGlobalping } from "../latency/probes/globalping.node.ts";
 import type { LatencyReport } from "../latency/report.ts";
+import { defaultPlaces, locate, notesOnOrigin } from "../latency/run-places.node.ts";
 import { inspectTarget } from "../latency/target.node.ts";
-import { findStateFolder } from "../local/installation.node.ts";
-import type { RunRecord } from "../local/state/state-files.ts";
 import type { ApiClient } from "../operations/client.node.ts";
 import { EXIT, type ExitCode } from "./exit-codes.ts";
 import { comparedPercentiles, type LatencyRequest, readGlobalping } from "./latency-request.node.ts";
@@ -28,9 +23,6 @@ import { latencyText } from "./text/latency-text.node.ts";
 import { progressBar } from "./text/progress-bar.node.ts";
 import { shellWord } from "./text/shell-word.ts";
 import { describeTargetFault } from "./text/target-fault.node.ts";
-
-/** The history's file of the installation nearest to `folder`. */
-export const historyFile = (folder: string): string => join(findStateFolder(folder), "latency.jsonl");
 
 /** Measures once. `client` looks up where named places are. */
 export async function runLatency(request: LatencyRequest, client: ApiClient, terminal: Terminal): Promise<ExitCode> {
@@ -72,26 +64,6 @@ export async function runLatency(request: LatencyRequest, client: ApiClient, ter
     terminal,
   );
   return conclude({ ...report, notes: [...report.notes, ...notesOnOrigin(run)] }, request, terminal, refuse);
-}
-
-/** What the times of a local run assume about its origin's distance. */
-function notesOnOrigin(run: RunRecord | undefined): string[] {
-  const { hostname, assumedIn } = run?.distantOrigin ?? {};
-  const notes: string[] = [];
-  if (assumedIn !== undefined && isRegionId(assumedIn)) {
-    const change =
-      run?.startedFrom?.originUrls === undefined
-        ? 'give the origin a place in the configuration, such as place: "weur", and start Meridian again'
-        : 'put its url and a place, such as place: "weur", into the configuration, and start Meridian without --origin';
-    notes.push(
-      `The origin has no place, so this run assumes it in ${REGIONS[assumedIn].city} (${assumedIn}), with its shield. ` +
-        `If it runs elsewhere, ${change}.`,
-    );
-  }
-  if (hostname !== undefined && !isLoopback(hostname)) {
-    notes.push(`Cold and direct times include this machine's real distance to ${hostname}, besides the emulated one.`);
-  }
-  return notes;
 }
 
 /** Writes and prints a report, and compares it with the earlier run. */
@@ -143,12 +115,10 @@ async function conclude(
 /** Measures, with a progress bar while a person watches. */
 async function measureWatched(options: Omit<MeasureOptions, "onProgress">, terminal: Terminal): Promise<LatencyReport> {
   const bar = terminal.watched ? progressBar("measuring") : undefined;
-  let started = false;
   const report = await measure({
     ...options,
     onProgress: (done, total) => {
-      if (!started) bar?.start(total, 0);
-      started = true;
+      if (done === 1) bar?.start(total, 0);
       bar?.setTotal(total);
       bar?.update(done);
     },
@@ -183,25 +153,4 @@ async function addToHistory(report: LatencyReport, terminal: Terminal): Promise<
     terminal.err(`This run is missing in the history: ${file} cannot be written (${code ?? message}).`);
     return false;
   }
-}
-
-const defaultPlaces = (run: RunRecord | undefined): ProbePlace[] =>
-  REGION_IDS.filter((id) => run === undefined || run.regions[id] !== undefined).map((id) => PLACE_OF_REGION[id]);
-
-/**
- * Looks up coordinates of places given by country or address, as the deployment's `explain` reports them. Without
- * an answer they stay unknown, and the map omits them.
- */
-async function locate(places: readonly ProbePlace[], url: URL, client: ApiClient): Promise<ProbePlace[]> {
-  const located: ProbePlace[] = [];
-  for (const place of places) {
-    if (place.place !== undefined || place.from === undefined) {
-      located.push(place);
-      continue;
-    }
-    const answer = await client.ask(ROUTES.explain, { query: { url: url.origin, from: place.from } });
-    const isLocated = answer.kind === "answer" && answer.value.client.source !== "region";
-    located.push(isLocated ? { ...place, place: answer.value.client.coordinates } : place);
-  }
-  return located;
 }

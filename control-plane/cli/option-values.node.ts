@@ -1,5 +1,4 @@
-// Reads options that are whole numbers or lengths of time within bounds, or instants; commander prints the error with
-// the option's name.
+// Reads the values of options: numbers, lengths of time and instants. Commander prints an error with the option's name.
 
 import { InvalidArgumentError } from "commander";
 
@@ -46,4 +45,14 @@ export function instantIn(text: string): number | undefined {
       : new Date(day).toJSON()?.startsWith(day);
   const at = Date.parse(text);
   return isDate && Number.isFinite(at) ? at : undefined;
+}
+
+const FACTORS: Readonly<Record<string, number>> = { "": 1, k: 1e3, m: 1e6, g: 1e9 };
+
+/** Reads a site's client requests in a month, written like 800k or 100M. */
+export function monthlyRequests(text: string): number {
+  const [, digits, unit = ""] = /^(\d+(?:\.\d+)?)([kmg]?)$/i.exec(text.trim()) ?? [];
+  const value = Number(digits) * (FACTORS[unit.toLowerCase()] ?? 0);
+  if (Number.isFinite(value)) return value;
+  throw new InvalidArgumentError("Must be a number such as 250000, 800k, 100M or 2G.");
 }

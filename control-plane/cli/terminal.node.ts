@@ -3,6 +3,7 @@
 // All terminal output goes through here, and control characters that an attacker may have put into it are neutralized.
 
 import pc from "picocolors";
+import { EXIT, type ExitCode } from "./exit-codes.ts";
 import { type Colours, forTerminal, ownColours } from "./text/colours.node.ts";
 
 export interface Terminal {
@@ -50,3 +51,9 @@ export const processTerminal = (): Terminal => ({
     for (const signal of signals) process.on(signal, once);
   },
 });
+
+/** Reports why a command failed, and sets the exit code. */
+export function giveUp(terminal: Terminal, message: string, code: ExitCode = EXIT.failed): void {
+  terminal.err(message);
+  terminal.exit(code);
+}

@@ -8,7 +8,7 @@ import * as z from "zod";
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import { USER_AGENT } from "../../config/runtime/user-agent.ts";
 import { readTextLeniently } from "../input/read-text.node.ts";
-import { CLI_LIMITS } from "../operations/limits.ts";
+import { OPERATION_LIMITS } from "../operations/limits.ts";
 import { connectionFault } from "../site/connection-faults.ts";
 import type { PlatformSettings } from "./platform-settings.ts";
 import { runWrangler, WRANGLER_CACHE } from "./wrangler.node.ts";
@@ -89,7 +89,7 @@ const callerOf =
   (base: string, credentials: Readonly<Record<string, string>>): PlatformCall =>
   async (path, shape, method, content) => {
     const failed = (detail: string, codes: readonly number[] = []) => ({ kind: "failed", codes, detail }) as const;
-    const signal = AbortSignal.timeout(CLI_LIMITS.cliTimeoutMillis);
+    const signal = AbortSignal.timeout(OPERATION_LIMITS.answerMillis);
     const agent = proxiedAgent();
     try {
       const { origin, pathname, search } = new URL(base + path);

@@ -1,12 +1,11 @@
 // `meridian deploy`: runs the checks that need no account and prints how to resolve what they find. Then `--dry-run`
-// builds, and otherwise deploy/publish.node.ts deploys. Exit codes as for every command: 0 done, 1 failed, 2 bad usage.
+// builds, and otherwise publish.node.ts deploys.
 // **Decided: a dry run fails where a deployment would be refused**, except for the example origin: with it the dry run
 // prints what is left to do, and checks that the Worker builds.
 
 import { join } from "node:path";
 import { printable } from "../../config/runtime/printable.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import { EXIT, type ExitCode } from "../cli/exit-codes.ts";
 import { checkOrigins, type OriginFacts } from "../doctor/origin-checks.ts";
 import { originFacts } from "../doctor/origin-facts.node.ts";
 import { CONFIG_NAME, PROJECT, shown } from "../package/locations.node.ts";
@@ -16,7 +15,7 @@ import { isHere } from "./arrival.node.ts";
 import { checkDeployment, remedyText } from "./deploy-checks.ts";
 import { checkPlatform } from "./platform-checks.ts";
 import { allRoutes, openOrigins, type PlatformSettings } from "./platform-settings.ts";
-import { publish, wranglerOptions } from "./publish.node.ts";
+import { type DeployOutcome, publish, wranglerOptions } from "./publish.node.ts";
 import { readSettings } from "./read-settings.node.ts";
 import { runWrangler } from "./wrangler.node.ts";
 
@@ -42,7 +41,7 @@ export interface Machine {
 }
 
 /** Deploys the configuration, or reports why not. */
-export async function deploy(options: DeployOptions, config: Config, machine: Machine): Promise<ExitCode> {
+export async function deploy(options: DeployOptions, config: Config, machine: Machine): Promise<DeployOutcome> {
   const settings = machine.settings(options.env || undefined);
   const findings = [...checkDeployment(config, settings), ...checkPlatform(settings, config)];
   const isExample = findings.some(({ severity }) => severity === "example");
@@ -54,14 +53,14 @@ export async function deploy(options: DeployOptions, config: Config, machine: Ma
   }
   if (errors.length > 0) {
     machine.err(`Nothing was deployed. Correct the errors above in ${CONFIG_NAME} or ${shown(wranglerFile())}.`);
-    return EXIT.usage;
+    return "usage";
   }
   if (isExample) {
     const isOver = options.dryRun ? "" : "Nothing was deployed. ";
     machine.err(
       `${isOver}The configuration is still the example's. Describe your site:  npx meridian init https://my.site`,
     );
-    if (!options.dryRun) return EXIT.usage;
+    if (!options.dryRun) return "usage";
   }
 
   const origins = await machine.askOrigins(openOrigins(config, settings));
@@ -74,10 +73,10 @@ export async function deploy(options: DeployOptions, config: Config, machine: Ma
   const words = [...wranglerOptions(settings), "--dry-run", "--outdir", join(PROJECT.output, "deploy")];
   if ((await machine.build(words)) !== 0) {
     machine.err("wrangler failed: see above. Nothing was deployed.");
-    return EXIT.failed;
+    return "failed";
   }
   machine.out(`${isExample ? "The Worker builds." : "The dry run passed."} Nothing was deployed.`);
-  return EXIT.done;
+  return "done";
 }
 
 /** wrangler as this process's child, run by the same Node. */

@@ -9,8 +9,6 @@ import { whyNoCertificate } from "../../config/deployment/origin-reach.ts";
 import { type PublicRoute, ROUTES_VARIABLE, siteRoutes } from "../../config/deployment/public-routes.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { REQUIRED_SECRETS, secretsNeeded } from "../../config/schema/secrets.ts";
-import { EXIT, type ExitCode } from "../cli/exit-codes.ts";
-import type { Terminal } from "../cli/terminal.node.ts";
 import { withDocumentPaths } from "../package/locations.node.ts";
 import { type Account, LOG_IN, openAccount, type PlatformAnswer } from "./account.node.ts";
 import { arrivalPorts } from "./arrival.node.ts";
@@ -37,7 +35,10 @@ export interface Publication {
   readonly newSecrets: boolean;
 }
 
-type Output = Pick<Terminal, "out" | "err">;
+type Output = Readonly<Record<"out" | "err", (line: string) => void>>;
+
+/** `usage`: the configuration cannot be deployed as it is. */
+export type DeployOutcome = "done" | "failed" | "usage";
 
 /** The options of `wrangler deploy` for an environment. */
 export function wranglerOptions(settings: PlatformSettings): string[] {
@@ -50,13 +51,13 @@ export function wranglerOptions(settings: PlatformSettings): string[] {
 }
 
 /** Deploys, and checks the result. */
-export async function publish(wanted: Publication, output: Output): Promise<ExitCode> {
+export async function publish(wanted: Publication, output: Output): Promise<DeployOutcome> {
   // Cloudflare's own CI names the Worker by this variable.
   const name = process.env.WRANGLER_CI_OVERRIDE_NAME ?? wanted.settings.name ?? "";
   const settings = { ...wanted.settings, name };
-  const fail = (lines: readonly string[]): ExitCode => {
+  const fail = (lines: readonly string[]): DeployOutcome => {
     for (const line of lines) output.err(line);
-    return EXIT.failed;
+    return "failed";
   };
   const account = await openAccount(settings);
   if (!("call" in account)) return fail([...account, "Nothing was deployed."]);
@@ -116,7 +117,7 @@ export async function publish(wanted: Publication, output: Output): Promise<Exit
       : " Open the hosts that are not verified in a browser: their responses must have Meridian-Request-Id.";
   const purges = before.migration === undefined ? [withDocumentPaths(MOVE_PURGES)] : [];
   for (const line of [`Deployed version ${result.version}.${doubt}`, ...purges, ...token, ...back]) output.out(line);
-  return EXIT.done;
+  return "done";
 }
 
 /** The account's hosts, and the lines that say why nothing may be uploaded. */

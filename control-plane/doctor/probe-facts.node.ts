@@ -6,7 +6,7 @@ import { FILL_AGENT } from "../../config/runtime/browser-fields.ts";
 import { PROBE_REQUESTS, type ProbedReply, type ProbedUrl } from "../../config/runtime/node/probe-facts.ts";
 import { ROUTES } from "../api/routes.ts";
 import type { ApiClient } from "../operations/client.node.ts";
-import { CLI_LIMITS } from "../operations/limits.ts";
+import { OPERATION_LIMITS } from "../operations/limits.ts";
 import { fetchResponse } from "../site/fetch-response.node.ts";
 import { mediaTypeOf } from "../site/response.ts";
 import type { ClockReading } from "./edge-clocks.ts";
@@ -23,7 +23,7 @@ export async function platformFacts(client: ApiClient, site: SiteFacts): Promise
   const answer = await client.ask(
     ROUTES.probes,
     { body: { urls: chosen.map(probedUrlOf) } },
-    { timeoutMillis: CLI_LIMITS.diagnosisMillis },
+    { timeoutMillis: OPERATION_LIMITS.diagnosisMillis },
   );
   if (answer.kind === "failed") return answer;
   const urls = [];

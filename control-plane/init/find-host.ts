@@ -4,9 +4,11 @@
 
 import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
-import { CLI_LIMITS } from "../operations/limits.ts";
 import { resolved } from "../site/response.ts";
 import { type AskSite, mentions, redirectOf, type Seen } from "./seen.ts";
+
+/** Files, redirects and hosts that `init` tries. */
+export const LOOKED_AT = 5;
 
 /** A first page, the redirects that led to it, and the `Host` with which they were requested. */
 export interface FirstPage {
@@ -26,7 +28,7 @@ async function visit(ask: AskSite, start: URL, host: string): Promise<FirstPage>
   const own = [site.host, `${site.hostname}:${start.port}`];
   const redirects: Seen[] = [];
   let page = await ask(start.pathname + start.search, { host });
-  while (redirects.length < CLI_LIMITS.lookedAt) {
+  while (redirects.length < LOOKED_AT) {
     const next = redirectOf(page, site.origin);
     if (next === undefined || !own.includes(next.host)) break;
     // A site behind a proxy names its public scheme. It demands that scheme only if nothing else changes.
@@ -41,7 +43,7 @@ async function visit(ask: AskSite, start: URL, host: string): Promise<FirstPage>
 export async function findHost(ask: AskSite, start: URL, given?: string): Promise<FirstPage> {
   const first = await visit(ask, start, given ?? start.host);
   const visits = [first];
-  for (let last = first; given === undefined && visits.length < CLI_LIMITS.lookedAt; visits.push(last)) {
+  for (let last = first; given === undefined && visits.length < LOOKED_AT; visits.push(last)) {
     const host = suggestedHost(last, start);
     if (host === undefined || !isFixedHost(host) || visits.some((earlier) => earlier.host === host)) break;
     // A server may refuse a name by closing the connection.

@@ -1,7 +1,6 @@
 // A look at a site: its first page under the right `Host`, some of what that links to, and the same pages in other
 // languages. It collects facts, and advice.ts decides what follows from them. The number of requests is bounded.
 
-import { CLI_LIMITS } from "../operations/limits.ts";
 import { CookieJar } from "../site/cookie-jar.ts";
 import { crawl, someOfEachKind } from "../site/crawl.ts";
 import { elementsOf } from "../site/html.ts";
@@ -16,7 +15,7 @@ import {
   sentAt,
   variesBy,
 } from "../site/response.ts";
-import { type FirstPage, findHost } from "./find-host.ts";
+import { type FirstPage, findHost, LOOKED_AT } from "./find-host.ts";
 import { fixedLoginHost, namingOf, type SiteNaming } from "./naming.ts";
 import { servesOnlyFiles } from "./only-files.ts";
 import { type AskSite, redirectOf, type Seen } from "./seen.ts";
@@ -95,7 +94,7 @@ async function followLinks(tryTo: Try, page: Seen, pageUrl: URL): Promise<{ link
   await crawl(pageUrl, {
     mostUrls: LOOKED_AT_URLS,
     linksOf: "first-page",
-    choose: (links) => someOfEachKind(links, { pages: LOOKED_AT_PAGES, files: CLI_LIMITS.lookedAt, feeds: 1 }),
+    choose: (links) => someOfEachKind(links, { pages: LOOKED_AT_PAGES, files: LOOKED_AT, feeds: 1 }),
     async visit({ url, destination }) {
       const response = url.href === pageUrl.href ? page : await tryTo(pathAndQuery(url));
       if (response === undefined) return "skip";
@@ -153,9 +152,7 @@ async function hidesLanguage(tryTo: Try, page: Seen): Promise<boolean> {
     ...elementsOf(page).flatMap(({ attributes }) => attributes.hreflang ?? []),
   ];
   const named = tags.flatMap((tag) => /^[a-z]{2,3}\b/.exec(tag.toLowerCase()) ?? []);
-  const others = [...new Set([...named.slice(0, CLI_LIMITS.lookedAt), ...COMMON_LANGUAGES])].filter(
-    (one) => one !== own,
-  );
+  const others = [...new Set([...named.slice(0, LOOKED_AT), ...COMMON_LANGUAGES])].filter((one) => one !== own);
   const foreign = await tryTo(page.path, { "accept-language": others.join(",") });
   if (foreign === undefined || foreign.status >= 400) return false;
   const aspects: readonly ((seen: Seen) => unknown)[] = [

@@ -3,9 +3,12 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdir, open, writeFile } from "node:fs/promises";
+import { mkdir, open, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { isTokenText } from "../client/cloudflare-access.ts";
+import { bareValue } from "../input/bare-value.ts";
+import { readText } from "../input/read-text.node.ts";
 import { packageFile } from "../package/locations.node.ts";
 import { grafanaProvisioning, prometheusConfiguration, type ScrapedApi } from "./configuration.ts";
 import { type findGrafana, webAssetsOf } from "./programs.node.ts";
@@ -143,4 +146,21 @@ async function answers(url: string): Promise<boolean> {
     // Not yet.
     return false;
   }
+}
+
+/**
+ * A file that has nothing but the token, since Prometheus sends its bytes. That is `file` itself if possible, so that a
+ * new token in it takes effect, and otherwise a copy in `folder`. Rejects if it has no token.
+ */
+export async function plainTokenFile(file: string, folder: string): Promise<string> {
+  const read = readText(file);
+  if (read.kind === "unreadable") throw new Error(read.detail);
+  const token = bareValue(read.text);
+  if (!isTokenText(token)) throw new Error(`${file} must have a token and nothing else`);
+  const copy = join(folder, "token");
+  const { size } = await stat(file);
+  if (token === read.text.trim() && size === Buffer.byteLength(read.text)) return file;
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  await writeFile(copy, token, { mode: 0o600 });
+  return copy;
 }

@@ -23,7 +23,7 @@ import {
   type SentRequest,
 } from "../client/transport.web.ts";
 import type { CommandFailure } from "./failure.ts";
-import { CLI_LIMITS } from "./limits.ts";
+import { OPERATION_LIMITS } from "./limits.ts";
 
 /** Timeout for connecting to the control API. */
 const CLI_CONNECT_MILLIS = 5_000;
@@ -40,7 +40,7 @@ export interface FailedAnswer {
 export interface AskOptions<Value> {
   /** Narrows the route's answers to the one that this call expects. By default all are accepted. */
   readonly as?: z.ZodType<Value>;
-  /** Timeout for the answer; `CLI_LIMITS.cliTimeoutMillis` by default. */
+  /** Timeout for the answer; `OPERATION_LIMITS.answerMillis` by default. */
   readonly timeoutMillis?: number;
 }
 
@@ -82,7 +82,7 @@ export class ApiClient {
   async ask<R extends ApiRoute, Value extends AnswerOf<R> = AnswerOf<R>>(
     route: R,
     given: Given<R>,
-    { as, timeoutMillis = CLI_LIMITS.cliTimeoutMillis }: AskOptions<Value> = {},
+    { as, timeoutMillis = OPERATION_LIMITS.answerMillis }: AskOptions<Value> = {},
   ): Promise<ApiAnswer<Value>> {
     const outcome = await callApi(this.#endpoint, callOf(route, given, timeoutMillis));
     if (outcome.kind !== "answer") return failed(this.#failure(route, outcome));

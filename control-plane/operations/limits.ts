@@ -1,12 +1,10 @@
-// Limits of the command line.
+// Limits of calls to the control API.
 
-export const CLI_LIMITS = {
+export const OPERATION_LIMITS = {
   /** Timeout for the control API's answer; longer where the request itself asks to wait. */
-  cliTimeoutMillis: 15_000,
+  answerMillis: 15_000,
   /** Timeout for a diagnosis. The nodes of a region are queried one after another, and may have to start. */
   diagnosisMillis: 60_000,
   /** How long `purge` waits without `--timeout`, unless the purge waits for long leases of edges. */
   purgeWaitSeconds: 30,
-  /** Files, redirects and hosts that `init` tries. */
-  lookedAt: 5,
 } as const;

@@ -1,14 +1,17 @@
-// Decides whether `config apply` tries a version first, if the user has not said so. A trial without visitors waits for
-// three minutes and fails. If the API does not answer a question, the trial takes place.
+// The steps of `config apply` around the API's call: whether a version needs a trial, and the wait for its rollout.
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { SAVED_COMMENT } from "../../config/version/version.ts";
+import type { ConfigState } from "../api/rollout/schemas.ts";
 import { ROUTES } from "../api/routes.ts";
-import type { ApiClient } from "./client.node.ts";
+import type { ApiAnswer, ApiClient, FailedAnswer } from "./client.node.ts";
 import { differences } from "./config-differences.ts";
 import type { WrittenSettings } from "./written-settings.ts";
 
 /** Longer than a local run's counts are behind. */
 const COUNT_MILLIS = 3_000;
+/** The pause between two looks at a change of the configuration. */
+const ROLLOUT_PAUSE_MILLIS = 1_000;
 
 /** Whether the version has these settings. */
 export async function hasSettings(client: ApiClient, id: string, settings: WrittenSettings): Promise<boolean> {
@@ -16,7 +19,10 @@ export async function hasSettings(client: ApiClient, id: string, settings: Writt
   return version.kind === "answer" && differences(version.value, settings).length === 0;
 }
 
-/** Why these settings need no trial; undefined if they do. */
+/**
+ * Why these settings need no trial; undefined if they do, or if the API does not answer. A trial without visitors waits
+ * for three minutes and fails.
+ */
 export async function whyNoTrial(client: ApiClient, settings: WrittenSettings): Promise<string | undefined> {
   const [state, health] = await Promise.all([client.ask(ROUTES.config, {}), client.ask(ROUTES.health, {})]);
   if (state.kind === "answer" && (await hasSettings(client, state.value.version, settings)))
@@ -37,3 +43,31 @@ async function hasVisitors(client: ApiClient): Promise<boolean> {
   }
   return true;
 }
+
+/** Whether a version was refused because `up` applied a saved file at the same moment. */
+export async function isOvertakenBySave(client: ApiClient, { failure }: FailedAnswer): Promise<boolean> {
+  if (failure.kind !== "problem" || failure.problem.code !== "version-replaced") return false;
+  const state = await client.ask(ROUTES.config, {});
+  return state.kind === "answer" && isSaved(state.value);
+}
+
+export const isSaved = ({ version, versions }: ConfigState): boolean =>
+  versions.some(({ id, comment }) => id === version && comment === SAVED_COMMENT);
+
+/** Waits until every region uses the version that was decided, or has said why it does not. */
+export async function awaitRollout(
+  client: ApiClient,
+  first: ConfigState,
+  onProgress: (state: ConfigState) => void,
+): Promise<ApiAnswer<ConfigState>> {
+  let answer: ApiAnswer<ConfigState> = { kind: "answer", value: first, status: 202 };
+  while (answer.kind === "answer" && isUnderWay(answer.value)) {
+    onProgress(answer.value);
+    await sleep(ROLLOUT_PAUSE_MILLIS);
+    answer = await client.ask(ROUTES.config, {});
+  }
+  return answer;
+}
+
+const isUnderWay = ({ trial, regions }: ConfigState): boolean =>
+  trial !== undefined || regions.some(({ state }) => state === "changing");

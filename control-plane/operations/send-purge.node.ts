@@ -4,22 +4,23 @@
 import { setTimeout } from "node:timers/promises";
 import type { z } from "zod";
 import { LIMITS } from "../../config/limits.ts";
+import { type PrefetchResult, prefetchResultSchema } from "../api/prefetch/lines.ts";
 import type { Given } from "../api/route.ts";
 import { ROUTES } from "../api/routes.ts";
 import { dryRunSchema, receiptSchema } from "../api/schemas.ts";
-import { formatCount } from "../cli/text/measures.ts";
-import type { ApiReceipt } from "../cli/text/receipt-text.node.ts";
+import { failedRefill } from "../client/refill-result.ts";
 import { batchesOf, fieldsOf, keyOfBatch, withoutForeignHosts } from "../lists/batches.ts";
 import type { Listed } from "../lists/read-list.ts";
 import type { ApiAnswer, ApiClient } from "./client.node.ts";
-import { type CommandFailure, maybeSent } from "./failure.ts";
-import { CLI_LIMITS } from "./limits.ts";
+import { type CommandFailure, describeFailure, maybeSent } from "./failure.ts";
+import { OPERATION_LIMITS } from "./limits.ts";
 
 /** How often in a row one batch waits for the API's rate. Beyond that, somebody else is using up the token's. */
 const RATE_WAITS = 20;
 /** A purge that waits longer than this for the API's rate says so. */
 const SILENT_WAIT_MILLIS = 5_000;
 
+export type ApiReceipt = z.output<typeof receiptSchema>;
 export type ApiDryRun = z.output<typeof dryRunSchema>;
 
 /** What all batches have in common. */
@@ -28,8 +29,8 @@ export interface PurgeCall extends Given<typeof ROUTES.purge> {
   readonly batches: readonly (readonly Listed[])[];
   /** A message for a person who waits. */
   readonly say: (line: string) => void;
-  /** This many scopes have been sent. */
-  readonly onProgress: (scopes: number) => void;
+  /** Called after each batch, if there are several, with numbers of scopes. */
+  readonly onProgress: (sent: number, all: number) => void;
 }
 
 /** The answers to the batches in their order, up to the one that failed. */
@@ -39,7 +40,7 @@ export interface Sent<Value> {
 }
 
 /** What is to be purged, before it is divided into batches. */
-export interface PurgeOrder extends Pick<PurgeCall, "client" | "query" | "body" | "say"> {
+export interface PurgeOrder extends Pick<PurgeCall, "client" | "query" | "body" | "say" | "onProgress"> {
   readonly scopes: readonly Listed[];
   /** The idempotency key. */
   readonly key: string;
@@ -52,10 +53,7 @@ export async function sendInBatches<Value>(
 ): Promise<{ readonly call: PurgeCall; readonly sent: Sent<Value> }> {
   const { scopes, key, say } = order;
   const batches = batchesOf(scopes);
-  const onProgress = (sent: number): void => {
-    if (batches.length > 1) say(`Sent ${formatCount(sent)} of ${formatCount(scopes.length)} scopes.`);
-  };
-  const call = { ...order, batches, onProgress };
+  const call = { ...order, batches };
   const sent = await send(call, key);
   const { answers, failure } = sent;
   const own =
@@ -76,7 +74,7 @@ export async function sendPurge(call: PurgeCall, key: string, timeoutSeconds?: n
     const own = { idempotencyKey: keyOfBatch(key, index, batches.length), timeoutSeconds: seconds };
     return ask(call, { ...fieldsOf(batches[index] ?? []), ...own }, receiptSchema);
   };
-  let seconds = timeoutSeconds ?? CLI_LIMITS.purgeWaitSeconds;
+  let seconds = timeoutSeconds ?? OPERATION_LIMITS.purgeWaitSeconds;
   const sent = await inTurn(call, async (_batch, index) => {
     const answer = await send(index, seconds);
     // What one batch has waited for in vain, the others would wait for as well.
@@ -104,13 +102,14 @@ async function inTurn<Value>(
   send: (batch: readonly Listed[], index: number) => Promise<ApiAnswer<Value>>,
 ): Promise<Sent<Value>> {
   const answers: Sent<Value>["answers"][number][] = [];
+  const all = batches.flat().length;
   let scopes = 0;
   for (const [index, batch] of batches.entries()) {
     const answer = await send(batch, index);
     if (answer.kind === "failed") return { answers, failure: answer.failure };
     answers.push(answer);
     scopes += batch.length;
-    onProgress(scopes);
+    if (batches.length > 1) onProgress(scopes, all);
   }
   return { answers };
 }
@@ -121,7 +120,7 @@ async function ask<Value extends ApiReceipt | ApiDryRun>(
   own: PurgeCall["body"],
   as: z.ZodType<Value>,
 ): Promise<ApiAnswer<Value>> {
-  const timeoutMillis = (own.timeoutSeconds ?? 0) * 1000 + CLI_LIMITS.cliTimeoutMillis;
+  const timeoutMillis = (own.timeoutSeconds ?? 0) * 1000 + OPERATION_LIMITS.answerMillis;
   let [isRepeated, waits] = [false, 0];
   for (;;) {
     const answer = await client.ask(ROUTES.purge, { query, body: { ...common, ...own } }, { as, timeoutMillis });
@@ -134,4 +133,16 @@ async function ask<Value extends ApiReceipt | ApiDryRun>(
     } else if (maybeSent(failure) && !isRepeated) isRepeated = true;
     else return answer;
   }
+}
+
+/** Refills after these purges. A request that fails becomes a failure in the result. */
+export async function sendRefill(
+  client: ApiClient,
+  receipts: readonly { readonly id: string }[],
+  count: number,
+): Promise<PrefetchResult> {
+  const body = { purges: receipts.map(({ id }) => id), refill: count };
+  const timeoutMillis = LIMITS.refillMillis + 2 * OPERATION_LIMITS.answerMillis;
+  const answer = await client.ask(ROUTES.refill, { body }, { as: prefetchResultSchema, timeoutMillis });
+  return answer.kind === "answer" ? answer.value : failedRefill(describeFailure(answer.failure).join(" "));
 }

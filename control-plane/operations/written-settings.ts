@@ -3,8 +3,11 @@
 
 import type { JsonMembers } from "../../config/legacy/json-members.ts";
 import { upgradeSettings } from "../../config/legacy/settings.ts";
+import { REGION_IDS } from "../../config/runtime/world/regions.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
+import { durationSeconds } from "../../config/schema/rules.ts";
 import { type Config, routeSchema } from "../../config/schema/schema.ts";
+import { type Validation, validateStored } from "../../config/schema/validate.ts";
 
 /** Origins and routes as they are written. The control API checks them. */
 export interface WrittenSettings {
@@ -40,3 +43,12 @@ function withoutFilled(inRun: object, defaults: object, written: unknown = {}, v
   });
   return Object.fromEntries(members.filter(([, value]) => value !== undefined));
 }
+
+export const ALL_REGIONS = Object.fromEntries(REGION_IDS.map((region) => [region, {}]));
+
+/**
+ * The settings with all defaults, and what is wrong with them. Whether they suit the deployment's regions and retention
+ * is for the control API.
+ */
+export const checkSettings = ({ origins, routes }: WrittenSettings): Validation =>
+  validateStored({ origins, routes, regions: ALL_REGIONS, maxRetentionSeconds: durationSeconds.maxValue });

@@ -10,10 +10,12 @@ import { isEventStream } from "../../config/runtime/event-stream.ts";
 import { MiB } from "../../config/runtime/units.ts";
 import { USER_AGENT } from "../../config/runtime/user-agent.ts";
 import { cutAfterFrames } from "../../config/runtime/zstd-frames.ts";
-import { CLI_LIMITS } from "../operations/limits.ts";
 import { connectionFault } from "./connection-faults.ts";
 import { originAddress } from "./origin-address.node.ts";
 import type { NoResponse, SeenResponse, SiteRequest } from "./response.ts";
+
+/** Timeout for one response of the site, which a person waits for. */
+const RESPONSE_MILLIS = 15_000;
 
 /** How much of a body is read, after decoding. */
 export const COMPARED_BYTES = 1 * MiB;
@@ -27,7 +29,7 @@ const DECODERS: ReadonlyMap<string, () => Transform> = new Map<string, () => Tra
 
 /** How one request differs from the usual. */
 export interface FetchOptions {
-  /** Ends it before `cliTimeoutMillis`. */
+  /** Ends it before `answerMillis`. */
   readonly signal?: AbortSignal;
   /** The part of the body that arrives within this time is enough. With 0, none is read. */
   readonly bodyMillis?: number;
@@ -35,12 +37,12 @@ export interface FetchOptions {
   readonly dispatcher?: Dispatcher;
 }
 
-/** The response to a request, or why there is none within `cliTimeoutMillis`. */
+/** The response to a request, or why there is none within `answerMillis`. */
 export async function fetchResponse(
   { method = "GET", server, path, fields: sent }: SiteRequest,
   options: FetchOptions = {},
 ): Promise<SeenResponse | NoResponse> {
-  const timeout = AbortSignal.timeout(CLI_LIMITS.cliTimeoutMillis);
+  const timeout = AbortSignal.timeout(RESPONSE_MILLIS);
   const signal = options.signal === undefined ? timeout : AbortSignal.any([timeout, options.signal]);
   const dispatcher =
     options.dispatcher ?? new Agent({ connect: originAddress({ url: server, host: sent.host }).tls ?? {} });

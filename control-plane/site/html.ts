@@ -5,7 +5,7 @@ import { defaultTreeAdapter, parse, type DefaultTreeAdapterTypes as Tree } from 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { htmlOf, type SeenResponse } from "./response.ts";
 
-/** Elements of a page that the tools read, and how deeply they may nest: the parser's time grows with their product. */
+/** Elements of a page that are read, and how deeply they may nest: the parser's time grows with their product. */
 const PAGE_ELEMENTS = 50_000;
 const PAGE_DEPTH = 512;
 /** How much of a link's or title's text is kept: enough for a label, and not the whole teaser of an article. */

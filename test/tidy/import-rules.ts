@@ -95,6 +95,16 @@ export const toolsApart: Rule = (files) =>
         .map((target) => `${file.path} imports the tool ${target}`),
     );
 
+/** The command line parses arguments and prints. The folders that do the work know nothing of it. */
+export const commandLineOnTop: Rule = (files) =>
+  files
+    .filter(({ path }) => !/^(?:test|control-plane\/cli)\//.test(path))
+    .flatMap((file) =>
+      targetsOf(file)
+        .filter((target) => target.startsWith("control-plane/cli/"))
+        .map((target) => `${file.path} imports ${target}, which belongs to the command line`),
+    );
+
 const MAY_IMPORT: Readonly<Record<Runtime, readonly Runtime[]>> = {
   pure: ["pure"],
   web: ["pure", "web"],

@@ -4,6 +4,7 @@
 import { describe, expect, test } from "vitest";
 import {
   cachedFetches,
+  commandLineOnTop,
   consoleCalls,
   edgeLayers,
   fileReads,
@@ -42,6 +43,13 @@ test("users' files have one reader", () => {
 test("nothing that is deployed imports a tool", () => {
   expect(toolsApart(tree)).toEqual([]);
   expect(toolsApart(file("control-plane/api/a.ts", 'import { a } from "../local/a.ts";'))).toHaveLength(1);
+});
+
+test("no other folder imports the command line", () => {
+  expect(commandLineOnTop(tree)).toEqual([]);
+  const text = 'import type { A } from "../cli/a.ts";';
+  expect(commandLineOnTop(file("control-plane/deploy/a.ts", text))).toHaveLength(1);
+  expect(commandLineOnTop(file("control-plane/cli/b.ts", text))).toEqual([]);
 });
 
 describe("imports between the top-level folders", () => {

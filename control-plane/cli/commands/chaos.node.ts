@@ -4,7 +4,6 @@
 
 import type { Command } from "commander";
 import { type Millis, seconds } from "../../../config/runtime/units.ts";
-import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { SteadyClients } from "../../chaos/clients.node.ts";
 import { defaultFaults, FAULT_KINDS, type LocalFault, parseFault, type Targets } from "../../chaos/faults.ts";
 import { causeFaults } from "../../chaos/run.node.ts";
@@ -16,12 +15,13 @@ import {
   type Received,
   reportOn,
 } from "../../chaos/timeline.ts";
-import { PLACE_OF_REGION, parsePlaces } from "../../latency/places.ts";
+import { parsePlaces } from "../../latency/places.ts";
 import { requestPath } from "../../latency/request-path.ts";
+import { defaultPlaces } from "../../latency/run-places.node.ts";
 import { findStateFolder, type LocalRun, localRun } from "../../local/installation.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { wholeNumber } from "../option-values.node.ts";
-import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { giveUp, processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatCount, formatDuration } from "../text/measures.ts";
 import { type Column, drawTable, right } from "../text/table.node.ts";
 
@@ -83,10 +83,6 @@ async function chaos(
   command: Command,
   terminal: Terminal,
 ): Promise<void> {
-  const fail = (message: string): void => {
-    terminal.err(message);
-    terminal.exit(EXIT.failed);
-  };
   let local: LocalRun;
   let targets: Targets;
   try {
@@ -94,13 +90,16 @@ async function chaos(
     const { links } = await local.ask("GET", "/regions");
     targets = { regions: Object.keys(local.run.regions), links };
   } catch (error) {
-    return fail((error as Error).message);
+    return giveUp(terminal, (error as Error).message);
   }
   const { run, ask } = local;
   const faults: LocalFault[] = [];
   const chosen = names.length === 0 ? defaultFaults(targets) : names;
   if (chosen.length === 0)
-    return fail("This run has one region and no http origin: start more regions, or name a fault (--help lists them)");
+    return giveUp(
+      terminal,
+      "This run has one region and no http origin: start more regions, or name a fault (--help lists them)",
+    );
   for (const name of chosen) {
     const parsed = parseFault(name, targets);
     if (parsed.kind === "invalid") return command.error(`error: ${parsed.detail}`);
@@ -124,7 +123,7 @@ async function chaos(
   terminal.onInterrupt(interrupt);
   const clients = new SteadyClients({
     origin: run.frontDoor,
-    places: named?.places ?? REGION_IDS.filter((id) => run.regions[id] !== undefined).map((id) => PLACE_OF_REGION[id]),
+    places: named?.places ?? defaultPlaces(run),
     paths,
     perSecond: options.rate,
     uncachedEvery: UNCACHED_EVERY,
@@ -150,7 +149,7 @@ async function chaos(
     if (omitted.length > 0) terminal.err(`Interrupted before ${omitted.join(", ")}.`);
     terminal.exit(error + nothing === 0 && !interrupted.signal.aborted ? EXIT.done : EXIT.partial);
   } catch (error) {
-    fail((error as Error).message);
+    giveUp(terminal, (error as Error).message);
   } finally {
     watch.end();
     await clients.stop();

@@ -1,12 +1,10 @@
 // `meridian config` changes routes and origins while the CDN serves: deployed or local, without a deployment. The hubs
 // carry a change out, so it continues if this command ends early; `config history` then shows how it went.
 
-import { setTimeout } from "node:timers/promises";
 import type { Command } from "commander";
 import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import type { FixedSettings } from "../../../config/version/fixed-settings.ts";
 import { whyTooLarge } from "../../../config/version/size.ts";
-import { SAVED_COMMENT } from "../../../config/version/version.ts";
 import type { ConfigState } from "../../api/rollout/schemas.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
@@ -14,23 +12,20 @@ import { fieldsOf } from "../../lists/batches.ts";
 import { readUrls } from "../../lists/read-list.ts";
 import { readRun } from "../../local/installation.node.ts";
 import { DEFAULT_CONFIG, invalidFile, type Unusable } from "../../local/prepare/configuration.node.ts";
-import { checkSettings, readSettingsFile, settingsInRun, unapplied } from "../../local/prepare/settings-file.node.ts";
-import type { ApiAnswer, ApiClient } from "../../operations/client.node.ts";
+import { readSettingsFile, settingsInRun, unapplied } from "../../local/prepare/settings-file.node.ts";
+import type { ApiClient, FailedAnswer } from "../../operations/client.node.ts";
 import { differences } from "../../operations/config-differences.ts";
 import { findUndeployed, undeployedLines } from "../../operations/protection/undeployed-protection.node.ts";
-import { hasSettings, whyNoTrial } from "../../operations/rollout.node.ts";
-import type { WrittenSettings } from "../../operations/written-settings.ts";
+import { awaitRollout, hasSettings, isOvertakenBySave, isSaved, whyNoTrial } from "../../operations/rollout.node.ts";
+import { checkSettings, type WrittenSettings } from "../../operations/written-settings.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
-import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
+import { addCommonOptions, type CommandResult, type CommonOptions, callApi, done } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { readListFile } from "../list-file.node.ts";
 import { wholeNumber } from "../option-values.node.ts";
 import { noteOldSettings } from "../own-configuration.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { differencesText, historyText, previewText, progressText, unappliedText } from "../text/config-text.node.ts";
-
-/** The pause between two looks at a change of the configuration. */
-const ROLLOUT_PAUSE_MILLIS = 1_000;
 
 interface ApplyOptions extends CommonOptions {
   readonly comment?: string;
@@ -128,34 +123,11 @@ interface ConfigCall {
   readonly terminal: Terminal;
 }
 
-/** What a command prints, as JSON and for people, and its exit code. */
-interface Done {
-  readonly kind: "done";
-  readonly value: object;
-  readonly text: string;
-  readonly code: number;
-}
-
-const done = (value: object, text: string, code: number = EXIT.done): Done => ({ kind: "done", value, text, code });
-
-type FailedCall = Extract<ApiAnswer<unknown>, { readonly kind: "failed" }>;
-
-async function run(
+const run = (
   command: Command,
   terminal: Terminal,
-  act: (call: ConfigCall) => Promise<Done | FailedCall>,
-): Promise<void> {
-  const options = command.optsWithGlobals<CommonOptions>();
-  const client = connect(command, options, terminal);
-  try {
-    const result = await act({ client, command, terminal });
-    if (result.kind === "failed") return fail(result.failure, options, terminal);
-    terminal.out(options.json ? JSON.stringify(result.value) : result.text);
-    terminal.exit(result.code);
-  } finally {
-    await client.close();
-  }
-}
+  act: (call: ConfigCall) => Promise<CommandResult | FailedAnswer>,
+): Promise<void> => callApi(command, terminal, (client) => act({ client, command, terminal }));
 
 /** A file's routes and origins as the CDN would have them, and its other settings. */
 interface ReadFile {
@@ -184,14 +156,18 @@ async function readFileOf({ client, command, terminal }: ConfigCall, file?: stri
  * Adds the file's settings that only a deployment changes. **Decided: they do not stop the routes and origins.** A
  * change that waits for a deployment must not keep an urgent one from the regions.
  */
-function withUnapplied(result: Done | FailedCall, fixed: FixedSettings, state: ConfigState): Done | FailedCall {
+function withUnapplied(
+  result: CommandResult | FailedAnswer,
+  fixed: FixedSettings,
+  state: ConfigState,
+): CommandResult | FailedAnswer {
   if (result.kind === "failed") return result;
   const left = unapplied(fixed, state.fixedSettings);
   const code = result.code === EXIT.done && left.needsDeployment !== undefined ? EXIT.partial : result.code;
   return done({ ...result.value, ...left }, [result.text, ...unappliedText(left)].join("\n"), code);
 }
 
-async function diff(call: ConfigCall, file?: string): Promise<Done | FailedCall> {
+async function diff(call: ConfigCall, file?: string): Promise<CommandResult | FailedAnswer> {
   const { settings, fixed } = await readFileOf(call, file);
   const state = await call.client.ask(ROUTES.config, {});
   if (state.kind === "failed") return state;
@@ -203,7 +179,7 @@ async function diff(call: ConfigCall, file?: string): Promise<Done | FailedCall>
   return withUnapplied(shown, fixed, state.value);
 }
 
-async function apply(call: ConfigCall, file?: string): Promise<Done | FailedCall> {
+async function apply(call: ConfigCall, file?: string): Promise<CommandResult | FailedAnswer> {
   const { client, command, terminal } = call;
   const { comment, canary, watch, dryRun, urls } = command.optsWithGlobals<ApplyOptions>();
   const usage = (message: string): never => command.error(`error: ${message}`, { exitCode: EXIT.usage });
@@ -236,36 +212,22 @@ async function apply(call: ConfigCall, file?: string): Promise<Done | FailedCall
     : withUnapplied(await follow(call, answer.value, settings), fixed, answer.value);
 }
 
-/** Whether a version was refused because `up` applied a saved file at the same moment. */
-async function isOvertakenBySave(client: ApiClient, { failure }: FailedCall): Promise<boolean> {
-  if (failure.kind !== "problem" || failure.problem.code !== "version-replaced") return false;
-  const state = await client.ask(ROUTES.config, {});
-  return state.kind === "answer" && isSaved(state.value);
-}
-
-const isSaved = ({ version, versions }: ConfigState): boolean =>
-  versions.some(({ id, comment }) => id === version && comment === SAVED_COMMENT);
-
-/** Shows the progress until every region uses the version that was decided, or has said why it does not. */
+/** Shows a rollout's progress, and how it has ended. */
 async function follow(
   { client, terminal }: ConfigCall,
   first: ConfigState,
   settings?: WrittenSettings,
-): Promise<Done | FailedCall> {
+): Promise<CommandResult | FailedAnswer> {
   // The end of a trial writes no version. The region that tried one may still report that trial.
   const wanted = first.written ?? first.version;
-  let [state, said] = [first, ""];
-  const isOver = ({ trial, regions }: ConfigState): boolean =>
-    trial === undefined && regions.every((region) => region.state !== "changing");
-  while (!isOver(state)) {
-    const text = progressText(state);
+  let said = "";
+  const answer = await awaitRollout(client, first, (changing) => {
+    const text = progressText(changing);
     if (text !== said) terminal.err(text);
     said = text;
-    await setTimeout(ROLLOUT_PAUSE_MILLIS);
-    const answer = await client.ask(ROUTES.config, {});
-    if (answer.kind === "failed") return answer;
-    state = answer.value;
-  }
+  });
+  if (answer.kind === "failed") return answer;
+  const state = answer.value;
   // `up` may have applied the same file meanwhile.
   const isSame = settings !== undefined && isSaved(state) && (await hasSettings(client, state.version, settings));
   const outcome = outcomeOf(state, isSame ? state.version : wanted);
@@ -277,7 +239,7 @@ async function follow(
 }
 
 /** How a change to the version `wanted` has ended. */
-function outcomeOf(state: ConfigState, wanted: string): Done {
+function outcomeOf(state: ConfigState, wanted: string): CommandResult {
   const text = progressText(state);
   const isEverywhere = state.regions.every((region) => region.state === "in-force");
   const isNowhere = state.regions.every((region) => region.state !== "in-force");

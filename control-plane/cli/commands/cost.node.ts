@@ -24,8 +24,7 @@ import {
 } from "../../cost/needed-shards.ts";
 import { PLAN_DOLLARS, PRICES_READ_ON, UNITS } from "../../cost/prices.ts";
 import { EXIT } from "../exit-codes.ts";
-import { monthlyRequests } from "../monthly-requests.node.ts";
-import { wholeNumber } from "../option-values.node.ts";
+import { monthlyRequests, wholeNumber } from "../option-values.node.ts";
 import { ownConfiguration } from "../own-configuration.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { drawTable, right } from "../text/table.node.ts";

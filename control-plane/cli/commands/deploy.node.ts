@@ -1,5 +1,5 @@
 // `meridian deploy`, run by `npm run deploy`: reads the options and the configuration, and leaves the rest to
-// deploy.node.ts.
+// control-plane/deploy/.
 
 import type { Command } from "commander";
 import type { DeployOptions } from "../../deploy/deploy.node.ts";
@@ -37,6 +37,6 @@ It deploys ${CONFIG_NAME}. ${shown(installedFile("docs/deploying.md"))} leads to
       if (misread !== undefined) command.showHelpAfterError(false).error(`error: ${misread}`, { exitCode: EXIT.usage });
       const written = addWranglerFile();
       if (written !== undefined) terminal.err(`Wrote ${shown(written)}.`);
-      terminal.exit(await deploy(options, config, processMachine));
+      terminal.exit(EXIT[await deploy(options, config, processMachine)]);
     });
 }

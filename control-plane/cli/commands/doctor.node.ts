@@ -3,6 +3,7 @@
 // codes: 0 no problem (warnings are none), 1 a problem, 2 bad usage, 3 what `--url` or the cookie asks for was not compared.
 
 import type { Command } from "commander";
+import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { Diagnosis } from "../../api/observe/diagnosis.ts";
 import { ROUTES } from "../../api/routes.ts";
@@ -13,15 +14,15 @@ import { checkConfiguration } from "../../doctor/configuration-checks.ts";
 import { checkMachine } from "../../doctor/machine-checks.ts";
 import { checkOrigins } from "../../doctor/origin-checks.ts";
 import { checkProbes } from "../../doctor/probe-checks.ts";
+import { checkProtection } from "../../doctor/protection-check.node.ts";
 import { loginCookiesIn } from "../../doctor/site/login-cookie.ts";
 import { adviceOnSite, checkSite, type SiteFacts, whatWasNotCompared } from "../../doctor/site/site-checks.ts";
 import { readRun } from "../../local/installation.node.ts";
 import type { RunRecord } from "../../local/state/state-files.ts";
 import { isAlive } from "../../local/supervision/processes.node.ts";
-import { CLI_LIMITS } from "../../operations/limits.ts";
-import { checkProtection } from "../../operations/protection/undeployed-protection.node.ts";
+import { OPERATION_LIMITS } from "../../operations/limits.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
-import { addCommonOptions, type CommonOptions, connect, isLoopback } from "../common-options.node.ts";
+import { addCommonOptions, type CommonOptions, connect } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { drawTable } from "../text/table.node.ts";
@@ -98,7 +99,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const origins =
     configuration.kind === "loaded" ? await originFacts(openOrigins(configuration.config, configuration.settings)) : [];
   begin(`the CDN at ${client.api}`);
-  const answer = await client.ask(ROUTES.diagnosis, {}, { timeoutMillis: CLI_LIMITS.diagnosisMillis });
+  const answer = await client.ask(ROUTES.diagnosis, {}, { timeoutMillis: OPERATION_LIMITS.diagnosisMillis });
   const counted = answer.kind === "answer" ? await client.ask(ROUTES.top, {}) : undefined;
   const tops = counted?.kind === "answer" ? counted.value : undefined;
   const purges = tops === undefined ? [] : checkRefusedPurges(tops);

@@ -6,6 +6,7 @@ import { writeFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { type Command, InvalidArgumentError } from "commander";
 import { lossText, lostFields } from "../../../config/runtime/lost-fields.ts";
+import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
 import { adviceOn } from "../../init/advice.ts";
 import { configurationText } from "../../init/configuration-text.ts";
 import { isFixedHost } from "../../init/find-host.ts";
@@ -25,10 +26,9 @@ import {
   withDocumentPaths,
 } from "../../package/locations.node.ts";
 import { addWranglerFile } from "../../package/wrangler-file.node.ts";
-import { isLoopback } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
-import { monthlyRequests } from "../monthly-requests.node.ts";
-import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { monthlyRequests } from "../option-values.node.ts";
+import { giveUp, processTerminal, type Terminal } from "../terminal.node.ts";
 import { whatToDo } from "../text/advice-text.node.ts";
 
 /** How long the whole look of `init` may take. */
@@ -81,22 +81,18 @@ async function init(
   if (url === undefined) {
     return command.error(`error: "${text}" is not an address like https://www.my-site.example`);
   }
-  const fail = (message: string): void => {
-    terminal.err(message);
-    terminal.exit(EXIT.failed);
-  };
   if (print !== true && DEFAULT_CONFIG.endsWith(".json")) {
-    return fail(`init writes a module, which would hide ${CONFIG_NAME}: remove that file, or use --print`);
+    return giveUp(terminal, `init writes a module, which would hide ${CONFIG_NAME}: remove that file, or use --print`);
   }
   if (print !== true && force !== true && !(await mayReplace(DEFAULT_CONFIG))) {
-    return fail(`${CONFIG_NAME} is no longer the example's: use --force to replace it, or --print`);
+    return giveUp(terminal, `${CONFIG_NAME} is no longer the example's: use --force to replace it, or --print`);
   }
   const ask = askerOf(url.origin, AbortSignal.timeout(WHOLE_LOOK_MILLIS));
   const port = frontDoorBeside(url);
   const found = await survey(ask, url, `127.0.0.1:${port}`, host);
-  if (found.kind === "failed") return fail(found.reason);
+  if (found.kind === "failed") return giveUp(terminal, found.reason);
   if (isLoopback(url.hostname) && /\bmeridian/i.test(found.seen[0]?.fields["cache-status"] ?? "")) {
-    return fail(`${url.origin} is a local run of Meridian: give the address of the server behind it`);
+    return giveUp(terminal, `${url.origin} is a local run of Meridian: give the address of the server behind it`);
   }
   const advice = adviceOn(found);
   const configuration = withDocumentPaths(

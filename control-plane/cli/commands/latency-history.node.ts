@@ -3,11 +3,10 @@
 import type { Command } from "commander";
 import { millis } from "../../../config/runtime/units.ts";
 import { type LatencyTrend, readHistory, trendsOf } from "../../latency/history/history.ts";
-import { readHistoryFile } from "../../latency/history/history-file.node.ts";
+import { historyFile, readHistoryFile } from "../../latency/history/history-file.node.ts";
 import { formatMillis } from "../../latency/text.ts";
 import type { CommonOptions } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
-import { historyFile } from "../latency-run.node.ts";
 import { wholeNumber } from "../option-values.node.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { percent } from "../text/comparison-text.node.ts";

@@ -1,5 +1,5 @@
 // `meridian latency`: time to first byte for clients in several places, cold, warm and without the CDN. This file has
-// the options; `latency/` reads them and makes a run, and control-plane/latency/ measures.
+// the options; ../latency-request.node.ts reads them, and control-plane/latency/ measures.
 
 import { type Command, Option } from "commander";
 import { millis } from "../../../config/runtime/units.ts";

@@ -2,20 +2,15 @@
 // Meridian's alerts and dashboard, until Ctrl-C. Without Grafana, Prometheus runs alone. control-plane/monitoring/
 // finds and runs both.
 
-import { mkdir, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { type Command, Option } from "commander";
-import { isTokenText } from "../../client/cloudflare-access.ts";
-import { bareValue } from "../../input/bare-value.ts";
-import { readText } from "../../input/read-text.node.ts";
 import { findStateFolder, readRun } from "../../local/installation.node.ts";
 import { isFree } from "../../local/prepare/free-ports.node.ts";
 import type { ScrapedApi } from "../../monitoring/configuration.ts";
 import { findGrafana, findPrometheus, installPrometheus } from "../../monitoring/programs.node.ts";
-import { type RunningMonitor, startGrafana, startPrometheus } from "../../monitoring/run.node.ts";
+import { plainTokenFile, type RunningMonitor, startGrafana, startPrometheus } from "../../monitoring/run.node.ts";
 import { installedFile, shown } from "../../package/locations.node.ts";
-import { EXIT } from "../exit-codes.ts";
-import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { giveUp, processTerminal, type Terminal } from "../terminal.node.ts";
 
 interface ObserveOptions {
   readonly api?: string;
@@ -62,16 +57,15 @@ Exit codes: 0 stopped by the user, 1 failed, 2 bad usage.`,
 }
 
 async function observe(options: ObserveOptions, command: Command, terminal: Terminal): Promise<void> {
-  const fail = (message: string): void => {
-    terminal.err(message);
-    terminal.exit(EXIT.failed);
-  };
   const api = options.install ? undefined : scraped(options, command, terminal);
   if (api === "missing")
-    return fail("Meridian is not running here: start it with npx meridian up, or name a deployment with --api");
+    return giveUp(
+      terminal,
+      "Meridian is not running here: start it with npx meridian up, or name a deployment with --api",
+    );
 
   const prometheus = await findOrInstall(terminal);
-  if ("reason" in prometheus) return fail(NO_PROMETHEUS.replace("REASON", prometheus.reason));
+  if ("reason" in prometheus) return giveUp(terminal, NO_PROMETHEUS.replace("REASON", prometheus.reason));
   if (api === undefined) return terminal.out(`Prometheus: ${prometheus.program}`);
 
   const interrupted = new Promise<void>((stop) => terminal.onInterrupt(stop));
@@ -98,9 +92,9 @@ async function observe(options: ObserveOptions, command: Command, terminal: Term
     }
     terminal.out("Ctrl-C stops this.");
     const over = await Promise.race([interrupted, ...running.map(({ url, exited }) => exited.then(() => url))]);
-    if (over !== undefined) fail(`The program on ${over} has exited. Its log is in ${folder}.`);
+    if (over !== undefined) giveUp(terminal, `The program on ${over} has exited. Its log is in ${folder}.`);
   } catch (error) {
-    fail((error as Error).message);
+    giveUp(terminal, (error as Error).message);
   } finally {
     await Promise.all(running.map(({ stop }) => stop()));
   }
@@ -119,23 +113,6 @@ function scraped({ api, tokenFile }: ObserveOptions, command: Command, { folder 
     url,
     tokenFile: tokenFile === undefined ? join(findStateFolder(folder), "token") : resolve(folder, tokenFile),
   };
-}
-
-/**
- * A file that has nothing but the token, since Prometheus sends its bytes. That is `file` itself if possible, so that a
- * new token in it takes effect, and otherwise a copy in `folder`. Rejects if it has no token.
- */
-async function plainTokenFile(file: string, folder: string): Promise<string> {
-  const read = readText(file);
-  if (read.kind === "unreadable") throw new Error(read.detail);
-  const token = bareValue(read.text);
-  if (!isTokenText(token)) throw new Error(`${file} must have a token and nothing else`);
-  const copy = join(folder, "token");
-  const { size } = await stat(file);
-  if (token === read.text.trim() && size === Buffer.byteLength(read.text)) return file;
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  await writeFile(copy, token, { mode: 0o600 });
-  return copy;
 }
 
 async function findOrInstall(terminal: Terminal): Promise<{ readonly program: string } | { readonly reason: string }> {

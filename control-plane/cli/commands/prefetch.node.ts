@@ -5,15 +5,10 @@
 import type { Command } from "commander";
 import { LIMITS } from "../../../config/limits.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import type { PrefetchResult } from "../../api/prefetch/lines.ts";
-import type { Given } from "../../api/route.ts";
-import { ROUTES } from "../../api/routes.ts";
-import { bodyOf, type PrefetchPart, PrefetchRun, partsOf } from "../../client/prefetch-run.ts";
-import { type Listed, readUrls } from "../../lists/read-list.ts";
+import { partsOf } from "../../client/prefetch-run.ts";
+import { readUrls } from "../../lists/read-list.ts";
 import { siteUrl } from "../../local/installation.node.ts";
-import type { ApiClient } from "../../operations/client.node.ts";
-import type { CommandFailure } from "../../operations/failure.ts";
-import { CLI_LIMITS } from "../../operations/limits.ts";
+import { type PrefetchReport, sendPrefetch } from "../../operations/send-prefetch.node.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { faultyLines, readListFile } from "../list-file.node.ts";
@@ -60,7 +55,6 @@ Exit codes: 0 done, 1 failed or nothing is warm, 2 bad usage, 3 not all of it is
   addCommonOptions(command);
 }
 
-type PrefetchArguments = Given<typeof ROUTES.prefetch>["body"];
 async function run(command: Command, urls: readonly string[], terminal: Terminal): Promise<void> {
   const options = command.optsWithGlobals<PrefetchOptions>();
   const rest = {
@@ -84,11 +78,15 @@ async function run(command: Command, urls: readonly string[], terminal: Terminal
     }
     const parts = partsOf(listed, options.sitemap?.map(whole) ?? []);
     if (parts.length === 0) command.error("error: give URLs, a list with some in --file, or a sitemap with --sitemap");
-    const { failure, ...report } = await follow(client, { parts, rest, wait: options.wait === true }, (done, total) => {
-      if (done === 0) bar?.start(total, 0);
-      else if (total > 0) bar?.setTotal(total);
-      else bar?.update(done);
-    });
+    const { failure, ...report } = await sendPrefetch(
+      client,
+      { parts, rest, wait: options.wait === true },
+      (done, total) => {
+        if (done === 0) bar?.start(total, 0);
+        else if (total > 0) bar?.setTotal(total);
+        else bar?.update(done);
+      },
+    );
     bar?.stop();
     if (failure === undefined) return show(report, options, terminal);
     fail(failure.cause, options, terminal);
@@ -97,74 +95,6 @@ async function run(command: Command, urls: readonly string[], terminal: Terminal
     await client.close();
   }
 }
-
-/** What is requested, the arguments that all requests share, and whether to wait until all is done. */
-interface PrefetchOrder {
-  readonly parts: readonly PrefetchPart[];
-  readonly rest: PrefetchArguments;
-  readonly wait: boolean;
-}
-
-/** What the command has learned from the API's lines. */
-interface PrefetchReport {
-  readonly result: PrefetchResult;
-  /** Hosts in sitemaps whose paths were requested at the sitemap's own host. */
-  readonly publicHosts: Set<string>;
-  /** URLs that the first request leaves to later ones. */
-  deferred: number;
-  /** Sitemaps that are left to later requests. */
-  readonly unread: string[];
-}
-
-/**
- * With `wait`, repeats the request until nothing is left; otherwise requests once and returns when the work has begun.
- */
-async function follow(
-  client: ApiClient,
-  { parts, rest, wait }: PrefetchOrder,
-  onProgress: (done: number, total: number) => void,
-): Promise<
-  PrefetchReport & { readonly failure?: { readonly cause: CommandFailure; readonly batch: readonly Listed[] } }
-> {
-  const run = new PrefetchRun(parts);
-  const report: PrefetchReport = { result: run.result, publicHosts: new Set(), deferred: 0, unread: [] };
-  let done = 0;
-  // A visit may be silent for as long as its earlier variants, one more request and its body may take.
-  const longest = 2 * LIMITS.requestBudgetMillis + LIMITS.warmBodyMillis + CLI_LIMITS.cliTimeoutMillis;
-  for (let part = run.next(); part !== undefined; part = run.next()) {
-    const { batch, isLeft } = part;
-    let isOver = false;
-    const cause = await client.follow(ROUTES.prefetch, { body: { ...rest, ...bodyOf(part) } }, longest, (line) => {
-      run.add(line);
-      if (line.kind === "sitemap" && line.publicHost !== undefined) report.publicHosts.add(line.publicHost);
-      if (line.kind === "began" && !isLeft) {
-        report.deferred = line.urls - line.visits / line.regions + (line.omitted ?? 0);
-        if (!wait) report.result.urls += line.omitted ?? 0;
-        onProgress(done, run.result.urls * line.regions);
-      }
-      if (line.kind === "visited" || ("region" in line && line.region !== undefined)) onProgress(++done, 0);
-      isOver = line.kind === (wait ? "ended" : "began");
-      return isOver && !wait ? "enough" : "more";
-    });
-    if (cause !== undefined || !isOver)
-      return { ...report, failure: { cause: cause ?? interrupted(client.api), batch } };
-    if (!wait) break;
-  }
-  for (const { batch, sitemap } of run.waiting) {
-    report.result.urls += batch.length;
-    report.deferred += batch.length;
-    if (sitemap !== undefined) report.unread.push(sitemap);
-  }
-  return report;
-}
-
-const interrupted = (api: string): CommandFailure => ({
-  kind: "unreachable",
-  api,
-  code: "broke-off",
-  detail:
-    "the response ended before the prefetch finished; warm URLs stay warm, and a repeated request continues from there",
-});
 
 function show(report: PrefetchReport, options: PrefetchOptions, terminal: Terminal): void {
   const { result, publicHosts, deferred, unread } = report;

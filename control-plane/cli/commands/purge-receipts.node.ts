@@ -11,11 +11,12 @@ import { readText } from "../../input/read-text.node.ts";
 import { type ApiAnswer, readAs } from "../../operations/client.node.ts";
 import { provePurge } from "../../operations/purge-proof.ts";
 import { checkSignature } from "../../operations/receipt-signature.node.ts";
+import type { ApiReceipt } from "../../operations/send-purge.node.ts";
 import { addCommonOptions, callApi, done } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { wholeNumber } from "../option-values.node.ts";
 import type { Terminal } from "../terminal.node.ts";
-import { type ApiReceipt, proofText, receiptListText, receiptText } from "../text/receipt-text.node.ts";
+import { proofText, receiptListText, receiptText } from "../text/receipt-text.node.ts";
 
 /** Adds `show`, `list` and `verify` to the command `purge`. */
 export function registerReceipts(purge: Command, terminal: Terminal): void {

@@ -5,19 +5,22 @@ import { randomUUID } from "node:crypto";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { LIMITS } from "../../../config/limits.ts";
 import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
-import { fieldsOf, type ScopeFields } from "../../lists/batches.ts";
+import type { PrefetchResult } from "../../api/prefetch/lines.ts";
+import { NOTHING_TO_REFILL, refillFaults, refillNotes } from "../../client/refill-result.ts";
 import { type Listed, readList } from "../../lists/read-list.ts";
 import { siteUrl } from "../../local/installation.node.ts";
+import { type BatchSummary, dryRunOf, scopesOf, summaryOf, warningsOf } from "../../operations/batch-results.node.ts";
 import { maybeSent } from "../../operations/failure.ts";
-import { CLI_LIMITS } from "../../operations/limits.ts";
+import { OPERATION_LIMITS } from "../../operations/limits.ts";
 import {
-  type ApiDryRun,
+  type ApiReceipt,
   type PurgeCall,
   type PurgeOrder,
   type Sent,
   sendDryRun,
   sendInBatches,
   sendPurge,
+  sendRefill,
 } from "../../operations/send-purge.node.ts";
 import { maySpare } from "../../purge/sparing.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
@@ -25,10 +28,10 @@ import { EXIT } from "../exit-codes.ts";
 import { faultyLines, readListFile } from "../list-file.node.ts";
 import { wholeNumber } from "../option-values.node.ts";
 import { describeScopes, gatherScopes, type ScopeOptions } from "../purge-scopes.ts";
-import { sendRefill, showRefill } from "../refill.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatCount } from "../text/measures.ts";
-import { type ApiReceipt, dryRunText, EXCEPT_IMMUTABLE, receiptText, stateText } from "../text/receipt-text.node.ts";
+import { resultLines } from "../text/prefetch-text.ts";
+import { dryRunText, EXCEPT_IMMUTABLE, receiptText, stateText } from "../text/receipt-text.node.ts";
 import { registerReceipts } from "./purge-receipts.node.ts";
 
 interface PurgeOptions extends CommonOptions, ScopeOptions {
@@ -88,7 +91,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     )
     .option(
       "--timeout <seconds>",
-      `longest time to wait (default: ${CLI_LIMITS.purgeWaitSeconds}, and longer while the purge waits for edgeLeaseSeconds)`,
+      `longest time to wait (default: ${OPERATION_LIMITS.purgeWaitSeconds}, and longer while the purge waits for edgeLeaseSeconds)`,
       wholeNumber(0, LIMITS.purgeWaitSeconds),
     )
     .option("--idempotency-key <key>", "repeated requests with the same key are one purge")
@@ -159,7 +162,9 @@ async function ask(urls: readonly string[], command: Command, terminal: Terminal
       ...settleFields(options),
     };
     const key = options.idempotencyKey ?? `cli-${randomUUID()}`;
-    const order = { client, query: { via: options.via }, body, scopes, key, say: terminal.err };
+    const onProgress = (sent: number, all: number): void =>
+      terminal.err(`Sent ${formatCount(sent)} of ${formatCount(all)} scopes.`);
+    const order = { client, query: { via: options.via }, body, scopes, key, say: terminal.err, onProgress };
     await (options.dryRun ? dryRun(order, options, terminal) : purge(order, options, terminal));
   } finally {
     await client.close();
@@ -246,25 +251,6 @@ function region(text: string): RegionId {
   return text;
 }
 
-// One result for the batches of a long list. It claims no more than the least advanced receipt.
-
-/** What `--json` prints. */
-interface BatchSummary extends Pick<ApiReceipt, "state" | "soft" | "missing" | "warnings"> {
-  readonly receipts: readonly ApiReceipt[];
-}
-
-const STATES = ["partial", "accepted", "applied", "complete"] as const;
-
-function summaryOf(receipts: readonly ApiReceipt[]): BatchSummary {
-  return {
-    state: STATES.find((state) => receipts.some((receipt) => receipt.state === state)) ?? "accepted",
-    soft: receipts.some(({ soft }) => soft),
-    missing: [...new Set(receipts.flatMap(({ missing }) => missing))],
-    warnings: warningsOf(receipts),
-    receipts,
-  };
-}
-
 function summaryText({ state, soft, missing, receipts }: BatchSummary, terminal: Terminal): string {
   const what = `${soft ? "soft" : "hard"} purge of ${describeScopes(scopesOf(receipts))}`;
   const except = receipts.every(({ keepImmutable }) => keepImmutable) ? EXCEPT_IMMUTABLE : "";
@@ -278,37 +264,15 @@ function summaryText({ state, soft, missing, receipts }: BatchSummary, terminal:
   return lines.join("\n");
 }
 
-/** The batches of a dry run as one. An entry that scopes of several batches match is counted for each. */
-function dryRunOf(all: readonly ApiDryRun[]): ApiDryRun {
-  const [first] = all as readonly [ApiDryRun];
-  const sum = (counts: readonly (number | undefined)[]): number =>
-    counts.reduce<number>((to, one) => to + (one ?? 0), 0);
-  const missing = [...new Set(all.flatMap((one) => one.missing))];
-  const regions = first.regions.map(({ region }) => {
-    const own = all.flatMap((one) => one.regions.filter((other) => other.region === region));
-    const counted = {
-      region,
-      entries: sum(own.map(({ entries }) => entries)),
-      bytes: sum(own.map(({ bytes }) => bytes)),
-    };
-    return own.find(({ entries }) => entries === undefined) ?? counted;
-  });
-  const totals = { entries: sum(all.map(({ entries }) => entries)), bytes: sum(all.map(({ bytes }) => bytes)) };
-  const scopes = { ...scopesOf(all), everything: first.scopes.everything };
-  const spared = first.keepImmutable && sum(all.map((one) => one.spared));
-  return { ...first, ...totals, spared, scopes, regions, missing, warnings: warningsOf(all) };
-}
-
-/** Each warning once; undefined if there is none. */
-function warningsOf(answers: readonly Pick<ApiReceipt, "warnings">[]): ApiReceipt["warnings"] {
-  const byDetail = new Map(answers.flatMap(({ warnings = [] }) => warnings.map((one) => [one.detail, one] as const)));
-  return byDetail.size === 0 ? undefined : [...byDetail.values()];
-}
-
-function scopesOf(answers: readonly Pick<ApiReceipt, "scopes">[]): ScopeFields {
-  const all = fieldsOf([]);
-  for (const field of Object.keys(all) as (keyof ScopeFields)[]) {
-    for (const { scopes } of answers) all[field].push(...scopes[field]);
-  }
-  return all;
+/** With `json`, only the failures are shown. */
+function showRefill(result: PrefetchResult, { json }: { readonly json?: boolean }, terminal: Terminal): void {
+  const faults = refillFaults(result);
+  if (result.urls > 0 && !json) terminal.out(`\nRefill: ${resultLines(result).join("\n")}`);
+  if (faults.length === 0 && result.urls === 0) terminal.err(NOTHING_TO_REFILL);
+  if (!json) for (const note of refillNotes(result)) terminal.out(note);
+  if (faults.length === 0) return;
+  terminal.err("The purge holds, but the refill is incomplete. Visitors get the rest from the origin.");
+  for (const fault of faults.slice(0, LIMITS.problemErrors)) terminal.err(fault);
+  const more = faults.length - LIMITS.problemErrors;
+  if (more > 0) terminal.err(`... and ${more} more; --json lists all.`);
 }

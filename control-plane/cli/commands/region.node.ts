@@ -16,7 +16,7 @@ import { CONFIG_NAME } from "../../package/locations.node.ts";
 import { addCommonOptions, callApi, done } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { ownConfiguration } from "../own-configuration.node.ts";
-import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { giveUp, processTerminal, type Terminal } from "../terminal.node.ts";
 import { addShards } from "./region-shards.node.ts";
 
 interface RegionCommandOptions {
@@ -175,8 +175,7 @@ Warning: clients of ${unservedRoutes.join(", ")} get errors, because no other re
 
 async function change(id: string, action: string, options: LocalCommand): Promise<void> {
   if (isRegionId(id)) return ask("POST", `/regions/${id}/${action}`, options);
-  options.terminal.err(`unknown region ${id}; the regions are ${REGION_IDS.join(" ")}`);
-  options.terminal.exit(EXIT.usage);
+  giveUp(options.terminal, `unknown region ${id}; the regions are ${REGION_IDS.join(" ")}`, EXIT.usage);
 }
 
 async function ask(method: "GET" | "POST", path: string, { state, json, terminal }: LocalCommand): Promise<void> {
@@ -185,8 +184,7 @@ async function ask(method: "GET" | "POST", path: string, { state, json, terminal
     terminal.out(json === true ? JSON.stringify(answer) : answer.regions.map(line).join("\n"));
     terminal.exit(EXIT.done);
   } catch (error) {
-    terminal.err((error as Error).message);
-    terminal.exit(EXIT.failed);
+    giveUp(terminal, (error as Error).message);
   }
 }
 

@@ -1,4 +1,4 @@
-// `meridian relay`: runs the relay (../../../relay/) until it is interrupted. With the local run it needs no options:
+// `meridian relay`: runs the relay (control-plane/relay/) until it is interrupted. With the local run it needs no options:
 // the API, the token and the site's address are those of the run.
 
 import type { Command } from "commander";

@@ -1,6 +1,7 @@
 // `meridian status`: the deployment on one screen, once or repeatedly. Exit 0: the control API answered, regardless of
 // the regions' states. Those are the result; scripts read them from `--json`.
 
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Command, InvalidArgumentError } from "commander";
 import { ROUTES } from "../../api/routes.ts";
 import { localRegions } from "../../local/installation.node.ts";
@@ -68,23 +69,14 @@ async function showOnce(
 async function watch(client: ApiClient, options: StatusOptions, terminal: Terminal): Promise<void> {
   const waitMillis = 1000 * (typeof options.watch === "number" ? options.watch : WATCH_SECONDS);
   const remembered: Remembered = {};
-  let stopped = false;
-  let wake = (): void => undefined;
-  terminal.onInterrupt(() => {
-    stopped = true;
-    wake();
-  });
-  while (!stopped) {
+  const stopping = new AbortController();
+  const { signal } = stopping;
+  terminal.onInterrupt(() => stopping.abort());
+  while (!signal.aborted) {
     if (!options.json) terminal.clear();
     await showOnce(client, options, terminal, remembered);
-    if (stopped) break;
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, waitMillis);
-      wake = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
+    // The timer rejects only when the signal aborts.
+    await sleep(waitMillis, undefined, { signal }).catch(() => undefined);
   }
 }
 

@@ -12,7 +12,7 @@ import type { CommandFailure } from "../../operations/failure.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { wholeNumber } from "../option-values.node.ts";
-import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { giveUp, processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatCount, formatDuration } from "../text/measures.ts";
 
 /** The longest silence of a stream of requests: the API sends a line every five seconds. */
@@ -98,8 +98,7 @@ async function tail(command: Command, terminal: Terminal): Promise<void> {
       await sleep(TAIL_RETRY_MILLIS * (failures - 1));
     } while ((after !== undefined || failures > 0) && left > 0);
     if (left <= 0) return terminal.exit(EXIT.done);
-    terminal.err("The API has ended the stream. It does that when the token expires or is revoked.");
-    terminal.exit(EXIT.partial);
+    giveUp(terminal, "The API has ended the stream. It does that when the token expires or is revoked.", EXIT.partial);
   } finally {
     await client.close();
   }

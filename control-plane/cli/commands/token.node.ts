@@ -9,6 +9,7 @@ import { TOKEN_OVERLAP_SECONDS, TOKEN_SECONDS_LEAST, TOKEN_SECONDS_MOST } from "
 import { limitsOf } from "../../api/access/token-limits.ts";
 import { segmentOfName } from "../../api/access/token-name.ts";
 import { API_LIMITS } from "../../api/limits.ts";
+import type { AnswerOf } from "../../api/route.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { makeToken } from "../../deploy/new-token.node.ts";
 import { addCommonOptions, type CommonOptions, callApi, connect, done, fail } from "../common-options.node.ts";
@@ -107,16 +108,7 @@ async function rotate(name: string, command: Command, terminal: Terminal): Promi
   show(answer.value, command, terminal);
 }
 
-interface Made {
-  readonly secret: string;
-  readonly record?: TokenRecord | undefined;
-  readonly token: {
-    readonly name: string;
-    readonly createdAt?: string | undefined;
-    readonly expiresAt?: string | undefined;
-  };
-  readonly missing: readonly string[];
-}
+type Made = AnswerOf<typeof ROUTES.createToken> & { readonly record?: TokenRecord | undefined };
 
 /** A token's lifetime lacks the time that its creation took. */
 const CREATION_SECONDS = 30;

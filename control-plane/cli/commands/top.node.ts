@@ -11,7 +11,7 @@ import { wholeNumber } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { whatToDo } from "../text/advice-text.node.ts";
 import { formatCount, formatShare } from "../text/measures.ts";
-import { drawTable, right } from "../text/table.node.ts";
+import { type Column, drawTable, right } from "../text/table.node.ts";
 
 interface TopOptions {
   readonly rows: number;
@@ -62,28 +62,17 @@ function topText(tops: TopsAnswer, terminal: Terminal): string {
   const { urls, missed, outdated, refusedPurges = [], routes, tags } = tops;
   if (urls.length === 0 && refusedPurges.length === 0)
     return ["There have been no requests in the last minutes.", ...silence(tops, terminal)].join("\n");
+  const table = (columns: readonly Column[], list: readonly Top[], rowOf: (top: Top) => string[]): string[] =>
+    list.length === 0 ? [] : ["", drawTable(columns, list.map(rowOf), terminal)];
   const ratios = (title: string, list: readonly Top[]): string[] =>
-    list.length === 0
-      ? []
-      : [
-          "",
-          drawTable(
-            [title, right("REQUESTS"), right("HITS"), "MAIN CAUSE OF MISSES"],
-            list.map((top) => [top.name, formatCount(top.requests), formatShare(top.hitRatio), causeOf(top)]),
-            terminal,
-          ),
-        ];
+    table([title, right("REQUESTS"), right("HITS"), "MAIN CAUSE OF MISSES"], list, (top) => [
+      top.name,
+      formatCount(top.requests),
+      formatShare(top.hitRatio),
+      causeOf(top),
+    ]);
   const urlsBy = (count: string, title: string, list: readonly Top[]): string[] =>
-    list.length === 0
-      ? []
-      : [
-          "",
-          drawTable(
-            [right(count), title, "MAIN CAUSE"],
-            list.map((top) => [formatCount(top.requests), top.name, causeOf(top)]),
-            terminal,
-          ),
-        ];
+    table([right(count), title, "MAIN CAUSE"], list, (top) => [formatCount(top.requests), top.name, causeOf(top)]);
   const remedies = new Map(
     [...refusedPurges, ...missed, ...outdated, ...routes, ...tags]
       .flatMap(({ causes }) => causes.slice(0, 1))

@@ -3,15 +3,14 @@
 
 import type { z } from "zod";
 import { bytes, type Millis, millis } from "../../../config/runtime/units.ts";
-import type { dryRunSchema, receiptPageSchema, receiptSchema } from "../../api/schemas.ts";
+import type { dryRunSchema, receiptPageSchema } from "../../api/schemas.ts";
 import type { PurgeProof } from "../../operations/purge-proof.ts";
+import type { ApiReceipt } from "../../operations/send-purge.node.ts";
 import { describeScopes } from "../purge-scopes.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { formatAge, formatBytes, formatCount, formatDuration } from "./measures.ts";
 import { shellWord } from "./shell-word.ts";
 import { drawTable, right } from "./table.node.ts";
-
-export type ApiReceipt = z.output<typeof receiptSchema>;
 
 /**
  * Milliseconds between two of the receipt's instants. They come from different hubs' clocks, so it can be off by their

@@ -1,8 +1,8 @@
 // Says why an address cannot be measured, and what to do: each kind of reason has its own code for `--json` and its own
 // exit code, so that a script can distinguish an expired certificate from a site that is down.
 
+import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
 import type { ProbeFailure } from "../../latency/summary.ts";
-import { isLoopback } from "../common-options.node.ts";
 import { EXIT, type ExitCode } from "../exit-codes.ts";
 import { shellWord } from "./shell-word.ts";
 
@@ -17,7 +17,7 @@ export interface TargetFault {
 export function describeTargetFault(url: URL, failure: ProbeFailure): TargetFault {
   const { status, location, fault } = failure;
   if (status !== undefined) {
-    const target = location === undefined ? undefined : resolveUrl(location, url);
+    const target = location === undefined ? undefined : URL.parse(location, url.href)?.href;
     if (status < 400 && target !== undefined) {
       const detail =
         target === url.href
@@ -61,6 +61,3 @@ const STATUS_ADVICE: ReadonlyMap<number, string> = new Map([
   [404, " Measure a page that exists: --path PATH"],
   [410, " Measure a page that exists: --path PATH"],
 ]);
-
-const resolveUrl = (location: string, url: URL): string | undefined =>
-  URL.canParse(location, url.href) ? new URL(location, url.href).href : undefined;

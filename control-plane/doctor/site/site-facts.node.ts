@@ -3,14 +3,13 @@
 // names it, so a control API cannot direct one elsewhere. The same holds for a logged-in user's cookie.
 
 import * as z from "zod";
+import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { withFramework } from "../../../config/schema/frameworks.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { type Config, type Origin, type Route, routeSchema } from "../../../config/schema/schema.ts";
 import type { TopsAnswer } from "../../api/observe/top.ts";
 import { ROUTES } from "../../api/routes.ts";
-import { isLoopback } from "../../cli/common-options.node.ts";
-import type { Terminal } from "../../cli/terminal.node.ts";
 import { originKind } from "../../deploy/platform-settings.ts";
 import type { RunRecord } from "../../local/state/state-files.ts";
 import type { ApiClient } from "../../operations/client.node.ts";
@@ -35,7 +34,7 @@ export interface SiteSources {
   readonly page: string | undefined;
   /** The `name=value` pairs of a logged-in user. */
   readonly cookies?: readonly string[] | undefined;
-  readonly environment: Terminal["environment"];
+  readonly environment: Readonly<NodeJS.ProcessEnv>;
   /** What the CDN has seen of visitors. */
   readonly tops?: TopsAnswer | undefined;
 }

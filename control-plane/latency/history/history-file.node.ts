@@ -2,9 +2,10 @@
 // scheduled run and a manual one can write at the same time; a file beyond its limit loses its older half.
 
 import { mkdir, rename, stat, writeFile } from "node:fs/promises";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { MiB } from "../../../config/runtime/units.ts";
 import { readTextLeniently } from "../../input/read-text.node.ts";
+import { findStateFolder } from "../../local/installation.node.ts";
 import { appendLines } from "../../local/state/append-lines.node.ts";
 
 /** The history of runs: a run from five places takes 1 KB, so this is a week of one every ten minutes. */
@@ -30,3 +31,6 @@ export async function readHistoryFile(file: string): Promise<string> {
     throw error;
   }
 }
+
+/** The history's file of the installation nearest to `folder`. */
+export const historyFile = (folder: string): string => join(findStateFolder(folder), "latency.jsonl");

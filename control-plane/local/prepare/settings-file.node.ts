@@ -4,12 +4,10 @@ import { hash } from "node:crypto";
 import { resolve } from "node:path";
 import { isJsonObject } from "../../../config/legacy/json-members.ts";
 import { upgradeSettings } from "../../../config/legacy/settings.ts";
-import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { lostCharacters } from "../../../config/schema/lost-characters.ts";
-import { durationSeconds } from "../../../config/schema/rules.ts";
-import { type Validation, validate, validateStored } from "../../../config/schema/validate.ts";
+import { validate } from "../../../config/schema/validate.ts";
 import { type FixedSettings, fixedSettings } from "../../../config/version/fixed-settings.ts";
-import { asWritten, type WrittenSettings } from "../../operations/written-settings.ts";
+import { ALL_REGIONS, asWritten, checkSettings, type WrittenSettings } from "../../operations/written-settings.ts";
 import { invalidFile, readConfiguration, type Unusable, withoutEffect } from "./configuration.node.ts";
 import { effectiveSettings, type StartedFrom } from "./effective-config.ts";
 
@@ -23,7 +21,6 @@ export type SettingsFile =
     }
   | Unusable;
 
-const ALL_REGIONS = Object.fromEntries(REGION_IDS.map((region) => [region, {}]));
 const ANY_SETTINGS = { origins: { any: { url: "https://any.example" } }, routes: [{ name: "any", origin: "any" }] };
 
 /** What the control API says about a version besides its settings, so that a saved answer can be applied. */
@@ -52,13 +49,6 @@ export async function readSettingsFile(path: string): Promise<SettingsFile> {
   const notices = [...upgradeSettings(settings).notices, ...withoutEffect({ ...around.config, ...own }, read.repeated)];
   return { kind: "settings", settings, fixed: Object.fromEntries(decided), notices };
 }
-
-/**
- * The settings with all defaults, and what is wrong with them. Whether they suit the deployment's regions and retention
- * is for the control API.
- */
-export const checkSettings = ({ origins, routes }: WrittenSettings): Validation =>
-  validateStored({ origins, routes, regions: ALL_REGIONS, maxRetentionSeconds: durationSeconds.maxValue });
 
 /** A file's settings that no version can change, by name. Each list is absent if it is empty. */
 export interface Unapplied {

@@ -4,9 +4,8 @@
 
 import { COMPILED, SAVED_COMMENT, type VersionId } from "../../../config/version/version.ts";
 import { ROUTES } from "../../api/routes.ts";
-import { type CheckResult, warning } from "../../doctor/check-result.ts";
-import { checkSettings } from "../../local/prepare/settings-file.node.ts";
 import type { ApiClient } from "../client.node.ts";
+import { checkSettings } from "../written-settings.ts";
 import { type TightenedRoute, tightenedRoutes } from "./tightened-routes.ts";
 
 /** A version that needs a deployment, or that may need one. */
@@ -14,7 +13,7 @@ export type UndeployedProtection =
   | { readonly kind: "stricter"; readonly version: VersionId; readonly routes: readonly TightenedRoute[] }
   | { readonly kind: "not-compared"; readonly version: VersionId };
 
-type CdnKind = "local-run" | "deployment";
+export type CdnKind = "local-run" | "deployment";
 
 /** Routes that the notice names. A site may have hundreds. */
 const NAMED_ROUTES = 10;
@@ -49,15 +48,6 @@ export function undeployedLines(found: UndeployedProtection, cdn: CdnKind): stri
     "A data centre that reaches no region may use the deployed rules.",
     "Check that your file has this version (npx meridian config diff), and deploy it: npx meridian deploy",
   ];
-}
-
-/** The warning of `doctor` about the version in use. Its other checks report hubs that do not answer. */
-export async function checkProtection(client: ApiClient, cdn: CdnKind): Promise<CheckResult[]> {
-  const state = await client.ask(ROUTES.config, {});
-  const found = state.kind === "answer" ? await findUndeployed(client, state.value.version) : undefined;
-  if (found === undefined) return [];
-  const [detail = "", ...advice] = undeployedLines(found, cdn);
-  return [warning("protection", detail, advice.join("\n"))];
 }
 
 function routesText(routes: readonly TightenedRoute[]): string {

@@ -41,7 +41,7 @@ function fakeMachine(origins: readonly OriginFacts[] = [], buildCode = 0) {
     },
     async publish() {
       asked.push("publish");
-      return 0;
+      return "done";
     },
     settings: () => ({}),
     askOrigins: async () => origins,
@@ -54,14 +54,14 @@ function fakeMachine(origins: readonly OriginFacts[] = [], buildCode = 0) {
 describe("a deployment", () => {
   test("stops if an origin is on this machine", async () => {
     const { machine, asked, said } = fakeMachine();
-    expect(await deploy({}, valid({ url: "http://127.0.0.1:3000" }), machine)).toBe(2);
+    expect(await deploy({}, valid({ url: "http://127.0.0.1:3000" }), machine)).toBe("usage");
     expect(said()).toContain("Cloudflare cannot reach it");
     expect(asked).toEqual([]);
   });
 
   test("prints the routes that the client's Host needs", async () => {
     const { machine, said } = fakeMachine();
-    expect(await deploy({}, valid({ host: "client" }), machine)).toBe(2);
+    expect(await deploy({}, valid({ host: "client" }), machine)).toBe("usage");
     expect(said()).toContain('    routes = [\n      { pattern = "www.example.com/*", zone_name = "example.com" },\n');
   });
 
@@ -76,17 +76,17 @@ describe("a deployment", () => {
   test.each([{}, { dryRun: true }])("warns of an origin behind another cache %o", async (options) => {
     const shop = { name: "shop", url: "https://shop.example.com" };
     const cached = fakeMachine([{ ...shop, answers: { fields: [{}, { "x-cache": "HIT" }] } }]);
-    expect(await deploy(options, valid(), cached.machine)).toBe(0);
+    expect(await deploy(options, valid(), cached.machine)).toBe("done");
     expect(cached.said()).toContain("warning: origin shop: https://shop.example.com is behind a cache (x-cache: HIT)");
     const closed = fakeMachine([{ ...shop, answers: { fault: "nothing listens there" } }]);
-    expect(await deploy(options, valid(), closed.machine)).toBe(0);
+    expect(await deploy(options, valid(), closed.machine)).toBe("done");
     expect(closed.said()).not.toContain("warning");
   });
 
   test("warns of an origin whose tags will be lost", async () => {
     const answers = { fields: [{ "cache-tag": "a" }] };
     const { machine, said } = fakeMachine([{ name: "shop", url: "https://shop.example.com", answers }]);
-    expect(await deploy({}, valid(), machine)).toBe(0);
+    expect(await deploy({}, valid(), machine)).toBe("done");
     expect(said()).toContain("warning: origin shop tags: https://shop.example.com sends tags only in Cache-Tag");
   });
 
@@ -102,7 +102,7 @@ describe("a deployment", () => {
 
   test("needs no account as a dry run, which accepts even the example configuration", async () => {
     const { machine, asked, said } = fakeMachine();
-    expect(await deploy({ dryRun: true }, valid({ url: "http://127.0.0.1:8799" }), machine)).toBe(0);
+    expect(await deploy({ dryRun: true }, valid({ url: "http://127.0.0.1:8799" }), machine)).toBe("done");
     expect(asked).toEqual([`--env  --dry-run --outdir ${ROOT}dist/deploy`]);
     expect(said()).toContain("Describe your site:  npx meridian init");
     expect(said()).not.toContain("error:");
@@ -110,7 +110,7 @@ describe("a deployment", () => {
 
   test("refuses to deploy the example configuration, and says what to do first", async () => {
     const { machine, asked, said } = fakeMachine();
-    expect(await deploy({}, valid({ url: "http://127.0.0.1:8799" }), machine)).toBe(2);
+    expect(await deploy({}, valid({ url: "http://127.0.0.1:8799" }), machine)).toBe("usage");
     expect(said()).toBe(
       "Nothing was deployed. The configuration is still the example's. Describe your site:  npx meridian init https://my.site",
     );
@@ -119,14 +119,14 @@ describe("a deployment", () => {
 
   test("fails as a dry run if a deployment would be refused, before anything is built", async () => {
     const { machine, asked, said } = fakeMachine();
-    expect(await deploy({ dryRun: true }, valid({ url: "http://10.0.0.1" }), machine)).toBe(2);
+    expect(await deploy({ dryRun: true }, valid({ url: "http://10.0.0.1" }), machine)).toBe("usage");
     expect(said()).toContain("error: origins.shop.url");
     expect(said()).not.toContain("passed");
     expect(asked).toEqual([]);
   });
 
   test("fails as a dry run if the build fails", async () => {
-    expect(await deploy({ dryRun: true }, valid(), fakeMachine([], 1).machine)).toBe(1);
+    expect(await deploy({ dryRun: true }, valid(), fakeMachine([], 1).machine)).toBe("failed");
   });
 
   test.each([["--no-such"], ["--dry-run", "--new-secrets"]])("refuses the arguments %s %s", async (...args) => {
@@ -219,7 +219,9 @@ describe("the checks before a deployment", () => {
       asked.push(...Object.keys(origins));
       return [];
     };
-    expect(await deploy({ dryRun: true }, valid({}, { origins: other }), { ...machine, settings, askOrigins })).toBe(0);
+    expect(await deploy({ dryRun: true }, valid({}, { origins: other }), { ...machine, settings, askOrigins })).toBe(
+      "done",
+    );
     expect(asked).toEqual(["shop"]);
   });
 

@@ -1,5 +1,5 @@
 // The report's page as text: it names no address but those it reports on, loads nothing, and escapes all that comes
-// from outside. How it looks and draws is the scenario's (test/scenario/latency/).
+// from outside. How it looks and draws is the scenario's (test/scenario/latency-page.test.ts).
 
 import { beforeAll, describe, expect, it } from "vitest";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";

@@ -1,4 +1,4 @@
-// How the tools read an encoded response.
+// How `init` and `doctor` read an encoded response.
 
 import { expect, onTestFinished, test } from "vitest";
 import { COMPARED_BYTES, fetchResponse } from "../../../control-plane/site/fetch-response.node.ts";

@@ -1,4 +1,4 @@
-// Which links of a page the tools may request.
+// Which links of a page `init` and `doctor` may request.
 
 import { expect, test } from "vitest";
 import { linksOfPage } from "../../../control-plane/site/page-links.ts";

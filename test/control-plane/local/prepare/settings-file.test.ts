@@ -8,8 +8,9 @@ import {
   effectiveSettings,
   type StartedFrom,
 } from "../../../../control-plane/local/prepare/effective-config.ts";
-import { checkSettings, settingsInRun } from "../../../../control-plane/local/prepare/settings-file.node.ts";
+import { settingsInRun } from "../../../../control-plane/local/prepare/settings-file.node.ts";
 import { differences } from "../../../../control-plane/operations/config-differences.ts";
+import { checkSettings } from "../../../../control-plane/operations/written-settings.ts";
 
 const FILE = {
   origins: {

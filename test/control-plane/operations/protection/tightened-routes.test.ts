@@ -3,9 +3,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Route, routeSchema } from "../../../../config/schema/schema.ts";
-import { checkSettings } from "../../../../control-plane/local/prepare/settings-file.node.ts";
 import { routePairs } from "../../../../control-plane/operations/protection/route-pairs.ts";
 import { tightenedRoutes } from "../../../../control-plane/operations/protection/tightened-routes.ts";
+import { checkSettings } from "../../../../control-plane/operations/written-settings.ts";
 import { matchRoute } from "../../../../edge/route/match-route.ts";
 
 const origins = {

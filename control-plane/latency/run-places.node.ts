@@ -1,0 +1,49 @@
+// Where a measurement's clients and its origin are, according to the local run and the control API.
+
+import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
+import { isRegionId, REGION_IDS, REGIONS } from "../../config/runtime/world/regions.ts";
+import { ROUTES } from "../api/routes.ts";
+import type { RunRecord } from "../local/state/state-files.ts";
+import type { ApiClient } from "../operations/client.node.ts";
+import { PLACE_OF_REGION, type ProbePlace } from "./places.ts";
+
+export const defaultPlaces = (run: RunRecord | undefined): ProbePlace[] =>
+  REGION_IDS.filter((id) => run === undefined || run.regions[id] !== undefined).map((id) => PLACE_OF_REGION[id]);
+
+/**
+ * Looks up coordinates of places given by country or address, as the deployment's `explain` reports them. Without
+ * an answer they stay unknown, and the map omits them.
+ */
+export async function locate(places: readonly ProbePlace[], url: URL, client: ApiClient): Promise<ProbePlace[]> {
+  const located: ProbePlace[] = [];
+  for (const place of places) {
+    if (place.place !== undefined || place.from === undefined) {
+      located.push(place);
+      continue;
+    }
+    const answer = await client.ask(ROUTES.explain, { query: { url: url.origin, from: place.from } });
+    const isLocated = answer.kind === "answer" && answer.value.client.source !== "region";
+    located.push(isLocated ? { ...place, place: answer.value.client.coordinates } : place);
+  }
+  return located;
+}
+
+/** What the times of a local run assume about its origin's distance. */
+export function notesOnOrigin(run: RunRecord | undefined): string[] {
+  const { hostname, assumedIn } = run?.distantOrigin ?? {};
+  const notes: string[] = [];
+  if (assumedIn !== undefined && isRegionId(assumedIn)) {
+    const change =
+      run?.startedFrom?.originUrls === undefined
+        ? 'give the origin a place in the configuration, such as place: "weur", and start Meridian again'
+        : 'put its url and a place, such as place: "weur", into the configuration, and start Meridian without --origin';
+    notes.push(
+      `The origin has no place, so this run assumes it in ${REGIONS[assumedIn].city} (${assumedIn}), with its shield. ` +
+        `If it runs elsewhere, ${change}.`,
+    );
+  }
+  if (hostname !== undefined && !isLoopback(hostname)) {
+    notes.push(`Cold and direct times include this machine's real distance to ${hostname}, besides the emulated one.`);
+  }
+  return notes;
+}

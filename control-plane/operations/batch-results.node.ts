@@ -1,0 +1,56 @@
+// One result for the batches of a long list. It claims no more than the least advanced receipt.
+
+import { fieldsOf, type ScopeFields } from "../lists/batches.ts";
+import type { ApiDryRun, ApiReceipt } from "./send-purge.node.ts";
+
+/** What `--json` prints. */
+export interface BatchSummary extends Pick<ApiReceipt, "state" | "soft" | "missing" | "warnings"> {
+  readonly receipts: readonly ApiReceipt[];
+}
+
+const STATES = ["partial", "accepted", "applied", "complete"] as const;
+
+export function summaryOf(receipts: readonly ApiReceipt[]): BatchSummary {
+  return {
+    state: STATES.find((state) => receipts.some((receipt) => receipt.state === state)) ?? "accepted",
+    soft: receipts.some(({ soft }) => soft),
+    missing: [...new Set(receipts.flatMap(({ missing }) => missing))],
+    warnings: warningsOf(receipts),
+    receipts,
+  };
+}
+
+/** The batches of a dry run as one. An entry that scopes of several batches match is counted for each. */
+export function dryRunOf(all: readonly ApiDryRun[]): ApiDryRun {
+  const [first] = all as readonly [ApiDryRun];
+  const sum = (counts: readonly (number | undefined)[]): number =>
+    counts.reduce<number>((to, one) => to + (one ?? 0), 0);
+  const missing = [...new Set(all.flatMap((one) => one.missing))];
+  const regions = first.regions.map(({ region }) => {
+    const own = all.flatMap((one) => one.regions.filter((other) => other.region === region));
+    const counted = {
+      region,
+      entries: sum(own.map(({ entries }) => entries)),
+      bytes: sum(own.map(({ bytes }) => bytes)),
+    };
+    return own.find(({ entries }) => entries === undefined) ?? counted;
+  });
+  const totals = { entries: sum(all.map(({ entries }) => entries)), bytes: sum(all.map(({ bytes }) => bytes)) };
+  const scopes = { ...scopesOf(all), everything: first.scopes.everything };
+  const spared = first.keepImmutable && sum(all.map((one) => one.spared));
+  return { ...first, ...totals, spared, scopes, regions, missing, warnings: warningsOf(all) };
+}
+
+/** Each warning once; undefined if there is none. */
+export function warningsOf(answers: readonly Pick<ApiReceipt, "warnings">[]): ApiReceipt["warnings"] {
+  const byDetail = new Map(answers.flatMap(({ warnings = [] }) => warnings.map((one) => [one.detail, one] as const)));
+  return byDetail.size === 0 ? undefined : [...byDetail.values()];
+}
+
+export function scopesOf(answers: readonly Pick<ApiReceipt, "scopes">[]): ScopeFields {
+  const all = fieldsOf([]);
+  for (const field of Object.keys(all) as (keyof ScopeFields)[]) {
+    for (const { scopes } of answers) all[field].push(...scopes[field]);
+  }
+  return all;
+}
