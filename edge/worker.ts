@@ -16,6 +16,7 @@ import { answerPeer } from "./upstream/internal.worker.ts";
 
 export type { Environment } from "../config/runtime/node/environment.worker.ts";
 export { Hub } from "../control-plane/worker.ts";
+export type { FetchOrigin, FetchOriginContext } from "../origin/own-code.worker.ts";
 export { Shard } from "./shard/shard.worker.ts";
 
 /** Meters, the doctor's probes, and the warmers of refills. */

@@ -28,6 +28,8 @@ const LABELS: Readonly<Record<OriginError, FailureLabel | undefined>> = {
   "uploads-full": "rejected",
   "breaker-open": "rejected",
   "not-configured": "rejected",
+  "hook-failed": "rejected",
+  "hook-timeout": "rejected",
   // The edge sends the request, and counts its outcome.
   "no-free-connection": undefined,
   // The client disconnected, so the origin is not at fault.

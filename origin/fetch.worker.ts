@@ -21,8 +21,9 @@ import type { Connections } from "./connections.ts";
 import { isShort, readEarly } from "./early-body.worker.ts";
 import type { OriginError } from "./failure.ts";
 import { framingOf } from "./framing.ts";
-import { s3Path } from "./object-path.ts";
+import { hasDotSegment, s3Path } from "./object-path.ts";
 import { contentTypeOf, OriginClient } from "./origin.ts";
+import { aroundOrigin, HookFailed } from "./own-code.worker.ts";
 import { OWN_FETCH_FIELD, ownFetchMark, withKnownHost } from "./own-host.worker.ts";
 import type { OriginPorts, OriginReply, OriginRequest, Sending } from "./ports.ts";
 import { platformOptions, resolveOrigin, type Target, UNDEMANDING_FIELDS } from "./resolve-origin.ts";
@@ -67,45 +68,101 @@ export function originSender(
   after: After,
 ): OriginPorts<WorkerBody, WebSocket>["send"] {
   const binding = bindingFor(environment, name, origin);
-  return (request) => {
-    const controller = new AbortController();
-    const cancel = () => controller.abort();
-    const headers = headersFor(environment, origin, origin.s3 ? bucketFields(request) : request.fields);
-    const path = origin.s3 ? s3Path(request.path) : request.path;
-    const { clientHost } = request;
+
+  /** The function that sends a request, with the origin's secret and signature. Undefined if that is not allowed. */
+  function prepare({ path: asked, fields, clientHost }: Addressed): Prepared | undefined {
+    const headers = headersFor(environment, origin, fields);
+    const path = origin.s3 ? s3Path(asked) : asked;
     const target = binding
       ? resolveOrigin(origin, path, "binding", clientHost)
       : resolveOrigin(withKnownHost(environment, origin, clientHost), path, "global-fetch");
-    if (headers === undefined || target.kind === "refused") return notSent("not-configured");
+    if (headers === undefined || target.kind === "refused") return undefined;
     // The local runtime ignores the override, and would send the request and its secret to the server named by `host`.
-    if (target.resolveOverride !== undefined && ownRegion(environment) !== undefined) return notSent("not-configured");
+    if (target.resolveOverride !== undefined && ownRegion(environment) !== undefined) return undefined;
+    const { url } = target;
+    const ask = ({ method, body, signal }: Content): Promise<Response> => {
+      const init: RequestInit = {
+        ...platformOptions(target),
+        method,
+        headers,
+        body,
+        redirect: "manual",
+        // The origin's own coding is kept: an encoded variant is a stored representation like any other.
+        encodeResponseBody: "manual",
+        signal,
+      };
+      const send = async () => {
+        if (binding) return binding.fetch(url, init);
+        const mark = await ownFetchMark(environment, method, target, clientHost);
+        if (mark !== undefined) headers[OWN_FETCH_FIELD] = mark;
+        return fetch(url, init);
+      };
+      return origin.s3 ? askBucket(environment, origin.s3, { method, path, url, headers }, send) : send();
+    };
+    return { url, contentLength: headers["content-length"] ?? null, ask };
+  }
+
+  /** Sends what a team's `fetchOrigin` passes to `next`. Throws if it is not for the origin at `base`. */
+  function sendChanged(changed: Request, base: string, clientHost: string | undefined, cancelled: AbortSignal) {
+    const { origin: server, pathname, search } = new URL(changed.url);
+    if (server !== base) throw new TypeError(`next sends only to ${base}. Use fetch for ${server}`);
+    const prepared = prepare({ path: pathname + search, fields: changed.headers, clientHost });
+    if (prepared === undefined) throw new TypeError("next cannot send this URL: it is too long, or has a backslash");
+    const { method, body, signal } = changed;
+    return prepared.ask({ method, body, signal: AbortSignal.any([cancelled, signal]) });
+  }
+
+  return (request) => {
+    const controller = new AbortController();
+    const cancel = () => controller.abort();
+    const { path, clientHost } = request;
+    const fields = origin.s3 ? bucketFields(request) : request.fields;
+    const prepared = prepare({ path, fields, clientHost });
+    if (prepared === undefined) return notSent("not-configured");
     const upload =
       request.body && !origin.s3
-        ? watchUpload(request.body, { contentLength: headers["content-length"] ?? null, stop: cancel, after })
+        ? watchUpload(request.body, { contentLength: prepared.contentLength, stop: cancel, after })
         : undefined;
     const { method, bytes } = request.content ?? { method: request.method, bytes: null };
-    const init: RequestInit = {
-      ...platformOptions(target),
-      method,
-      headers,
-      body: upload?.body ?? (bytes as BodyInit | null),
-      redirect: "manual",
-      // The origin's own coding is kept: an encoded variant is a stored representation like any other.
-      encodeResponseBody: "manual",
-      signal: controller.signal,
+    const content = { method, body: upload?.body ?? (bytes as BodyInit | null), signal: controller.signal };
+    // A `Request` would resolve /bucket/../other before the bucket's rules could refuse it.
+    const hook = origin.s3 && hasDotSegment(s3Path(path)) ? undefined : aroundOrigin();
+    let unanswered = 0;
+    const ask = (): Promise<Response> => {
+      if (hook === undefined) return prepared.ask(content);
+      const { origin: base, host } = new URL(prepared.url);
+      return hook({
+        request: new Request(base + path, { ...content, headers: [...fields], redirect: "manual" }),
+        context: { origin: name, host: clientHost ?? host, env: environment },
+        stored: request.stored,
+        isPassed: request.isPassed,
+        after,
+        send(changed) {
+          const response = sendChanged(changed, base, clientHost, controller.signal);
+          unanswered += 1;
+          return response.finally(() => unanswered--);
+        },
+      });
     };
-    const send = async () => {
-      if (binding) return binding.fetch(target.url, init);
-      const mark = await ownFetchMark(environment, method, target, clientHost);
-      if (mark !== undefined) headers[OWN_FETCH_FIELD] = mark;
-      return fetch(target.url, init);
-    };
-    const { s3 } = origin;
-    const ask = s3 ? () => askBucket(environment, s3, { method, path, url: target.url, headers }, send) : send;
     const takesWhole = request.takesWhole === true;
     const reply = exchange(ask, { origin, controller, after, takesWhole, isBound: binding !== undefined });
-    return { reply, cancel, upload: () => upload?.state() ?? { kind: "none" } };
+    const waitsForHook = (): boolean => hook !== undefined && unanswered === 0;
+    return { reply, cancel, waitsForHook, upload: () => upload?.state() ?? { kind: "none" } };
   };
+}
+
+type Addressed = Pick<OriginRequest<WorkerBody>, "path" | "fields" | "clientHost">;
+
+interface Content {
+  readonly method: string;
+  readonly body: BodyInit | null;
+  readonly signal: AbortSignal;
+}
+
+interface Prepared {
+  readonly url: string;
+  readonly contentLength: string | null;
+  ask(content: Content): Promise<Response>;
 }
 
 /** Sends a request on that was meant for `target` and has returned to an edge (own-host.worker.ts). */
@@ -236,6 +293,7 @@ function unusable(response: Response, error: OriginError, bucketRegion?: string)
  */
 function errorFrom(error: unknown, { controller, isBound }: Exchange): OriginError {
   if (controller.signal.aborted) return "cancelled";
+  if (error instanceof HookFailed) return "hook-failed";
   const message = error instanceof Error ? error.message : String(error);
   if (/refused/i.test(message) && !isBound) return "connection_refused";
   if (/connection lost|reset|disconnect|closed/i.test(message)) return "connection_terminated";

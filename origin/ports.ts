@@ -65,6 +65,10 @@ export interface OriginRequest<Body> {
    * The caller can use a short body as a value. It gets `whole` instead of `body` if all of it arrives with the header.
    */
   readonly takesWhole?: boolean | undefined;
+  /** For a team's `fetchOrigin`: the fields of the stored response that the request revalidates. */
+  readonly stored?: { get(name: string): string | undefined } | undefined;
+  /** For a team's `fetchOrigin`: no cache takes part, so the request's conditions are a client's own. */
+  readonly isPassed?: boolean | undefined;
   /** The client, if known: an address or a network. All its requests share a limited part of the origin's slots. */
   readonly client?: string | undefined;
   /** It is an `OriginCheck`, so its failure is evidence against the whole origin. */
@@ -122,6 +126,8 @@ export type UploadState =
 export interface Sending<Socket> {
   readonly reply: Promise<OriginReply<Socket>>;
   upload(): UploadState;
+  /** Whether the reply waits for a team's `fetchOrigin`, and not for the origin. */
+  waitsForHook?(): boolean;
   cancel(): void;
 }
 

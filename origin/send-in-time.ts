@@ -52,12 +52,13 @@ export function sendInTime<Body, Socket>(
       sending.cancel();
     };
     const onAbort = () => giveUp("cancelled");
+    const timeOut = () => giveUp(sending.waitsForHook?.() ? "hook-timeout" : "http_response_timeout");
     // An upload in progress does not make the origin slow: the timeout counts from its last byte.
     const onTime = () => {
       const upload = sending.upload();
       const moved = upload.kind === "moving" || upload.kind === "sent" ? upload.movedAt : epochMillis(0);
       const left = between(ports.now(), addMillis(moved, allowed));
-      if (left <= 0) giveUp("http_response_timeout");
+      if (left <= 0) timeOut();
       else cancelTimer = ports.after(left, onTime);
     };
     const checkLater = (answers: () => Promise<boolean>) => {
@@ -65,7 +66,7 @@ export function sendInTime<Body, Socket>(
         const isSlowOnly = await answers();
         if (!isWaiting) return;
         if (isSlowOnly) checkLater(answers);
-        else giveUp("http_response_timeout");
+        else timeOut();
       });
     };
     cancelTimer = ports.after(allowed, onTime);

@@ -72,6 +72,12 @@ export const ORIGIN_ERRORS: ErrorTexts = {
     "the configuration does not allow this request to the origin, or a secret is missing",
     "npx meridian doctor names missing secrets.",
   ],
+  "origin-hook-failed": [502, "fetchOrigin in meridian.worker.ts has thrown", "The log has the exception."],
+  "origin-hook-timeout": [
+    504,
+    "fetchOrigin in meridian.worker.ts has not returned within the origin's headerTimeoutSeconds",
+    "Find what it waits for.",
+  ],
   "origin-not-modified-unasked": [
     502,
     "the origin sent 304 to a request without If-None-Match or If-Modified-Since",

@@ -25,8 +25,12 @@ export async function addressReader(env: Environment): Promise<Database["country
   return reader;
 }
 
+/** The database if a request needs it, else one that knows no address. */
+export const countriesFor = async (headers: Headers, env: Environment): Promise<Database["countryOf"]> =>
+  namesPublicAddress(headers) ? addressReader(env) : () => undefined;
+
 /** Whether the database could know an address in these fields. */
-export function namesPublicAddress(headers: Headers): boolean {
+function namesPublicAddress(headers: Headers): boolean {
   const addresses = [headers.get("meridian-from"), parseClientAssertion(headers.get(CLIENT_FIELD) ?? "")?.address];
   return addresses.some((address) => address && parseIpAddress(address.trim())?.lookup !== undefined);
 }

@@ -14,18 +14,17 @@ import { serve } from "../serve/serve.worker.ts";
 import { purgedUrls, warm } from "../serve/warm.worker.ts";
 import { allowance } from "../shard/isolate.worker.ts";
 import { MOST_EARLY_FILLS } from "../sharing/fill-allowance.ts";
-import { addressReader, namesPublicAddress } from "./addresses.worker.ts";
+import { addressReader, countriesFor } from "./addresses.worker.ts";
 import { edgeFor } from "./data-centres.worker.ts";
 import { setClock } from "./local-clock.worker.ts";
 import { setWaits } from "./patience.ts";
+import { asOnPlatform } from "./platform-request.worker.ts";
 import { takeReload } from "./reload.worker.ts";
 
 export { Internal } from "../worker.ts";
 export { LocalHub as Hub, LocalMeter as Meter, LocalShard as Shard } from "./local-clock.worker.ts";
 
 allowance.add(MOST_EARLY_FILLS);
-
-const nowhere = (): undefined => undefined;
 
 export class Control extends WorkerEntrypoint<Environment> {
   override async fetch(request: Request): Promise<Response> {
@@ -43,12 +42,13 @@ export class Control extends WorkerEntrypoint<Environment> {
 }
 
 export default {
-  async fetch(request, env, ctx) {
+  async fetch(request: Request, env: Environment, ctx: ExecutionContext): Promise<Response> {
     if (isOwnRequest(request)) return answerOwnRequest(request, env);
-    const countryOf = namesPublicAddress(request.headers) ? await addressReader(env) : nowhere;
+    const countryOf = await countriesFor(request.headers, env);
     return serve(request, edgeFor(request, env), (work) => ctx.waitUntil(work), countryOf);
   },
-} satisfies ExportedHandler<Environment>;
+  asOnPlatform,
+};
 
 /** Answers `POST /waits?waits=WAITS&mac=MAC` from the launcher. Undefined for any other request. */
 async function takeWaits(request: Request, env: Environment): Promise<Response | undefined> {

@@ -23,7 +23,7 @@ export interface TrustedClient {
 }
 
 /**
- * Selects the trusted facts. `assertion` is an address from a field whose signature, age and nonce have been verified.
+ * Selects the trusted facts. `assertion` is an address from a field whose signature and age have been verified.
  * `assertedScheme` is from the same field.
  */
 export function clientOf(input: {

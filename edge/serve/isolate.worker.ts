@@ -2,7 +2,6 @@
 // data centre (local/data-centres.worker.ts), and they have all in common except copies, crowds and clients of origins.
 
 import { TokenChecker } from "../../config/runtime/json-web-token.worker.ts";
-import { Nonces } from "../../config/runtime/node/peer-signature.worker.ts";
 import { perEdge } from "../../config/runtime/node/per-edge.worker.ts";
 import { now } from "../../config/runtime/node/timers.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
@@ -21,7 +20,6 @@ const common = {
   handshakes: new Handshakes(),
   rates: new RateTable(),
   tokens: new TokenChecker(),
-  nonces: new Nonces(),
   sample: new OriginSample(Math.random),
 } as const;
 

@@ -17,7 +17,6 @@ import { newRequestId } from "../request/request-id.worker.ts";
 import { headersOf, streamOf } from "../tier/message.worker.ts";
 import type { Delivery } from "./deliver.ts";
 import { EdgeRequest } from "./edge-request.ts";
-import { edgeOf } from "./isolate.worker.ts";
 import { WorkerPorts } from "./ports.worker.ts";
 
 /**
@@ -94,17 +93,16 @@ function restoreAcceptEncoding(request: Request, fields: Fields): void {
 }
 
 // Verifies the client address that the local front door asserts (config/runtime/node/client-assertion.ts): signed with the
-// cluster key, recent and not replayed. Only in local mode; in production the platform identifies clients.
+// cluster key, and recent. Only in local mode; in production the platform identifies clients.
 
 type VouchedFacts = Partial<Pick<Arrival, "assertedAddress" | "assertedScheme">>;
 const NOT_VOUCHED: VouchedFacts = {};
 
 /** The client's address and scheme, as far as the assertion is valid. */
-async function vouchedFacts(env: Environment, sent: Headers, now: EpochMillis): Promise<VouchedFacts> {
+export async function vouchedFacts(env: Environment, sent: Headers, now: EpochMillis): Promise<VouchedFacts> {
   const assertion = parseClientAssertion(sent.get(CLIENT_FIELD) ?? "");
   if (assertion === undefined) return NOT_VOUCHED;
   if (!(await verifyMac(env.CLUSTER_KEY, signedText(assertion), assertion.signature))) return NOT_VOUCHED;
   const isRecent = Math.abs(now - assertion.timestampMillis) <= LIMITS.peerSignatureWindowMillis;
-  const isNew = isRecent && edgeOf(env).common.nonces.admit(assertion.nonce, now);
-  return { assertedAddress: isNew ? assertion.address : undefined, assertedScheme: assertion.scheme };
+  return { assertedAddress: isRecent ? assertion.address : undefined, assertedScheme: assertion.scheme };
 }

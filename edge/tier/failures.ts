@@ -198,6 +198,8 @@ export const ORIGIN_FAILURES = {
 const DETAILS: Partial<Record<OriginFailure["error"], string>> = {
   tls_certificate_error:
     "The origin's certificate has expired, is for another name, or has an unknown issuer. A local run trusts your own issuer with NODE_EXTRA_CA_CERTS=FILE.",
+  "hook-failed": "The site's fetchOrigin has thrown an exception, which is in the log.",
+  "hook-timeout": "The site's fetchOrigin has not returned in time.",
   "no-free-connection": "A shard has no free connection. The origin was not asked.",
   "upload-too-slow": `The first ${LIMITS.uploadHeadBytes / 1024} KiB of the upload, or all of it, must arrive within ${LIMITS.uploadHeadMillis / 1000} seconds. The origin was not asked.`,
   "upload-broken": "The upload broke off at its beginning. The origin was not asked.",

@@ -48,6 +48,8 @@ export interface KeyedRequest extends TierRequest {
 
 /** A shard's request to the next tier: the shield, or the origin if the shard is the shield itself. */
 export interface UpstreamRequest extends KeyedRequest {
+  /** The fields of the stored response that it revalidates. */
+  readonly stored?: Fields | undefined;
   /** The purges known now: the response must not be based on older knowledge. */
   readonly vector: Vector;
   /** Cancels the request: no client waits for its response any more. */

@@ -167,6 +167,8 @@ async function attempt(
     clientHost: context.client.host,
     holdSlot: context.passes ? "header" : "body",
     takesWhole: isForWhole(request),
+    stored: request.stored,
+    isPassed: context.passes,
     signal: request.signal,
     client: clientToCharge(context),
     rank: rankOf(context.demand),

@@ -14,6 +14,7 @@ const HELP = `Usage: npm run bench -- [part] [options]
   large       large bodies over a distance: whole and as ranges, cold and warm, beside a plain fetch
   refill      a purge of everything with a refill of 200 pages, in five regions at their distances
   recording   what metrics, top lists, self-checks, the request log and traces add to a hit
+  own-code    what a team's code that only passes requests on adds to a hit
   uncached    requests that no cache can answer: uploads and bypassed ones, from three regions at their distances
   overload    responses in time while a shard gets up to four times as many requests as it can process; --local: the
               same for a region of the local run
@@ -56,6 +57,7 @@ const PARTS: Readonly<Record<string, readonly [script: string, ...options: strin
   locality: ["./locality.node.ts"],
   log: ["./log.node.ts"],
   recording: ["./recording.node.ts"],
+  "own-code": ["./own-code.node.ts"],
   uncached: ["./uncached.node.ts"],
   memory: ["./memory.node.ts"],
   "new-urls": ["./new-urls.node.ts"],

@@ -68,12 +68,16 @@ const productOf = (checkout: string): Plugin => ({
 });
 
 /** The code under test is that of `checkout`, an absolute path. The script around it and the origin are always these. */
-export async function startSubject(recording: Recording = "usual", checkout = THIS_CHECKOUT): Promise<Subject> {
+export async function startSubject(
+  recording: Recording = "usual",
+  checkout = THIS_CHECKOUT,
+  ownWorker?: string,
+): Promise<Subject> {
   const imported = <Module>(path: string): Promise<Module> => import(pathToFileURL(join(checkout, path)).href);
   const { compiledText } = await imported<typeof Compiled>("config/version/compiled.ts");
   // Up to 0.9.0, the local run was a folder deeper.
   const tools = existsSync(join(checkout, "control-plane/tools")) ? "tools/" : "";
-  const { bundleWorker, COMPATIBILITY } = await imported<typeof Bundle>(
+  const { bundleProject, bundleWorker, COMPATIBILITY } = await imported<typeof Bundle>(
     `control-plane/${tools}local/prepare/bundle.node.ts`,
   );
   let originRequests = 0;
@@ -85,7 +89,7 @@ export async function startSubject(recording: Recording = "usual", checkout = TH
     originRequests += 1;
     const { url = "" } = request;
     // The constant has a type that is not compressed, so that Meridian moves the same bytes as its floor.
-    const [type, body] = /^\/(?:raw\/)?page/.test(url) ? ["text/plain", PAGE] : ["image/png", BODY];
+    const [type, body] = /^\/(?:raw\/|edge\/)?page/.test(url) ? ["text/plain", PAGE] : ["image/png", BODY];
     response.writeHead(200, {
       "content-type": type,
       "cache-control": url.startsWith("/expired") ? EXPIRED : "max-age=600",
@@ -114,10 +118,12 @@ export async function startSubject(recording: Recording = "usual", checkout = TH
             {
               type: "ESModule",
               path: "worker.js",
-              contents: await bundleWorker(SCRIPT, [
-                productOf(checkout),
-                ...(recording === "nothing" ? [withoutRecording] : []),
-              ]),
+              contents: ownWorker
+                ? await bundleProject(SCRIPT, ownWorker)
+                : await bundleWorker(SCRIPT, [
+                    productOf(checkout),
+                    ...(recording === "nothing" ? [withoutRecording] : []),
+                  ]),
             },
           ],
           compatibilityDate: COMPATIBILITY.date,

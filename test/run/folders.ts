@@ -70,6 +70,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/http/": [...scenarios("conformance differential"), ...platform("fields tags"), "sites/live-stream"],
   "edge/local/": scenarios("advance local/up local/data-centres test-api"),
   "edge/observe/": [...scenarios("traces top-cookies"), "cost/current"],
+  "edge/own-code/": scenarios("own-code"),
   "edge/regions/": scenarios("places drain residency"),
   "edge/request/": [...scenarios("one-cdn hostile-requests"), ...sites("graphql sveltekit")],
   "edge/ring/": ["scenario/region-shards", "platform/hot-keys"],
@@ -99,7 +100,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/version/": scenarios("rollout long-lease"),
 
   "origin/": [
-    ...scenarios("failover healthy-origin host-names origin-failures"),
+    ...scenarios("failover healthy-origin host-names origin-failures own-code"),
     ...platform("connections loop"),
     "cost/fallback",
   ],

@@ -54,7 +54,19 @@ export const importArrows: Rule = (files) =>
 
 /** The entries of `edge/`, from the top down. */
 const EDGE_LAYERS = [
-  ...["local", "worker.ts", "serve", "shard", "action", "coalescing", "copies", "version", "segments", "upstream"],
+  ...[
+    "local",
+    "worker.ts",
+    "own-code",
+    "serve",
+    "shard",
+    "action",
+    "coalescing",
+    "copies",
+    "version",
+    "segments",
+    "upstream",
+  ],
   ...[
     "changes",
     "regions",

@@ -1,9 +1,10 @@
-// How the local front door passes a client's address to an edge: one field with the address, a timestamp, a nonce and a
+// How the local front door passes a client's address to an edge: one field with the address, a timestamp and a
 // signature with the cluster key. The format is defined here for both sides; signing and verifying need a platform's
-// HMAC and are in their shells. An edge ignores an address that is unsigned, old or replayed. Only the door of a run for
+// HMAC and are in their shells. An edge ignores an address that is unsigned or old. Only the door of a run for
 // tests asserts a scheme, for which the signature is enough: a busy machine or a wrong clock must not change a request's URL.
+// The field may be used more than once, because a team's own code may call Meridian several times for one request.
 //
-// Meridian-Internal-Client: v1;<address>;<timestamp in ms>;<nonce>[;<scheme>];<base64url HMAC-SHA256>
+// Meridian-Internal-Client: v1;<address>;<timestamp in ms>[;<scheme>];<base64url HMAC-SHA256>
 
 /** The field, in lower case. Data ports remove it from clients' requests if it does not verify. */
 export const CLIENT_FIELD = "meridian-internal-client";
@@ -17,8 +18,6 @@ export interface ClientAssertion {
   readonly address: string;
   /** Milliseconds since 1970 by the front door's clock. */
   readonly timestampMillis: number;
-  /** Unique for every request: 8 to 64 characters of `A-Z a-z 0-9 _ -`. */
-  readonly nonce: string;
   /** Present if a test has named the request's scheme. */
   readonly scheme?: "http" | "https" | undefined;
 }
@@ -34,23 +33,22 @@ export const schemeNamed = (name: unknown): ClientAssertion["scheme"] =>
 export const signedText = (assertion: ClientAssertion): string =>
   ["meridian-client-v1", ...partsOf(assertion)].join("|");
 
-const partsOf = ({ address, timestampMillis, nonce, scheme }: ClientAssertion): readonly (string | number)[] =>
-  scheme === undefined ? [address, timestampMillis, nonce] : [address, timestampMillis, nonce, scheme];
+const partsOf = ({ address, timestampMillis, scheme }: ClientAssertion): readonly (string | number)[] =>
+  scheme === undefined ? [address, timestampMillis] : [address, timestampMillis, scheme];
 
 /** The field's value. `signature` is base64url without padding. */
 export const formatClientAssertion = (assertion: ClientAssertion, signature: string): string =>
   ["v1", ...partsOf(assertion), signature].join(";");
 
-const PATTERN = /^v1;([0-9A-Fa-f:.]{2,45});(\d{1,15});([\w-]{8,64})(?:;(https?))?;([\w-]{43})$/;
+const PATTERN = /^v1;([0-9A-Fa-f:.]{2,45});(\d{1,15})(?:;(https?))?;([\w-]{43})$/;
 
 /** Parses a field's value; undefined if it has another form. The signature is not verified here. */
 export function parseClientAssertion(text: string): (ClientAssertion & { readonly signature: string }) | undefined {
-  const [, address, timestamp, nonce, scheme, signature] = PATTERN.exec(text) ?? [];
-  if (address === undefined || nonce === undefined || signature === undefined) return undefined;
+  const [, address, timestamp, scheme, signature] = PATTERN.exec(text) ?? [];
+  if (address === undefined || signature === undefined) return undefined;
   return {
     address,
     timestampMillis: Number(timestamp),
-    nonce,
     ...(scheme && { scheme: schemeNamed(scheme) }),
     signature,
   };

@@ -2,7 +2,7 @@
 // door, which stays up while one region is; and the direct door, which leads to the origin without the CDN.
 // Distances are those of a connection that is already open: setting one up costs no extra round trip here.
 
-import { createHmac, createSecretKey, type KeyObject, randomUUID } from "node:crypto";
+import { createHmac, createSecretKey, type KeyObject } from "node:crypto";
 import type { IncomingMessage, Server } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -162,7 +162,7 @@ export function signClient(
 ): string {
   // A dual-stack socket reports IPv4 clients as mapped IPv6 addresses; a zone has no meaning beyond this machine.
   const plain = address.replace(/^::ffff:(?=\d+\.)/i, "").replace(/%.*$/, "");
-  const assertion = { address: plain, timestampMillis: nowMillis, nonce: randomUUID(), scheme };
+  const assertion = { address: plain, timestampMillis: nowMillis, scheme };
   const signature = createHmac("sha256", clusterKey).update(signedText(assertion)).digest("base64url");
   return formatClientAssertion(assertion, signature);
 }

@@ -40,21 +40,29 @@ const texts = (configuration: string | undefined): Plugin => ({
 });
 
 const JOINED_ENTRY = "meridian:entry";
+const PUBLIC_ENTRY = "meridian/worker";
 
-/** Provides an entry with the exports of both scripts. To the team's own, "meridian/worker" is `entry`. */
+/** Provides an entry with the exports of both scripts. To the team's own, "meridian/worker" wraps `entry`. */
 const joined = (entry: string, own: string): Plugin => ({
   name: "joined",
   setup({ onResolve, onLoad }) {
-    const contents = `
-      import { inFrontOf } from ${JSON.stringify(moduleFile("edge/serve/own-worker.worker.ts"))};
+    const meridian = `
+      import { forOwnCode, inFrontOf } from ${JSON.stringify(moduleFile("edge/own-code/own-worker.worker.ts"))};
       import meridian from ${JSON.stringify(entry)};
+      export * from ${JSON.stringify(entry)};`;
+    const imported = `${meridian}
+      export default forOwnCode(meridian);`;
+    const both = `${meridian}
+      import imported from ${JSON.stringify(PUBLIC_ENTRY)};
       import own from ${JSON.stringify(own)};
-      export * from ${JSON.stringify(entry)};
       export * from ${JSON.stringify(own)};
-      export default inFrontOf(meridian, own);`;
-    onResolve({ filter: /^meridian\/worker$/ }, () => ({ path: entry }));
-    onResolve({ filter: new RegExp(`^${JOINED_ENTRY}$`) }, ({ path }) => ({ path, namespace: "joined" }));
-    onLoad({ filter: /./, namespace: "joined" }, () => ({ contents, resolveDir: dirname(own) }));
+      export default inFrontOf(meridian, imported, own);`;
+    const filter = new RegExp(`^(${JOINED_ENTRY}|${PUBLIC_ENTRY})$`);
+    onResolve({ filter }, ({ path }) => ({ path, namespace: "joined" }));
+    onLoad({ filter, namespace: "joined" }, ({ path }) => ({
+      contents: path === JOINED_ENTRY ? both : imported,
+      resolveDir: dirname(own),
+    }));
   },
 });
 

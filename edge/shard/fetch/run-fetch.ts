@@ -34,7 +34,8 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
   if (fetch.part !== undefined) fields.set("range", fetch.part.range);
   if (fetch.part?.ifRange !== undefined) fields.set("if-range", fetch.part.ifRange);
   if (confirm !== undefined) for (const [name, value] of conditionsOf(confirm.response) ?? []) fields.set(name, value);
-  const result = await ports.upstream({ ...request, keyed, fields, vector, selecting, isOwn });
+  const stored = confirm?.response.fields;
+  const result = await ports.upstream({ ...request, keyed, fields, vector, selecting, isOwn, stored });
   if (result.kind === "failure") return { kind: "failed", failure: result };
   const fromStore = isDropped(ports, fetch, result) ? await fromDroppedFile(ports, fetch, result) : undefined;
   if (fromStore !== undefined) return fromStore;

@@ -168,27 +168,26 @@ describe("fields that a door forwards", () => {
 
 describe("the assertion of a client's address", () => {
   it("is parsed as it was written", () => {
-    const assertion = { address: "2001:db8::1", timestampMillis: 1_700_000_000_000, nonce: "abcdefgh" };
+    const assertion = { address: "2001:db8::1", timestampMillis: 1_700_000_000_000 };
     const signature = "A".repeat(43);
     expect(parseClientAssertion(formatClientAssertion(assertion, signature))).toEqual({ ...assertion, signature });
   });
 
-  it("is signed over the address, the time and the nonce", () => {
+  it("is signed over the address and the time", () => {
     const parsed = parseClientAssertion(signClient("key", "::ffff:192.0.2.1", 5));
     expect(parsed?.address).toBe("192.0.2.1");
-    const expected = createHmac("sha256", "key").update(`meridian-client-v1|192.0.2.1|5|${parsed?.nonce}`);
+    const expected = createHmac("sha256", "key").update("meridian-client-v1|192.0.2.1|5");
     expect(parsed?.signature).toBe(expected.digest("base64url"));
-    expect(signedText({ address: "a", timestampMillis: 1, nonce: "n" })).toBe("meridian-client-v1|a|1|n");
+    expect(signedText({ address: "a", timestampMillis: 1 })).toBe("meridian-client-v1|a|1");
   });
 
   it("is signed over the scheme too, so that nobody can add one", () => {
     const parsed = parseClientAssertion(signClient("key", "192.0.2.1", 5, "https"));
-    const expected = createHmac("sha256", "key").update(`meridian-client-v1|192.0.2.1|5|${parsed?.nonce}|https`);
+    const expected = createHmac("sha256", "key").update("meridian-client-v1|192.0.2.1|5|https");
     expect(parsed).toMatchObject({ scheme: "https", signature: expected.digest("base64url") });
   });
 
-  it.each(["", "v1;a", "v2;192.0.2.1;5;abcdefgh;x", `v1;not an address;5;abcdefgh;${"A".repeat(43)}`])(
-    "is not read from %j",
-    (text) => expect(parseClientAssertion(text)).toBeUndefined(),
+  it.each(["", "v1;a", "v2;192.0.2.1;5;x", `v1;not an address;5;${"A".repeat(43)}`])("is not read from %j", (text) =>
+    expect(parseClientAssertion(text)).toBeUndefined(),
   );
 });

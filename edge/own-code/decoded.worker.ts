@@ -1,0 +1,92 @@
+// Shows a compressed response to a team's code as a plain one, so that `text`, `clone` and HTMLRewriter work. Nothing is
+// decoded until the code reads. If the code returns the body unread, the compressed bytes take its place again.
+// **Decided: the plain response has no Content-Encoding**, although one from `fetch` keeps it. So code that decodes
+// according to that header finds nothing to do, and the runtime never compresses a body twice.
+
+import type { After } from "../../config/runtime/timers.ts";
+import { bytes } from "../../config/runtime/units.ts";
+import { sourceOf } from "../body/body-parts.ts";
+import type { ByteSource } from "../body/source.ts";
+import { CODINGS } from "../http/accept-encoding.ts";
+import { isWeak } from "../http/entity-tag.ts";
+import { codersWith } from "../shard/coding/encode.worker.ts";
+import { bodyOf } from "../tier/message.worker.ts";
+
+/** A response as the team's code sees it, with headers that it may change. */
+export interface View {
+  readonly shown: Response;
+  /** The body that `shown` began with. `clone` gives a response another one. */
+  readonly body: ReadableStream<Uint8Array> | null;
+  /** A result with that body, unread, as the next tier should get it. */
+  restore(result: Response): Response;
+}
+
+/** A copy whose bytes the runtime sends as they are. */
+export const withBody = (body: Response["body"], { status, statusText, headers }: ResponseInit): Response =>
+  new Response(body, { status, statusText, headers, encodeBody: "manual" });
+
+/** Gives `to` the values that `from` has for these names, or none. */
+export function copyHeaders(names: readonly string[], from: Headers, to: Headers): void {
+  for (const name of names) {
+    const value = from.get(name);
+    if (value === null) to.delete(name);
+    else to.set(name, value);
+  }
+}
+
+/** The plain view of a response. Undefined unless it is whole and compressed. */
+export function decoded(response: Response, after: After): View | undefined {
+  const { headers } = response;
+  const named = headers.get("content-encoding")?.toLowerCase();
+  const coding = CODINGS.find((known) => known === named);
+  const encoded = coding === undefined || response.status === 206 ? null : response.body;
+  if (coding === undefined || encoded === null) return undefined;
+
+  let plain: ByteSource | undefined;
+  const open = (): ByteSource => {
+    // What a team's code reads is its own memory, so no budget refuses the decoder.
+    const { decode } = codersWith({ after, holdCoder: () => undefined }, bytes(Number.MAX_SAFE_INTEGER));
+    plain ??= decode(sourceOf(bodyOf(encoded, null)), coding) as ByteSource;
+    return plain;
+  };
+  const body = byteStream({ read: () => open().read(), cancel: () => open().cancel() });
+  const shown = withBody(body, response);
+  shown.headers.delete("content-encoding");
+  shown.headers.delete("content-length");
+  // A strong tag promises the compressed bytes, and a client could resume a download with it.
+  const tag = headers.get("etag");
+  const weakened = tag === null || isWeak(tag) ? undefined : `W/${tag}`;
+  if (weakened !== undefined) shown.headers.set("etag", weakened);
+
+  // Code for releases up to 0.9.0 may unzip a body without looking at the header, if its origin always compresses.
+  if (coding === "gzip") {
+    body.pipeThrough = <Chunk>(transform: ReadableWritablePair<Chunk, Uint8Array>, options?: StreamPipeOptions) => {
+      const unzips = transform instanceof DecompressionStream;
+      if (unzips) shown.headers.set("content-encoding", coding);
+      return ReadableStream.prototype.pipeThrough.call(unzips ? encoded : body, transform, options) as ReadableStream;
+    };
+  }
+
+  const restore = (result: Response): Response => {
+    const restored = withBody(encoded, result);
+    copyHeaders(["content-encoding", "content-length"], headers, restored.headers);
+    if (weakened && result.headers.get("etag") === weakened) copyHeaders(["etag"], headers, restored.headers);
+    return restored;
+  };
+  return { shown, body, restore };
+}
+
+/** A stream that reads `source` only on demand. Like a body from `fetch`, it can fill a reader's own buffer. */
+export const byteStream = (source: ByteSource): ReadableStream<Uint8Array> =>
+  new ReadableStream({
+    type: "bytes",
+    async pull(controller) {
+      let chunk = await source.read();
+      while (chunk?.byteLength === 0) chunk = await source.read();
+      // The stream takes the buffer away from its owner, so it gets a copy.
+      if (chunk !== undefined) return controller.enqueue(new Uint8Array(chunk));
+      controller.close();
+      controller.byobRequest?.respond(0);
+    },
+    cancel: () => source.cancel(),
+  });

@@ -1,0 +1,166 @@
+// Runs a team's `fetchOrigin` around one attempt at an origin, inside that origin's gate and timeout. The hook sees
+// whole, plain responses (whole.worker.ts, decoded.worker.ts). If it changes only headers, the origin's 304, range or
+// compressed body goes on. If it needs a body that the origin has not sent, it runs again without conditions and range.
+// Invariants: only a failure of `next` counts against the origin, and every unused response is cancelled.
+
+import { failureOfStatus } from "../../origin/failure.ts";
+import { type FetchOrigin, type HookedAttempt, HookFailed } from "../../origin/own-code.worker.ts";
+import type { Fields } from "../http/fields.ts";
+import { decoded, type View, withBody } from "./decoded.worker.ts";
+import { assertResponse, logFault } from "./fault.worker.ts";
+import { withMadeBody } from "./made-body.worker.ts";
+import { asWhole, CONDITIONS, keepOriginal, originalOf, RANGE } from "./whole.worker.ts";
+
+/** Calls of `next` in one run. They share one slot at the gate, so a loop by mistake must end. */
+const MOST_CALLS = 50;
+
+/** The hook's result. Rejects with the origin's failure, or with `HookFailed`. */
+export async function throughHook(hook: FetchOrigin, attempt: HookedAttempt): Promise<Response> {
+  const { request, isPassed } = attempt;
+  const original = originalOf(attempt);
+  // The cache learns from this response, so the hook must see all of its headers.
+  const first = original === undefined && !isPassed ? without(CONDITIONS, request) : request;
+  const result = await new HookRun(attempt, first, original).run(hook);
+  if (result !== "needs-whole") return result;
+  return throughHook(hook, { ...attempt, request: without([...CONDITIONS, ...RANGE], request) });
+}
+
+const isRead = ({ method }: Request): boolean => method === "GET" || method === "HEAD";
+
+/** A write keeps its conditions: `If-None-Match: *` protects an existing file. */
+function without(names: readonly string[], request: Request): Request {
+  if (!isRead(request)) return request;
+  const copy = new Request(request);
+  for (const name of names) copy.headers.delete(name);
+  return copy;
+}
+
+/** A response of the origin. A partial one is a 304 or a 206 that the hook sees as a 200. */
+interface Received extends View {
+  readonly response: Response;
+  readonly isPartial: boolean;
+}
+
+class HookRun {
+  readonly #attempt: HookedAttempt;
+  readonly #request: Request;
+  readonly #original: Fields | undefined;
+  readonly #received: Received[] = [];
+  /** The errors with which `next` has rejected because of the origin, and the platform's response if it made one. */
+  readonly #failures = new Map<unknown, Response | undefined>();
+  #calls = 0;
+  #isOver = false;
+
+  constructor(attempt: HookedAttempt, request: Request, original: Fields | undefined) {
+    this.#attempt = attempt;
+    this.#request = request;
+    this.#original = original;
+  }
+
+  async run(hook: FetchOrigin): Promise<Response | "needs-whole"> {
+    try {
+      const result = await hook(new Request(this.#request), (changed) => this.#next(changed), this.#attempt.context);
+      assertResponse(result);
+      if (!this.#needsWhole(result)) return this.#withOwnTags(await this.#conclude(result));
+      discard(result);
+      this.#end();
+      return "needs-whole";
+    } catch (fault) {
+      this.#end();
+      if (this.#failures.has(fault)) return this.#failures.get(fault) ?? Promise.reject(fault);
+      if (this.#received.some(({ isPartial }) => isPartial)) return "needs-whole";
+      this.#report(fault);
+      throw new HookFailed();
+    }
+  }
+
+  async #next(request: Request): Promise<Response> {
+    if (!(request instanceof Request)) throw new TypeError("next takes a Request, such as new Request(url, request)");
+    if (request.bodyUsed || request.body?.locked) throw new TypeError("the request's body is used: read a clone");
+    this.#calls += 1;
+    if (this.#calls > MOST_CALLS) throw new RangeError(`next may be called ${MOST_CALLS} times for one request`);
+    const response = await this.#attempt.send(request).catch((failure: unknown) => {
+      // A timeout that the hook has set is no evidence against the origin.
+      if (!request.signal.aborted) this.#failures.set(failure, undefined);
+      throw failure;
+    });
+    // Where the local runtime rejects, Cloudflare answers with a status such as 521.
+    const error = failureOfStatus(response.status);
+    if (error !== undefined) {
+      const failure = new Error(`the origin has failed: ${error}`);
+      this.#failures.set(
+        failure,
+        response.status < 200 || response.status > 599 ? undefined : withBody(null, response),
+      );
+      discard(response);
+      throw failure;
+    }
+    const isPartial = this.#isPartial(request, response);
+    const view = isPartial
+      ? asWhole(response, this.#original)
+      : (decoded(response, this.#attempt.after) ?? asIs(response));
+    this.#received.push({ ...view, response, isPartial });
+    // It has lost a race with another call.
+    if (this.#isOver) discard(response);
+    return view.shown;
+  }
+
+  /** A hook that asks for a range of its own, such as the end of an archive, gets the real 206. */
+  #isPartial(sent: Request, { status }: Response): boolean {
+    const { headers } = this.#request;
+    const causes = status === 304 ? CONDITIONS : status === 206 ? ["range"] : [];
+    return (
+      isRead(this.#request) && causes.some((name) => headers.has(name) && headers.get(name) === sent.headers.get(name))
+    );
+  }
+
+  /** Whether the hook has done more to a partial response than to change its headers, or to prefer another response. */
+  #needsWhole(result: Response): boolean {
+    const isMade = result.body !== null && !this.#received.some(({ body }) => body === result.body);
+    return this.#received.some(
+      ({ isPartial, body }) => isPartial && (isMade || body?.locked || (body === result.body && result.status !== 200)),
+    );
+  }
+
+  async #conclude(result: Response): Promise<Response> {
+    const passedOn = this.#received.findLast(({ body }) => body === result.body);
+    if (passedOn === undefined && !result.webSocket) {
+      const received = this.#received.map(({ response }) => response.headers);
+      // The new body may still read the origin's.
+      return withMadeBody(result, received, { onEnd: () => this.#end(), onFault: (fault) => this.#report(fault) });
+    }
+    this.#end(passedOn);
+    if (passedOn === undefined || result.webSocket) return result;
+    const restored = passedOn.restore(result);
+    if (passedOn.response.ok && !this.#attempt.isPassed) keepOriginal(passedOn.response.headers, restored.headers);
+    return restored;
+  }
+
+  /** Meridian warns of tags in Cache-Tag, because Cloudflare removes that header from an origin's response. Not from a hook's. */
+  #withOwnTags(result: Response): Response {
+    const tags = result.headers.get("cache-tag");
+    if (tags === null || this.#received.some(({ response }) => response.headers.has("cache-tag"))) return result;
+    result.headers.delete("cache-tag");
+    result.headers.append("edge-cache-tag", tags);
+    return result;
+  }
+
+  #end(kept?: Received): void {
+    this.#isOver = true;
+    for (const received of this.#received) if (received !== kept) discard(received.response);
+  }
+
+  /** Once Meridian has cancelled the attempt, the hook's reads fail through no fault of its own. */
+  #report(fault: unknown): void {
+    if (!this.#request.signal.aborted) logFault("fetchOrigin", fault);
+  }
+}
+
+const asIs = (response: Response): View => ({
+  shown: new Response(response.body, response),
+  body: response.body,
+  restore: (result) => withBody(result.body, result),
+});
+
+/** A body that the hook is reading cannot be cancelled, and need not be. */
+const discard = ({ body }: Response): void => void body?.cancel().catch(() => undefined);

@@ -1,0 +1,56 @@
+// Makes the headers of a hook's result true for a body that is not the origin's. `new Response(text, response)` copies
+// the origin's length and ETag. With those, the cache would cut the new body short, or join it with a range of the old.
+
+import { sourceOf } from "../body/body-parts.ts";
+import { watched } from "../body/source.ts";
+import { bodyOf } from "../tier/message.worker.ts";
+import { byteStream, withBody } from "./decoded.worker.ts";
+
+const OF_THE_BYTES = [
+  "etag",
+  "last-modified",
+  "accept-ranges",
+  "content-md5",
+  "digest",
+  "content-digest",
+  "repr-digest",
+];
+
+/**
+ * `made`, without the validators that it has copied from the origin's `received` headers. `onEnd` is called once its
+ * body has ended or was cancelled, and `onFault` if it fails.
+ */
+export async function withMadeBody(
+  made: Response,
+  received: readonly Headers[],
+  { onEnd, onFault }: { readonly onEnd: () => void; readonly onFault: (fault: unknown) => void },
+): Promise<Response> {
+  const headers = new Headers(made.headers);
+  for (const name of OF_THE_BYTES) {
+    const value = headers.get(name);
+    if (received.some((one) => value === one.get(name) || value === `W/${one.get(name)}`)) headers.delete(name);
+  }
+  const coding = headers.get("content-encoding");
+  // Only a response that comes straight from `fetch` has a URL, and a length that can be trusted.
+  if (made.url === "" || coding !== null) headers.delete("content-length");
+
+  const source = watched(sourceOf(bodyOf(made.body, null)), onEnd);
+  // In a Worker, these two codings name what the runtime should do to a plain body, unless the code has zipped it.
+  const ahead = coding === "gzip" ? [await source.read()] : [];
+  if (coding === "br" || (coding === "gzip" && !isZipped(ahead[0]))) headers.delete("content-encoding");
+  const read = async (): Promise<Uint8Array | undefined> => {
+    try {
+      const chunk = ahead.shift() ?? (await source.read());
+      if (chunk === undefined || chunk instanceof Uint8Array) return chunk;
+      throw new TypeError("the chunks of a body must be Uint8Arrays");
+    } catch (fault) {
+      onFault(fault);
+      throw fault;
+    }
+  };
+  if (made.body === null) onEnd();
+  return withBody(made.body && byteStream({ read, cancel: source.cancel }), { status: made.status, headers });
+}
+
+/** RFC 1952 section 2.3.1. */
+const isZipped = (start: Uint8Array | undefined): boolean => start?.[0] === 0x1f && start[1] === 0x8b;

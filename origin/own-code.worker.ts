@@ -1,0 +1,53 @@
+// What the Worker knows of a team's own code (docs/own-code.md). The code that runs it is in edge/own-code/, which is
+// bundled only for a project with a meridian.worker.ts, and registers itself here when the script starts.
+
+import type { Environment } from "../config/runtime/node/environment.worker.ts";
+import type { After } from "../config/runtime/timers.ts";
+import type { OriginRequest } from "./ports.ts";
+
+export interface FetchOriginContext<Env = Environment> {
+  /** The origin's name in the configuration. */
+  readonly origin: string;
+  /** The public host of the request, such as `www.example.com`. */
+  readonly host: string;
+  readonly env: Env;
+}
+
+/**
+ * Runs around every attempt at an origin. The cache treats its result as the origin's response. `next` sends a request
+ * to any path of that origin, and rejects if the origin cannot be reached.
+ */
+export type FetchOrigin<Env = Environment> = (
+  request: Request,
+  next: (request: Request) => Promise<Response>,
+  context: FetchOriginContext<Env>,
+) => Response | Promise<Response>;
+
+/** One attempt at an origin, before secrets and signatures are added. */
+export interface HookedAttempt extends Pick<OriginRequest<never>, "stored" | "isPassed"> {
+  readonly request: Request;
+  readonly context: FetchOriginContext;
+  readonly after: After;
+  /** Throws at once if the request cannot go to this origin. Rejects if the origin fails. */
+  send(request: Request): Promise<Response>;
+}
+
+/** The hook has thrown, which says nothing about the origin. */
+export class HookFailed extends Error {}
+
+type HandlerName = "fetch" | "fetchOrigin";
+type AroundOrigin = (attempt: HookedAttempt) => Promise<Response>;
+
+let own: { readonly handlers: readonly HandlerName[]; readonly aroundOrigin?: AroundOrigin | undefined } = {
+  handlers: [],
+};
+
+export function useOwnCode(code: typeof own): void {
+  own = code;
+}
+
+/** The handlers that the team has written. */
+export const ownHandlers = (): readonly HandlerName[] => own.handlers;
+
+/** Makes an attempt through the team's `fetchOrigin`; undefined if there is none. */
+export const aroundOrigin = (): AroundOrigin | undefined => own.aroundOrigin;

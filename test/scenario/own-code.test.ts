@@ -1,0 +1,249 @@
+// A team's own code on both sides of the cache, in workerd. The code is own-code/meridian.worker.ts.
+
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { text } from "node:stream/consumers";
+import { fileURLToPath } from "node:url";
+import { gzipSync, zstdDecompressSync } from "node:zlib";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { WebSocketServer } from "ws";
+import { type Cdn, startCdn } from "../../control-plane/testing/cdn.node.ts";
+
+const page = (title, paragraphs = 4_000) => `<h1>${title}</h1>${"<p>tea</p>".repeat(paragraphs)}`;
+const LARGE = page("old", 600_000);
+const received = [];
+const askedFor = (path) => received.filter(({ url }) => url === path);
+let extra = {};
+
+/** Words in the path say how it answers. Like nginx, it sends no media type with a 304. */
+const site = createServer(async (request, response) => {
+  const { url, method, headers } = request;
+  const has = (word) => url.split("?")[0].includes(word);
+  const send = (status, fields, body) => {
+    received.push({ url, headers, status });
+    response.writeHead(status, { ...fields, ...(body && { "content-length": body.length }) }).end(body);
+  };
+  if (has("drops")) return request.socket.destroy();
+  if (has("521")) return send(521, {});
+  if (method === "POST") return send(200, {}, `${headers["content-length"]} ${(await text(request)).length}`);
+  if (has("missing")) return send(403, { etag: '"403"' }, "Access denied");
+  const caching = has("private")
+    ? { "cache-control": "private", "set-cookie": `session=${received.length}` }
+    : { "cache-control": "max-age=600, stale-while-revalidate=0, stale-if-error=9000" };
+  const common = { ...caching, ...extra, ...(!has("untagged") && { etag: '"1"' }) };
+  if (headers["if-none-match"]?.endsWith('"1"')) return send(304, common);
+  const body = has("zipped") ? gzipSync(page("old")) : Buffer.from(has("large") ? LARGE : page("old"));
+  const fields = {
+    ...common,
+    "content-type": "text/html",
+    "accept-ranges": "bytes",
+    ...(has("zipped") && { "content-encoding": "gzip" }),
+  };
+  const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(headers.range ?? "")?.map(Number) ?? [];
+  if (first === undefined) return send(200, fields, body);
+  const part = body.subarray(first, last + 1);
+  send(206, { ...fields, "content-range": `bytes ${first}-${first + part.length - 1}/${body.length}` }, part);
+});
+new WebSocketServer({ server: site }).on("connection", (socket) => socket.send("hello"));
+
+let cdn: Cdn;
+beforeAll(async () => {
+  await once(site.listen(0, "127.0.0.1"), "listening");
+  vi.stubEnv("OWN_CODE_SECRET", "only-for-the-origin");
+  const config = fileURLToPath(new URL("./own-code/meridian.config.json", import.meta.url));
+  cdn = await startCdn({ config, origin: `http://127.0.0.1:${site.address().port}` });
+});
+afterAll(async () => {
+  await cdn?.stop();
+  site.close();
+});
+
+const textOf = async (response) =>
+  response.headers.get("content-encoding") === "zstd"
+    ? zstdDecompressSync(await response.bytes()).toString()
+    : response.text();
+const front = (way, headers = {}) => ({ headers: { "x-front": way, ...headers } });
+const codeOf = async (path) => (await (await cdn.fetch(path, { headers: { accept: "application/json" } })).json()).code;
+
+describe("before the cache", () => {
+  const TITLES = {
+    copy: "old",
+    status: "old",
+    clone: "old",
+    cloned: "old",
+    hono: "old",
+    text: "new",
+    rewriter: "new",
+    decodes: "new",
+  };
+  test.for(Object.entries(TITLES))(
+    "code of the kind %s works on misses and hits, in every coding",
+    async ([way, title]) => {
+      const visits = [...["br", "gzip", "zstd", "identity"].map((coding) => ["untagged", coding]), ["zipped", "gzip"]];
+      for (const [kind, coding] of visits) {
+        for (const visit of [cdn.fetch, cdn.cached]) {
+          const response = await visit(`/${kind}/${way}`, front(way, { "accept-encoding": coding }));
+          expect((await textOf(response)) === page(title), `${kind} ${coding}`).toBe(true);
+        }
+      }
+    },
+  );
+
+  test.for(["untouched", "copy", "status", "hono"])("a body that %s leaves unread stays compressed", async (way) => {
+    const { headers } = await cdn.cached("/zipped/unread", front(way));
+    expect(Object.fromEntries(headers)).toMatchObject({
+      "content-encoding": "gzip",
+      "content-length": `${gzipSync(page("old")).length}`,
+      etag: '"1"',
+    });
+  });
+
+  test("a decoded body loses the strong tag of the compressed one", async () => {
+    expect((await cdn.cached("/zipped/tag", front("clone"))).headers.get("etag")).toBe('W/"1"');
+  });
+
+  test("code that always unzips a body still gets the zipped bytes", async () => {
+    expect(await (await cdn.fetch("/zipped/always", front("unzips"))).text()).toBe(page("old"));
+  });
+
+  test.for(["clone", "status"])("a range of a compressed body passes %s unchanged", async (way) => {
+    const response = await cdn.fetch("/passed/zipped", front(way, { range: "bytes=0-19", "accept-encoding": "gzip" }));
+    expect(Buffer.from(await response.bytes())).toEqual(gzipSync(page("old")).subarray(0, 20));
+  });
+
+  test("the code knows the visitor's place, address and scheme, whatever the visitor claims in a CF header", async () => {
+    const who = async (url, from, headers) => (await cdn.fetch(url, { ...front("who", headers), from })).json();
+    expect(await who("https://shop.example/a", "JP", { "cf-connecting-ip": "192.0.2.1" })).toMatchObject({
+      url: "https://shop.example/a",
+      country: "JP",
+      continent: "AS",
+      colo: expect.stringMatching(/^[A-Z]{3}$/),
+      address: "127.0.0.1",
+    });
+    expect(await who("/a", "8.8.8.8")).toMatchObject({ url: `${cdn.url}/a`, country: "US", address: "8.8.8.8" });
+    expect(await who("/a", "DE", { "x-forwarded-proto": "https" })).toMatchObject({
+      url: expect.stringMatching(/^https:/),
+      isEUCountry: "1",
+    });
+  });
+
+  test("a second call is the same visitor's, even with a request that is made from nothing", async () => {
+    expect(await (await cdn.fetch("/staff/page", front("twice"))).json()).toEqual([200, 200]);
+  });
+
+  test("an exception gives 500, and the visitor does not see it", async () => {
+    const response = await cdn.fetch("/", front("throws"));
+    expect([response.status, await response.text()]).toEqual([500, expect.not.stringContaining("mistake")]);
+  });
+});
+
+describe("behind the cache", () => {
+  test("the hook gives a private page a lifetime and a tag, and a 304 keeps both", async () => {
+    const path = "/private/page?hook=lifetime";
+    await cdn.cached(path);
+    for (const _round of [1, 2]) {
+      await cdn.advance(61);
+      const before = askedFor(path).length;
+      const hit = await cdn.cached(path, { status: 200 });
+      expect(
+        askedFor(path)
+          .slice(before)
+          .map(({ status }) => status),
+      ).toEqual([304]);
+      expect(hit.headers.get("cache-control")).toBe("max-age=60, must-revalidate");
+      expect([...hit.headers.keys()].filter((name) => /cookie|internal/.test(name))).toEqual([]);
+      expect(await hit.text()).toBe(page("old"));
+    }
+    await cdn.purge({ tags: ["by-code"] });
+    expect((await cdn.fetch(path)).cache.outcome).not.toBe("hit");
+  });
+
+  test("a returning browser's conditions do not hide a page's media type from the hook", async () => {
+    const path = "/private/returning?hook=lifetime";
+    const response = await cdn.fetch(path, { headers: { "if-none-match": '"1"' } });
+    expect(response.headers.get("cache-control")).toBe("max-age=60, must-revalidate");
+  });
+
+  test("a browser still gets the origin's 304 on a bypassed route", async () => {
+    expect((await cdn.fetch("/passed/a?hook=lifetime", { headers: { "if-none-match": '"1"' } })).status).toBe(304);
+  });
+
+  test("what the hook does to a 200 holds for the ranges of a large file", async () => {
+    const path = "/private/large?hook=lifetime";
+    const part = await cdn.cached(path, { headers: { range: "bytes=5000000-5000019" } });
+    expect([part.status, await part.text()]).toEqual([206, LARGE.slice(5_000_000, 5_000_020)]);
+    expect(askedFor(path).map(({ status }) => status)).toContain(206);
+    expect((await (await cdn.fetch(path)).text()) === LARGE).toBe(true);
+  });
+
+  test.for(["text", "rewriter", "zips"])("the hook changes a plain or zipped body with %s", async (hook) => {
+    for (const kind of ["plain", "zipped"]) {
+      const hit = await cdn.cached(`/${kind}/body?hook=${hook}`);
+      expect([hit.headers.get("etag"), await hit.text()]).toEqual([null, page("new")]);
+    }
+  });
+
+  test.for([{ range: "bytes=2-9" }, { "if-none-match": '"1"' }])(
+    "a hook that reads the body gets all of it despite %o",
+    async (headers) => {
+      for (const hook of ["text", "rewriter"]) {
+        const response = await cdn.fetch(`/passed/body?hook=${hook}`, { headers });
+        expect([response.status, await response.text()]).toEqual([200, page("new")]);
+      }
+    },
+  );
+
+  test("a response that the hook makes is cached", async () => {
+    expect(await (await cdn.cached("/missing?hook=made", { status: 404 })).text()).toBe("Not found");
+  });
+
+  test("a page from another path has the secret, and is purged by its public URL", async () => {
+    const path = "/missing?hook=other";
+    await cdn.cached(path, { status: 200 });
+    expect(askedFor("/found").at(-1).headers["x-from-cdn"]).toBe("only-for-the-origin");
+    await cdn.purge({ urls: [path] });
+    expect((await cdn.fetch(path)).cache.outcome).not.toBe("hit");
+  });
+
+  test("for a fill the hook sees neither a visitor's headers nor the origin's secret", async () => {
+    const url = "https://shop.example/?hook=shows";
+    expect((await (await cdn.fetch(url, { headers: { "x-visitor": "Ada" } })).json()).headers).toContain("x-visitor");
+    const { headers, ...context } = await (await cdn.cached(url)).json();
+    expect(context).toEqual({ origin: "site", host: "shop.example" });
+    expect(headers.filter((name) => /x-visitor|x-from-cdn/.test(name))).toEqual([]);
+  });
+
+  test("uploads, HEAD and WebSockets pass both sides", async () => {
+    expect(await (await cdn.fetch("/form", { method: "POST", body: "x".repeat(300_000) })).text()).toBe(
+      "300000 300000",
+    );
+    expect((await cdn.fetch("/passed/a", { method: "HEAD" })).headers.get("content-length")).toBe(
+      `${page("old").length}`,
+    );
+    const socket = new WebSocket(`${cdn.url}/passed/socket`);
+    expect((await once(socket, "message"))[0].data).toBe("hello");
+    socket.close();
+  });
+
+  test.for(["elsewhere", "forgets", "loops"])("a hook that %s gives an error of its own", async (hook) => {
+    expect(await codeOf(`/passed/a?hook=${hook}`)).toBe("origin-hook-failed");
+  });
+
+  test("an exception allows a stale page, and does not open the breaker", async () => {
+    await cdn.cached("/stale?hook=fragile");
+    await cdn.advance(601);
+    extra = { "x-surprise": "1" };
+    expect((await cdn.fetch("/stale?hook=fragile")).cache.outcome).toBe("stale");
+    for (let section = 0; section < 15; section++)
+      expect(await codeOf(`/${section}/a?hook=fragile`)).toBe("origin-hook-failed");
+    extra = {};
+    expect((await cdn.fetch("/afterwards")).status).toBe(200);
+  });
+
+  test("next rejects if the origin fails, be it with Cloudflare's 521, and that remains the origin's failure", async () => {
+    for (const path of ["/passed/drops", "/passed/521"])
+      expect(await (await cdn.fetch(`${path}?hook=rescues`)).text()).toBe("Sorry");
+    expect(await codeOf("/passed/drops")).toBe("origin-connection-terminated");
+    expect(await codeOf("/passed/521")).toBe("origin-connection-refused");
+  });
+});
