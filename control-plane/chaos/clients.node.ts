@@ -3,10 +3,10 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Pool } from "undici";
+import { coldPath } from "../../config/runtime/spelling/cold-path.ts";
 import { MiB, type Millis, millis } from "../../config/runtime/units.ts";
 import { observe } from "../latency/observation.ts";
 import type { ProbePlace } from "../latency/places.ts";
-import { coldPath } from "../latency/plan.ts";
 import { type ChaosSample, type Received, receivedOf } from "./timeline.ts";
 
 /** How long a client waits for a response before it gives up. */

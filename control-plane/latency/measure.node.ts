@@ -5,6 +5,7 @@
 import { randomBytes } from "node:crypto";
 import { cpus } from "node:os";
 import { MEASURING_AGENT } from "../../config/runtime/metrics/measuring-agent.ts";
+import { coldPath } from "../../config/runtime/spelling/cold-path.ts";
 import { epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import { processClock } from "./clock.node.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
@@ -12,7 +13,7 @@ import { ConnectionPool, type LoadClock, sendAtRate } from "./load.ts";
 import { measureNewConnections } from "./new-connection.node.ts";
 import { notesOn } from "./notes.ts";
 import type { ProbePlace } from "./places.ts";
-import { coldPath, type Probe, type ProbeKind, planProbes, planVisits } from "./plan.ts";
+import { type Probe, type ProbeKind, planProbes, planVisits } from "./plan.ts";
 import { Prober } from "./probe.node.ts";
 import type { LatencyReport } from "./report.ts";
 import { Collector } from "./summary.ts";

@@ -10,10 +10,6 @@
 export const PROBE_KINDS = ["cold", "warm", "first", "direct"] as const;
 export type ProbeKind = (typeof PROBE_KINDS)[number];
 
-/** `path` with a query parameter that makes its URL one that no cache has. `token`: not used before. */
-export const coldPath = (path: string, token: string): string =>
-  `${path}${path.includes("?") ? "&" : "?"}meridian-probe=${token}`;
-
 /** One planned request. */
 export interface Probe {
   /** Index of the place in the list of places. */

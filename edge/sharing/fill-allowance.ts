@@ -4,6 +4,7 @@
 
 import { hash32 } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
+import { isColdKey } from "../../config/runtime/spelling/cold-path.ts";
 
 /** The largest allowance. An isolate of the local run begins with it. */
 export const MOST_EARLY_FILLS = 16;
@@ -32,7 +33,7 @@ export class FillAllowance {
   /** Whether this key may be filled now. That uses up one fill, until the key has a hit. */
   take(key: string): boolean {
     if (!this.#isLimited) return true;
-    if (this.#credit < HITS_PER_EARLY_FILL) return false;
+    if (this.#credit < HITS_PER_EARLY_FILL || isColdKey(key)) return false;
     this.#credit -= HITS_PER_EARLY_FILL;
     setLatest(this.#unused, hash32(key), true, MOST_EARLY_FILLS);
     return true;

@@ -87,7 +87,7 @@ Examples:
 
 A local Meridian takes the place that a probe names, and does not count probes as clients' requests. A deployed one
 counts them, and goes by the client's address, so there all probes come from this machine. Cold probes add the query
-parameter meridian-probe and leave entries behind. "warm" is like the rest of a page. If edges have copies, up to twelve
+parameter meridian-probe and may leave entries behind. "warm" is like the rest of a page. If edges have copies, up to twelve
 probes from each place follow, a second apart: "first" is like a visit's first request.
 Exit codes: 0 done, 1 failed, 2 bad usage, 3 some probes failed or the history cannot be written, 4 slower than
 --fail-if allows, 5 nothing answers, 6 TLS fails, 7 the certificate is not valid, 8 the address only redirects.

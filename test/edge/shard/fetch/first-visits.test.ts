@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { FILL_AGENT } from "../../../../config/runtime/browser-fields.ts";
+import { coldPath } from "../../../../config/runtime/spelling/cold-path.ts";
 import { HEAD_FILL_BYTES } from "../../../../edge/shard/fetch/head-as-get.ts";
 import { NOTE_MILLIS, NOTE_RATE } from "../../../../edge/shard/shelf/scout-notes.ts";
 import { SHELF_FIRST_WRITE_BURST } from "../../../../edge/shard/shelf/shelf.ts";
@@ -50,6 +51,13 @@ describe("a new URL", () => {
       await site.get(path, BROWSER);
       expect((await site.get(path, BROWSER)).cache).toContain(";hit");
     }
+  });
+
+  test("of a latency measurement leaves the allowance to visitors", async () => {
+    const site = siteOf();
+    site.shard.allowance.add(1);
+    for (const path of [coldPath("/a", "1"), "/b"]) await site.get(path, BROWSER);
+    expect(sentTo(site)).toEqual(["GET", "GET", "fill"]);
   });
 
   test("is filled early again after many hits on others", () => {
