@@ -1,7 +1,8 @@
-// The advisor: which settings or headers would turn observed misses into hits, how many, and at what price. Misses
-// with the same member (remedy-search.ts) make one piece of advice, which is tried once more as it is printed.
-// Invariant: advice is given only if it turns a miss into a hit under the routes in use, or prevents wrong pages. So it
-// ends once it is followed.
+// The advisor: finds the settings or headers that would turn observed misses into hits, how many, and at what price. A
+// *remedy* is one such change (remedies.ts). Misses that need the same remedies make one piece of *advice*, such as
+// "give /about and /contact a route with `ttl.defaultSeconds`". It is checked once more in the form in which it is
+// printed.
+// Invariant: advice turns a miss into a hit under the routes in use, or prevents wrong pages. So it ends once followed.
 
 import { type Advice, type AdviceStep, HEADING_PATHS } from "../../config/runtime/advice.ts";
 import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
@@ -28,12 +29,12 @@ import {
 } from "./remedy-search.ts";
 import { additionSteps, changeSteps, confirmationStep, freeName } from "./route-steps.ts";
 
-/** Pieces of advice at a time, and the cookies that each asks about. */
+/** The most pieces of advice at a time, and the most cookies that each asks about. */
 const MOST_ADVICE = 8;
 const MOST_COOKIES = 24;
-/** Less is not worth a change of the origin or a check, unless somebody asks about that URL. */
+/** A change at the origin or a check is advised only for this share of all requests, unless its URL is asked about. */
 const LEAST_SHARE = 0.02;
-/** If so many misses had no repeated request among them, caching them would gain nothing. */
+/** Advice without a gain is dropped after this many misses. With fewer, a repeated request may be still to come. */
 const TELLING_MISSES = 20;
 
 /** The advice: against wrong pages first, then by gain, and checks last. With `about`, only that for this URL's path. */
@@ -82,7 +83,7 @@ interface Surroundings {
   /** All misses of the route. */
   readonly ofRoute: readonly RoutedMiss[];
   readonly remedied: RemediedMisses;
-  /** The names that routes have, or that advice has given. */
+  /** The route names that are taken, including those in earlier advice. */
   readonly names: Set<string>;
 }
 
@@ -115,7 +116,7 @@ function draftAdvice(whole: RemediedMisses, surroundings: Surroundings): DraftAd
   };
 }
 
-/** A setting of the whole route has the same line in all pieces of advice, so that none undoes another. */
+/** A route-wide setting such as `ignoreCookies` covers all misses, so that no piece of advice undoes another. */
 const missesFor = (remedy: Remedy, group: RemediedMisses, { remedied }: Surroundings): Misses =>
   missesIn(
     (isSetting(remedy) && !isForPaths(remedy) ? remedied : group).filter((member) => member.remedies.includes(remedy)),
@@ -140,7 +141,7 @@ function worthCaching(group: RemediedMisses, surroundings: Surroundings): Remedi
   return group.filter(({ one }) => paths.has(one.path));
 }
 
-/** Undefined if the configuration would refuse them. */
+/** The steps that change or add a route; undefined if the configuration would refuse them. */
 function routeSteps(group: RemediedMisses, changed: Route, surroundings: Surroundings): AdviceStep[] | undefined {
   const { evidence, names } = surroundings;
   const [misses, remedies] = [missesIn(group), remediesOf(group)];
@@ -150,13 +151,13 @@ function routeSteps(group: RemediedMisses, changed: Route, surroundings: Surroun
   names.add(target.name);
   const afterwards = misses.map((one) => mended(one, remedies.filter(isAtOrigin), target, evidence));
   const cookies = remedies.some(({ kind }) => kind === "question") ? cookiesToConfirm(afterwards, evidence) : [];
-  // The line to confirm has the whole list, so no other line sets it.
+  // The confirmation step prints all of `ignoreCookies`, so the other steps omit that setting.
   const before = cookies.length > 0 ? { ...route, ignoreCookies: target.ignoreCookies } : route;
   const steps = paths ? additionSteps(route, target) : changeSteps(before, target);
   return steps && cookies.length > 0 ? [...steps, confirmationStep(target, cookies.slice(0, MOST_COOKIES))] : steps;
 }
 
-/** The paths of a route of their own for these misses; undefined if their present route is as narrow. */
+/** The paths of a new route for these misses; undefined if their present route matches no others. */
 function ownPaths(misses: Misses, remedies: readonly Remedy[], { evidence }: Surroundings): string[] | undefined {
   const { route } = misses[0];
   const { routes, hitUrls, hazards } = evidence;
@@ -166,7 +167,7 @@ function ownPaths(misses: Misses, remedies: readonly Remedy[], { evidence }: Sur
     .filter((url) => routeOf(routes, url, route.name) === route)
     .map((url) => partsOfUrl(url).path)
     .filter((path) => !wanted.includes(path));
-  // More variants harm no path.
+  // `variantHeaders` harms no path, so it may cover a whole folder.
   const isHarmless = remedies.filter(isForPaths).every((remedy) => remedy === VARIANT_HEADERS);
   const patterns = patternsFor(wanted, others, route, isHarmless ? folderPatterns : patternsLike);
   return route.match.paths?.every(matcherOf(patterns)) ? undefined : patterns;

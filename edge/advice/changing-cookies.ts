@@ -1,6 +1,6 @@
-// The advice on cookies that were seen to change a page. Comparisons protect only visitors whose difference they have
-// found, so others with such a cookie may get the guests' page. One difference is enough: a cookie that matters for a
-// few among many is the case that comparisons miss. This advice costs hits, and comes before all that wins some.
+// Advises `bypassCookies` for a cookie that was seen to change a page. If `plan=free` and two other values get the
+// shared page, the name is cleared, and a rare `plan=pro` may get that page too. Comparisons miss such cases, so one
+// observed difference is enough. This advice costs hits, but prevents wrong pages, so it comes first.
 
 import type { Advice } from "../../config/runtime/advice.ts";
 import type { Route } from "../../config/schema/schema.ts";

@@ -1,5 +1,5 @@
-// What to find out about misses for which the observations show no remedy: a fill that the origin answers differently.
-// A check names the suspects, and promises nothing.
+// Advice for URLs whose fills the origin answers differently, for example with 403 because they lack a Referer. Traffic
+// does not show which header matters. So this advice lists the candidates and a way to test them, and promises no gain.
 
 import { isCredential, kindOfField } from "../http/credentials.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
@@ -7,7 +7,6 @@ import type { Evidence } from "./evidence.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
 import { type DraftAdvice, headerName, type Misses } from "./remedies.ts";
 
-/** The checks for these misses of one route. */
 export function checksOf(misses: readonly RoutedMiss[], evidence: Evidence): DraftAdvice[] {
   const [first, ...others] = misses.filter((one) => {
     const forecast = forecastOf(one);
@@ -23,7 +22,7 @@ function doctorLine({ path, miss }: RoutedMiss): string {
 }
 
 function refusedFills(misses: Misses, { traffic }: Evidence): DraftAdvice {
-  // An application's own header is the likeliest.
+  // Unusual headers come first: `X-App-Version` is a likelier cause than `Accept`.
   const withheld = [...new Set(misses.flatMap(({ miss }) => miss.withheld))]
     .filter((name) => !isCredential(name))
     .sort((a, b) => Number(kindOfField(a) === "usual") - Number(kindOfField(b) === "usual"));

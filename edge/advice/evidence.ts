@@ -1,6 +1,6 @@
-// Turns observed misses into misses for forecasts. Misses outlast the settings and the headers under which they happened, so
-// each gets its present route, and one that the origin has mended since is left out. No visitor sees a fill's response,
-// so that is inferred from the responses to visitors without cookies.
+// Prepares observed misses for forecasts. A miss may be older than the configuration, so each is matched to its present
+// route. It is left out if the origin has since corrected its headers. Fills are not observed, so their responses are
+// inferred from those to visitors without cookies.
 
 import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
@@ -24,7 +24,6 @@ export interface ComparedCookie {
   readonly isSetByOrigin: boolean;
 }
 
-/** All that the advisor knows. */
 export interface Evidence {
   /** The routes in use. */
   readonly routes: readonly Route[];
@@ -34,22 +33,22 @@ export interface Evidence {
   /** URLs with hits, whose caching no advice should change. */
   readonly hitUrls: readonly string[];
   readonly hazards: readonly Hazard[];
-  /** Present if visitors have made the requests. Otherwise each was a probe, and stands for many of its URL. */
+  /** Present for real traffic. Otherwise each request was a tool's probe, which stands for many visitors. */
   readonly traffic?: {
     readonly now: EpochMillis;
-    /** All comparisons have agreed. */
+    /** Cookies with which every compared response was the shared one. */
     readonly harmlessCookies: readonly ComparedCookie[];
-    /** A comparison has differed, and no other cookie explains that. */
+    /** Cookies with which a response has differed, where no other cookie explains that. */
     readonly changingCookies: readonly ComparedCookie[];
   };
   /** Whether something is known to purge the site. */
   readonly isPurged: boolean;
 }
 
-/** The causes of misses that comparisons can have. */
+/** The causes in `Cache-Status` that a comparison can have. */
 const DOUBTS = ["compared", "cookie", "authorization", "cross-origin"];
 
-/** The present route of a URL. A route's conditions hold if they are those of the route `name`, on which it was seen. */
+/** The present route of a URL. The request is assumed to meet only the `when` of the route `name`, where it was seen. */
 export function routeOf(routes: readonly Route[], url: string, name?: string): Route | undefined {
   const met = JSON.stringify(routes.find((route) => route.name === name)?.match.when);
   return matchRoute(routes, { ...partsOfUrl(url), method: "GET", meets: (when) => JSON.stringify(when) === met });
@@ -68,7 +67,7 @@ export function routedMisses({ routes, misses, hazards, hitUrls, traffic }: Evid
   const hasHazard = hazardTest(hazards, [...byPath.keys(), ...hitUrls]);
   const judged = (ofPath: readonly RoutedMiss[]): RoutedMiss[] => {
     const form = formOf(ofPath);
-    // A cookie for each guest may be there for a token, so such a page has to be read first.
+    // A cookie for each guest may belong to a CSRF token, so such a page counts as unshared until its body was read.
     const mayHaveToken = ({ miss, fillCookies }: RoutedMiss): boolean =>
       form === "unread" ? traffic !== undefined && isHtml(miss) && fillCookies.length > 0 : form === "token";
     const isUnshared = ofPath.some((one) => looksUnshared(one) || mayHaveToken(one) || hasHazard(one.miss, ofPath));
@@ -81,7 +80,7 @@ export function routedMisses({ routes, misses, hazards, hitUrls, traffic }: Evid
 
 const kindOf = ({ route, miss }: RoutedMiss): string => `${route.name} ${miss.wants}`;
 
-/** The cookies that visitors who lacked them have got, by route and purpose. */
+/** The cookies that the origin sets for new visitors, by route and kind of request. */
 function guestCookiesOf(misses: readonly RoutedMiss[]): ReadonlyMap<string, readonly string[]> {
   const shared = misses.filter((one) => !looksUnshared(one));
   const given = ({ miss }: RoutedMiss): string[] =>
@@ -95,13 +94,13 @@ function completed(
   guestCookies: ReturnType<typeof guestCookiesOf>,
 ): RoutedMiss {
   const latestFirst = ofPath.map(({ miss }) => miss).sort((a, b) => b.lastAt - a.lastAt);
-  // If no visitor without the cookie was seen here, the path is taken to be like the others. That guess must not
-  // decide about a page with a nonce, for which it would demand a change of the origin.
+  // If every visitor of this path already had `guest_id`, assume that it sets the cookie as other paths do. Not so for
+  // a page with a nonce: there the mere guess would lead to advice to change the origin.
   const isSetHere = (name: string): boolean =>
     latestFirst.find(({ cookies }) => !cookies.includes(name))?.setCookies.includes(name) ?? !one.miss.isUnsteady;
   const fillCookies = (guestCookies.get(kindOf(one)) ?? []).filter(isSetHere);
   const whole = { ...one, miss: withType(one.miss, latestFirst), fillCookies };
-  // If the headers do not explain such a cause, comparisons do.
+  // If the headers alone would allow a hit, a comparison must have caused the miss.
   return {
     ...whole,
     isDoubted: DOUBTS.includes(one.miss.cause) && forecastOf({ ...whole, miss: steady(whole) }).kind === "hit",
@@ -120,7 +119,7 @@ function withType(miss: Miss, ofPath: readonly Miss[]): Miss {
 
 const PAGE: Miss["fields"] = { "content-type": "text/html" };
 
-/** Leaves out the misses of a path that ended when other headers began, and refused fills that now send more. */
+/** Omits misses from before the origin corrected its headers, and refused fills whose route now sends more headers. */
 function withoutMended(ofPath: readonly RoutedMiss[]): RoutedMiss[] {
   const hits = ofPath.filter((one) => forecastOf(one).kind === "hit").map(({ miss }) => miss);
   const isMended = ({ miss, route, needs }: RoutedMiss): boolean =>

@@ -1,7 +1,7 @@
-// Whether requests like those of a miss would be hits once their URL is cached. A forecast asks the functions that decide
-// for real requests, in their order: admission, the visitor's own response, the fill's, and whether that one suits the
-// visitor. What only comparisons can show comes from the evidence. Two kinds of response count as misses although they
-// can be cached: one that has expired within a minute, and one whose key has a campaign's parameter.
+// Predicts whether requests like an observed miss would be hits. It calls the functions that decide for real requests,
+// in their order: admission, the visitor's own response, the fill's, and whether that suits the visitor. The results of
+// comparisons come from the evidence. Two cacheable responses count as misses too: one that has expired with a lifetime
+// under a minute, and one whose key has a parameter such as `utm_source`.
 
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
@@ -23,7 +23,7 @@ import { doubtedTraits, objectionTo, shareabilityOf } from "../sharing/suitabili
 import { visitorOf } from "../sharing/visitor.ts";
 import { requestOf, responseOf } from "./miss.ts";
 
-/** A response that has expired is worth a longer lifetime only if it has less than this. */
+/** A longer lifetime is advised only if the present one is shorter than this. */
 const SHORT_LIFE_MILLIS = 60_000;
 /** Far above all lifetimes that a forecast tells apart. */
 const RETENTION_SECONDS = 86_400;
@@ -36,10 +36,10 @@ export interface RoutedMiss {
   readonly miss: Miss;
   readonly route: Route;
   readonly path: string;
-  /** The requests that it stands for, and how many of them are known to have been for this very URL. */
+  /** The estimated requests that it stands for, and how many of them were certainly for this URL. */
   readonly requests: number;
   readonly counted: number;
-  /** The cookies that the origin sets for a request without any, as a fill is. */
+  /** The cookies that the origin sets for a fill, which has none. */
   readonly fillCookies: readonly string[];
   /** How many of its bodies were read, with a form's token and without. */
   readonly pages?: { readonly token?: number; readonly plain?: number } | undefined;
@@ -58,7 +58,6 @@ export type Forecast =
 
 const missed = (cause: string): Forecast => ({ kind: "miss", cause });
 
-/** What the cache would do with the requests of a case. */
 export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: RoutedMiss): Forecast {
   const { url, cause, lastAt: at } = miss;
   const request = requestOf(miss);

@@ -1,6 +1,6 @@
-// Whether a page has a token that its visitor sends back, as against forgery. A shared copy would give all visitors one
-// token, and their forms would fail. In doubt a value counts as a token, because that only costs a piece of advice.
-// Edges run this too, so it uses no parser, and its time is linear in the page's length.
+// Detects a CSRF token or the like in a page. Caching it would give all visitors one token, and their forms would fail.
+// In doubt a value counts as a token, because that only costs a piece of advice. Edges run this too, so it uses no
+// parser, and its time is linear in the page's length.
 
 const FIELD_TAGS = /<(?:input|meta)\s[^<>]*/gi;
 const attribute = (name: string): RegExp => new RegExp(`\\s${name}\\s*=\\s*(?:"([^"]*)|'([^']*)|(\\S+))`, "i");
@@ -9,7 +9,7 @@ const [TYPE, NAME, VALUE] = [attribute("type"), attribute("name"), attribute("(?
 /** For scripts: `csrfToken: "4f1c…"`, `data-csrf="4f1c…"`. */
 const ASSIGNED = /[cx]srf[\w-]{0,24}(?:\\?["']|&quot;)?\s{0,4}[:=]\s{0,4}(?:\\?["']|&quot;)([\w+/=.:-]{16,256})/gi;
 
-/** An editor's text area. From an old copy, its form would undo the edits that others have made since. */
+/** A text area with content, as in a wiki's editor. Saving it from a cached page would undo newer edits. */
 const FILLED_TEXT = /<textarea(\s[^<>]*)>\s*(?!<\/textarea)\S/gi;
 
 /** Whether this HTML has a form's token, or a form that sends stored text back. */

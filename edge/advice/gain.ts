@@ -1,6 +1,6 @@
-// How many of the observed requests a change would have won. A response that can be cached still costs its first
+// Estimates how many observed requests a remedy would have turned into hits. A cacheable URL still costs its first
 // request, the comparisons of its visitors' cookies, and a request for each expiry. So a URL that was requested once
-// wins nothing. The estimate errs low for a site with more URLs than the meters list.
+// gains nothing. The estimate errs low for a site with more URLs than the meters list.
 
 import { Fields } from "../http/fields.ts";
 import { cacheKey } from "../request/cache-key.ts";
@@ -14,7 +14,7 @@ const COUNTED_MILLIS = 900_000;
 /** Misses by which the cache learns about a URL, or about a cookie. */
 const LEARNING = ["new", "scout", "compared"];
 
-/** The misses, and the misses of their paths for learning. A gain subtracts those, so it has to count them first. */
+/** Adds the scouts and comparisons of the same paths. `wonBy` subtracts those, so they must be counted first. */
 export function withLearning(misses: readonly RoutedMiss[], ofRoute: readonly RoutedMiss[]): RoutedMiss[] {
   const paths = new Set(misses.map(({ path }) => path));
   const learning = ofRoute.filter(
@@ -23,14 +23,14 @@ export function withLearning(misses: readonly RoutedMiss[], ofRoute: readonly Ro
   return [...misses, ...learning.map((one) => ({ ...one, isDoubted: false }))];
 }
 
-/** So many URLs of a path without a repetition show that they are made to differ. */
+/** If a path has this many URLs and none repeats, its query is probably a cache buster. */
 const UNIQUE_URLS = 4;
 
 /** Whether a path's URLs never repeat, as with jQuery's `?_=TIME`. Caching such a path would add a fill to each request. */
 export function neverRepeats(ofPath: readonly RoutedMiss[], { traffic }: Evidence): boolean {
   const keyOf = ({ miss, route }: RoutedMiss): string => cacheKey({ url: miss.url, fields: new Fields() }, route).key;
   const urls = [...Map.groupBy(ofPath, keyOf).values()];
-  // A request of a sample counts as several, but has one time.
+  // One sampled request is counted as several, so only different times prove a repetition.
   const isRepeated = ([first, ...others]: readonly RoutedMiss[]): boolean =>
     others.length > 0 || first?.miss.firstAt !== first?.miss.lastAt;
   if (ofPath.every((one) => /[?&]_=\d{10}/.test(keyOf(one)))) return true;

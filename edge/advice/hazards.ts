@@ -1,6 +1,6 @@
-// Where a lifetime would do harm although it gives hits: data that visitors write and read back, pages with a form's token,
-// and paths that turn guests away. What was observed decides. Names are a second defence, for what no request shows.
-// In doubt a path counts as unshared, because less advice is better than harmful advice.
+// Finds paths for which a lifetime would do harm: data that visitors write and read back, such as /api/comments, pages
+// with a form's token, and paths that turn guests away. Observed requests decide. Names such as /cart are a second
+// defence. In doubt a path gets no lifetime, because less advice is better than harmful advice.
 
 import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
@@ -18,11 +18,11 @@ const UNSHARED_NAMES = [
   "carts?|baskets?|checkouts?|orders?|wishlist|(?:my-?)?accounts?|profile|me|(?:wp-)?admin|ghost|dashboard|preview",
   "o?auth2?|sessions?|(?:wp-)?log-?(?:in|out)|sign-?(?:in|out|up)|register|password|csrf|token|userinfo|captcha",
   "health(?:z|-?check)?|livez|readyz?|liveness|readiness|actuator|up|status|ping|metrics",
-  // After a rotation, new tokens would be refused until the old keys have expired.
+  // Public keys: after a rotation, new tokens would be refused until the cached keys expire.
   "jwks?|certs|keys|acme-challenge",
 ];
 const UNSHARED_PATH = new RegExp(`/_{0,2}(?:${UNSHARED_NAMES.join("|")})(?:[/._]|$)`, "i");
-/** `status.svg` and `cart.js` are parts of a page. */
+/** An asset's file name is ignored: `status.svg` and `cart.js` are the same for everybody. */
 const ASSET_NAME = /\/(?!captcha)[^/]*$/i;
 /** Headers such as `X-Cart-Id`, by which a script says whose data it wants. */
 const OWNER_HEADER = /(?<!request|trace|correlation|span|cf)-id$/;
@@ -35,7 +35,7 @@ export function looksUnshared({ path, miss }: Pick<RoutedMiss, "path" | "miss">)
   const { "content-type": type = "", "cache-control": control = "" } = miss.fields;
   if (UNSHARED_PATH.test(path) || /jwk/i.test(type)) return true;
   if (isHtml(miss)) return false;
-  // Nothing reads data for tokens, so its `no-store` is believed. A 204 answers questions such as "who am I?".
+  // JSON is not searched for tokens, so its `no-store` is believed. A 204 may be a guest's answer to "who am I?".
   const isMomentary = /json/i.test(type) && /no-store/i.test(control);
   const isOwn = miss.withheld.some((name) => OWNER_HEADER.test(name));
   return isMomentary || isOwn || miss.status === 204 || /token|nonce|[cx]srf/i.test(path) || GRAPHQL.test(miss.url);
@@ -68,7 +68,7 @@ interface Answered {
   readonly response: Fields;
 }
 
-/** What a successful POST, PUT or the like shows. Nothing reads back a beacon. A login or a cart concerns no guest's page. */
+/** The hazards that a successful POST, PUT or the like shows. Beacons have none, and logins or carts none for pages. */
 export function writesIn({ method, url, route, request, status, response }: Answered): Hazard[] {
   if (isSafe(method) || status > 303 || status === 301) return [];
   if (request.get("sec-fetch-mode") === "no-cors") return [];
@@ -79,13 +79,13 @@ export function writesIn({ method, url, route, request, status, response }: Answ
   const kind = isMember || isPersonal ? "member-write" : status === 201 ? "create" : "write";
   const write: Hazard = { kind, url: resourceOf(url) };
   if (hasSession || isPersonal || !["PUT", "PATCH", "DELETE"].includes(method)) return [write];
-  // An application such as TiddlyWiki has the data in its page, which is the first one unless the client names another.
+  // TiddlyWiki and the like embed the saved data in their page. That is the Referer, or else the start page.
   const home = withTarget(url, "/");
   const page = request.get("referer") ?? (isMember ? "" : home);
   return page.startsWith(home) ? [write, { kind: "editor", url: listed(page) }] : [write];
 }
 
-/** What a GET shows that was turned away. A wrong credential shows nothing about guests. */
+/** The hazard that a refused or redirected GET shows. One with a credential says nothing about guests. */
 export function refusalsIn({ method, url, request, status }: Omit<Answered, "route" | "response">): Hazard[] {
   const kind = REFUSALS.get(status);
   return kind === undefined || method !== "GET" || hasCredential(namesIn(request)) ? [] : [{ kind, url: listed(url) }];
@@ -101,7 +101,7 @@ const REFUSALS = new Map<number, Hazard["kind"]>([
 
 const isOfGuest = ({ miss }: RoutedMiss): boolean => miss.cookies.length === 0 && !hasCredential(miss.withheld);
 
-/** Tests whether a hazard concerns a case, given all misses of its path. `readUrls`: all that visitors have read. */
+/** Returns a test of whether any hazard applies to a miss. `readUrls`: all URLs that visitors have read. */
 export function hazardTest(
   hazards: readonly Hazard[],
   readUrls: readonly string[],
@@ -133,10 +133,7 @@ export function hazardTest(
 
 const folderOf = (url: string): string => url.slice(0, url.lastIndexOf("/"));
 
-/**
- * What the bodies of a path have shown. Members' pages often have a token for logging out, so only visitors without
- * cookies count if there were any, and otherwise the majority.
- */
+/** Whether most bodies of a path had a token. Guests' count first, because members often have one for logging out. */
 export function formOf(ofPath: readonly RoutedMiss[]): "token" | "plain" | "unread" {
   for (const misses of [ofPath.filter(isOfGuest), ofPath]) {
     const count = (kind: "token" | "plain"): number => misses.reduce((sum, { pages }) => sum + (pages?.[kind] ?? 0), 0);

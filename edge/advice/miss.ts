@@ -1,5 +1,6 @@
-// Reduces a request and its response to a `Miss`, and makes stand-ins for both from it again. Invariant: the decisions
-// on caching treat the stand-ins like the originals, although they have no value of a cookie or of a request header.
+// Reduces a request and its response to a `Miss`, and rebuilds stand-ins for both from it. A miss keeps only the names
+// of cookies and request headers: `Cookie: cart=8f3a` comes back as `cart=1`. Invariant: the caching rules treat the
+// stand-ins like the originals.
 
 import { BROWSER_ACCEPT } from "../../config/runtime/browser-fields.ts";
 import { shortHash } from "../../config/runtime/hash.ts";
@@ -24,7 +25,7 @@ const PARAMETER_CHARACTERS = 24;
 /** Names in each list of a miss. */
 const MOST_NAMES = 24;
 
-/** Their values differ between responses that are cached alike. */
+/** Headers whose values differ between responses that are cached alike. */
 const DATED_FIELDS = [
   "date",
   "expires",
@@ -88,7 +89,7 @@ export function missOf({ url, route, status, cause, at, ...lines }: Exchange): M
 
 const printed = (text: string): string => text.replace(/[^ -~]/g, "?");
 
-/** A question mark stands for the names beyond the limit. No list of a route can name it, so nothing is promised. */
+/** Names beyond the limit become one "?". No setting can list that, so no advice promises hits for them. */
 function namesOf(names: readonly string[]): string[] {
   const distinct = [...new Set(names.map(printed))].sort();
   return distinct.length <= MOST_NAMES ? distinct : [...distinct.slice(0, MOST_NAMES), "?"];

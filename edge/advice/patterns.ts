@@ -1,13 +1,13 @@
-// The path patterns of a route for some observed paths. A pattern also covers paths that nobody has requested yet, and no
-// rule tells `/shop/green-tea` from `/shop/warenkorb`. So pages with names are listed one by one, and there are only three
-// kinds of pattern: a folder of files, a year's archive, and the numbers in a folder. None matches another observed
-// path, or takes requests from a later route.
+// Generalizes observed paths to a route's patterns. A pattern also covers paths that nobody has requested yet, and no
+// rule tells `/shop/green-tea` from the cart at `/shop/warenkorb`. So named pages are listed one by one. The only
+// patterns are a folder of files (`/img/*`), a year's archive (`/2024/*`) and numbered pages (`/item/1*` to
+// `/item/9*`). None matches another observed path, or takes requests from a later route.
 
 import type { Route } from "../../config/schema/schema.ts";
 import { namesFile } from "../request/static-files.ts";
 import { anyOf, comparable, spellPath } from "../route/match-route.ts";
 
-/** Observed paths that a pattern stands for at least. */
+/** A pattern needs at least this many observed paths. */
 const PATHS_OF_A_PATTERN = 2;
 
 /** Whether a path matches one of the patterns, as it would in a route. */

@@ -1,5 +1,5 @@
-// Advice from the requests that a tool has sent itself: `init`, `doctor` and `meridian/test`. Each stands for the many
-// that visitors would send for its URL, so a share is one of the probes, and no first request is subtracted.
+// Advice from the requests that `init`, `doctor` and `meridian/test` send themselves. Each probe stands for many
+// visitors of its URL. So advice that helps 3 of 10 probes gains 30 %, and no first request is subtracted.
 
 import type { Advice } from "../../config/runtime/advice.ts";
 import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
@@ -13,7 +13,7 @@ import { type Exchange, missOf, requestOf } from "./miss.ts";
 
 /** A tool's request, and the origin's response. */
 export interface Probe extends Omit<Exchange, "route" | "cause">, Pick<ObservedMiss, "needs"> {
-  /** Why it has missed. `hit`: it has not. `new`: it went to the origin without a cache. */
+  /** The cause of its miss, or `hit`. `new` if it was sent straight to the origin. */
   readonly cause: string;
   /** The origin has answered two equal requests with different bodies. */
   readonly isUnsteady?: boolean | undefined;
@@ -32,7 +32,6 @@ function hidesCaching({ actions }: Route): boolean {
   return names.some((name) => /^(?:.*-control|expires|vary|set-cookie)$/i.test(name));
 }
 
-/** What is known besides the probes. */
 export interface ProbedSite {
   readonly routes: readonly Route[];
   /** Whether something is known to purge it. */
@@ -43,7 +42,7 @@ export interface ProbedSite {
     | undefined;
 }
 
-/** The advice on a site. That against wrong pages comes first, also if only visitors have shown the need. */
+/** The advice for a site. Advice against wrong pages comes first, even if only real traffic has shown the need. */
 export function adviseOnProbes(probes: readonly Probe[], { routes, isPurged, traffic }: ProbedSite): Advice[] {
   const misses = probes.flatMap((probe) => observedIn(probe, routes) ?? []);
   const hitUrls = probes.filter(({ cause }) => cause === "hit").map(({ url }) => url);

@@ -1,7 +1,7 @@
-// The remedies that the advisor tries: settings of a route, and other headers from the origin. A remedy says for which
-// misses it is safe to try, what it alters, and its price. It never says that it helps: only a forecast does (forecast.ts).
-// No remedy overrides a lifetime or a limit that the owner has set, and none lets a login get a shared page.
-// None changes what browsers and other caches may store, or what a visitor with a session gets.
+// The remedies that the advisor tries: settings of a route, and changes to the origin's headers. Each defines the
+// misses for which it is safe, what it changes, and its price. Only a forecast shows whether it helps (forecast.ts).
+// No remedy overrides a lifetime or limit that the owner has set, or changes what a logged-in visitor gets, or what
+// browsers and other caches may store.
 
 import type { Advice, AdviceStep } from "../../config/runtime/advice.ts";
 import { FILL_AGENT } from "../../config/runtime/browser-fields.ts";
@@ -43,7 +43,7 @@ interface Common {
   readonly finding: (misses: Misses, evidence: Evidence) => string | undefined;
   /** It shares responses that the origin has not offered to share. */
   readonly shares?: true;
-  /** Its forecast assumes something that no request has shown. */
+  /** Its forecast assumes something that no request has shown, so the gain may be smaller. */
   readonly isUpperBound?: true;
   readonly price?: (misses: Misses, evidence: Evidence) => string | undefined;
 }
@@ -58,7 +58,7 @@ export interface SettingRemedy extends Common {
 
 export interface OriginRemedy extends Common {
   readonly kind: "origin";
-  /** The case as it would be afterwards. */
+  /** The miss as it would be after the change. */
   readonly mend: (one: RoutedMiss) => RoutedMiss;
   readonly step: (misses: Misses) => AdviceStep;
 }
@@ -66,7 +66,7 @@ export interface OriginRemedy extends Common {
 /** A setting that only the owner can vouch for. */
 interface Question extends Common {
   readonly kind: "question";
-  /** The case if the owner agrees. */
+  /** The miss as it would be if the owner agrees. */
   readonly mend: (one: RoutedMiss, evidence: Evidence) => RoutedMiss;
 }
 
@@ -96,14 +96,14 @@ function mayBeLive(one: RoutedMiss): boolean {
   return partOf(one) === "playlist" || (partOf(one) === "segment" && !isOld);
 }
 
-/** Whether the origin has told Meridian not to cache the response, or lets it cache only that of other visitors. */
+/** Whether the origin keeps the response out on purpose: by Meridian's own header, or only for visitors with cookies. */
 const isKeptOut = ({ miss }: RoutedMiss, { hitUrls }: Evidence): boolean =>
   /no-store|private/.test(miss.fields[OWN_TARGETED_FIELD] ?? "") ||
   (miss.cookies.length > 0 &&
     miss.cause !== "stale" &&
     hitUrls.some((url) => withoutQuery(url) === withoutQuery(miss.url)));
 
-/** A credential asks for a personal answer. */
+/** Whether it is safe to advise a lifetime. A request with a credential expects a personal response. */
 const mayGetLifetime = (one: RoutedMiss, evidence: Evidence): boolean =>
   !isKeptOut(one, evidence) &&
   !one.isUnshared &&
@@ -144,14 +144,14 @@ const lifetime = (setting: "edgeSeconds" | "defaultSeconds" | "fileSeconds"): Se
   price: lifetimePrice,
 });
 
-/** Whether the response lives by a default that the owner has chosen. */
+/** Whether the response's lifetime is a default that the owner has set on the route. */
 function hasRouteLifetime(one: RoutedMiss): boolean {
   const { defaultSeconds, fileSeconds } = one.route.ttl;
   const isOfFile = fileSeconds !== undefined && one.miss.cause === "stale";
   return lifetimeHeader(one) === undefined && (defaultSeconds !== undefined || isOfFile);
 }
 
-/** Unlike `s-maxage`, it keeps the route's protection from outages. */
+/** Not `s-maxage`, which would forbid serving the page stale during an outage. */
 const SHARED = `max-age=${LIFETIME_SECONDS}`;
 
 const withFields = (one: RoutedMiss, fields: Miss["fields"]): RoutedMiss => ({
@@ -172,7 +172,7 @@ const ORIGIN_LIFETIME: OriginRemedy = {
   price: lifetimePrice,
 };
 
-/** An origin that gave a page no lifetime had no reason to say which cookies it reads. */
+/** Accompanies a new lifetime. An origin that never expected caching had no reason to send `Vary: Cookie`. */
 const BAR_UNKNOWN_COOKIES: SettingRemedy = {
   kind: "setting",
   extent: "paths",
@@ -204,7 +204,7 @@ const STRONG_TAG: OriginRemedy = {
 
 const variesBy = ({ miss }: RoutedMiss): string[] => miss.fields.vary?.toLowerCase().match(/[\w*-]+/g) ?? [];
 
-/** Nearly every visitor has another value. */
+/** Useless in `variantHeaders`, because nearly every visitor has another value. */
 const UNLISTABLE = ["user-agent", "referer"];
 
 function headersToList(one: RoutedMiss): string[] {
@@ -239,7 +239,7 @@ const ACCEPT_FILLS: OriginRemedy = {
   }),
 };
 
-/** Other caches read `Vary` too, so it has to keep members apart. */
+/** Replaces `Vary: *` by `Vary: Cookie`. Other caches read that header too, and must still keep members apart. */
 const ORIGIN_VARY: OriginRemedy = {
   kind: "origin",
   fits: (one) => !one.isUnshared && variesBy(one).includes("*"),
@@ -294,10 +294,10 @@ export const unknownCookiesOf = (misses: readonly RoutedMiss[]): string[] =>
     ),
   );
 
-/** Clients invent names. A route's lists accept these (RFC 6265 section 4.1.1). */
+/** Whether a route's lists accept this cookie name (RFC 6265 section 4.1.1). Clients can send any. */
 export const isListable = (name: string): boolean => /^[!#$%&'+.^_`|~0-9A-Za-z-]+$/.test(name);
 
-/** The cookies that keep these misses from the cache without a comparison, and against which nothing is known. */
+/** The cookies to ask the owner about: they cause misses, are never compared, and are not known to matter. */
 export function cookiesToConfirm(misses: readonly RoutedMiss[], { traffic }: Evidence): string[] {
   const hasDiffered = anyOf(traffic?.changingCookies.map(({ name }) => name) ?? []);
   const barred = misses.filter((one) => one.route.unknownCookies === "origin" || variesBy(one).includes("cookie"));
@@ -339,7 +339,7 @@ const cookiesSet = (misses: readonly RoutedMiss[]): string[] =>
       .map((name) => name.replace(/=$/, "")),
   );
 
-/** If guests and members have a cookie of one name, the forecast takes all for guests. */
+/** An upper bound: if guests and members both have `PHPSESSID`, the forecast takes them all for guests. */
 const SET_NO_COOKIE: OriginRemedy = {
   kind: "origin",
   isUpperBound: true,
@@ -379,7 +379,7 @@ const DROP_CAMPAIGNS: SettingRemedy = {
   price: () => "The origin no longer sees these parameters with cached pages. Scripts in the browser still do.",
 };
 
-/** Of two that would each do, the later one is advised: a setting before the origin, and the milder before the stronger. */
+/** If either of two remedies is enough, the later is advised. So changes at the origin and stronger settings come first. */
 export const REMEDIES: readonly Remedy[] = [
   SET_NO_COOKIE,
   STRONG_TAG,

@@ -1,5 +1,6 @@
-// Finds the fewest remedies (remedies.ts) with which a forecast (forecast.ts) turns a miss into a hit, and groups misses
-// that one piece of advice can member. A setting comes before a change at the origin, because an owner can always make it.
+// Finds the fewest remedies (remedies.ts) that turn a miss into a hit. It applies all that fit, and then drops each one
+// without which the forecast (forecast.ts) is still a hit. Settings are tried before changes at the origin, because an
+// owner can always make them.
 
 import type { Route } from "../../config/schema/schema.ts";
 import type { Evidence } from "./evidence.ts";
@@ -12,7 +13,7 @@ export interface RemediedMiss {
   readonly remedies: readonly Remedy[];
 }
 
-/** RemediedMisses of one route; never empty. */
+/** All have one route. Never empty. */
 export type RemediedMisses = readonly RemediedMiss[];
 
 export const isSetting = (remedy: Remedy): remedy is SettingRemedy => remedy.kind === "setting";
@@ -25,13 +26,13 @@ export const isForPaths = (remedy: Remedy): boolean => isSetting(remedy) && reme
 /** If the origin has to change anyway, the lifetime should come from there, too. */
 const suitsOrigin = (remedy: Remedy): boolean => !isSetting(remedy) || remedy.extent !== "lifetime";
 
-/** Throws if there is no member. */
+/** Throws if the list is empty. */
 export function missesIn([first, ...others]: RemediedMisses): Misses {
   if (first === undefined) throw new Error("a group of misses is empty");
   return [first.one, ...others.map(({ one }) => one)];
 }
 
-/** The remedies that any of the remedied needs. */
+/** The remedies that any of these misses needs. */
 export const remediesOf = (remedied: RemediedMisses): Remedy[] =>
   REMEDIES.filter((remedy) => remedied.some(({ remedies }) => remedies.includes(remedy)));
 
@@ -48,7 +49,7 @@ export function withSettings(
   return route;
 }
 
-/** A case on another route, after the origin and its owner have followed these remedies. */
+/** A miss as it would be on `route`, after the remedies that are not settings. */
 export const mended = (one: RoutedMiss, remedies: readonly Remedy[], route: Route, evidence: Evidence): RoutedMiss =>
   remedies.reduce<RoutedMiss>((so, remedy) => (isSetting(remedy) ? so : remedy.mend(so, evidence)), { ...one, route });
 
@@ -61,7 +62,7 @@ export function withRemedies(one: RoutedMiss, evidence: Evidence): RemediedMiss 
   };
   const possible = REMEDIES.filter(({ fits }) => fits(one, evidence));
   const unsharing = possible.filter(({ shares }) => !shares);
-  // A lifetime brings the question about cookies with it, so it would seem to member a miss that only cookies cause.
+  // If only cookies cause the miss, advise no lifetime. It would seem to help, because it comes with advice on cookies.
   const hasLifetime = givesHit(unsharing, { unknownCookies: "ignore", ...one.route });
   const fitting = hasLifetime ? unsharing : possible;
   const all = [fitting.filter((remedy) => !isAtOrigin(remedy)), fitting.filter(suitsOrigin)].find((some) =>
@@ -74,7 +75,7 @@ export function withRemedies(one: RoutedMiss, evidence: Evidence): RemediedMiss 
   return fewest && { one, remedies: guarded(fewest, one, evidence) };
 }
 
-/** The remedied of one route, by piece of advice. A path has one route and one program, so it gets one piece. */
+/** Groups one route's misses by piece of advice. All misses of a path stay together, since they share its settings. */
 export function groupsOf(remedied: RemediedMisses, evidence: Evidence): RemediedMisses[] {
   const keyOf = (ofPath: RemediedMisses): string => {
     const [remedies, misses] = [remediesOf(ofPath), missesIn(ofPath)];
@@ -92,10 +93,7 @@ export function groupsOf(remedied: RemediedMisses, evidence: Evidence): Remedied
   return [...Map.groupBy(ofPaths, keyOf).values()].map((alike) => alike.flat());
 }
 
-/**
- * Visitors of a path may need different things from the origin, as new and returning ones do. What most of them need
- * comes first, and the others may get advice once that is followed.
- */
+/** New and returning visitors of a path may need different changes at the origin. Advises what most requests need. */
 function asMostNeed(ofPath: RemediedMisses): RemediedMisses {
   const atOrigin = ({ remedies }: RemediedMiss): Remedy[] => remedies.filter(isAtOrigin);
   const requestsOf = (alike: RemediedMisses): number => alike.reduce((sum, { one }) => sum + one.requests, 0);

@@ -1,5 +1,6 @@
-// The steps that change the configuration. Routes inherit nothing, so a new one needs the settings of the one that it
-// precedes. Invariant: pasted as it is, a new route either has all of them that concern its paths, or does not load.
+// Writes the configuration lines of a piece of advice. Routes inherit nothing, so a new route repeats the settings of
+// the one that it precedes. Invariant: pasted unchanged, it either has all settings that its paths need, or fails to
+// load.
 
 import type { AdviceStep } from "../../config/runtime/advice.ts";
 import type { Route } from "../../config/schema/schema.ts";
@@ -9,7 +10,7 @@ import { matcherOf } from "./patterns.ts";
 /** A longer setting that does not change is named instead of copied. */
 const COPIED_CHARACTERS = 600;
 
-/** Undefined if the configuration would refuse the lines, as it does a list that is too long. */
+/** The step that changes a route. Undefined if the configuration would refuse it, as with a list that is too long. */
 export function changeSteps(route: Route, changed: Route): AdviceStep[] | undefined {
   const lines = writtenMembers(changed, route);
   return lines && (lines.length === 0 ? [] : [{ text: `Set on the route ${route.name}:`, lines }]);
@@ -50,7 +51,7 @@ export function confirmationStep({ name, ignoreCookies = [] }: Route, cookies: r
   };
 }
 
-/** The first folder of the patterns, or a general name, with a number if that is among `taken`. */
+/** A new route's name: `blog` for `/blog/*`, `pages` for mixed paths, and `blog-2` if `blog` is taken. */
 export function freeName(paths: readonly string[], taken: ReadonlySet<string>): string {
   const [folder, ...others] = new Set(paths.map((path) => /^\/([a-z][a-z0-9-]{0,23})(?:\/|$)/.exec(path)?.[1]));
   const base = (others.length === 0 && folder) || "pages";

@@ -1,9 +1,9 @@
-// A body that several readers read while it arrives: written by one flight, read by every request that shares it. The
-// whole body is kept while it may become an entry. Otherwise the buffer is paced and holds only the bytes that some
-// reader still needs, so that a body of any size passes in bounded memory. A truncated body always ends with an error.
-// Large chunks are held as they arrive. Small ones are copied into blocks that grow with the body: each chunk costs
-// hundreds of bytes in addition to its content, so an origin that sends byte by byte could otherwise fill the isolate
-// with uncounted memory. The memory of the blocks is counted; it is at most twice the content.
+// Lets several clients read one body while it arrives, each at its own speed. The whole body is kept while it may still
+// be cached. Otherwise the buffer is *paced*: it holds only what the slowest reader still needs, and makes the writer
+// wait. So a body of any size passes in bounded memory. A truncated body always ends with an error.
+//
+// Small chunks are copied into blocks, which take at most twice their content. Each separate chunk has hundreds of
+// bytes of overhead, so an origin that sends byte by byte could otherwise fill the isolate with uncounted memory.
 
 import { KiB } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
@@ -12,14 +12,11 @@ import type { Body, ByteSource } from "./source.ts";
 
 /** Chunks smaller than this are copied into blocks: a separate chunk takes up to 1.6 KB besides its content. */
 export const SMALL_CHUNK_BYTES = 4 * KiB;
-/**
- * The largest block for small chunks. Each block is as large as all earlier ones together, so at most half of it is
- * unused.
- */
+/** The largest block for small chunks. Up to this size, each block is as large as all earlier ones together. */
 const CHUNK_BLOCK_BYTES = 64 * KiB;
 /** The most that a paced flight holds. */
 export const PACED_FLIGHT_BYTES = 512 * KiB;
-/** What a request that reads a body takes besides: its messages and streams in the shard and in the edge. */
+/** The overhead of one reader: its messages and streams in the shard and in the edge. */
 export const BODY_READER_BYTES = 24 * KiB;
 
 /** A piece of memory with bytes of the body, which may have room for more. */
@@ -49,7 +46,7 @@ export class BodyBuffer {
   /** Bytes of the body that are held, and the size of the blocks that hold them. */
   #held = 0;
   #memory = 0;
-  /** Whether the bytes belong to the entry by now, which counts them. */
+  /** Whether the body has become an entry, whose memory the store counts. */
   #isHandedOver = false;
   #end: End = { kind: "open" };
   #keeps: boolean;
@@ -78,7 +75,6 @@ export class BodyBuffer {
     return this.#keeps && this.#end.kind === "complete";
   }
 
-  /** Whether all of the body has been written. */
   get isComplete(): boolean {
     return this.#end.kind === "complete";
   }
@@ -88,7 +84,6 @@ export class BodyBuffer {
     return !this.#keeps && this.#readers.size === 0;
   }
 
-  /** Whether any request reads it now. */
   get isRead(): boolean {
     return this.#readers.size > 0;
   }
@@ -150,7 +145,7 @@ export class BodyBuffer {
     });
   }
 
-  /** Cuts off the readers that still need the oldest bytes, if others wait for more, here or beyond this body. */
+  /** Cuts off the slowest readers if they hold up others, in this body or in a later segment. */
   cutStalled(isAwaitedBeyond = false): void {
     const last = [...this.#readers].filter((reader) => reader.block === this.#base && !this.#isAtEnd(reader));
     if (last.length === this.#readers.size && !isAwaitedBeyond) return;
@@ -186,10 +181,7 @@ export class BodyBuffer {
     };
   }
 
-  /**
-   * The whole body in one piece, for the entry. Only if `whole`. Current readers continue in the same memory, so that
-   * slow ones hold nothing beyond what the store holds.
-   */
+  /** Joins a `whole` body into one array for the store. Readers continue in that array, so it is not held twice. */
   bytes(): Uint8Array {
     if (!this.whole) throw new Error("only a whole body becomes an entry");
     const held = this.#held;
@@ -244,10 +236,7 @@ export class BodyBuffer {
     }
   }
 
-  /**
-   * All bytes that the reader has not yet taken from its block; undefined if there are none. They are held until it
-   * asks for more: a slow client keeps them in memory for as long.
-   */
+  /** The reader's next bytes, if any. They stay counted until its next read, because a slow client still holds them. */
   #take(reader: Reader): Uint8Array | undefined {
     reader.offset += reader.taken;
     reader.taken = 0;

@@ -19,7 +19,6 @@ export function lengthOf(body: Body): number | undefined {
   }
 }
 
-/** One part of a body. */
 export function partOf(body: Body, { first, last }: ByteRange): Body {
   switch (body.kind) {
     case "none":
@@ -34,10 +33,7 @@ export function partOf(body: Body, { first, last }: ByteRange): Body {
   }
 }
 
-/**
- * Whether these parts can be read in this order: a body that cannot be opened at an offset provides them only from
- * front to back.
- */
+/** Whether these parts can be read in this order. A plain stream cannot go back, as `bytes=500-599,0-99` needs. */
 export const canReadInOrder = (body: Body, parts: readonly ByteRange[]): boolean =>
   body.kind !== "stream" ||
   body.openAt !== undefined ||

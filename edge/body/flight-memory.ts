@@ -1,6 +1,6 @@
-// The memory of bodies that are arriving, for the whole isolate. Flights have a share of the isolate's budget. If they
-// need more, the oldest entries are evicted for them, because the platform would otherwise reset the isolate with every
-// request in it. Once there are no entries left to evict, no new flight begins.
+// Counts the memory of all fetches in progress (flights) in an isolate. If they exceed their share of its budget,
+// cached entries are evicted for them, because the platform would otherwise reset the isolate with every request in it.
+// Once no entries are left to evict, no new flight starts.
 
 import { LIMITS } from "../../config/limits.ts";
 import { type MemoryShares, sharesOf } from "../../config/runtime/memory-budget.ts";
@@ -35,12 +35,11 @@ export class FlightMemory {
     return bytes(this.#held);
   }
 
-  /** The flights' share. */
   get share(): Bytes {
     return this.#shares.flights;
   }
 
-  /** Bytes that flights hold beyond their share. Entries have to do without them. */
+  /** Bytes that flights hold beyond their share. They are taken from the entries' share. */
   get excess(): Bytes {
     return bytes(Math.max(0, this.#held - this.#shares.flights));
   }
@@ -54,7 +53,7 @@ export class FlightMemory {
     return this.#shares.flights + this.#shares.entries - this.#held;
   }
 
-  /** Whether flights hold all memory that entries could leave them. */
+  /** Whether flights have used up the entries' share too. */
   get isFull(): boolean {
     return this.excess >= this.#shares.entries;
   }
@@ -83,10 +82,7 @@ export class FlightMemory {
 /** All flights of this isolate. */
 export const flightMemory = new FlightMemory();
 
-/**
- * What one object holds: its waiting requests, arriving bodies, and what waits for its disk. If the platform resets the
- * object, they never return it, and the isolate would count it for ever.
- */
+/** One Durable Object's part of that memory, so that it can be written off if the platform resets the object. */
 export class ObjectMemory {
   readonly #isolate: Hold;
   #held = 0;
@@ -106,7 +102,7 @@ export class ObjectMemory {
     this.#isolate(uncounted + byteLength);
   };
 
-  /** Returns everything if nothing was taken or returned since the last call. It counts again once something is. */
+  /** Stops counting this object if it was inactive since the last call. Its next `hold` counts everything again. */
   suspendIfSilent(): void {
     if (this.#state === "active") this.#state = "silent";
     else if (this.#state === "silent") {

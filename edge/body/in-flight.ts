@@ -64,10 +64,7 @@ export class InFlight<Key, Work extends object> {
   }
 }
 
-/**
- * Resolves to the value of `head`, or to undefined once `patience` has run out or `signal` fires because the client has
- * disconnected. Each waiting request has its own deadline.
- */
+/** Waits for `head`. Resolves to undefined after `patience`, or when `signal` fires because the client has left. */
 export function waitFor<Result>(
   head: Promise<Result>,
   patience: Millis,
@@ -99,9 +96,7 @@ export function waitFor<Result>(
   });
 }
 
-// Cancels a request across tiers: the platform's `AbortController` for code without a platform. A request is cancelled
-// when its client disconnects, or when a flight is abandoned. It decides nothing.
-
+/** An `AbortController` for pure code, which cannot use the platform's. */
 export class Cancellation implements CancelSignal {
   readonly #listeners = new Set<() => void>();
   #aborted = false;

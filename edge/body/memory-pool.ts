@@ -1,19 +1,18 @@
-// The memory of bodies that an edge holds: those that it sends from a copy or a record or collects for one, contents
-// that it reads for cache keys, and records on their way. Clients choose how slowly they read and send, so each sum is
-// limited. The platform ends a request whose client has gone without running its code. So a reservation that is not used
-// expires, and the value that it keeps is reachable only through the reservation.
+// Limits the memory of the bodies that an edge holds for clients, who may read or send as slowly as they like. A
+// request reserves bytes from a pool, and returns them when it is done. But the platform may end a request without
+// running its cleanup. So an unused reservation expires, and only the pool refers to its body, which can then be
+// collected.
 
 import { type EpochMillis, MiB, type Millis, millis } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { flightMemory, type Hold } from "./flight-memory.ts";
 import type { ByteSource } from "./source.ts";
 
-/** Large bodies that an edge holds for its clients, within the flights' share. Others stream from their shards. */
+/** The memory for large bodies that an edge holds for clients. Further bodies stream from their shards. */
 export const BODY_MEMORY_BYTES = 12 * MiB;
-/** A client that reads nothing for this long loses its part of that, as it would lose a web server's connection. */
+/** A client that reads nothing for this long loses its reservation, as it would lose a web server's connection. */
 export const RESERVATION_MILLIS = 60_000;
 
-/** Memory for `Value`. */
 export interface Reservation<Value> {
   /** Renews the reservation. Undefined once it has ended or expired. */
   use(): Value | undefined;
@@ -22,12 +21,12 @@ export interface Reservation<Value> {
 
 /** A reservation that keeps no value and cannot be renewed. */
 export interface FixedReservation {
-  /** Returns what is not needed. */
+  /** Reduces the reservation to `size` bytes. */
   shrink(size: number): void;
   end(): void;
 }
 
-/** The request that borrows. */
+/** The request that holds a reservation. */
 export interface Holder {
   readonly now: () => EpochMillis;
   /** Keeps the request running after its client has gone, so that it usually does return the memory. */
@@ -35,7 +34,7 @@ export interface Holder {
 }
 
 interface Reserved {
-  /** What takes the memory. Reservations for the same bytes count them once. */
+  /** Compared by identity: ten clients that read one cached body count it once. */
   readonly bytes: { readonly byteLength: number };
   readonly value: unknown;
   usedAt: EpochMillis;
@@ -93,7 +92,7 @@ export class MemoryPool {
     return this.#lastId;
   }
 
-  /** Its functions must not be made where they could refer to the value. */
+  /** A separate method, so that no closure captures the body and keeps it alive after the reservation has expired. */
   #reservationOf<Value>(id: number, { now, waitUntil }: Holder): Reservation<Value> {
     const ended = Promise.withResolvers<void>();
     waitUntil(ended.promise);
@@ -134,8 +133,8 @@ export interface Sending {
 }
 
 /**
- * The `length` bytes of a reservation, which ends with them. It fails if the reservation has expired. Each piece is a copy, because a
- * piece that a client does not take would keep the whole.
+ * Streams a reserved body, and then ends the reservation. It fails if that has expired. Each piece is copied, because a
+ * view that a stalled client holds would keep the whole body in memory.
  */
 export function sending(reservation: Reservation<Sending>, length: number): ByteSource {
   let left = length;
@@ -158,7 +157,7 @@ export function sending(reservation: Reservation<Sending>, length: number): Byte
   };
 }
 
-/** `source`, whose bytes also fill the reservation's. `keep` gets these if all arrive before the reservation expires. */
+/** Copies `source` into reserved memory while it is read. Calls `keep` if it ends before the reservation expires. */
 export function collecting(
   source: ByteSource,
   reservation: Reservation<Uint8Array>,

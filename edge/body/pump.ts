@@ -13,7 +13,7 @@ import type { ByteSource } from "./source.ts";
 /** A reader that takes nothing for this long while others wait for it is cut off. */
 export const STALLED_READER_MILLIS = 10_000;
 
-/** Copies a body into a buffer at the pace of its readers. Never rejects: the buffer passes errors to its readers. */
+/** `length`: the announced length, if any. Never rejects: the buffer passes errors to its readers. */
 export async function pump(
   after: After,
   source: ByteSource,
@@ -35,7 +35,7 @@ export async function pump(
     for (let chunk = await source.read(); chunk !== undefined; chunk = await source.read()) {
       received += chunk.byteLength;
       buffer.write(chunk);
-      // It would otherwise stay in memory until the next one arrives.
+      // Drop the reference, or the chunk would stay in memory until the next one arrives.
       chunk = undefined;
       if (buffer.abandoned) {
         source.cancel();
@@ -53,9 +53,8 @@ export async function pump(
 }
 
 /**
- * Waits until requests have attached, which they do in the task in which the header arrives. Bytes that none of them
- * reads yet would be dropped if the buffer does not keep them or memory is short, and each request would ask the origin
- * again.
+ * Waits one task, in which the waiting requests attach as readers. A buffer that cannot keep the whole body would
+ * otherwise drop the first bytes, and each request would ask the origin again.
  */
 async function readersIn(after: After, buffer: BodyBuffer): Promise<void> {
   if (buffer.isRead || !(buffer.abandoned || flightMemory.isCrowded)) return;
@@ -80,10 +79,7 @@ function watchRate(after: After, received: () => number, slow: () => void): () =
   return () => cancel();
 }
 
-/**
- * Waits until the readers have caught up. A reader that delays others for too long is cut off. `isAwaitedBeyond`:
- * whether requests wait for what comes after this body.
- */
+/** Waits for slow readers, and cuts off one that stalls others. `isAwaitedBeyond`: others wait for a later segment. */
 export async function roomIn(after: After, buffer: BodyBuffer, isAwaitedBeyond = () => false): Promise<void> {
   for (let room = buffer.room(); room !== undefined; room = buffer.room()) {
     let cancel = (): void => undefined;

@@ -1,7 +1,6 @@
-// A body that another process sends: how long it may pause, and the buffer that its next chunk is read into. If that
-// process hangs or its connection is cut, no error arrives, and all requests for the object would join its flight and
-// wait. The limit here is longer than at the tier that asks the origin, so that that tier can report the error first.
-// Pauses of the reader do not count.
+// Reads a body from another process with an idle timeout, and counts the memory of each read. If the sender hangs or
+// its connection is cut, no error arrives, and all requests for the URL would join the dead fetch. Only the sender's
+// pauses count, not the reader's.
 
 import type { After } from "../../config/runtime/timers.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
@@ -10,10 +9,7 @@ import type { Config } from "../../config/schema/schema.ts";
 import { flightMemory, type Hold } from "./flight-memory.ts";
 import type { Body, ByteSource } from "./source.ts";
 
-/**
- * How much longer than at the origin a body from another tier may pause, so that the tier can report the failure
- * first.
- */
+/** Added to the origin's idle timeout, so that the tier which contacts the origin reports the failure first. */
 const BODY_SILENCE_BEYOND_MILLIS = 5_000;
 
 /** How long a body may pause at any tier, if it comes from this origin or from another one of its site. */
@@ -28,10 +24,7 @@ interface ReceiverPorts {
   readonly hold: Hold;
 }
 
-/**
- * The bytes of a body that comes from this origin, or from a tier that asked it. After a pause that is too long, the
- * read rejects and the source is cancelled. `size` selects the size of its chunks.
- */
+/** Opens a body that comes from `origin`, directly or through a tier. After the timeout, the read rejects. */
 export function received(
   body: Extract<Body, { kind: "stream" }>,
   origin: string,

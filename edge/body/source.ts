@@ -4,9 +4,8 @@ import type { ByteRange } from "../http/range.ts";
 
 /** The bytes of a body. `read` returns the next chunk, or undefined at the end; it rejects if the body fails. */
 export interface ByteSource {
-  /** `most`: the bytes that a chunk from another process may take. A reader that asks for more than usual counts them. */
+  /** `most`: the largest chunk to read from another process. A caller that raises it must count that memory. */
   read(most?: number): Promise<Uint8Array | undefined>;
-  /** Ends the reading. */
   cancel(): void;
 }
 
@@ -31,7 +30,6 @@ export function discard(body: Body): void {
 
 export const NO_BODY: Body = { kind: "none" };
 
-/** A source as a body whose length is not known. */
 export const unsized = (source: ByteSource): Body => ({ kind: "stream", length: undefined, open: () => source });
 
 /** The same source; calls `onEnd` once when it has ended, failed or been cancelled. */

@@ -1,6 +1,6 @@
-// Turns a response's body into plain data, so that other requests of a Worker can send it. **Decided: only whole bodies
-// are shared at an edge.** The platform may end the request that reads a stream at any time, and the clients of all
-// others would get half a body. A slow body is not held back: its readers get it from the shard, which owns the fetch.
+// Collects a short body into bytes, so that other requests of a Worker can send it. **Decided: only complete bodies are
+// shared at an edge.** If Bob read from Ann's stream and Ann disconnected, the platform could end her request, and Bob
+// would get half a body. A slow body is not held back: each reader gets it from the shard, which owns the fetch.
 
 import type { After } from "../../config/runtime/timers.ts";
 import type { Millis } from "../../config/runtime/units.ts";

@@ -37,7 +37,7 @@ import {
   type FlightKind,
   isForFollowers,
   type Waiter,
-  whyForwardedInFull,
+  whyForwardedWhole,
 } from "../sharing/after-fetch.ts";
 import { needsWholeBody } from "../sharing/agreement.ts";
 import { clearanceOf } from "../sharing/comparisons.ts";
@@ -66,10 +66,7 @@ import { type ForwardReason, type Found, forwardReason, usesOf } from "./request
 import { impersonal, type ShardRequest, timeLeft } from "./request/shard-request.ts";
 import type { Hit } from "./store/shard-store.ts";
 
-/**
- * How long a request waits for a fetch if a stale response may be served after an error. The origin's own timeout is
- * made for long polls.
- */
+/** How long a request waits for the origin if a stale response could answer. The origin's timeout suits long polls. */
 export const STALE_AFTER_MILLIS = 10_000;
 /** How often a request may take each way back. */
 const MOST = {
@@ -80,7 +77,7 @@ const MOST = {
 } as const;
 
 type RequestState =
-  /** `needs`: the kind of flight that an earlier result calls for, unless the lookup finds a better way. */
+  /** `needs`: the kind of flight that an earlier result calls for, if the lookup finds no response. */
   | { readonly at: "look"; readonly needs?: FlightKind | undefined }
   | { readonly at: "lease" }
   | WaitState
@@ -127,7 +124,7 @@ export class CachedRequest {
   readonly #parts: CacheParts;
   readonly #signal: CancelSignal | undefined;
   #request: ShardRequest;
-  /** The stored response that the request's cookies have kept it from. It answers if the origin does not. */
+  /** A stored response that the request may get only if the origin fails, because its cookies are not cleared. */
   #fallback: Found | undefined;
   #learned: readonly string[] = [];
   /** The fields that selected the variant at the last lookup. */
@@ -138,11 +135,11 @@ export class CachedRequest {
   readonly #replaced: number;
   #attemptsLeft: number = MOST.attempts;
   #unsentFills = 0;
-  /** A later lookup must not take this request for an earlier visitor. */
+  /** Only the first lookup reads notes of earlier visits. A later one could find this request's own. */
   #hasLooked = false;
-  /** Where the lookup before the lease found the response, which has been in memory since. */
+  /** Whether the entry came from disk before the wait for a lease. The next lookup finds it in memory. */
   #foundIn: Hit["from"] | undefined;
-  /** The client whose own input may have caused the last error that this request did not take. */
+  /** See `Waiter`. */
   #failedFor: string | undefined;
 
   /** After `signal` fires the response has no reader. */
@@ -179,7 +176,7 @@ export class CachedRequest {
     }
   }
 
-  /** The request has waited for so long that its lease has ended, as for an owner that turned out to be lost. */
+  /** The lease has expired while the request waited, for example for another shard that turned out to be lost. */
   async #lookAfterRenewal(needs: FlightKind | undefined): Promise<RequestState> {
     const { judge } = this.#parts;
     this.#request = await judge.withLease(this.#request);
@@ -317,8 +314,8 @@ export class CachedRequest {
     const shardRequest = this.#request;
     const { context } = shardRequest.request;
     if (this.#mustNotFetch()) return this.#fail(FAILURES.notCached);
-    // A shield forwards the request, so that the shard below sees the response and learns from it.
-    // An edge has nothing to answer with if the origin fails, and would not report that it does.
+    // A shield refers nothing, because the shard below must see the response to learn from it. A request with a
+    // fallback stays here too: if the origin fails, the edge would have nothing to serve.
     const isReferable = context.referable && context.tier === "shard" && !this.#hasFallback();
     // mutant: no-referrals
     if (sharing.kind === "private" && isReferable && sharing.reason !== "fill-fails") {
@@ -378,7 +375,7 @@ export class CachedRequest {
     return this.#result({ ...state, result });
   }
 
-  /** The flight got no connection (fetch/handover.ts). Its first request goes back to its edge, and the others begin again. */
+  /** The flight got no connection (fetch/handover.ts). Its leader goes back to its edge, and the others look up again. */
   #handOver(
     { found, needs, joined: { flight, isLeader } }: HeaderState,
     handover: Handover,
@@ -388,7 +385,8 @@ export class CachedRequest {
       const hasStale = this.#mayServeStale(this.#fallback ?? found) || undefined;
       return done(this.#parts.releaser.referral(this.#request, "no-free-connection", { ...handover, hasStale }));
     }
-    // Only the shard that has lent the slot hears what the scout shows. If that is the shield, the others wait there.
+    // The edge reports the scout's response to the shard that lent the slot. If that is the shield, the others wait
+    // there.
     const isLentAbove = handover.slot !== undefined && lentHere === undefined;
     if (flight.isWhole) return isLentAbove ? { at: "look", needs: "own-request" } : this.#lookAfter("scout");
     const goesAlone = ++this.#unsentFills >= MOST.unsentFills && !this.#request.visitor.isFill;
@@ -398,12 +396,12 @@ export class CachedRequest {
   #howToFetch({ found, flightKind }: FetchState): HowToFetch {
     const shardRequest = this.#request;
     const how = howToFetch(shardRequest, found, flightKind === "scout" ? "own-request" : flightKind, this.#replaced);
-    // A part could not be compared, so its fill would be in vain, and would cast doubt on later ones.
+    // This fill's body must be compared with a visitor's. A single segment could not be, and would count as different.
     const isInVain = how.part?.kind === "aligned" && needsWholeBody(this.#known);
     return isInVain ? { ...how, part: undefined } : how;
   }
 
-  /** Notes until when others could have joined a flight. If a change or a purge has closed it, that is not known. */
+  /** Extends `#joinableAt` to the end of a flight, unless a POST or a purge has closed that at some earlier time. */
   #waitedFor(flight: Flight): void {
     const { knowledge, now } = this.#parts.ports;
     // mutant: shared-after-a-change
@@ -411,7 +409,7 @@ export class CachedRequest {
     this.#joinableAt = epochMillis(Math.max(this.#joinableAt, flight.endedAt ?? now()));
   }
 
-  /** Whether a fetch takes so long that a stale response is better, and the shard may still release one. */
+  /** Whether the fetch outlasts `STALE_AFTER_MILLIS`, and the shard may still serve a stale response then. */
   async #isSlow({ flight }: JoinedFlight): Promise<boolean> {
     const { ports, judge } = this.#parts;
     const result = await waitFor(flight.head, millis(STALE_AFTER_MILLIS), ports.after, this.#signal);
@@ -446,7 +444,7 @@ export class CachedRequest {
       if (judge.isOutdated(this.#request, result)) flight.invalidated = true;
       return this.#retry(state, result.vary);
     }
-    // If the next tier answers a full request with a shared response, it has checked the visitor itself.
+    // If the next tier answers a whole request with a shared response, it has checked the visitor itself.
     const sharing = isLeader && flight.isWhole ? undefined : judge.decide(this.#request, result.entry);
     if (sharing !== undefined && sharing.kind !== "stored") return this.#toFetch(sharing, OTHER_VARIANT);
     const answer = releaser.kept(this.#request, result, whyForwarded(state));
@@ -517,7 +515,7 @@ export class CachedRequest {
     const isHeadFill = method === "HEAD" && !state.isHeadAsGet && isLeader && !flight.isWhole;
     if (isHeadFill && !flight.invalidated) applyHead(ports, this.#request, result);
     const known = result.reason === "scout" ? this.#known : undefined;
-    const detail = known && whyForwardedInFull(known, state.sharing);
+    const detail = known && whyForwardedWhole(known, state.sharing);
     let answer = releaser.relayed(this.#request, result, whyForwarded(state), detail);
     if (context.tier === "shield" && known?.fills.kind === "refused")
       answer = { ...answer, facts: { ...answer.facts, refused: known.fills.reason } };
@@ -542,7 +540,7 @@ export class CachedRequest {
     return isOfFill ? this.#shared(answer, undefined) : done(answer);
   }
 
-  /** Whether a large response has just turned out to be the stored one. Then the origin need not send its body. */
+  /** Whether a comparison has just shown that a large file is the stored one. Then its download can be cancelled. */
   #hasStoredTwin({ fields, body }: UpstreamAnswer): boolean {
     if ((lengthOf(body) ?? 0) <= COMPARED_FILE_BYTES) return false;
     const { found } = this.#parts.judge.plan(this.#request);
@@ -550,10 +548,7 @@ export class CachedRequest {
     return equalsStrongly(fields.get("etag") ?? "", found.entry.response.fields.get("etag") ?? "W/");
   }
 
-  /**
-   * Whether a stale response may be served now that the next tier has failed. The response, the route and the tier
-   * decide.
-   */
+  /** Whether a stored response may replace an error of the next tier now (stale-if-error). */
   #mayServeStale(found: Found): found is Found & { readonly kind: "entry" } {
     const { ports, judge } = this.#parts;
     if (found.kind !== "entry" || found.reuse.kind !== "revalidate") return false;
@@ -579,7 +574,7 @@ export class CachedRequest {
     return this.#shared(this.#parts.releaser.stored(this.#request, entry, { kind: "stale", ttl, detail }), entry);
   }
 
-  /** Ends with a response that other requests would have got, too: from `entry`, or an error of a shared flight. */
+  /** Ends with a response that the edge may share with its followers: from `entry`, or a shared fill's error. */
   #shared(answer: TierResponse, entry: Entry | undefined, vary = this.#vary): RequestState {
     const cleared = entry && (answer.facts.copyable?.cleared ?? this.#clearance());
     return done(
@@ -597,7 +592,7 @@ const isSharedFill = ({ shared, isWhole }: Flight): boolean => shared && !isWhol
 const whyForwarded = ({ joined, found }: HeaderState): ForwardReason =>
   joined.isLeader ? forwardReason(found) : "collapsed";
 
-/** A response that is neither stored nor sent: the request that began the fetch cancels its body. */
+/** Cancels the body of a response that is neither stored nor sent. Only the request that started the fetch may. */
 function discardUnused({ joined, result }: Pick<ResultState, "joined" | "result">): void {
   if (joined.isLeader && result?.kind === "relay") discard(result.answer.body);
 }

@@ -1,6 +1,5 @@
-// What a shard has stored for a request, and how the next such request would be answered. Nothing is fetched, and
-// looking is not a use: it changes neither the order of eviction nor what is written to disk. The result describes
-// responses without their content.
+// A shard's part of `meridian explain`: what is stored for a request, and how it would be answered. It fetches nothing,
+// returns no bodies, and affects neither eviction nor what is written to disk.
 
 import type { LearnedTraits, StoredVariant } from "../../config/runtime/explanation.ts";
 import { toSeconds } from "../../config/runtime/units.ts";
@@ -38,7 +37,6 @@ export type Lookup =
   | "unshared"
   | "absent";
 
-/** A shard's answer to `/inspect`. */
 export interface Inspection {
   readonly v: 1;
   readonly trust: Trust;

@@ -1,14 +1,11 @@
-// What the instances of an isolate's shards hold of its memory. An instance that the platform has reset runs no more
-// code, so it returns nothing, while its isolate may live on. Its counts end when its successor starts here. If the
-// shard has moved to another isolate instead, they end once the instance has been silent for some minutes.
+// Tracks the memory of each shard's Durable Object instance. When the platform resets an instance, no cleanup code
+// runs, so the isolate would count its memory for ever. The count is dropped when the shard starts here again. If the
+// shard has moved to another isolate, it is dropped after some minutes without activity.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { type Hold, ObjectMemory } from "../body/flight-memory.ts";
 
-/**
- * If a shard neither takes nor returns memory for this long, it has probably left the isolate, which then stops
- * counting what it holds. Longer than a request waits for an origin.
- */
+/** A shard whose memory use is constant for this long has probably moved. No request waits so long for an origin. */
 export const SILENT_INSTANCE_MILLIS = 300_000;
 
 /** What an instance counts: the memory of its flights, and that of its encoders and decoders. */
@@ -25,7 +22,6 @@ export class Instances {
     this.#isolate = isolate;
   }
 
-  /** A shard has a new instance. */
   begin(name: string): Holds {
     for (const memory of this.#latest.get(name) ?? []) memory.reset();
     const [flights, coders] = [new ObjectMemory(this.#isolate.hold), new ObjectMemory(this.#isolate.holdCoder)];

@@ -1,5 +1,5 @@
-// What outlives the instance of a shard: the memory of its isolate, which several shards may share. A shard that is
-// evicted finds its entries here again. But it may also live in another isolate for a while, and return.
+// The state that all shards in an isolate share, and that outlives their Durable Objects. A shard that the platform has
+// evicted finds its entries here again, unless it has run in another isolate in between (`dropIfMoved`).
 
 import { sharesOf } from "../../config/runtime/memory-budget.ts";
 import { LABEL_VALUES } from "../../config/runtime/metrics/metric-catalogue.ts";
@@ -42,7 +42,7 @@ export const frequencies = new Frequencies();
 /** Which URLs are shareable, by the responses to all shards here. */
 export const predictor = new Predictor();
 
-/** How many new URLs all shards here may fill before their second request. */
+/** How many new URLs may still be filled before their second request. */
 export const allowance = new FillAllowance();
 
 let entries: EntryStore | undefined;
@@ -89,10 +89,9 @@ export function allowEarlyFills(stored: Pick<SyncKvStorage, "get">, { shelfMiB }
 }
 
 /**
- * Call it when a shard starts. If the shard was last in another isolate, this one has missed the changes by unsafe
- * methods since it left, whatever responses have shown, and which copies it has permitted. So its entries and the
- * predictions are dropped. Purges, leases and versions stay: they come from the hub, and are valid only under a lease.
- * A row is written only for a change of isolate.
+ * Call it when a shard starts. A shard that moves from isolate A to B and back finds its old entries in A, although a
+ * POST may have invalidated them in B. So entries and predictions are dropped, and edges are assumed to have copies.
+ * Purges, leases and versions stay, because they come from the hub. A row is written only after a move.
  */
 export function dropIfMoved(name: string, stored: Pick<SyncKvStorage, "get" | "put">, isolate: InIsolate): void {
   const last = stored.get<string>(LAST_ISOLATE);

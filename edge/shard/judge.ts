@@ -1,6 +1,6 @@
-// Whether a stored or just fetched response may answer a request now, by purges, leases, variants and RFC 9111. It is
-// checked at lookup and again at release, because purges may have arrived and the lease may have expired in between.
-// It changes nothing itself; a lookup in the store deletes the invalidated entry that it finds.
+// Decides whether a stored or just fetched response may answer a request now, by purges, leases, variants and RFC 9111.
+// It is asked at the lookup, and again at the *release*, when the response's header is sent: during a fetch of three
+// seconds, a purge may arrive and the lease may expire. It changes nothing, except that a lookup evicts a purged entry.
 
 import { LIMITS } from "../../config/limits.ts";
 import { between, type EpochMillis, epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
@@ -38,7 +38,7 @@ export interface LookupPlan {
   readonly found: Found;
   /** The fields that are expected to select variants of its URL. */
   readonly vary: readonly string[];
-  /** The entry from which only its unknown cookies keep the request. It may answer if the origin fails. */
+  /** An entry that the request may get only if the origin fails, because its cookies are not cleared. */
   readonly fallback?: Found | undefined;
 }
 
@@ -77,7 +77,7 @@ export class Judge {
     return { sharing, vary, found: { kind: "miss", reason }, fallback };
   }
 
-  /** Whether only unknown cookies keep a request from an entry. A fill that has failed may be the start of an outage. */
+  /** Whether an entry is such a fallback. That includes URLs whose fills fail, since an outage begins that way. */
   #isFallback(shardRequest: ShardRequest, { response }: Entry, { sharing, vary }: Omit<LookupPlan, "found">): boolean {
     const { store, now } = this.#ports;
     const { key, request, visitor, policy } = shardRequest;
@@ -93,7 +93,7 @@ export class Judge {
     return { known, vary: selectingNames(shardRequest.route, { known: [], named, sent: [], isCoded: false }) };
   }
 
-  /** The plan for a request whose lookup finds `stored`. An explanation uses it without counting as a lookup. */
+  /** The plan for a request whose lookup has found `entry`. `explain` calls it without a lookup. */
   planWith(shardRequest: ShardRequest, entry: Entry | undefined): Pick<LookupPlan, "sharing" | "vary"> {
     const { store, now } = this.#ports;
     const { known, vary } = this.recall(shardRequest);
@@ -109,7 +109,7 @@ export class Judge {
     return (reuse.usableOnErrorUntil ?? 0) <= this.#ports.now();
   }
 
-  /** What a request may share if `entry` is the response that a fill has just got for its key and variant. */
+  /** What a request may share, given the `entry` that a fill has just brought. */
   decide(shardRequest: ShardRequest, entry: Entry | undefined): SharingDecision {
     const stored = entry && { response: entry.response, needsFill: false };
     return decide(this.recall(shardRequest).known, shardRequest, stored, this.#ports.now());
@@ -123,10 +123,7 @@ export class Judge {
     return { kind: "entry", entry, reuse: this.reuse(shardRequest, entry, verdict), from };
   }
 
-  /**
-   * Whether a request has a field that its URL varies by and that shared fills must not send. `learned`: such fields,
-   * known but not stored yet.
-   */
+  /** Whether a request has a header that its URL varies by, but that fills never send. `learned` adds to `Vary`. */
   hasUnlistedField({ key, route, request }: ShardRequest, learned: readonly string[]): boolean {
     return unlistedIn(route, [...(this.#ports.store.varyOf(key) ?? []), ...learned], request.fields).length > 0;
   }
@@ -162,23 +159,20 @@ export class Judge {
     return mayAnswer(result.entry.response, shardRequest.visitor, pairing) !== "other-variant";
   }
 
-  /**
-   * Whether a fetched response may no longer be released. Either a purge has invalidated it, or it was fetched without
-   * a lease and `releasableUntil` has passed.
-   */
+  /** Whether a fetched response has been purged, or was fetched without a lease and is past `releasableUntil`. */
   isOutdated(shardRequest: ShardRequest, result: Kept): boolean {
     return this.entryVerdict(result.entry) === "hard" || this.#isTooOld(shardRequest, result);
   }
 
   /**
-   * Until when a response that was fetched without a lease may be released. If a shield answered, for the rest of the
-   * shield's own lease. If the origin answered, for one lease after the later of two instants:
+   * Until when a response may be sent that was fetched without a lease; undefined if there is a lease, or the route
+   * needs none. A shield's response is good for the rest of the shield's lease. The origin's is good for one lease from
+   * the later of two instants:
    * 1. when the shard asked the origin;
-   * 2. when the shard last asked its hub and got an answer. The hub may be cut off itself, so a hearing after the first
-   *    instant is the latest that counts: until then no purge is complete that the hub lacks, and that is later
-   *    than the response.
-   * After a 304 both count only if a strong tag proves that the stored body is still the origin's.
-   * Undefined if this shard has a lease, or if the route serves without one.
+   * 2. when the shard last got news from its hub, but at most `hearingMillis` after 1. The hub may be cut off too, and
+   *    after that time a newer purge could be complete without it.
+   *
+   * A 304 counts only with a strong ETag, which proves that the stored body is still the origin's.
    */
   releasableUntil(shardRequest: ShardRequest, result: Kept | Relayed): EpochMillis | undefined {
     if (this.trust(shardRequest) !== "ask") return undefined;
@@ -194,10 +188,7 @@ export class Judge {
     return epochMillis(Math.max(byNews, answer.requestAt + wasLeasedFor));
   }
 
-  /**
-   * For how long the receiver may release a response that is released now. It counts from before the receiver sent its
-   * request, so earlier than `arrivedAt`. The limit is the end of the lease, or `until` if there is none.
-   */
+  /** How long the receiver may use a response, counted from its request: until the lease ends, or else `until`. */
   validFor(arrivedAt: EpochMillis, until?: EpochMillis, route?: LeaseUse): Millis | undefined {
     const { knowledge, now } = this.#ports;
     const valid = knowledge.send(until, route);
@@ -209,7 +200,7 @@ export class Judge {
     return until !== undefined && this.#ports.now() > until;
   }
 
-  /** The stored response that the next tier is asked to confirm, if it can be confirmed. */
+  /** The stored response whose validators are sent with the fetch, if a 304 would be of use. */
   entryToConfirm(shardRequest: ShardRequest, found: Found): Entry | undefined {
     if (found.kind !== "entry" || found.reuse.kind !== "revalidate") return undefined;
     // A 304 would not bring the bytes that a part lacks.
@@ -220,11 +211,7 @@ export class Judge {
       : undefined;
   }
 
-  /**
-   * Whether a purge has, or may have, invalidated a relayed response: one that comes from the next tier's store, that
-   * several requests share, or that was made for all and is only unlike what visitors got. A response that the origin
-   * made for one client is that client's own, and purges promise nothing about it.
-   */
+  /** Whether an unstored response may be older than a purge. Purges do not apply to one client's own response. */
   isPurgedRelay(shardRequest: ShardRequest, result: Relayed): boolean {
     const { answer, seen, shared, reason } = result;
     const isForAll = shared || reason === "fill-differs" || answer.facts?.differs === true;
@@ -245,7 +232,7 @@ export class Judge {
   }
 }
 
-/** A lookup's result, as one that answers only after an error. */
+/** Marks a found entry as usable only after an error. */
 function usableOnError(found: Found & { readonly kind: "entry" }): Found {
   if (found.reuse.kind === "revalidate" || found.reuse.kind === "unusable") return found;
   const { bornAt, freshFor, staleWhileRevalidateFor, staleIfErrorFor } = found.entry.response.terms;

@@ -1,5 +1,5 @@
-// What people can see of the requests to a region's shards in this isolate: whether somebody listens, and the last
-// responses, which can be looked up by their request ids. No bodies and nothing about clients is kept.
+// Supports `meridian tail` and look-ups by request id: keeps the listeners' filters, and the latest responses of a
+// region's shards in this isolate. It keeps no bodies, and nothing about clients.
 
 import type { TailWatch } from "../../config/runtime/metrics/tail.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";

@@ -1,10 +1,11 @@
-// By which version of the configuration a shard handles a request: by that of the edge, which travels with it. So a
-// fill gets what it asks for, even from a shield in a region that uses another version. The shard has one core for each
-// version; they share everything that is stored. Residency is stricter. Under a version that no region uses any more, a
-// shard stores nothing, and it answers only if the present version lets its region see the response. When the rules
-// change that keep responses out of the region, the shard deletes what it has stored. It stores or shares a
-// response only if every version in use caches the URL: a change by an unsafe method is not reported by an edge whose
-// version bypasses the cache. For that, the version before counts as in use until no edge can use it any more.
+// Lets a shard work under several versions of the configuration, as during a rollout. A request names its edge's
+// version, and shard and shield both use that. Each version has its own core, and all share the store. Three rules keep
+// that safe:
+//
+// - Under a retired version nothing is stored, and a request is answered only if the current residency rules allow it.
+// - When the residency rules that exclude this region change, the shard deletes everything.
+// - A URL is cached only if every version in use caches it. If version 1 bypasses /news, its edges do not report a POST
+//   to /news, and a page stored under version 2 would stay old. A replaced version counts until no edge can have it.
 
 import { LIMITS } from "../../config/limits.ts";
 import { shortHash } from "../../config/runtime/hash.ts";
@@ -26,12 +27,9 @@ import type { VersionAsked, VersionTold } from "../tier/wire.ts";
 import { type KnownVersions, versionsInUse, type WholeVersion } from "../version/known-versions.ts";
 import { ANY_LEASE, type Knowledge } from "./purges/purge-knowledge.ts";
 
-/**
- * How long after a shard has learned of a version an edge of its region may still use the one before: the time that an
- * edge holds a version, a lease with its margin, and time for the hubs to tell each other.
- */
+/** How long edges may use a replaced version: their own time to hold it, a lease with its margin, and hubs' gossip. */
 export const VERSION_LATE_MILLIS = 10_000;
-/** A version's rules of residency that a shard remembers as text, not as a hash: those of all regions fit a row. */
+/** Longer residency rules are stored as a hash, so that those of all versions fit a row. */
 const EXCLUSION_CHARACTERS = 32 * KiB;
 
 /** What the versions in use permit for a URL. */
@@ -76,7 +74,6 @@ function exclusionsToStore(config: Config, region: RegionId): string {
   return rules.length > EXCLUSION_CHARACTERS ? shortHash(rules) : rules;
 }
 
-/** One version, and what handles requests under it. */
 interface VersionParts<Parts> {
   readonly config: Config;
   readonly parts: Parts;
@@ -85,18 +82,16 @@ interface VersionParts<Parts> {
 export class ShardVersions<Parts> {
   readonly #context: ShardVersionsContext<Parts>;
   readonly #made = new Map<VersionId, VersionParts<Parts>>();
-  /** The versions for which `#adopt` has run. */
+  /** The versions for which `takeOver` has run. */
   #adopted: ActiveVersions | undefined;
   #inUse: ReadonlySet<VersionId> = new Set([COMPILED]);
-  /**
-   * The configurations of the versions before, which edges may use until then; undefined in place of an unknown one.
-   */
+  /** Replaced versions that edges may use `until` then. An unknown one is undefined. */
   #late: { readonly until: number; readonly configs: readonly (Config | undefined)[] } = { until: 0, configs: [] };
   /** The ids of those versions. */
   #before: readonly VersionId[] = [];
   readonly #fetching = new Map<VersionId, Promise<WholeVersion | undefined>>();
 
-  /** The parts for the compiled configuration, for what depends on no route. */
+  /** The parts for the compiled configuration. Use them for work that depends on no route. */
   readonly any: Parts;
 
   constructor(context: ShardVersionsContext<Parts>) {
@@ -104,7 +99,7 @@ export class ShardVersions<Parts> {
     this.any = this.#partsOf(COMPILED, context.compiled).parts;
   }
 
-  /** Those of every version, because a change by an unsafe method concerns all of them. */
+  /** The parts of every version, since an invalidation must reach all of them. */
   get all(): readonly Parts[] {
     return [...this.#made.values()].map(({ parts }) => parts);
   }
@@ -123,7 +118,7 @@ export class ShardVersions<Parts> {
     return config && this.#partsOf(id, config);
   }
 
-  /** Versions are pushed to every hub, so nothing here waits until it has heard the others. */
+  /** A provisional lease is enough here, because new versions are pushed to every hub. */
   async #consult(vector: Vector): Promise<void> {
     const { knowledge } = this.#context;
     await knowledge.consult(vector, ANY_LEASE);
@@ -147,7 +142,7 @@ export class ShardVersions<Parts> {
     return version === handledUnder.version ? undefined : version;
   }
 
-  /** Takes over which versions are in use. False if this region's cannot be had now. */
+  /** Adopts the versions that the hub has named. False if this region's version cannot be fetched now. */
   async takeOver(): Promise<boolean> {
     const { compiled, region, storage, clear, knowledge, now } = this.#context;
     const { versions: active } = knowledge.isolate;
@@ -175,10 +170,7 @@ export class ShardVersions<Parts> {
     return true;
   }
 
-  /**
-   * The versions that edges may go on using for a while, if `inUse` others replace the stored ones now. Only the latest
-   * count, because reading more would push those in use out of the isolate's memory.
-   */
+  /** The replaced versions that edges may still use. Only the latest count, or they would evict the `inUse` ones. */
   #stillUsed({ active, since, before }: TakenOver, inUse: number): VersionId[] {
     const { compiled, now } = this.#context;
     const late = now() < since + VERSION_LATE_MILLIS ? before : [];
@@ -195,10 +187,7 @@ export class ShardVersions<Parts> {
     return all.every((config) => config !== undefined && mayBeStored(config.routes)(url));
   }
 
-  /**
-   * Tells an edge which version it should use, with its content if the edge has another one. Undefined if the hub is needed
-   * for that and does not answer, so that the edge asks another region.
-   */
+  /** The version that an edge should use. Undefined if the hub cannot supply it, so that the edge asks another region. */
   async tell({ handledUnder }: VersionAsked): Promise<VersionTold | undefined> {
     await this.#consult({});
     const version = versionIn(this.#context.knowledge.isolate.versions, handledUnder.region);
@@ -226,7 +215,7 @@ export class ShardVersions<Parts> {
   #partsOf(id: VersionId, config: Config): VersionParts<Parts> {
     const known = this.#made.get(id);
     if (known !== undefined) return known;
-    // Edges that are late still send requests under the versions before, which must find their fills.
+    // Replaced versions keep their parts, so that late requests under them can still join their flights.
     const needed = [COMPILED, ...this.#inUse, ...this.#before];
     for (const old of this.#made.keys()) if (!needed.includes(old)) this.#made.delete(old);
     const isReported = (url: string): boolean => this.#isReported(id, url);
@@ -237,17 +226,11 @@ export class ShardVersions<Parts> {
   }
 }
 
-// Which responses a region may not store, by the routes of a configuration. A request may still name an earlier version
-// of the configuration, so a shard checks residency itself.
-
 /** Whether a region may see the responses of a normalised URL, whichever routes' conditions the request meets. */
 const mayHold = ({ routes }: Pick<Config, "routes">, region: RegionId, url: string): boolean =>
   [...readingRoutes(routes, url)].every((route) => route?.residency?.includes(region) !== false);
 
-/**
- * A name for the rules that keep responses out of a region; "" if there are none. Later routes than the last that does
- * so cannot change it.
- */
+/** The routes up to the last one whose residency excludes this region, as text; "" if none does. */
 function exclusionsOf({ routes }: Pick<Config, "routes">, region: RegionId): string {
   const isOpen = ({ residency }: Config["routes"][number]): boolean => residency?.includes(region) !== false;
   const last = routes.findLastIndex((route) => !isOpen(route));

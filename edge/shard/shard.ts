@@ -1,7 +1,7 @@
-// A shard. A shield is the same shard, with requests from other regions' shards. A request first needs knowledge of all
-// purges that it demands. Then it is handled as a segment request, as a request on a cached route (cached-request.ts),
-// or it is forwarded without the cache. All decisions about HTTP are in `edge/http`, all about purges in the purge set.
-// Clock, timers, hub and next tier are ports.
+// The core of a shard: the cache for a part of a region's keys. A shield is the same code, called by other regions'
+// shards. It first gets the purges that a request demands. Then it serves a segment, runs a cached request
+// (cached-request.ts), or forwards the request uncached. Clock, timers, hub and next tier are passed in, so the
+// simulator runs it too.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -46,14 +46,11 @@ import { LargeObjects } from "./segments/large-objects.ts";
 import { segmentResponse } from "./segments/segment-answer.ts";
 import { askOwner, behindEarlierOwners, type OtherShards } from "./upstream/moved-keys.ts";
 
-/**
- * What a request takes of the flights' memory until its response begins, in the shard and in an edge in the same
- * isolate.
- */
+/** The memory that a request takes until its response begins, including its edge's part in the same isolate. */
 export const REQUEST_BYTES = 32 * KiB;
 /**
- * How long after a shard has given a response to another one a change is sent twice. Both have heard of the change by
- * then, or one has not answered in time (`forgetTimeoutMillis`).
+ * An invalidation is sent twice if another shard has read from this one so recently: the old response may still be on
+ * its way there. After this time both shards have the invalidation, or one has timed out (`forgetTimeoutMillis`).
  */
 export const JUST_READ_MILLIS = 2_000;
 
@@ -62,7 +59,7 @@ export interface ShardPorts
     CopyPorts,
     ChangePorts {
   readonly config: Config;
-  /** Its region. Without it, the edge invalidates the stored response to a POST again. */
+  /** Reported with a stored response to a POST, so that the edge does not invalidate that response again. */
   readonly region?: RegionId;
   /** The other shards of the region; absent if there are none. */
   readonly others?: OtherShards;
@@ -79,7 +76,7 @@ export class ShardCore {
   readonly #releaser: Releaser;
   readonly #reloads: Reloads;
   readonly #hotKeys = new HotKeys();
-  /** When another shard last got a stored response. An instance before this one may have given some until it ended. */
+  /** When another shard last read a stored response. It starts at now, because an earlier instance may have sent one. */
   #readAt: EpochMillis;
 
   constructor(ports: ShardPorts) {
@@ -99,15 +96,11 @@ export class ShardCore {
     this.#releaser = new Releaser(ports, this.#judge, this.#large);
   }
 
-  /** Number of fetches in progress. */
   get flights(): number {
     return this.#flights.size + this.#large.flights;
   }
 
-  /**
-   * Answers a request, or reports that this shard knows fewer purges than the caller. After `signal` fires the response
-   * has no reader.
-   */
+  /** Answers a request, or reports that this shard lacks the caller's purges. `signal` fires if the client leaves. */
   async handle(request: TierRequest, signal?: CancelSignal): Promise<TierResponse | BehindResponse> {
     // The beginning of an upload is held while the request waits for a slot at the origin.
     const content = request.upload === undefined ? (request.content?.byteLength ?? 0) : LIMITS.uploadHeadBytes;
@@ -117,8 +110,8 @@ export class ShardCore {
     try {
       const answer = await this.#handle(request, signal);
       if (!("status" in answer)) return answer;
-      // A copy and a share also answer clients who came after this request. The platform may have replaced this
-      // instance since then, and their changes have reached only its successor.
+      // The edge will serve this response to later clients too. If the platform has replaced this instance, their POSTs
+      // have reached only its successor. Reading the storage throws in that case.
       // mutant: granted-by-a-replaced-instance
       if (answer.facts.copyable !== undefined || answer.facts.share !== undefined) this.#ports.touchStorage();
       return this.#withLease(request, answer, arrivedAt);
@@ -210,10 +203,7 @@ export class ShardCore {
     return spread === 0 ? answer : { ...answer, facts: { ...answer.facts, spread } };
   }
 
-  /**
-   * What is stored for a request on a cached route, and how it would be answered. Asks the hub for purges if there is
-   * no lease, and nobody else. Undefined without such a route.
-   */
+  /** Explains a request (inspect.ts), and contacts at most the hub. Undefined if the route is unknown. */
   async inspect(request: TierRequest): Promise<Inspection | undefined> {
     const { config, knowledge, now } = this.#ports;
     const route = routeOfRequest(config, request.context);
@@ -223,10 +213,7 @@ export class ShardCore {
     return inspect({ ...this.#ports, canonicalUrls: canonicalUrls(config.routes) }, this.#judge, shardRequest);
   }
 
-  /**
-   * Deletes everything stored that a change invalidates, and keeps current fetches from storing it again. Returns whether
-   * another shard may have received a response from this one just before. Throws if the disk fails.
-   */
+  /** Invalidates entries and flights, as after a POST. `isRead`: see `JUST_READ_MILLIS`. Throws if the disk fails. */
   forget(change: ShardChange): { readonly isRead: boolean } {
     const { store, now } = this.#ports;
     this.#flights.invalidate(change);

@@ -1,11 +1,11 @@
-// A shard as a Durable Object. It provides the core with a clock, timers, its hub, the next tier and the isolate's
-// store, and decodes messages. Paths: /request (a tier's request), /apply (purges from a hub or a tier), /forget (what
-// an unsafe method changed, from another shard of the region or from an edge), /lease (for an edge's copies),
-// /held (which of these segments are stored), /version (the configuration for an edge),
-// /turns (of waiting rooms), /dry-run, /inspect (what is stored for a request), /add (an edge's counts), /counts (the
-// meter collects them), /watch (somebody listens to the region's requests), /trace (responses by request id), /alive.
-// /slot renews or returns a lent slot. /connections is for the shard's calls to itself (origin/connections.worker.ts).
-// Clients cannot reach any of them.
+// A shard as a Durable Object. It gives the core (shard.ts) a clock, timers, its hub, the next tier and the isolate's
+// store, and decodes messages from other nodes. Clients cannot reach any of its paths:
+//
+// - serving: /request, /held (which segments are stored), /turns (waiting rooms), /version (an edge's configuration)
+// - invalidation: /apply (purges), /forget (URLs that a POST has changed), /lease (for an edge's copies), /dry-run
+// - connections: /slot (renews or returns a lent slot), /connections (origin/connections.worker.ts), /alive
+// - monitoring: /inspect, /trace (by request id), /watch (`meridian tail`), /add (an edge's counts), /counts (for the
+//   meter)
 
 import { LIMITS } from "../../config/limits.ts";
 import { log } from "../../config/runtime/log.worker.ts";
@@ -281,17 +281,17 @@ export class Shard extends NodeObject {
     }
   }
 
-  /** An edge's report names the route and is passed on; the other shards of the region send only the change. */
+  /** A message with a route is an edge's report, and is passed on. One without comes from a shard, and ends here. */
   async #takeChange(message: Pick<ShardChange, "urls" | "replaced"> & Partial<ChangeReport>): Promise<ChangeReply> {
     const { urls, site = "", groups = [], route, extent = "region", owed, replaced } = message;
     const change = { urls, site, groups };
     if (route === undefined) return { v: 1, edges: await this.#forget({ ...change, replaced }) };
     const failure = await this.#versions.any.core.change(change, route, extent, owed);
-    // A shard that only hands the change over has not asked its hub for news.
+    // With `owed`, the shard has not synchronized with its hub, so its list of drained regions may be old.
     return { v: 1, failure, drained: owed === undefined ? this.#knowledge.isolate.drained : undefined };
   }
 
-  /** An earlier owner is asked for what it has at hand, so it gets little time. */
+  /** Asks another shard of the region. An earlier owner only looks into its store, so its timeout is short. */
   #askOther(shard: number, request: TierRequest, signal?: CancelSignal): Promise<ShardReply> {
     const { context } = request;
     const most = context.askedAs === "owner" ? context.budgetMillis : SHARD_LIMITS.earlierOwnerMillis;
@@ -357,9 +357,6 @@ export class Shard extends NodeObject {
   }
 }
 
-// Applies purges that a hub or another tier sends to a shard, and counts the entries that they invalidate if the hub
-// asks for it.
-
 interface ApplyingShard {
   readonly name: string;
   readonly entries: EntryStore;
@@ -388,11 +385,7 @@ function applyPurges({ name, entries, knowledge, isolate }: ApplyingShard, news:
   return { v: 1, isolate: isolateName(), vector, appliesIn, counts, spared };
 }
 
-// What handles a shard's requests under one version of the configuration: the core, and the way to shields and origins.
-// The versions share everything else: what is stored, what is known of purges, the memory of requests, and the limits
-// of what an origin gets.
-
-/** What the versions share. */
+/** What all versions of the configuration share: the store, purges, memory and the limits of origins. */
 interface CommonParts {
   readonly env: Environment;
   readonly region: RegionId;
@@ -417,7 +410,6 @@ interface VersionHandler {
   readonly upstream: UpstreamShell;
 }
 
-/** The parts for a version. */
 function partsFor(common: CommonParts, config: Config, rules: VersionRules): VersionHandler {
   const { env, region, ring, after, ask, notify, store, knowledge, permits, hold, touchStorage } = common;
   const upstream = new UpstreamShell(env, region, { ...common, ...rules, config, tally: shardTally(region) });

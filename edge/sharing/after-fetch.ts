@@ -17,8 +17,8 @@ import { type MadeFor, mayAnswer, mayAnswerOthers } from "./recipient.ts";
 import { equalsFill, type Head, type Shareability } from "./suitability.ts";
 
 /**
- * `shared-fill`: a fill that others may join. `own-fill`: a fill for one request. `own-request`: the client's full
- * request, with all its headers. `scout`: a full request for which others wait, to learn whether the URL is cacheable.
+ * `shared-fill`: a fill that others may join. `own-fill`: a fill for one request. `own-request`: the client's whole
+ * request, with all its headers. `scout`: a whole request for which others wait, to learn whether the URL is cacheable.
  */
 export type FlightKind = "shared-fill" | "own-fill" | "own-request" | "scout";
 
@@ -47,7 +47,7 @@ export interface Waiter extends Visit {
   readonly request: Pick<TierRequest, "method" | "fields">;
   /** Its client's address. */
   readonly sender: string;
-  /** Whether this request started the fetch, and whether the fetch was a full request instead of a fill. */
+  /** Whether this request started the fetch, and whether the fetch was a whole request instead of a fill. */
   readonly isLeader: boolean;
   readonly isWhole: boolean;
   /** What the response shows about sharing its URL with this visitor. */
@@ -158,8 +158,8 @@ export function isForFollowers(
   return !isFirstError;
 }
 
-/** Why a request was forwarded in full although its response is cacheable, as a detail of `Cache-Status`. */
-export function whyForwardedInFull({ fills }: Known, sharing: SharingDecision): string {
+/** Why a request was forwarded whole although its response is cacheable, as a detail of `Cache-Status`. */
+export function whyForwardedWhole({ fills }: Known, sharing: SharingDecision): string {
   if (sharing.kind === "compare") return sharing.cause;
   if (sharing.kind === "private") return sharing.reason;
   return fills.kind === "refused" ? fills.reason : fills.kind === "doubted" ? "fill-differs" : "scout";

@@ -1,8 +1,9 @@
-// Whether a fill and a visitor got the same. A fill is a request that no client made, and some origins answer it in
-// another way: they refuse a client without Accept-Language, or fall back to English and do not say so. So its response
-// is shared only if it has the status, type and redirect target that visitors got. Two cases need the content too:
-// - It has set guest cookies, to which its body may belong.
-// - A guest got another strong entity tag. Other content alone shows nothing, because many pages have a timestamp.
+// Checks that the origin answers a fill as it answers visitors. A fill is Meridian's own request, without any visitor's
+// headers, so an origin may refuse it for lacking Accept-Language, or redirect it to /en. Its response is shared only
+// if it has the status, media type and redirect target that visitors got. In two cases the bodies must be equal too:
+//
+// - The fill's response sets a cookie, such as `csrftoken`, whose value the body may contain.
+// - A guest got another strong ETag. A different body alone proves nothing, because many pages have a timestamp.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
@@ -15,7 +16,7 @@ import { headOf } from "./suitability.ts";
 import { CROSS_ORIGIN } from "./traits.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
-/** The responses of which a fill must be like one. A guest's outweighs all others, because a fill is a guest's request. */
+/** The responses of which a fill must match one. If a guest's is known, only that counts: a fill is like a guest. */
 export function expectationOf(known: Known): readonly ResponseOutline[] {
   const expected = expectedOf(known);
   if (expected?.isGuests) return [expected];
@@ -24,11 +25,11 @@ export function expectationOf(known: Known): readonly ResponseOutline[] {
 
 const setsGuestCookies = ({ cookies = [] }: ResponseOutline): boolean => cookies.some((name) => !isDeletion(name));
 
-/** Whether the next fill is expected to set guest cookies, and can then be shared only by the digest of its body. */
+/** Whether the next fill is expected to set cookies, so that its whole body must be compared before it is shared. */
 export const needsWholeBody = ({ page }: Known): boolean =>
   page?.digest !== undefined && page.isFile !== true && setsGuestCookies(page);
 
-/** Whether a fill's response may be shared. `unknown`: that depends on content which is not known. */
+/** Compares a fill's response with visitors' responses. `unknown`: that needs a body which is not known yet. */
 export function judgeFill(fill: ResponseOutline, expected: readonly ResponseOutline[]): ContentVerdict {
   const setsCookies = setsGuestCookies(fill);
   if (expected.length === 0 && !setsCookies) return "same";
@@ -38,13 +39,13 @@ export function judgeFill(fill: ResponseOutline, expected: readonly ResponseOutl
       const needsContent = setsCookies || (other.isGuests && haveOtherTags(fill, other));
       if (!needsContent) return "same";
       const verdict = compareContent(fill, other);
-      // Servers give one file another tag in each coding, and on each disk.
+      // Different ETags alone prove nothing: one file may have another tag when gzipped, or on a second server.
       return verdict === "different" && (fill.digest === undefined || other.digest === undefined) ? "unknown" : verdict;
     });
   return verdicts.includes("same") ? "same" : verdicts.includes("unknown") ? "unknown" : "different";
 }
 
-/** Whether a visitor got the shared response `page`. */
+/** Compares a visitor's own response with the shared response `page`. */
 export function verdictOf({ outline, traits }: Sample, page: ResponseOutline | undefined): ContentVerdict {
   if (page === undefined) return "unknown";
   const lacksCors =
@@ -52,7 +53,7 @@ export function verdictOf({ outline, traits }: Sample, page: ResponseOutline | u
   return lacksCors || !agrees(outline, page) ? "different" : compareContent(outline, page);
 }
 
-/** Whether a visitor may have the arriving response if, and only if, its content turns out to be unchanged. */
+/** Whether a visitor must wait for a refreshed page's body: their cookies stay cleared only if it is unchanged. */
 export function awaitsContent(known: Known, visitor: VisitorFacts, now: EpochMillis): boolean {
   const { page, comparisons } = known;
   if (page === undefined || !comparisons.isSuspended) return false;

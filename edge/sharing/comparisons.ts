@@ -1,7 +1,12 @@
-// What comparing visitors' own responses with the shared one has shown about their traits (traits.ts). A value is cleared
-// once its response had the same content. A name is cleared once several values have: one may be an expired login. A
-// difference sets back the names that were not cleared when its request left, so a member's harmless cookies are not
-// blamed once they are known. Values are remembered only as hashes.
+// Records which cookies and credentials (traits.ts) change one page, by comparing visitors' responses with the shared
+// one.
+//
+// - Ann has `theme=dark`, and gets the shared content. That value is now *cleared*: requests with it get hits.
+// - After three values of `theme`, the name is cleared for all values. One is not enough: it may be an expired login.
+// - Bob has `theme=dark; cart=7`, and gets other content. Only `cart` becomes *suspect*, because `theme` was cleared
+//   before.
+//
+// Values are remembered only as hashes.
 
 import type { LearnedTraits } from "../../config/runtime/explanation.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
@@ -9,21 +14,18 @@ import type { Clearance, ResponseOutline } from "../tier/wire.ts";
 import { CROSS_ORIGIN, isCookie, nameToken, valueToken } from "./traits.ts";
 import type { Proof, Trait } from "./visitor.ts";
 
-/** So many values in a row clear a name, and so many after a difference. */
+/** How many values in a row must get the shared content to clear a name, and to clear a suspect name. */
 export const AGREEING_VALUES = 3;
 export const AGREEING_AFTER_DIFFERENCE = 10;
 /** How long a name or a value stays cleared, and a value stays known to differ. */
 export const CLEARED_MILLIS = 3_600_000;
-/**
- * So many names that have differed are remembered, as many others, and so many values for each. Browsers have up to 180
- * cookies, but few are unknown.
- */
+/** Suspect names per page, as many other names, and values per name. Browsers have up to 180 cookies, few unknown. */
 const MOST_NAMES = 48;
 const MOST_VALUES = 16;
-/** The names and values of one clearance, which travels in a header. */
+/** The most hashes in one clearance, which travels in a header. */
 const MOST_TOKENS = 80;
 
-/** A trait without its value, which may be a secret. */
+/** A trait with a hash in place of its value, which may be a secret. */
 export interface HashedTrait {
   readonly name: string;
   readonly token: string;
@@ -42,12 +44,12 @@ type Value = readonly [token: string, at: EpochMillis, isSecret?: true];
 
 interface Name {
   readonly name: string;
-  /** The values that have agreed since it was last cleared or set back. */
+  /** The values that have got the shared content since the name was last cleared or became suspect. */
   readonly run: readonly string[];
-  /** Latest first. */
+  /** Values that got the shared content, latest first. */
   readonly agreed: readonly Value[];
   readonly differed?: readonly Value[] | undefined;
-  /** Present while it is set back: the differences since a value last agreed. */
+  /** Present while the name is suspect: how many responses have differed since one last agreed. */
   readonly differences?: number | undefined;
   readonly clearedAt?: EpochMillis | undefined;
 }
@@ -57,15 +59,14 @@ export interface Comparisons {
   readonly names: readonly Name[];
   /** When a new credential was last tried. */
   readonly sampledAt: EpochMillis;
-  /** Nothing is cleared, because a new response is arriving whose content may not be the one that agreed. */
+  /** A refreshed page is arriving. Nothing counts as cleared until its body turns out to be unchanged. */
   readonly isSuspended?: true | undefined;
 }
 
-/** An uncleared trait, and what is known of it. */
 export interface UnclearedTrait extends HashedTrait {
   /** How many other values would have to agree to clear it. */
   readonly values: number;
-  /** How often in a row its name has been set back, and whether this value was among those. */
+  /** How many responses in a row have differed with this name, and whether any had this value. */
   readonly differences: number;
   readonly hasDiffered: boolean;
 }
@@ -102,7 +103,7 @@ export function differed(
     proof === "name" && wasCleared(nameIn(before, name).clearedAt);
   const byValue = ({ name, token }: HashedTrait): boolean =>
     nameIn(before, name).agreed.some(([other, at]) => other === token && wasCleared(at));
-  // If all of them were cleared, one was cleared wrongly.
+  // An uncleared trait explains the difference. Without one, some trait was cleared wrongly, so all become suspect.
   const isExplained = traits.some((trait) => !byName(trait) && !byValue(trait));
   // mutant: differences-forgotten, with []
   const blamed = traits.filter((trait) => !(isExplained && byName(trait)));
@@ -124,8 +125,8 @@ export const forgetAgreement = ({ names, sampledAt }: Comparisons): Comparisons 
 });
 
 /**
- * What is cleared for a visitor with these traits. Without `traits`, it is for an edge and all its visitors. Then it lacks
- * secrets, and the names of which a value is known to differ.
+ * The cleared names and values among `traits`. Without `traits`, the list is for all visitors of an edge. It then omits
+ * secrets, and a name such as `currency` if any value of it has changed the page.
  */
 export function clearanceOf(comparisons: Comparisons, now: EpochMillis, traits?: readonly Trait[]): Clearance {
   const { names, sampledAt, isSuspended } = comparisons;
@@ -149,7 +150,7 @@ export function unclearedTrait(comparisons: Comparisons, trait: Trait, now: Epoc
   return { ...tried, values, differences: known.differences ?? 0, hasDiffered };
 }
 
-/** Whether a trait is a cookie against which nothing speaks. If it is `HttpOnly`, several values must have agreed. */
+/** Whether a trait is a cookie that is not suspect. For an `HttpOnly` cookie, three values must have agreed too. */
 export function isProbablyHarmless(comparisons: Comparisons, trait: Trait): boolean {
   const known = nameIn(comparisons, trait.name);
   if (isSuspect(known) || known.differed?.some(([token]) => token === valueToken(trait))) return false;
@@ -181,7 +182,7 @@ const without = (values: readonly Value[], token: string, now: EpochMillis): Val
 const nameIn = ({ names }: Comparisons, name: string): Name =>
   names.find((known) => known.name === name) ?? { name, run: [], agreed: [] };
 
-/** Changes the name of each trait. A request may have several cookies of one name, and one response counts once. */
+/** Applies `change` to the record of each trait's name. `id=1; id=2` in one request counts once towards clearing. */
 function changed(
   before: Comparisons,
   traits: readonly HashedTrait[],

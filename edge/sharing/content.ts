@@ -16,10 +16,9 @@ export interface Digester {
 /** `coding`: the body's Content-Encoding. */
 export type BeginDigest = (coding: string | undefined) => Digester;
 
-/** A revalidated response keeps its bytes, however often that happens. */
+/** By body, so that a response which is revalidated again and again is hashed only once. */
 const digests = new WeakMap<Uint8Array, string | undefined>();
 
-/** The digest of a whole body with these fields. */
 export function digestOf(begin: BeginDigest, fields: Fields, bytes: Uint8Array): string | undefined {
   if (!digests.has(bytes)) digests.set(bytes, begin(fields.get("content-encoding")).end(bytes));
   return digests.get(bytes);

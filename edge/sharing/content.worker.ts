@@ -58,7 +58,7 @@ export function decodedText(bytes: Uint8Array, coding = "identity"): string | un
   }
 }
 
-/** In a coding without a decoder, only equal bytes are known to be equal content. */
+/** Hashes the bytes as they are. The name of an unknown coding is appended, so that it matches no other coding. */
 function hashing(coding: string): Digester {
   // The runtime's incremental hash is a stream, which costs more than hashing a small body in one call.
   let incremental: Hash | undefined;

@@ -1,8 +1,14 @@
-// What a request on a cached route may share, by what is stored and what is known of its URL (known.ts).
-// Two rules pull against each other. A shared response must be made from the key alone, or one client could poison the
-// cache. A private response must be made from the whole request, or the site would behave differently. Only a response
-// shows which of the two a URL has. So the first request for an unknown URL goes whole, as a *scout*. So does a request
-// whose cookies or credentials may change the response, as a *comparison*. docs/caching-rules.md has the rules.
+// Decides whether a request gets a shared response or goes to the origin, from what is stored and what is known of its
+// URL (known.ts). docs/caching-rules.md has the rules.
+//
+// A shared response must come from a *fill*, a request made from the cache key alone, or one client could poison the
+// cache. A private response must come from the client's whole request, or logins would break. Only a response shows
+// which kind a URL has. So for a new page /news:
+//
+// 1. Ann's request is forwarded whole, as a *scout*. Its response is cacheable, but only Ann gets it.
+// 2. Bob's request becomes a fill, unless one has followed the scout already. That response is stored.
+// 3. Eve has an unknown cookie. Her request is forwarded whole, as a *comparison* with the stored page
+//    (comparisons.ts).
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Policy, StoredResponse } from "../http/terms.ts";
@@ -26,8 +32,8 @@ import type { Trait, VisitorFacts } from "./visitor.ts";
 export type Wait = "scout" | "fill" | "comparison";
 
 /**
- * How often a request waits for each before it goes alone. Scouts: for a refused robot, the first and the second. Fills:
- * for one and its repetition. Comparisons: once more if the first ones showed nothing.
+ * How often a request waits for each before it is forwarded by itself. Three scouts: a robot that the origin refuses, a
+ * visitor, and another visitor if the fill differed. A fill or a round of comparisons may be repeated once.
  */
 const MOST_WAITS: Readonly<Record<Wait, number>> = { scout: 3, fill: 2, comparison: 2 };
 
@@ -37,7 +43,7 @@ export interface Visit {
   readonly waits: readonly Wait[];
 }
 
-/** The stored response for a visit. `needsFill`: it can answer only after a fill has succeeded. */
+/** The stored response for a visit. `needsFill`: it has expired, and may not be served even if the origin fails. */
 export interface Stored {
   readonly response: StoredResponse;
   readonly needsFill: boolean;
@@ -46,34 +52,34 @@ export interface Stored {
 export type SharingDecision =
   /** The stored response answers. If it is stale, a shared fill renews it. */
   | { readonly kind: "stored" }
-  /** It joins a shared fill, or begins one. */
+  /** The request joins a shared fill, or starts one. */
   | { readonly kind: "fill" }
   /**
-   * It goes whole while others of its `group` wait, or waits for the one that does. Without one it goes alone.
-   * `awaitsFill`: if a fill is under way, that shows the same.
+   * One request of the visitor `group` is forwarded whole, and the others wait. Without a group, no request waits.
+   * `awaitsFill`: if a fill is in progress, the request waits for that instead.
    */
   | { readonly kind: "scout"; readonly group: string | undefined; readonly awaitsFill?: true }
-  /** It goes whole to clear its traits. If `mayWait`, it waits for comparisons under way that can do that. */
+  /** The request is forwarded whole to clear its traits. If `mayWait`, others' comparisons may clear them instead. */
   | {
       readonly kind: "compare";
       readonly traits: readonly UnclearedTrait[];
       readonly mayWait: boolean;
       readonly cause: PrivateReason | "compared";
     }
-  /** It goes whole, at once, and from the edge if possible. */
+  /** The request is forwarded whole without waiting, by its edge if possible. */
   | { readonly kind: "private"; readonly reason: PrivateReason };
 
 const STORED: SharingDecision = { kind: "stored" };
 const FILL: SharingDecision = { kind: "fill" };
 const own = (reason: PrivateReason): SharingDecision => ({ kind: "private", reason });
 
-/** The way of a request. A request that has waited asks again. */
+/** How a request is answered. Call it again after each wait. */
 export function decide(known: Known, visit: Visit, stored: Stored | undefined, now: EpochMillis): SharingDecision {
   const { visitor, policy, waits } = visit;
   const { fills } = known;
   if (isOwnPage(visitor)) return own("bypass-cookie");
   const objection = stored && objectionTo(stored.response, visitor, policy);
-  // A response that answers no second request counts as absent. Releases up to 0.4.0 have stored such responses.
+  // Releases up to 0.4.0 stored responses that no second client may get, as with `Vary: X-Real-IP`. Ignore those.
   if (stored !== undefined && objection !== "vary") {
     if (objection !== undefined) return own(objection);
     const comparison = comparisonFor(known, visit, stored.response, now);
@@ -101,10 +107,7 @@ export function decide(known: Known, visit: Visit, stored: Stored | undefined, n
   return equalsFill(visitor) ? FILL : scoutFor(known, visit);
 }
 
-/**
- * Whether a stored response may answer a visitor if the origin fails, because only cookies keep the visitor from it that
- * are neither logins nor suspect.
- */
+/** Whether a visitor may get the stored response during an outage: yes with a new `theme=dark`, no with a login. */
 export const mayFallBack = (known: Known, visitor: VisitorFacts, response: Head, now: EpochMillis): boolean =>
   uncleared(known, visitor, response, now).every((trait) => isProbablyHarmless(known.comparisons, trait));
 
@@ -116,17 +119,19 @@ export function uncleared(known: Known, visitor: VisitorFacts, response: Head, n
   return traits.filter((trait) => !isCleared(trait, clearance, now));
 }
 
-/** Whether a request that has had these waits may have one more of this kind. */
 export const mayWaitFor = (waits: readonly Wait[], wait: Wait): boolean =>
   waits.filter((earlier) => earlier === wait).length < MOST_WAITS[wait];
 
-/** After a private response, only a scout can show that such visitors share again. */
+/** Whether a fill is likely to be shareable. After a private response, a scout has to show that first. */
 function isFillExpected({ fills, markers }: Known, { visitor, waits }: Visit): boolean {
   if (markersFor(markers, visitor).length > 0) return false;
   return fills.kind === "scouted" || fills.kind === "shared" || (fills.kind === "failing" && waits.includes("scout"));
 }
 
-/** The way of a visitor whom the expected response suits. Until a fill has answered, it may set the scouts' cookies. */
+/**
+ * A fill, unless the visitor lacks a cookie that all scouts had. If they all had `guest_id`, the origin may set it for
+ * anyone without it, and this visitor could not use the fill's response.
+ */
 function fillFor(known: Known, visit: Visit): SharingDecision {
   const { fills, page } = known;
   const { visitor, waits } = visit;
@@ -136,15 +141,16 @@ function fillFor(known: Known, visit: Visit): SharingDecision {
   return { ...scoutFor(known, visit), awaitsFill: true };
 }
 
-/** The first scout of a URL serves all. Later ones serve visitors like their own. */
+/** All visitors wait for a URL's first scout. Later, each waits only for a scout with the same cookie names. */
 function scoutFor({ fills, markers }: Known, { visitor, waits }: Visit): SharingDecision & { readonly kind: "scout" } {
-  // A scout that has left the doubt was one with traits, and so will the next of its group be.
+  // A fill has differed, and only a guest's response can explain why. Bob, with a `cart` cookie, has just waited in
+  // vain for Ann, who has one too. The next scout of their group would be no better, so Bob stops waiting.
   const isInVain = fills.kind === "doubted" && waits.at(-1) === "scout" && visitor.traits.length > 0;
   if (isInVain || !mayWaitFor(waits, "scout")) return { kind: "scout", group: undefined };
   return { kind: "scout", group: fills.kind === "unknown" && markers.length === 0 ? GUESTS : visitorGroupOf(visitor) };
 }
 
-/** The way of a visitor whose traits keep it from the shared response; undefined if none does. */
+/** The decision for a visitor with uncleared traits; undefined if there are none. */
 function comparisonFor(known: Known, visit: Visit, shared: Head, now: EpochMillis): SharingDecision | undefined {
   const { visitor, waits } = visit;
   const traits = uncleared(known, visitor, shared, now).map((trait) => unclearedTrait(known.comparisons, trait, now));
@@ -152,7 +158,7 @@ function comparisonFor(known: Known, visit: Visit, shared: Head, now: EpochMilli
   const reason = privateBy(known.markers, visitor, waits.length > 0, now);
   if (reason !== undefined) return own(reason);
   const differences = Math.max(...traits.map((trait) => trait.differences));
-  // After one difference a request waits once, and after two in a row not at all.
+  // A cookie that keeps changing the page is unlikely to be cleared, so each difference removes one permitted wait.
   const waited = waits.filter((wait) => wait === "comparison").length;
   const cause = traits.some(({ hasDiffered }) => hasDiffered) ? differsBy(visitor) : "compared";
   return { kind: "compare", traits, mayWait: waited + differences < MOST_WAITS.comparison, cause };

@@ -8,13 +8,13 @@ import { isColdKey } from "../../config/runtime/spelling/cold-path.ts";
 
 /** The largest allowance. An isolate of the local run begins with it. */
 export const MOST_EARLY_FILLS = 16;
-/** What a deployed shard adds when it first starts. A region has four shards by default. */
+/** The fills that a deployed shard adds to the allowance at its first start. A region has four shards by default. */
 export const EARLY_FILLS_OF_SHARD = 4;
 /** This many hits on any URLs earn a fill. */
 export const HITS_PER_EARLY_FILL = 1_000;
 
 export class FillAllowance {
-  /** In hits. */
+  /** The allowance, measured in hits. */
   #credit = 0;
   #isLimited = true;
   /** Hashes of the keys that were filled early and have had no hit yet. */
@@ -24,13 +24,13 @@ export class FillAllowance {
     this.#earn(fills * HITS_PER_EARLY_FILL);
   }
 
-  /** For tests of a site, whose results must not depend on how many pages earlier tests have visited. */
+  /** Removes the limit for a site's tests, whose results must not depend on how many pages earlier tests have visited. */
   lift(): this {
     this.#isLimited = false;
     return this;
   }
 
-  /** Whether this key may be filled now. That uses up one fill, until the key has a hit. */
+  /** Takes one fill from the allowance, if any is left. The key's first hit refunds it. */
   take(key: string): boolean {
     if (!this.#isLimited) return true;
     if (this.#credit < HITS_PER_EARLY_FILL || isColdKey(key)) return false;

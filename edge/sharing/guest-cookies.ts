@@ -1,10 +1,12 @@
-// Pages that are the same for all, but give a cookie to each visitor who lacks it, as middleware does for guests and
-// experiments. A shared fill has no cookies, so its response always sets one. That response is stored without the
-// cookie, and answers only visitors who have a cookie of this name. All others go to the origin and get their own.
-// The origin must give the page a lifetime itself, and its body must equal the one that a visitor got with a cookie of
-// their own (agreement.ts): a form's token belongs to one value.
+// Caches pages that are the same for all, but set a cookie such as `guest_id` for each visitor who lacks it. A fill has
+// no cookies, so its response always sets one. It is stored without Set-Cookie. Ann, who has a `guest_id`, gets a hit.
+// Bob has none, so he goes to the origin and gets his own.
 //
-// Likewise, a response that deletes a cookie is stored without that, and answers only visitors who lack the cookie.
+// The origin must give the page a lifetime itself. The fill's body must also equal a visitor's (agreement.ts), because
+// a form's token would belong to one value of the cookie.
+//
+// Likewise, a response that deletes a cookie is stored without Set-Cookie, and answers only visitors who lack the
+// cookie.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { INTERNAL_PREFIX } from "../../config/schema/reserved-fields.ts";
@@ -19,16 +21,16 @@ import type { UpstreamAnswer } from "../tier/tier.ts";
 import type { RequestContext } from "../tier/wire.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
-/** Names of a visitor's cookies that travel with a shared fill, and their length. Others cannot be guest cookies. */
+/** Limits of the cookie names that travel with a shared fill. A name beyond them cannot be a guest cookie. */
 const MOST_COOKIE_NAMES = 96;
 const COOKIE_NAME_CHARACTERS = 96;
 
-/** The cookies that were removed from a response (`cookiesSetBy`). As a field, they reach every tier and the disk. */
+/** Lists the cookies that were removed from a response. As a header, the list reaches every tier and the disk. */
 export const GUEST_COOKIES_FIELD = `${INTERNAL_PREFIX}guest-cookies`;
 
 export const guestCookiesOf = (stored: Fields): string[] => stored.get(GUEST_COOKIES_FIELD)?.split(";") ?? [];
 
-/** The names of the cookies that a response sets. That of a cookie which it deletes ends with `=`. */
+/** The names of the cookies that a response sets, such as `guest_id`, or deletes, written as `flash=`. */
 export const cookiesSetBy = (fields: Fields, now: EpochMillis): string[] =>
   fields.all("set-cookie").map((line) => {
     const { name, isDeleted } = cookieSetBy(line, now);
@@ -47,7 +49,7 @@ export function fillFor({ cookies }: VisitorFacts): RequestContext["fill"] {
   return { cookies: names.slice(0, MOST_COOKIE_NAMES) };
 }
 
-/** The answer to a shared fill without its guest cookies; unchanged unless the fill's visitor has all that it sets. */
+/** Removes Set-Cookie from a fill's response, if the fill's visitor already has every cookie that it sets. */
 export function withoutGuestCookies<Answer extends Pick<UpstreamAnswer, "status" | "fields" | "responseAt">>(
   answer: Answer,
   { context, fields: sent }: { readonly context: Pick<RequestContext, "url" | "fill">; readonly fields: Fields },

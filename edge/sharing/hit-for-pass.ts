@@ -1,8 +1,8 @@
-// Which visitors go straight to the origin, because others like them got private responses. A marker is for a *group*:
-// the visitors whose traits have the same names. So one user's account page does not end sharing for guests. The
-// guests' marker holds for all, because a fill is a guest's request.
+// Hit-for-pass, as in Varnish: after a private response, later requests go straight to the origin instead of waiting
+// for each other. A marker applies to one *visitor group*, whose traits have the same names. If /shop is private with a
+// `cart` cookie, guests still get hits. The guests' marker applies to everyone, because a fill is like a guest.
 //
-// A marker lets a crowd pass, so one response makes one that lasts only if nobody should wait for a second:
+// A wrong marker would send a crowd to the origin. So a marker usually needs two private responses in a row:
 //
 // | the private response                    | the first holds for   | the second in a row holds for |
 // |-----------------------------------------|-----------------------|-------------------------------|
@@ -18,7 +18,7 @@ import type { VisitorFacts } from "./visitor.ts";
 
 /** A private URL that nobody has requested for this long needs a scout again. Long polls return sooner. */
 export const PRIVATE_IDLE_MILLIS = 120_000;
-/** Cohorts of one URL. One that is forgotten costs a scout. */
+/** Visitor groups per URL. A forgotten group costs one more scout. */
 const MOST_MARKERS = 16;
 
 export const GUESTS = "guests";
@@ -26,27 +26,27 @@ export const GUESTS = "guests";
 export interface PrivateResponse {
   readonly reason: PrivateReason;
   readonly weight: "status" | "success" | "held";
-  /** It says nothing about visitors for whom these cookies are as the origin wants them (`missesCookies`). */
+  /** The response was private for setting these cookies, so the marker spares visitors who already have them. */
   readonly unless?: readonly string[] | undefined;
 }
 
 export interface HitForPass extends PrivateResponse {
   readonly group: string;
-  /** Whether an earlier response was private too, or a request that waited has followed this one. */
+  /** Whether a second response was private, or a waiting request has used a marker of the weight `success`. */
   readonly isConfirmed: boolean;
   readonly at: EpochMillis;
 }
 
 type Markers = readonly HitForPass[];
 
-/** The visitors who are expected to get private responses if this one does. */
+/** A name for visitors with the same cookie and credential names: `cart=1` and `cart=2` are in one group. */
 export function visitorGroupOf({ traits, unkeyed, isCrossOrigin }: VisitorFacts): string {
   const names = [...traits.map(({ name }) => name).sort(), ...(isCrossOrigin ? ["origin"] : [])];
   if (names.length > 0) return `${hash32(names.join())}`;
   return unkeyed === "usual" || unkeyed === "nothing" ? GUESTS : unkeyed;
 }
 
-/** The markers that concern a visitor, also those that let nobody pass any more. */
+/** The markers that apply to a visitor, including expired ones. */
 export function markersFor(markers: Markers, visitor: VisitorFacts): Markers {
   if (markers.length === 0) return markers;
   const groups = [visitorGroupOf(visitor), GUESTS];
@@ -64,7 +64,7 @@ export const privateBy = (
 ): PrivateReason | undefined =>
   markersFor(markers, visitor).find((marker) => isLive(marker, now) && holds(marker, hasWaited))?.reason;
 
-/** Why the last response for such a visitor was private, even if its marker lets nobody pass. */
+/** Why the last response for this visitor's group was private, even if its marker is not confirmed. */
 export const lastReason = (markers: Markers, visitor: VisitorFacts, now: EpochMillis): PrivateReason | undefined =>
   markersFor(markers, visitor).find((marker) => isLive(marker, now))?.reason;
 
@@ -76,7 +76,7 @@ export function marked(markers: Markers, visitor: VisitorFacts, response: Privat
   return [{ ...response, group, isConfirmed, at: now }, ...others].slice(0, MOST_MARKERS);
 }
 
-/** A visitor has passed. If its own response is cacheable, its edge reports that. */
+/** Renews the markers that have sent a visitor to the origin. The edge reports if the response was cacheable. */
 export function used(markers: Markers, visitor: VisitorFacts, now: EpochMillis): Markers {
   const own = markersFor(markers, visitor).filter((marker) => isLive(marker, now));
   const use = (marker: HitForPass): HitForPass => ({
@@ -87,18 +87,18 @@ export function used(markers: Markers, visitor: VisitorFacts, now: EpochMillis):
   return markers.map((marker) => (own.includes(marker) ? use(marker) : marker));
 }
 
-/** A visitor's response was cacheable. That ends its own marker. A member's response says nothing about guests. */
+/** Removes the group's marker after a cacheable response. A member's response leaves the guests' marker in place. */
 export function unmarked(markers: Markers, visitor: VisitorFacts, isLikeGuest: boolean): Markers {
   const group = visitorGroupOf(visitor);
   const ended = markersFor(markers, visitor).filter((marker) => isLikeGuest || marker.group === group);
   return markers.filter((marker) => !ended.includes(marker));
 }
 
-/** A fill has got a response that guests may share. */
+/** Removes the guests' markers after a fill was shared. */
 export const unmarkedForGuests = (markers: Markers): Markers =>
   markers.filter(({ group }) => group !== GUESTS && group !== "fields");
 
-/** After a purge, no marker lets anybody pass. */
+/** Expires all markers, as a purge does. */
 export const lapsed = (markers: Markers): Markers => markers.map((marker) => ({ ...marker, at: epochMillis(0) }));
 
 const isLive = ({ at }: HitForPass, now: EpochMillis): boolean => now - at < PRIVATE_IDLE_MILLIS;

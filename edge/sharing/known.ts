@@ -1,5 +1,5 @@
-// What a shard knows about sharing one variant of a URL. Only `learn` (learn.ts) changes it, and `decide` (decide.ts)
-// turns it into the way of a request. It holds hints: a wrong one costs requests, and never stores a visitor's response.
+// What a shard knows about sharing one variant of a URL. Only `learn` (learn.ts) changes this record, and `decide`
+// (decide.ts) reads it. It holds hints: a wrong one costs requests, but never causes a visitor's response to be stored.
 //
 //     unknown ── a scout is cacheable ──> scouted ── a fill agrees ──> shared <─── a fill succeeds ───┐
 //        ^                                 │  ^  │                      │  │                          │
@@ -20,10 +20,10 @@ import { type Comparisons, NO_COMPARISONS, type Sample } from "./comparisons.ts"
 import type { HitForPass } from "./hit-for-pass.ts";
 import type { Disagreement } from "./reasons.ts";
 
-/** What fills are expected to get. `scout` is the visitor's response that a fill has to agree with. */
+/** The states of the diagram. `scout` is the visitor's response that a fill has to match. */
 export type Fills =
   | { readonly kind: "unknown" }
-  /** Each flag says that a fill has disappointed once in that way. */
+  /** The flags record that one fill has already failed or differed. A second such fill leads to `refused`. */
   | {
       readonly kind: "scouted";
       readonly scout: ResponseOutline;
@@ -33,9 +33,9 @@ export type Fills =
       readonly hasDiffered?: boolean;
     }
   | { readonly kind: "shared" }
-  /** The origin may still answer some visitors, as during maintenance. */
+  /** The last fill failed. The origin may still answer some visitors, such as staff during maintenance. */
   | { readonly kind: "failing" }
-  /** `fill` is absent if its response was private. */
+  /** A fill differed from the scout, and another scout must show why. `fill` is absent if it was private. */
   | { readonly kind: "doubted"; readonly scout: ResponseOutline; readonly fill?: ResponseOutline | undefined }
   | { readonly kind: "refused"; readonly scout: ResponseOutline; readonly reason: Disagreement };
 
@@ -43,33 +43,30 @@ export interface Known {
   readonly fills: Fills;
   /** The last shared response. It outlasts its entry, so that a comparison needs no fill. */
   readonly page?: (ResponseOutline & { readonly isPurged?: true }) | undefined;
-  /**
-   * Present while the body of `page` arrives. `agreedOn`: the earlier response to which the agreement in `comparisons`
-   * belongs, if there is one.
-   */
+  /** Present while the body of `page` arrives. `agreedOn`: the earlier response for which traits were cleared. */
   readonly arriving?: { readonly agreedOn?: ResponseOutline | undefined } | undefined;
   readonly comparisons: Comparisons;
-  /** Visitors' responses that wait for the content of a fill, oldest first. */
+  /** Visitors' responses that will be compared when a fill's body is known, oldest first. */
   readonly samples: readonly Sample[];
   readonly markers: readonly HitForPass[];
-  /** The fills that may still be sent although no visitor waits for them. */
+  /** How many more fills may be sent in the background, with no visitor waiting for them. */
   readonly spareFills: number;
-  /** One of them should follow the next cacheable response. */
+  /** A spare fill should follow the next cacheable response. */
   readonly isFillDue: boolean;
-  /** A hit has spared the origin a request since the last one. That pays for one more after a purge. */
+  /** The URL has had a hit since its last spare fill, so it is worth another after a purge. */
   readonly hasHit: boolean;
-  /** Cacheable responses in a row that a fill might have spared the origin, and after how many one is tried. */
+  /** Cacheable responses in a row that were not shared, and after how many of them a fill is tried again. */
   readonly passed: number;
   readonly retryAfter: number;
-  /** When the last fill left that no visitor waited for. */
+  /** When the last spare fill was sent. */
   readonly triedAt: EpochMillis;
 }
 
 /** A new URL's fill, and its one repetition. */
 export const SPARE_FILLS = 2;
 /**
- * A URL that nobody can fill any more, because fills were refused or its page has changed, gets one after this many
- * visitors and this long. Each attempt in vain multiplies the visitors by ten.
+ * If a URL's fills were refused, or all its visitors have uncleared cookies, no request becomes a fill. One is then
+ * tried after 100 visitors and five minutes. If that does not help, the next comes after 1,000 visitors, and so on.
  */
 export const RETRY_VISITORS = 100;
 export const RETRY_MILLIS = 300_000;
@@ -87,6 +84,6 @@ export const NOTHING_KNOWN: Known = {
   triedAt: epochMillis(0),
 };
 
-/** The response that fills are expected to get, or that they have been unlike. */
+/** The response that the next fill has to match. */
 export const expectedOf = ({ fills, page }: Known): ResponseOutline | undefined =>
   "scout" in fills ? fills.scout : fills.kind === "unknown" ? undefined : page;

@@ -1,7 +1,8 @@
-// How an observation changes what is known of a URL (known.ts has the diagram). Doubt is never agreement: only equal
-// content clears a trait, a difference outweighs what agreed before, and one response never decides for all.
-// Agreement belongs to one content of a page: `currency=EUR` changes nothing while a product is sold out, but it does
-// once the product has a price.
+// Updates what is known of a URL after each observation (known.ts has the diagram). It errs towards the origin: only
+// equal content clears a cookie, and one difference overrides earlier matches. But one odd response never ends caching.
+//
+// A cookie is cleared only until the page's content changes: `currency=EUR` makes no difference while a product is sold
+// out, but it does once the product has a price.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
@@ -21,7 +22,7 @@ const MOST_SAMPLES = 10;
 export type Observation =
   /** The header of a visitor's own response shows that it is cacheable. */
   | { readonly kind: "cacheable"; readonly visitor: VisitorFacts; readonly outline: ResponseOutline }
-  /** Its body has ended, so its content is as well known as it will be. */
+  /** The body of that response has ended. The sample has its digest, if one could be computed. */
   | { readonly kind: "content"; readonly sample: Sample }
   /** A visitor's own response is private. `blamed`: the traits that may be the reason. */
   | {
@@ -37,15 +38,15 @@ export type Observation =
   | { readonly kind: "referred"; readonly visitor: VisitorFacts }
   /** The next tier has cleared these traits. */
   | { readonly kind: "cleared"; readonly traits: readonly HashedTrait[] }
-  /** A comparison leaves that tries a new credential. */
+  /** A request with a new credential is forwarded for comparison. */
   | { readonly kind: "sampling" }
   /** A stored response has answered. */
   | { readonly kind: "hit" }
-  /** A fill leaves that no visitor waits for. */
+  /** A fill is sent in the background. */
   | { readonly kind: "spare-fill" }
   /**
-   * A response is shared. It is observed with its header (`isArriving`), and again with its content. `isWanted`: a visitor
-   * could use its fill. `isLongPoll`: the origin took as long as for a long poll.
+   * A response is shared. This is observed with its header (`isArriving`), and again with its body. `isWanted`: a
+   * visitor has waited for its fill.
    */
   | {
       readonly kind: "shared";
@@ -61,7 +62,6 @@ export type Observation =
   | { readonly kind: "refused"; readonly reason: Disagreement }
   | { readonly kind: "purged" };
 
-/** What is known after an observation. */
 export function learn(known: Known, observation: Observation, now: EpochMillis): Known {
   const { fills, comparisons, markers } = known;
   switch (observation.kind) {
@@ -138,13 +138,16 @@ function afterCacheable(known: Known, { visitor, outline }: Observed<"cacheable"
   }
 }
 
-/** A guest's response outweighs all others, because a fill is a guest's request. */
+/** Replaces the scout's response by a later one. A guest's is replaced only by a guest's, as a fill is like a guest. */
 function withScout(fills: Fills & { readonly kind: "scouted" }, scout: ResponseOutline): Fills {
   if (fills.scout.isGuests && !scout.isGuests) return fills;
   return { ...fills, scout: fills.hasDiffered ? { ...scout, isGuests: undefined } : scout };
 }
 
-/** A fill was unlike the first scout. If the second is like the first, fills differ. Otherwise the page has changed. */
+/**
+ * The first scout got a 200, say, and the fill a redirect. If the second scout gets a 200, the origin treats fills
+ * differently, and they are refused. If it gets the redirect, the page has changed, and another fill is tried.
+ */
 function afterSecondScout(
   doubt: Fills & { readonly kind: "doubted" },
   scouted: Fills & { readonly kind: "scouted" },
@@ -182,13 +185,13 @@ function afterContent(before: Known, sample: Sample, now: EpochMillis): Known {
   if (verdict === "different" && page?.isPurged === undefined) {
     return { ...known, comparisons: differed(comparisons, sample.traits, sample.sentAt, now) };
   }
-  // After a purge, other content is a new page, which gets a new URL's fill.
+  // After a purge, different content is probably an edit. So no cookie is blamed, and a fill is due as for a new URL.
   const isNew = page?.isPurged === true && (verdict === "different" || !hasContent(page));
   const due = { ...known, isFillDue: isFillDue || (isFirstAfterPurge && isNew) };
   return hasContent(sample.outline) || isNew ? withSample(due, sample, now) : due;
 }
 
-/** A sample that has to make room may have been the one that differs. */
+/** Queues a sample. If that drops one with other content, its traits become suspect, since it will never be compared. */
 function withSample(known: Known, sample: Sample, now: EpochMillis): Known {
   const all = [...known.samples, sample];
   const [oldest = sample, ...samples] = all;
@@ -225,7 +228,7 @@ function afterShared(known: Known, observed: Observed<"shared">, now: EpochMilli
   return known.samples.reduce((so, sample) => afterContent(so, sample, now), shared);
 }
 
-/** Agreement outlasts a refresh only if the content is the same. Until the body shows that, it is suspended. */
+/** Traits stay cleared after a refresh only if the body is unchanged. While the body arrives, none counts as cleared. */
 function agreementAfter(
   known: Known,
   { outline, isArriving }: Observed<"shared">,
@@ -239,7 +242,7 @@ function agreementAfter(
   if (verdict === "different" || !isArriving || !hasContent(agreedOn)) {
     return { comparisons: forgetAgreement(comparisons), arriving };
   }
-  // A download with the same strong ETag begins at once.
+  // For a static file, the same strong ETag is enough, so a download need not wait for the whole body.
   const isSameFile = agreedOn.isFile === true && agreedOn.etag === outline.etag;
   return { comparisons: isSameFile ? comparisons : { ...comparisons, isSuspended: true }, arriving: { agreedOn } };
 }
@@ -261,7 +264,7 @@ function afterFailedFill(fills: Fills): Fills {
   return { ...fills, hasFailed: true };
 }
 
-/** A purge keeps what fills should look like, so that a purged page costs one request. It keeps all differences too. */
+/** The expected status and type survive a purge, so the page needs no new scout. Suspect cookies stay suspect. */
 function afterPurge(known: Known): Known {
   const { fills, page } = known;
   const isShared = fills.kind === "shared" || fills.kind === "failing";

@@ -1,10 +1,12 @@
-// The cookies that an edge has seen origins treat as logins, whatever their names. Guests often have a session cookie
-// too, so that many agreeing values say nothing about the next one. Such a cookie is cleared only value by value
-// (traits.ts). The evidence is in the requests and responses that the edge handles:
-// - An unsafe request may log its sender in, or fill a cart, without changing a cookie. So what was cleared for its
-//   values is void. A value that many clients send, such as `consent=yes`, identifies no sender.
-// - A cookie that is set in answer to a form means something. That holds for this value alone.
-// - `HttpOnly` keeps a cookie from scripts, so it is for the origin. How it was set says the rest (`Standing`).
+// Recognizes login cookies by how the origin uses them, whatever their names. Guests often have a session cookie too: a
+// hundred values of `sid` may get the guests' page, and the next may be a member's. So such a cookie is cleared only
+// value by value (traits.ts). An edge finds the evidence in the traffic that it handles:
+//
+// - `POST /login` with `sid=7` may log in without changing the cookie, so `sid=7` must be compared again. A value that
+//   many clients send, such as `consent=yes`, is exempt.
+// - If the response to a POST sets `cart=3`, that value must be compared, even if the name `cart` is cleared.
+// - Scripts cannot read an `HttpOnly` cookie, so the origin does. How it was set shows whether it is a login
+//   (`Standing`).
 
 import { hash32, shortHash } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
@@ -22,13 +24,13 @@ import type { RequestContext } from "../tier/wire.ts";
 const MOST_NAMES = 256;
 const MOST_VALUES = 4_096;
 const LOGIN_KNOWN_MILLIS = 86_400_000;
-/** Of one request or response. */
+/** The cookies that are read of one request or response. */
 const MOST_COOKIES = 32;
 /** A value is common once so many addresses have sent it, or were given it. One phone may have a few in a day. */
 export const COMMON_VALUE_CLIENTS = 8;
 
 /**
- * How an `HttpOnly` cookie was set, from the weakest evidence to the strongest. `hidden`: somehow. `issued`: by a form or
+ * How an `HttpOnly` cookie was set; each overrides those before it. `hidden`: in no telling way. `issued`: by a form or
  * a redirect, like a login. `guest`: with a cacheable page, like a visitor's id. `replaced`: a form changed its value.
  */
 const STANDINGS = ["hidden", "issued", "guest", "replaced"] as const;
@@ -112,7 +114,7 @@ export class KnownLogins {
   }
 }
 
-/** What the response to a safe request shows about an `HttpOnly` cookie that it sets. `sent`: the request's own. */
+/** Classifies an `HttpOnly` cookie that is set in response to a GET. `sent`: the request's cookie of that name. */
 function standingBy(site: Site, { status, fields }: Answered, sent: Cookie | undefined, now: EpochMillis): Standing {
   if (sent !== undefined) return "hidden";
   if (status >= 300 && status < 400 && status !== 304) return "issued";

@@ -18,10 +18,7 @@ interface Outlined {
   readonly fields: Fields;
 }
 
-/**
- * The outline of a response's header. `parameters`: those of the visitor's query outside the key, which origins pass on
- * to the target of a redirect.
- */
+/** Outlines a header. The visitor's unkeyed `parameters`, such as `utm_id=7`, are removed from a redirect's target. */
 export function outlineOf({ status, fields }: Outlined, parameters: readonly string[] = []): ResponseOutline {
   const vary = varyOf(fields);
   const type = (fields.get("content-type") ?? "").replace(/;.*/s, "").trim().toLowerCase();
@@ -38,14 +35,14 @@ export function outlineOf({ status, fields }: Outlined, parameters: readonly str
   };
 }
 
-/** An outline once all is known of its response's content that will be. */
+/** Completes an outline when its body has ended. */
 export const withContent = (
   outline: ResponseOutline,
   response: Outlined,
   digest: string | undefined,
 ): ResponseOutline => ({ ...outline, digest, isFile: isTaggedFile(response) ? true : undefined });
 
-/** What an outline says about responses that may have other content. */
+/** An outline without ETag, length and digest, so that it also matches the page after an edit. */
 export const withoutContent = (outline: ResponseOutline): ResponseOutline => {
   const { status, type, location, allowsOrigins, vary, cookies } = outline;
   return { status, type, location, allowsOrigins, vary, cookies };

@@ -1,5 +1,6 @@
-// Long polls and beacons never repeat a URL, so nothing would ever be known of one. A new URL with a query therefore
-// begins with what the other URLs of its path have shown. A path that has had one ordinary cacheable URL shows nothing.
+// Predicts a new URL from others with the same path. Long polls and beacons never repeat a URL, so each request would
+// be a scout. If /poll?t=1, ?t=2 and ?t=3 were private, /poll?t=4 goes straight to the origin. One ordinary cacheable
+// URL turns this off for its path.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
@@ -14,12 +15,12 @@ export const PRIVATE_URLS_OF_PATH = 3;
 
 export type KnownPath = { readonly at: EpochMillis } & (
   | { readonly kind: "private"; readonly reason: PrivateReason; readonly urls: number }
-  /** A shared long poll with these names of parameters. A scout before each round would double the wait. */
+  /** A cacheable long poll with these parameter names. It skips the scout, which would double each wait. */
   | { readonly kind: "held"; readonly names: string; readonly outline: ResponseOutline }
   | { readonly kind: "cacheable" }
 );
 
-/** What a new URL of the path begins with. */
+/** The initial record of a new URL with this path. */
 export function guessFrom(path: KnownPath | undefined, url: string, now: EpochMillis): Known {
   if (path === undefined || now - path.at >= PRIVATE_IDLE_MILLIS) return NOTHING_KNOWN;
   if (path.kind === "held" && path.names === namesOf(url)) {

@@ -1,6 +1,6 @@
-// The memory of what is known of URLs (known.ts), for all shards of an isolate. It decides nothing. It is apart from the
-// entries, so it never replaces one, and it is bounded in bytes and in time: a URL that it has forgotten costs a scout.
-// Records are kept as JSON text. That takes a quarter of the memory of objects, and holds on to no request's text.
+// Stores what is known of each URL (known.ts), for all shards of an isolate. It decides nothing. It is separate from
+// the cached responses, and bounded in bytes and in time. A forgotten URL costs one more scout.
+// Records are kept as JSON text. That takes a quarter of the memory of objects, and retains no request's strings.
 
 import { LRUCache } from "lru-cache";
 import { hash32 } from "../../config/runtime/hash.ts";
@@ -22,13 +22,13 @@ import { withoutContent } from "./outline.ts";
 import { guessFrom, type KnownPath, learnOfPath } from "./paths.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
-/** What an isolate remembers of URLs: two to five thousand. It counts as memory for entries. */
+/** Enough for two to five thousand URLs. It is taken from the memory for entries. */
 export const PREDICTOR_BYTES = 4 * MiB;
 /** A URL of which nothing was observed for this long is new again. */
 const KNOWN_MILLIS = 86_400_000;
 /** Variants of one key, as many as the store keeps. */
 const MOST_VARIANTS = 32;
-/** The objects around one id's records, and its place in the LRU. */
+/** The overhead of one item, including its place in the LRU. */
 const ITEM_BYTES = 400;
 
 export interface Predicted extends Pick<CacheKey, "key" | "url"> {
@@ -37,7 +37,7 @@ export interface Predicted extends Pick<CacheKey, "key" | "url"> {
   readonly visitor: VisitorFacts;
 }
 
-/** The shard that asks, and what it knows now. A shard and its shield may share an isolate, and each learns by itself. */
+/** The calling shard, with its purges and clock. A shard and its shield may share an isolate, but no records. */
 export interface Present {
   readonly shard: string;
   readonly purges: PurgeSet;
@@ -50,11 +50,10 @@ export const presentOf = (node: {
   readonly now: () => EpochMillis;
 }): Present => ({ shard: node.store.name, purges: node.knowledge.purges, now: node.now() });
 
-/** The response that an observation comes from. A purge of that response is a purge of what was learned. */
+/** The response that an observation comes from. Purging that response also purges what was learned from it. */
 export interface Evidence {
   readonly seen: Vector;
   readonly tags: readonly string[];
-  /** The request fields that it varies by. */
   readonly vary?: readonly string[] | undefined;
 }
 
@@ -74,7 +73,7 @@ export interface ScoutNote extends Omit<Evidence, "vary">, Pick<Item, "vary" | "
 interface Item {
   /** What the last response varied by. */
   readonly vary: readonly string[];
-  /** All fields that have selected a variant. It only grows, so that no response can hide a difference from another. */
+  /** Every header that has selected a variant. It only grows: a later response without `Vary` merges no records. */
   readonly selecting: readonly string[];
   readonly records: Map<number, string>;
 }
@@ -86,7 +85,6 @@ export class Predictor {
   /** The last record that was read, because the steps of a request read the same one. */
   #last: { readonly text: string; readonly kept: Kept<unknown> } | undefined;
 
-  /** The bytes that the records take. */
   get held(): number {
     return this.#items.calculatedSize;
   }
@@ -108,7 +106,7 @@ export class Predictor {
     const id = idOf(request, present);
     const earlier = this.#items.get(id);
     const item = withVary(earlier, request.route, evidence?.vary);
-    // A private path lets only the first request for a URL pass.
+    // A marker that was only guessed from the path is not recorded, so a URL that does repeat gets a scout.
     const guess = earlier === undefined && { ...this.recall(request, present).known, markers: [] };
     const before = guess || this.#knownIn(item, request, present);
     const known = learn(before, observation, now);
@@ -125,14 +123,14 @@ export class Predictor {
     return known;
   }
 
-  /** Whether anything was observed at this key lately, in any variant. */
+  /** Whether any variant of this key was observed within `KNOWN_MILLIS`. */
   knows(request: Predicted, present: Present): boolean {
     const records = this.#items.peek(idOf(request, present))?.records;
     const latest = records && this.#read([...records.values()].at(-1));
     return latest !== undefined && present.now - latest.at < KNOWN_MILLIS;
   }
 
-  /** What the scouts of a request's variant have shown; undefined unless its fill is due. */
+  /** The result of a variant's scouts, to be saved on disk; undefined unless its fill is due. */
   noteOf(request: Predicted, present: Present): ScoutNote | undefined {
     const item = this.#items.peek(idOf(request, present));
     if (item === undefined) return undefined;
@@ -163,7 +161,8 @@ export class Predictor {
     // mutant: markers-for-ever, with kept.value
     const known = isPurged(kept, request, present) ? learn(kept.value, { kind: "purged" }, present.now) : kept.value;
     if (own !== undefined) return known;
-    // Other variants need no scouts of their own, unless they redirect: each language may have its own target.
+    // A new variant, such as French after English, needs no scout. A redirect does: each language may have its own
+    // target.
     const other = known.fills.kind === "shared" || known.fills.kind === "scouted" ? expectedOf(known) : undefined;
     if (other === undefined || other.location !== undefined) return NOTHING_KNOWN;
     // With `Vary: Accept`, one variant may be AVIF and the next WebP.
@@ -206,7 +205,7 @@ function pathIdOf({ url, route, visitor }: Predicted, { shard }: Present): strin
 const variantOf = ({ selecting }: Pick<Item, "selecting">, { route, request }: Predicted): number =>
   hash32(variantKey([...ownNames(route), ...selecting], request.fields));
 
-/** A record that has seen every known event needs no look-up, whose target is costly to build. */
+/** Compares the vectors first, because building a purge target is costly. */
 const isPurged = ({ seen, tags }: Kept<unknown>, { url }: Predicted, { purges }: Present): boolean =>
   !coversAll(seen, purges.heard) && purges.verdict(purgeTarget(url, tags), seen) !== "alive";
 

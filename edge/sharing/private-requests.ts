@@ -1,6 +1,6 @@
-// Which requests an edge expects to be private, such as those for a login form or a cart. A shard would only refer them to
-// the origin, so they need not fail while it is overloaded. A request with credentials counts as private, and any other as
-// shared, unless the last reply for its URL and its group has shown the opposite. It is a hint: a wrong one costs an
+// Predicts at an edge which requests are private, such as those for /login or /cart. A shard would only refer them to
+// the origin, so they need not fail while it is overloaded. A request with credentials counts as private, and any other
+// as shared, unless the last reply for its URL and visitor group has shown the opposite. A wrong prediction costs an
 // origin request or a 503, and never shares a response.
 
 import { hash32 } from "../../config/runtime/hash.ts";
@@ -20,7 +20,6 @@ const usualFor = ({ unkeyed, wants }: VisitorFacts): Sharing =>
 
 const nameOf = (key: string, visitor: VisitorFacts): number => hash32(`${key}\n${visitorGroupOf(visitor)}`);
 
-/** What one isolate has seen of private requests. */
 export class PrivateRequests {
   readonly #exceptions = new Map<number, Sharing>();
 

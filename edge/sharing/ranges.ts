@@ -1,6 +1,6 @@
-// Which files a fill must not fetch for a range. A fill asks for more than its visitor wants: a segment, or all of a file
-// that has no segments. That pays only if the rest is stored and can answer later requests. Ranges of other files go to
-// the origin as their clients wrote them, so 16 KB of a map cost the origin 16 KB.
+// Decides when a range request bypasses the cache. A fill fetches more than its visitor wants: a segment, or the whole
+// file. That pays only if the rest can be stored and reused. Otherwise the range is forwarded unchanged, so 16 KB of a
+// huge map without an ETag cost the origin 16 KB.
 
 import { KiB } from "../../config/runtime/units.ts";
 import type { Fields } from "../http/fields.ts";
@@ -14,9 +14,7 @@ import type { ResponseOutline } from "../tier/wire.ts";
 import { isStrong } from "./outline.ts";
 import type { PrivateReason } from "./reasons.ts";
 
-/**
- * Characters of the tags that travel with each question for a segment: it has to fit together with the other fields.
- */
+/** The cache tags travel in a header of each request for a segment, so their length is limited. */
 export const SEGMENT_TAG_CHARACTERS = 4 * KiB;
 
 /** A well-formed strong entity tag: If-Range requires one, and servers differ in how they read any other form. */
@@ -37,7 +35,7 @@ export function tagOfSegments(fields: Fields, tags: readonly string[]): string |
   return letters > SEGMENT_TAG_CHARACTERS ? undefined : etag;
 }
 
-/** Whether a response can ever answer a request that does not wait for the origin. */
+/** Whether a response can ever be served without waiting for the origin. */
 export const hasLifetime = ({ alwaysRevalidate, freshFor, staleWhileRevalidateFor }: Terms): boolean =>
   !alwaysRevalidate && freshFor + staleWhileRevalidateFor > 0;
 

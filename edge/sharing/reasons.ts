@@ -3,7 +3,7 @@
 
 import type { StoreRefusal } from "../http/store.ts";
 
-/** Why a fill's response is for nobody. */
+/** Why a fill's response is not shared: it differs from what visitors got, or it is an error that they did not get. */
 export type Disagreement = "fill-differs" | "fill-fails";
 
 export type PrivateReason = StoreRefusal | "bypass-cookie" | "cross-origin" | "parameters" | "too-large" | Disagreement;

@@ -1,7 +1,7 @@
-// The one check before a response reaches a request for which it was not fetched (RFC 9111 section 4.1). Entries and
-// copies ask it through suitability.ts; flights, shared errors, fetches in other codings, segments and the followers at an
-// edge ask it themselves. Keys under which requests wait for each other only save requests: they are chosen before the
-// response's `Vary` is known, and prove nothing. Freshness and purges are decided elsewhere.
+// The one check before a response reaches a request for which it was not fetched (RFC 9111 section 4.1). Stored
+// responses pass it through suitability.ts, and all coalesced requests call it directly. Having waited for the same
+// fetch proves nothing: Ann and Bob may share one before its response shows `Vary: Accept-Language`, in which they
+// differ. Freshness and purges are checked elsewhere.
 
 import type { Route } from "../../config/schema/schema.ts";
 import type { Fields } from "../http/fields.ts";
@@ -18,13 +18,12 @@ export interface MadeFor {
   readonly variant: string;
 }
 
-/** A response that another request may get. */
 export interface OfferedResponse extends Pick<StoredResponse, "status" | "fields"> {
   /** The names of its guest cookies, if its fields may lack them, as those of a 304 do. */
   readonly guestCookies?: readonly string[] | undefined;
 }
 
-/** The request that would get it, as a shared fill would have its fields, and the one for which it was fetched. */
+/** The headers that the recipient's own fill would have, and the request for which the response was fetched. */
 export interface Pairing {
   readonly asked: Fields;
   readonly madeFor: MadeFor;
@@ -32,9 +31,9 @@ export interface Pairing {
 
 /** Why a response does not answer a request. All but the first are details in `Cache-Status`. */
 export type Mismatch =
-  /** The request needs the shared response for its own values of the fields that select. */
+  /** The request has other values of the headers in `Vary`. */
   | "other-variant"
-  /** It varies by anything, or by what Meridian tells the origin about each client: it answers no second request. */
+  /** It has `Vary: *`, or varies by a header that Meridian sets for each client, such as X-Real-IP. */
   | "vary"
   /** It was made without the visitor's cookie or credential, and varies by that. */
   | "cookie"
@@ -42,10 +41,7 @@ export type Mismatch =
   /** The visitor lacks a cookie that the origin would set, or has one that it would delete. */
   | "set-cookie";
 
-/**
- * Whether a response may answer a visitor's request, or why not. `pairing` is "same-variant" if the response was looked
- * up under the request's own variant, which compares the same texts.
- */
+/** Whether a response may answer a visitor, or why not. "same-variant": a lookup has already matched the variant. */
 export function mayAnswer(
   response: OfferedResponse,
   visitor: VisitorFacts,
@@ -78,10 +74,7 @@ export function mayAnswer(
 export const mayAnswerOthers = (response: OfferedResponse, visitor: VisitorFacts): boolean =>
   mayAnswer(response, visitor, "same-variant") !== "vary";
 
-/**
- * Whether a response comes from a node of an earlier release that may have given it without this check. Only nodes add
- * members to `Cache-Status`.
- */
+/** Whether a response comes from a node of an older release, which may have skipped `mayAnswer`. */
 export const isUnvetted = ({ forward }: Route, facts: ResponseFacts): boolean =>
   forward === "all" && facts.cacheStatus.length > 0 && facts.vetted === undefined;
 

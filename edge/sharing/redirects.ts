@@ -1,6 +1,6 @@
-// A shared redirect is made without the query parameters that the key drops, such as those of campaigns. Origins pass
-// them on to the target, where analytics scripts read them. So each visitor's parameters are added to a shared redirect
-// within the site. Only the origin knows whether another site should get them.
+// Restores the query parameters that the cache key drops to a shared redirect. /old?utm_source=mail is cached as /old,
+// which redirects to /new. The visitor is sent to /new?utm_source=mail, where analytics scripts read the parameter.
+// This applies only within the site: only the origin knows whether another site should get the parameters.
 
 import { Fields } from "../http/fields.ts";
 import type { Admitted } from "../request/admit.ts";

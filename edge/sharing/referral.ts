@@ -1,6 +1,6 @@
-// What an edge does when a shard refers a request to the origin. It forwards the request like any other in which no
-// cache takes part. The shard never sees that response, so the edge reports a cacheable one: otherwise a URL that was
-// private once would stay so.
+// A *referral* is a shard's reply that a request is private, and that the edge should forward it to the origin itself.
+// The shard never sees that response, so the edge reports a cacheable one. Otherwise a draft that was private once
+// would stay uncached after it is published.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { policyOf, type StoredResponse } from "../http/terms.ts";

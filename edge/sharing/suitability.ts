@@ -1,5 +1,6 @@
-// Whether a response suits a visitor, by what the origin and the route declare. Shards and edges judge alike. What only
-// comparisons can show is in traits.ts, and decide.ts puts both together.
+// Whether a response may be shared with a visitor, according to its headers and the route's settings. For example, a
+// request with Authorization gets only a page that the origin permits for it, as with `public`. Shards and edges use
+// the same rules. decide.ts combines them with the results of comparisons (traits.ts).
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { Fields } from "../http/fields.ts";
@@ -20,7 +21,7 @@ import { leavesSite } from "./redirects.ts";
 import { isCleared, traitsInDoubt } from "./traits.ts";
 import type { Trait, VisitorFacts } from "./visitor.ts";
 
-/** Whether a request is private whatever is stored. */
+/** Whether a logged-in visitor requests a page or an event stream. That is private whatever is stored. */
 export const isOwnPage = ({ unkeyed, wants }: VisitorFacts): boolean =>
   unkeyed === "session" && (wants === "page" || wants === "events");
 
@@ -30,7 +31,7 @@ export const suits = (response: StoredResponse, visitor: VisitorFacts, policy: P
 
 export type Head = Pick<StoredResponse, "status" | "fields">;
 
-/** The header of a response that is expected, as far as its outline has it. */
+/** Rebuilds a header from an outline, so that these rules can judge a response before it is fetched. */
 export function headOf({ status, type, location, vary, allowsOrigins, cookies }: ResponseOutline): Head {
   const fields = new Fields();
   if (type) fields.set("content-type", type);
@@ -59,11 +60,11 @@ export const unclearedTraits = (
   now: EpochMillis,
 ): readonly Trait[] => doubtedTraits(response, visitor).filter((trait) => !isCleared(trait, clearance, now));
 
-/** Whether a visitor's fill withholds nothing, so that it may have a response which cannot be shared. */
+/** Whether a fill would omit nothing of this request. Then even its private response is right for this visitor. */
 export const equalsFill = ({ unkeyed, isTrusted, isForwarded }: VisitorFacts): boolean =>
   unkeyed === "nothing" || (isTrusted && isForwarded);
 
-/** Why a cacheable response is certainly not what the origin would send to this visitor. */
+/** Why a cacheable response must not answer this visitor, whatever comparisons show; undefined if it may. */
 export function objectionTo(
   response: StoredResponse,
   visitor: VisitorFacts,
@@ -77,7 +78,7 @@ export function objectionTo(
   return isMeantForCaches(response, policy) ? undefined : "no-freshness";
 }
 
-/** The same, as far as it does not depend on the response's lifetime. */
+/** The part of `objectionTo` that does not depend on the response's lifetime. */
 export function objectionByHead(response: Head, visitor: VisitorFacts): PrivateReason | undefined {
   const { unkeyed, wants } = visitor;
   const verdict = mayAnswer(response, visitor, "same-variant");
@@ -94,7 +95,7 @@ export type Shareability =
   /** An error of the origin, or an answer to the client's own range or condition. */
   | { readonly kind: "nothing" }
   | { readonly kind: "shareable" }
-  /** `unless`: it says nothing about visitors for whom these cookies are as it sets them. */
+  /** `unless`: it is private for setting these cookies, so visitors who already have them may still share. */
   | { readonly kind: "private"; readonly reason: PrivateReason; readonly unless?: readonly string[] };
 
 /** What the response to a visitor's GET shows about sharing its URL with such visitors. */
@@ -122,7 +123,7 @@ function shareabilityOfContent(answer: StoreResponse, visitor: VisitorFacts, pol
     return isOfGuests ? { kind: "private", reason, unless } : { kind: "private", reason };
   }
   const stored = { ...response, terms: decision.terms };
-  // A withheld field is remembered by its name (request/withheld.ts), so that each request which it costs is counted.
+  // `Vary: Meridian-Country` does not make the URL private here. request/withheld.ts handles it, and counts its cost.
   const clientFields = visitor.isForwarded ? visitor.clientFields : [];
   const reason =
     objectionTo(stored, { ...visitor, parameters: [], clientFields }, policy) ??
@@ -130,7 +131,7 @@ function shareabilityOfContent(answer: StoreResponse, visitor: VisitorFacts, pol
   return reason === undefined ? { kind: "shareable" } : { kind: "private", reason };
 }
 
-/** Whether a stored response shows that browsers may share its URL. */
+/** Whether a stored response is a static file, or a page that the origin means caches to share. */
 export const isForBrowsers = (response: StoredResponse, visitor: VisitorFacts, policy: Policy): boolean =>
   (isFileFor(visitor, response) && !hasRenderedTag(response.fields)) || isMeantForCaches(response, policy);
 

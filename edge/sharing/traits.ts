@@ -1,14 +1,14 @@
-// What sets a visitor apart from a shared fill, and may change the origin's response without selecting a variant: a
-// cookie, a credential, a browser, another site's Origin. Such a *trait* has to be *cleared* before its visitor gets a shared
-// response: the origin must have given the same to a whole request that had it (comparisons.ts). A clearance names the
-// traits that are cleared for one URL. Shards and edges judge visitors by it alike.
+// A *trait* is a part of a request that a fill lacks and that may change the response: a cookie, a credential, a
+// User-Agent or another site's Origin. Origins often forget `Vary: Cookie`. So a visitor with `currency=EUR` gets no
+// shared response until that trait is *cleared*: a request with it has got the same content from the origin
+// (comparisons.ts). A *clearance* lists the cleared traits of one URL, for shards and edges alike.
 
 import { shortHash } from "../../config/runtime/hash.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Clearance, ResponseOutline } from "../tier/wire.ts";
 import type { Trait, VisitorFacts } from "./visitor.ts";
 
-/** How long a trait's name stays cleared after the last `sample`. */
+/** Once a credential's name is cleared, a new value of it is still compared this often. */
 export const SAMPLED_MILLIS = 10_000;
 /** How long an edge relies on the clearance that came with a copy. */
 const CLEARANCE_MILLIS = 300_000;
@@ -18,16 +18,16 @@ export const CROSS_ORIGIN: Trait = { name: "origin", value: "", proof: "value" }
 
 type Shared = Pick<ResponseOutline, "status" | "allowsOrigins" | "vary">;
 
-/** The traits for which a visitor may need another response than `shared`. `isFile`: that is a static file for it. */
+/** The traits that must be cleared before a visitor gets `shared`. `isFile`: that response is a static file. */
 export function traitsInDoubt(visitor: VisitorFacts, shared: Shared, isFile: boolean): readonly Trait[] {
   if (visitor.unkeyed === "nothing") return [];
   const isSuccess = shared.status < 300;
-  // A page has dozens of scripts and images, and a stream has thousands of segments.
+  // Cookies are not compared for assets: a page has dozens of scripts and images, and a stream thousands of segments.
   const isAsset = isFile && visitor.wants === "asset";
   const traits = isAsset ? [] : visitor.traits.filter(({ proof }) => proof !== "none");
   const doubted = traits.map((trait): Trait => {
     if (isFile && (trait.proof === "value" || trait.proof === "login")) return { ...trait, proof: "sample" };
-    // Most users may be sent away from what one of them owns.
+    // /orders/7 is a 404 for every API key but its owner's. So other keys that agree prove nothing.
     return trait.proof === "sample" && !isSuccess ? { ...trait, proof: "login" } : trait;
   });
   if (visitor.isCrossOrigin && !shared.allowsOrigins && !shared.vary.includes("origin")) doubted.push(CROSS_ORIGIN);
@@ -43,10 +43,10 @@ export function traitsInDoubt(visitor: VisitorFacts, shared: Shared, isFile: boo
   return doubted;
 }
 
-/** How a clearance lists all values of a trait's name. It has only hashes, because it reaches the data centre's store. */
+/** The token for a cleared name. Tokens are hashes, because clearances are written to the data centre's store. */
 export const nameToken = (name: string): string => shortHash(name);
 
-/** How a clearance lists one value. */
+/** The token for one cleared value. */
 export const valueToken = ({ name, value }: Trait): string => shortHash(`${name}\n${value}`);
 
 export const isCookie = ({ name }: Pick<Trait, "name">): boolean => name.endsWith("=");
@@ -60,6 +60,6 @@ export function isCleared(trait: Trait, clearance: Clearance | undefined, now: E
   return (mayGoByName && tokens.includes(nameToken(trait.name))) || tokens.includes(valueToken(trait));
 }
 
-/** Whether an earlier clearance is still as good as the present one for visitors with cookies. */
+/** Whether an edge may keep an earlier clearance: it lists the same traits, and has half its lifetime left. */
 export const isAsCleared = (earlier: Clearance | undefined, present: Clearance | undefined): boolean =>
   earlier?.tokens === present?.tokens && (present?.at ?? 0) - (earlier?.at ?? 0) < CLEARANCE_MILLIS / 2;

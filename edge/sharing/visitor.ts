@@ -14,18 +14,18 @@ import { isSentByRoute } from "../request/withheld.ts";
 import type { RequestContext } from "../tier/wire.ts";
 
 /**
- * The most telling thing that a shared fill would withhold: a `session` cookie, `credentials` in a field, unknown
- * `cookies`, unusual `fields`, only the `usual` things such as its address and what every browser sends, or `nothing`.
+ * The most personal thing that a fill would omit: a `session` cookie, `credentials` in a header, unknown `cookies`,
+ * unusual header `fields`, only the `usual` things such as the address and User-Agent, or `nothing`.
  */
 export type Unkeyed = "session" | "credentials" | "cookies" | "fields" | "usual" | "nothing";
 
 /** What clears a trait, besides a comparison of its own value. */
 export type Proof =
-  /** Enough other values that agreed. */
+  /** Several other values that agreed, as for `theme=dark`. */
   | "name"
-  /** The same, but new values keep being tried, because some credentials open more than others. */
+  /** The same, but new values are still spot-checked: one API key may see more than the others. */
   | "sample"
-  /** Nothing else. */
+  /** Nothing else, as for an `HttpOnly` cookie that may be a session. */
   | "value"
   /** Nothing else, and its visitor gets no shared page during an outage either. */
   | "login"
@@ -34,7 +34,7 @@ export type Proof =
 
 /** What may change a response without being in its key (traits.ts). */
 export interface Trait {
-  /** The name of a cookie and `=`, or that of a field. */
+  /** `theme=` for a cookie, `x-api-key` for a header. */
   readonly name: string;
   readonly value: string;
   readonly proof: Proof;
@@ -46,21 +46,19 @@ export interface VisitorFacts {
   readonly unkeyed: Unkeyed;
   /** The names of its cookies outside the key. */
   readonly cookies: readonly string[];
-  /** Whether one of them may mean something to the origin. */
+  /** Whether any of those cookies is not ignored, as `_ga` is. */
   readonly hasOwnCookie: boolean;
-  /** Whether one of them is unknown, on a route that sends such visitors to the origin. */
+  /** Whether any of them is unknown, on a route with `unknownCookies: "origin"`. */
   readonly hasBarredCookie: boolean;
   /** Its cookies and credentials that may change a response. */
   readonly traits: readonly Trait[];
-  /** Its User-Agent, unless the route tells the origin what it needs of that. */
+  /** Its User-Agent, unless fills send that header or the device class. */
   readonly agent: string | undefined;
   /** The names of its fields besides Cookie that a shared fill would not have. */
   readonly withheld: readonly string[];
   /** The names of its fields that are removed from shared fills as credentials. */
   readonly credentials: readonly string[];
-  /**
-   * The fields in which Meridian tells the origin about this visitor, beyond the key. They depend on the route alone.
-   */
+  /** The unkeyed headers that Meridian sets for each client on this route, such as X-Real-IP. */
   readonly clientFields: readonly string[];
   /** Whether shared fills have these fields too (`forward: "all"`). */
   readonly isForwarded: boolean;
@@ -68,7 +66,7 @@ export interface VisitorFacts {
   readonly parameters: readonly string[];
   /** Another site's page sent it, and the origin decides about CORS. */
   readonly isCrossOrigin: boolean;
-  /** The route lets the origin declare its response public, whatever credentials it has (`storePersonal`). */
+  /** Its fill keeps its credentials, and the origin may declare that response public (`storePersonal`). */
   readonly isTrusted: boolean;
   /** It is a shared fill already: that of the tier below, or a prefetch. */
   readonly isFill: boolean;
@@ -78,10 +76,9 @@ type VisitorContext = Pick<RequestContext, "url" | "content" | "fill" | "logins"
   readonly client?: { readonly address?: string | undefined };
 };
 
-/** Any other name of a trait is remembered as a hash, because `explain` shows it. */
+/** `explain` prints the names of traits, so a long or unprintable name is replaced by its hash. */
 const PLAIN_NAME = /^[\x21-\x7e]{0,64}$/;
 
-/** The facts about a request on a cached route. */
 export function visitorOf(fields: Fields, context: VisitorContext, route: Route): VisitorFacts {
   const { url } = context;
   // Up to release 0.4.0, shards left API keys in their fills.

@@ -1,6 +1,6 @@
-// What a shard lets an edge keep: copies of its fresh hits. A copy is stamped with the purges and changes that it has
-// survived here, so the edge only has to judge it by later ones (copies/edge-lease.ts). An edge that has the
-// entry already gets that stamp without the bytes. **Decided**: fills are not copied. Many objects are requested once.
+// Permits an edge to keep a copy of a fresh hit. The copy is stamped with the purges and changes that it has survived
+// here, so the edge only checks later ones (copies/edge-lease.ts). An edge that already has the entry gets the new
+// stamp without the body. **Decided: fills are not copied**, because many objects are requested only once.
 
 import { shortHash } from "../../../config/runtime/hash.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
@@ -48,8 +48,8 @@ export function grantCopy(
 }
 
 /**
- * A request has had a fresh entry revalidated, and `present` is the result. If that is another version, copies are
- * recalled with the shard's next response. They are fresh too, so edges would go on answering with the earlier one.
+ * Recalls edges' copies if a reload of a fresh entry has brought another version, `present`. The copies are fresh too,
+ * so edges would otherwise keep serving the old version. The recall starts with the shard's next response.
  */
 export function recallIfReplaced(
   { permits, now }: Pick<CopyPorts, "permits" | "now">,
@@ -62,7 +62,7 @@ export function recallIfReplaced(
   if (!isSame) permits.change({ urls: [target.url], groups: [] }, now());
 }
 
-/** A response as the mere confirmation that the edge's copy is the same. */
+/** Replaces a response by a 204, which confirms that the edge's copy is current. */
 export const confirmation = ({ facts }: TierResponse): TierResponse => ({
   status: 204,
   fields: new Fields(),
@@ -72,7 +72,7 @@ export const confirmation = ({ facts }: TierResponse): TierResponse => ({
 
 const ids = new WeakMap<Entry, string>();
 
-/** A name for one fetch or revalidation of one variant. A row of the shelf has the name that its entry had. */
+/** Identifies one fetch or revalidation of a variant. The id stays the same when the entry is read back from disk. */
 function idOf(entry: Entry): string {
   const known = ids.get(entry);
   if (known !== undefined) return known;

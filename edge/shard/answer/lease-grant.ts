@@ -1,6 +1,6 @@
-// The lease that a shard gives an edge with every response, for all its copies of the region's responses. It lasts as
-// long as that response may be released, so purges wait for nothing else (purges/isolate-knowledge.ts). It brings the
-// purges and changes that are known here, unless the edge has them. For a long lease the hub itself waits
+// The lease that a shard sends to an edge with every response: permission to serve all its copies from this region. It
+// expires together with that response, so it adds no delay to purges (purges/isolate-knowledge.ts). It includes the
+// purges and changes that the edge lacks. Long leases are tracked by the hub
 // (control-plane/hub/receipts/long-leases.ts).
 
 import { between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
@@ -11,7 +11,7 @@ import { coversAll } from "../../../control-plane/purge/vector.ts";
 import type { LeaseAsked, LeaseGrant, RequestContext } from "../../tier/wire.ts";
 import { ANY_LEASE, type Knowledge } from "../purges/purge-knowledge.ts";
 
-/** Whether a request is that of an edge which keeps copies. Shards pass a context on to shields and earlier owners. */
+/** Whether a request comes directly from an edge that keeps copies, and was not forwarded to a shield or old owner. */
 export const isFromEdge = (context: RequestContext): context is RequestContext & { readonly lease: LeaseAsked } =>
   context.lease !== undefined && context.tier === "shard" && context.askedAs !== "earlier-owner";
 
@@ -32,7 +32,7 @@ export function grantLease(
   if (changes === undefined || valid === undefined) return undefined;
   // mutant: provisional-for-every-copy
   const isProvisional = knowledge.leaseLeftFor(ANY_LEASE) > knowledge.leaseLeft;
-  // The edge counts from its request. If a fetch has taken long, less time may have passed by the edge's clock.
+  // The edge counts the lease from when it sent its request. So add the time spent here, less a margin for clock drift.
   // mutant: slow-answers-without-drift, with between(arrivedAt, now())
   const waited = Math.floor(between(arrivedAt, now()) * (1 - PURGE_LIMITS.driftMargin));
   return {

@@ -1,5 +1,6 @@
-// Builds a shard's responses: from an entry, from a fetch that is being stored, from a response that is only relayed, or
-// from an error. It decides nothing about freshness or purges: its caller has just checked both.
+// Builds a shard's responses, with their `Cache-Status` and timings: from an entry, from a fetch, or from an error. To
+// *release* a response is to send its header. The caller has just checked freshness and purges, and awaits nothing
+// between.
 
 import { between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import { bodyFrom } from "../../body/body-buffer.ts";
@@ -25,7 +26,7 @@ import { type ShardRequest, withoutRange } from "../request/shard-request.ts";
 import type { LargeObjects } from "../segments/large-objects.ts";
 import type { OtherShards } from "../upstream/moved-keys.ts";
 
-/** The upstream answer that a release is based on, and until when it may be released if there is no lease. */
+/** The upstream answer behind a response, and until when it may be served if the shard has no lease. */
 interface From {
   readonly answer: UpstreamAnswer;
   readonly until?: EpochMillis | undefined;
@@ -47,7 +48,6 @@ export class Releaser {
     this.#large = large;
   }
 
-  /** The response from a stored entry. */
   stored(shardRequest: ShardRequest, entry: Entry, outcome: Outcome): TierResponse {
     return this.#release(shardRequest, entry, { outcome, body: bodyOf(entry) });
   }
@@ -69,7 +69,7 @@ export class Releaser {
     return this.#release(shardRequest, entry, { outcome: { ...forwarded(why, answer), ...detail }, body, result });
   }
 
-  /** A response that is not stored. `detail`: why not, for `Cache-Status`. */
+  /** A response that is not stored. `detail` is the reason, for `Cache-Status`. */
   relayed(shardRequest: ShardRequest, result: Relayed, why: ForwardReason, detail = result.reason): TierResponse {
     const { answer, reason } = result;
     const { tier } = shardRequest.request.context;
@@ -82,8 +82,7 @@ export class Releaser {
     const seen = this.#judge.stampOfRelay(shardRequest, result);
     const facts = factsOf(tier, { ...releasing, chosen }, { seen, bornAt: answer.facts?.bornAt });
     const body: Body = shardRequest.request.method === "HEAD" ? { kind: "none" } : answer.body;
-    // The response to the client's own range is for that client, but every tier on the way may store it. An error that
-    // is shared with all requests waiting here is also shared with those waiting below.
+    // `personal` keeps lower tiers from storing or sharing a response. They may store a part, and share a shared error.
     const own = reason === "part" || result.shared ? {} : ({ personal: true } as const);
     const differs = tier === "shield" && isDisagreement(reason) ? ({ differs: true } as const) : {};
     const marks = reason === "settling" ? ({ settling: true } as const) : { ...own, ...differs };
@@ -92,7 +91,7 @@ export class Releaser {
     return { status: answer.status, fields, body, facts: { ...facts, ...marks } };
   }
 
-  /** Refers a private request to the origin, where the edge sends it, or hands over one that got no connection. */
+  /** Tells the edge to forward the request itself, because it is private or the shard has no free connection. */
   referral(arrival: ArrivedRequest, reason: string, handover?: Handover): TierResponse {
     const outcome = { kind: "forwarded", reason: "bypass", stored: false, detail: reason } as const;
     const facts = factsOf(arrival.request.context.tier, this.releasing(arrival, outcome));
@@ -142,7 +141,6 @@ export class Releaser {
   }
 }
 
-/** A request, and when it arrived. */
 export interface ArrivedRequest {
   readonly request: TierRequest;
   readonly arrivedAt: EpochMillis;

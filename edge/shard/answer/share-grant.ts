@@ -1,6 +1,6 @@
-// Which responses an edge may give to the other requests that wait there with the same question
-// (coalescing/likeness.ts): those that this shard would have given to each of them. That is a response from an entry
-// or from a shared flight, if it suits such visitors. The edge checks their traits. A client's own response never is.
+// Permits an edge to pass a response on to the equal requests that wait there (coalescing/likeness.ts). If 1,000 guests
+// request /news at one edge, the shard sees one request, and marks its hit or shared fill as good for all. The edge
+// still checks each visitor's cookies. A client's own response never gets this permission.
 
 import { between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { StoredResponse } from "../../http/terms.ts";
@@ -10,13 +10,12 @@ import type { TierResponse } from "../../tier/tier.ts";
 import type { Clearance } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 
-/** What a response was made from. */
 export interface SharedSource {
   /** Absent for an error that all requests of a flight get. */
   readonly response?: StoredResponse | undefined;
   /** The request fields that selected it. */
   readonly vary: readonly string[];
-  /** The last instant at which an arriving request would have got it, too. */
+  /** The last instant at which a new request would have got the same response. */
   readonly joinableAt: EpochMillis;
   readonly cleared?: Clearance | undefined;
 }

@@ -28,12 +28,9 @@ import type { SiblingPorts } from "./siblings.ts";
 
 /** The most memory of one encoder or decoder. If their share of the isolate's memory is in use, text goes out plain. */
 export const ENCODER_BYTES = 1.5 * MiB;
-/** After such a pause of the origin what was encoded so far goes out: a page's head must not wait for its foot. */
+/** The encoder is flushed when the origin pauses this long, so that a page's <head> does not wait for its footer. */
 const COMPRESS_FLUSH_MILLIS = 25;
-/**
- * Bodies up to this length are encoded in one piece, at half the cost: it holds up the isolate for about two
- * milliseconds.
- */
+/** Bodies up to this length are encoded in one call, at half the cost. That blocks the isolate for about 2 ms. */
 const COMPRESS_AT_ONCE_BYTES = 64 * KiB;
 /** After so much output, a coder lets other events run. A stored body waits for no I/O, and would hold up its shard. */
 const TURN_BYTES = 2 * MiB;
@@ -41,12 +38,11 @@ const TURN_BYTES = 2 * MiB;
 /** Bytes that the encoders and decoders of this isolate hold. */
 let heldByCoders = 0;
 
-/** Counts them for the isolate. A shard counts through its instance (instances.ts), so a reset returns them. */
+/** Updates `heldByCoders`. Shards call it through instances.ts, which frees the count of a shard that was reset. */
 export const holdCoder: Hold = (byteLength) => {
   heldByCoders += byteLength;
 };
 
-/** What the coders need of their shard. */
 interface CoderPorts {
   readonly after: After;
   readonly holdCoder: Hold;
@@ -71,7 +67,6 @@ export const codersWith = (ports: CoderPorts, memory: Bytes): Pick<SiblingPorts,
 
 const isRoomIn = (memory: Bytes): boolean => heldByCoders + ENCODER_BYTES <= memory;
 
-/** A coder, and its flush operation. */
 interface Engine {
   readonly coder: Coder;
   readonly flush: number | undefined;
@@ -296,7 +291,6 @@ async function isLate(next: Promise<unknown>, after: After): Promise<boolean> {
   });
   const ended = next.then(
     () => false,
-    // The caller that awaits the read handles its error.
     () => false,
   );
   const result = await Promise.race([ended, late]);

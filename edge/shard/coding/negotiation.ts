@@ -1,9 +1,9 @@
-// Makes an origin look like one that negotiates codings. Text that the origin sends plain is encoded here, once per
-// coding, in the tier that asks the origin; the tiers below store the result and encode nothing. If the origin's
-// response does not depend on Accept-Encoding, requests in several codings cost one origin request: they join the plain
-// body in flight, or are answered from a stored sibling in another coding (siblings.ts). Invariants: a response made
-// from a body in flight carries that fetch's stamp; later purges and unsafe methods keep other requests from joining
-// it; if the body fails, it fails in every coding. RFC 9110 sections 8.4 and 12.5.3.
+// Compresses text that the origin sends uncompressed, once per coding, in the tier that contacts the origin. Lower
+// tiers store the result and encode nothing (RFC 9110 sections 8.4 and 12.5.3).
+//
+// If Ann accepts br and Bob only gzip, /app.js still costs one origin request: Bob joins the plain body while it
+// arrives, or his response is made from Ann's stored one (siblings.ts). Invariants: a response carries the stamp of the
+// fetch that it joined. No request joins after a matching purge or POST. A body that fails does so in every coding.
 
 import { LIMITS } from "../../../config/limits.ts";
 import type { After } from "../../../config/runtime/timers.ts";
@@ -50,7 +50,7 @@ import { flightKeyOf } from "../request/shard-request.ts";
 import { OversizedResponses } from "./oversized.ts";
 import { answerFromSibling, type CodingRequest, inCoding, inForm, type SiblingPorts, siblingOf } from "./siblings.ts";
 
-/** How long a body of unknown length may pause before it is taken for longer than `compressFromBytes`. */
+/** If a body of unknown length has not ended after this long, it is assumed to be long enough to compress. */
 const COMPRESS_PEEK_MILLIS = 50;
 /** Plain bodies that requests in other codings may join in one shard; beyond it they ask the origin themselves. */
 const PLAIN_BODIES = 256;
@@ -74,7 +74,7 @@ interface Plain {
   readonly encodable: boolean;
 }
 
-/** A plain response whose body several requests read; without `buffer`, it is a value. */
+/** A plain response that several requests read. `buffer` is absent if the body is already complete. */
 interface Shared extends Plain {
   readonly buffer?: BodyBuffer;
   readonly madeFor: MadeFor;
@@ -120,7 +120,7 @@ export class Negotiation {
 
   async #negotiate(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
     const { origin, knowledge, isReported } = this.#ports;
-    // A client's own response is never encoded: it might combine secrets with text that an attacker chose.
+    // A private response is never compressed: its length could reveal a secret next to an attacker's text (BREACH).
     if (route.compress === "off" || route.mode !== "cache" || request.isOwn) return origin(request, route);
     // A part cannot be encoded, and only the origin knows which representation it belongs to.
     if (request.fields.has("range")) return origin(request, route);
@@ -208,14 +208,11 @@ export class Negotiation {
     return { ...coded, body: { kind: "stream", length: lengthOf(coded.body), open: () => encoded } };
   }
 
-  /**
-   * Waits for the fetch of another request and encodes its body for this one, if the body is the same for all codings
-   * and answers this request. Otherwise asks the origin. `learned`: fields that select variants, by an earlier fetch.
-   */
+  /** Joins the fetch of a request in another coding, or starts one. `learned`: the `Vary` of an earlier attempt. */
   async #share(wanted: CodingRequest, learned: readonly string[]): Promise<UpstreamResult> {
     const { request, key, visitor } = wanted;
     const expected = [...(request.selecting ?? []), ...(this.#ports.store.varyOf(key) ?? []), ...learned];
-    // Fields that the request does not have select nothing.
+    // A header that this request lacks cannot distinguish it from others.
     const selecting = expected.filter((name) => request.fields.has(name));
     const id = flightKeyOf({ ...wanted, request: inForm(request, "") }, selecting);
     const known = this.#inFlight.find(id);
@@ -250,8 +247,8 @@ export class Negotiation {
   }
 
   /**
-   * Without a lease, a fetch is joinable only for the length of a lease. A request that has joined stays: a quiet shard's
-   * lease ends during every slow fetch, and is renewed before the response is released.
+   * Without a lease, a purge may be unknown, so only a fetch younger than a lease can be joined. Requests that have
+   * joined stay: a quiet shard's lease expires during every slow fetch, and is renewed before the response is sent.
    */
   #isTooOld({ requestedAt }: CodingInFlight): boolean {
     const { knowledge, now } = this.#ports;
@@ -274,8 +271,7 @@ export class Negotiation {
     }
     // The fill will be repeated with the fields that the response varies by.
     if (isWithheld(wanted, answer)) return answer;
-    // Otherwise the response would be encoded again for each client, and might combine secrets with text that an
-    // attacker chose.
+    // An unstored response would be compressed again for each client, and might contain secrets (BREACH).
     if (!isKept(wanted, answer)) return answer;
     const { body } = answer;
     const encodable = mayEncode(answer);
@@ -298,7 +294,7 @@ export class Negotiation {
     return { ...answer, ...inCoding(this.#ports, { fields: identityFields(answer.fields), body }, coding) };
   }
 
-  /** The fields of the stored response that the request wants confirmed, if the origin sent that response plain. */
+  /** The headers of the stored response that this request revalidates, if the origin sent that response uncompressed. */
   #confirmedBy({ request, key }: CodingRequest): Fields | undefined {
     const { store } = this.#ports;
     const tag = request.fields.get("if-none-match");
@@ -308,7 +304,6 @@ export class Negotiation {
   }
 }
 
-/** The response for a request that has joined. It attaches to the body at once. */
 function joined({ buffer, madeFor: _checked, ...plain }: Shared): Plain {
   if (buffer === undefined) return plain;
   const reader = buffer.read();

@@ -1,8 +1,9 @@
-// Responses that are too large to be stored whole, and cannot be stored in segments. Compression on the way causes that:
-// it removes a file's length and weakens its entity tag. Fills of such a file therefore ask the origin for no coding.
-// **Decided: no request is repeated for this.** The size shows only when the body has passed, and smaller responses are
-// better stored compressed. So the tier that asks the origin remembers what it has seen, and the next fill uses that.
-// If a plain response has no segments either, fills accept codings again for a while.
+// Makes large compressed files cacheable. When nginx gzips a 50 MB /data.json, it drops Content-Length and weakens the
+// ETag. The file then fits no single entry, and cannot be stored in segments either. So its next fill sends
+// `Accept-Encoding: identity`. If that response cannot be segmented either, fills accept codings again for a while.
+//
+// **Decided: no request is repeated for this.** The size is known only when the body has ended, and smaller responses
+// are better stored compressed.
 
 import { hash32 } from "../../../config/runtime/hash.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
@@ -38,12 +39,12 @@ export class OversizedResponses {
     return !isOwn && this.#sightings.size > 0 && this.#sightings.get(hash32(keyed.key))?.kind === "coded";
   }
 
-  /** Learns from an answer, and marks it if its length is unknown and the one before was too large. */
+  /** Records whether a response is too large. If its length is unknown, `wasTooLarge` reports on the previous one. */
   watch(request: UpstreamRequest, answer: UpstreamAnswer, asked: "plain" | "as-given"): UpstreamAnswer {
     const { status, fields, body, madeOf } = answer;
     if (request.method !== "GET" || status !== 200 || madeOf === "stored") return answer;
     const mayHavePlainFile = asked === "as-given" && isCodedFile(fields);
-    // A client's own response may be unlike the shared one, so it can only suggest asking for no coding.
+    // A client's own response may differ from the shared one. So it can cause a fill with `identity`, but nothing else.
     if (request.isOwn && !mayHavePlainFile) return answer;
     const id = hash32(request.keyed.key);
     const forget = (): void => void (request.isOwn || this.#sightings.delete(id));

@@ -1,8 +1,6 @@
-// Answers a request in one coding from a stored response in another, so that the origin is not asked again for a body
-// that it sends for every Accept-Encoding. It is used only if the cache could serve the sibling itself at this moment:
-// there is a live lease, the sibling is fresh for this request, and no purge has invalidated it. The new response
-// carries the sibling's stamp and age, and must be released within that lease. Nothing is encoded that is already
-// stored in the same coding.
+// Makes a response in one coding from its stored *sibling* in another, such as gzip from br, without asking the origin.
+// The cache must be able to serve the sibling itself at this moment: the lease is live, and the sibling is fresh and
+// not purged. The new response has the sibling's stamp and age, and must be sent within that lease.
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { Route } from "../../../config/schema/schema.ts";
@@ -26,7 +24,7 @@ export interface SiblingPorts {
   readonly store: ShardStore;
   readonly knowledge: Pick<Knowledge, "purges" | "leaseLeftFor" | "isPending" | "ensure">;
   readonly now: () => EpochMillis;
-  /** Encodes a body. A short one that has arrived stays a value. Undefined when all encoders are active. */
+  /** Encodes a body. A short, complete one is returned as bytes. Undefined while all encoders are busy. */
   readonly encode: (plain: Body, coding: Coding) => Body | undefined;
   /** Reverses `encode`, under the same limit. */
   readonly decode: (encoded: ByteSource, coding: Coding) => ByteSource | undefined;
@@ -85,7 +83,6 @@ export function answerFromSibling(ports: SiblingPorts, wanted: CodingRequest): U
   };
 }
 
-/** A body without a coding, with its fields. */
 interface PlainBody {
   readonly fields: Fields;
   readonly body: Body;

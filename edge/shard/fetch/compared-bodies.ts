@@ -1,5 +1,6 @@
-// The content of responses that are compared (sharing/content.ts). A visitor's own body is digested while it streams. A
-// fill's body is read whole only if it cannot be shared before its content is known (sharing/agreement.ts).
+// Gets the digests by which responses are compared (sharing/content.ts). A visitor's own body is hashed while it
+// streams. A fill's body is held back only if sharing depends on it, as when the response sets a cookie
+// (sharing/agreement.ts).
 
 import { MiB, millis } from "../../../config/runtime/units.ts";
 import { BodyBuffer, bodyFrom } from "../../body/body-buffer.ts";
@@ -18,12 +19,12 @@ import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { FetchResult } from "./flight.ts";
 import { type Expectation, type Fetch, type FetchPorts, sourceOf } from "./keep.ts";
 
-/** Of a longer static file, the strong entity tag counts as its content. The store has no such body in one piece. */
+/** A larger static file is compared by its strong ETag, because it is not stored in one piece. */
 export const COMPARED_FILE_BYTES = 1 * MiB;
-/** The longest body of a fill that waits until it has been compared. */
+/** The largest body of a fill that is held back for a comparison. */
 const GATHERED_BYTES = 2 * MiB;
 
-/** A visitor's own cacheable response with the promise of its digest, if anything is compared with that. */
+/** Adds the promise of a digest to a visitor's own cacheable response, if a comparison may need it. */
 export function digested(ports: FetchPorts, fetch: Fetch, result: FetchResult): FetchResult {
   if (result.kind !== "relay" || result.reason !== "scout" || result.answer.madeOf === "header") return result;
   const { answer } = result;
@@ -47,7 +48,7 @@ export function digested(ports: FetchPorts, fetch: Fetch, result: FetchResult): 
   return { ...result, answer: { ...answer, body: relayed }, content };
 }
 
-/** A fill's answer once it can be judged; undefined if it can be at once. Never rejects. */
+/** Waits for the bodies that are needed to judge a fill; undefined if its header is enough. Never rejects. */
 export function onceComparable(
   ports: FetchPorts,
   fetch: Fetch,
@@ -81,7 +82,7 @@ export function disagreementOf(
 function verdictOn({ digester }: FetchPorts, expects: Expectation, answer: UpstreamAnswer): ContentVerdict {
   const { status, fields, body, facts, madeOf } = answer;
   if (facts?.differs) return "different";
-  // The next tier has judged what it stores.
+  // The next tier has already compared what it stores.
   const isFromCache = madeOf === "stored" || ((facts?.cacheStatus.length ?? 0) > 0 && facts?.personal !== true);
   if (isFromCache || status === 412 || status === 416) return "same";
   const outlines = expects.outlines();

@@ -1,7 +1,7 @@
-// Lets an immutable file outlast its removal from the origin. A deployment deletes the previous build's files, which open
-// pages still need. Hits never notice that. But a reload, a scout or a request in another coding asks the next tier, and
-// gets a 404, a redirect or the site's start page. **Decided: while an immutable file is fresh and no purge has removed
-// it, only another file replaces it.** The stored file answers instead, and keeps its age and lifetime.
+// Keeps serving an immutable file that the origin has deleted. A deployment removes /assets/app-3f9a.js, which open
+// pages still need. Hits never notice that. But a reload, a scout or a request in another coding reaches the origin,
+// and gets a 404, a redirect or the start page. **Decided: while an immutable file is fresh and not purged, only
+// another file replaces it.** The stored file answers instead, and keeps its age and lifetime.
 
 import { join } from "../../../control-plane/purge/vector.ts";
 import { once } from "../../body/body-parts.ts";
@@ -23,7 +23,7 @@ import type { FetchResult } from "./flight.ts";
 import { type Fetch, type FetchPorts, keep, listing } from "./keep.ts";
 import { selection } from "./selection.ts";
 
-/** These answer a request's own conditions or range, so the object exists. */
+/** These statuses answer a request's conditions or range, so the file still exists. */
 const OF_THE_REQUEST: ReadonlySet<number> = new Set([304, 412, 416]);
 
 const lacksFile = (answer: UpstreamAnswer): boolean =>
@@ -35,12 +35,12 @@ export function isDropped(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswe
   return lacksFile(answer) && freshFiles(ports, fetch).length > 0;
 }
 
-/** Whether storing such an answer would evict the file from another variant, because it varies by other fields. */
+/** Whether storing that 404 or redirect would evict the file: a response with another `Vary` replaces all variants. */
 export const wouldEvictFile = (ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): boolean =>
   isDropped(ports, fetch, answer) &&
   selection(ports, fetch, answer).vary.join() !== ports.store.varyOf(fetch.key)?.join();
 
-/** The result of a fill whose file `isDropped`. Undefined if no stored variant fits, and then `missing` is untouched. */
+/** Answers a fill from the stored file, in place of `missing`. Undefined if no stored variant fits the request. */
 export async function fromDroppedFile(
   ports: FetchPorts,
   fetch: Fetch,
@@ -53,7 +53,7 @@ export async function fromDroppedFile(
   const fitting = files.filter((file) => fits(ports, fetch, file));
   const isOwnVariant = ({ vary, variant }: HeldVariant): boolean => variantKey(vary, request.fields) === variant;
   const chosen = fitting.find(isOwnVariant) ?? fitting.find(({ entry }) => isAccepted(fetch, entry)) ?? fitting[0];
-  // One that does not fit is read too. Otherwise a shard that has restarted would not know what the key varies by.
+  // Load a variant even if none fits. After a restart, that is how the shard learns what the key varies by.
   const variant = (chosen ?? files[0])?.variant;
   if (variant === undefined) return undefined;
   const found = store.lookUp({ key, url, policy, request: { fields: fieldsOfVariant(variant) } });
@@ -71,7 +71,7 @@ export async function fromDroppedFile(
   const facts = { v: 1, answered, cacheStatus: [], seen, bornAt: response.terms.bornAt, validFor, timings } as const;
   const times = { requestAt: now(), responseAt: now(), timings };
   const answer = { kind: "answer", madeOf: "dropped", ...response, body: NO_BODY, facts, ...times } as const;
-  // The file varies by what it did before, whatever the fill has sent.
+  // Keep the file's variant, even if this fill has sent further headers.
   const plain = { ...fetch, selecting: [] };
   if (isOwnVariant(chosen) || isAccepted(fetch, entry)) {
     const form = { segments: entry.segments, isShelved: isOwnVariant(chosen) && entry.isShelved };
@@ -96,10 +96,7 @@ function freshFiles({ store, now }: FetchPorts, fetch: Fetch): HeldVariant[] {
   });
 }
 
-/**
- * Whether a stored variant has what the origin would have sent for a fill. Its request may have had another coding, or
- * another Origin if the file's CORS fields serve this one too. Any other field may select other content.
- */
+/** Whether a stored variant can answer a fill. Only Accept-Encoding may differ, and Origin if CORS allows this one. */
 function fits({ decode }: FetchPorts, fetch: Fetch, { vary, variant, entry }: HeldVariant): boolean {
   const { request, route, visitor, policy } = fetch;
   if (!suits(entry.response, visitor, policy)) return false;

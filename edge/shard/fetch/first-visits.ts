@@ -1,7 +1,7 @@
-// Carries what a URL's first request has shown over to its second, which is usually the fill.
+// Remembers that a URL's first request was cacheable, so that its second request can be the fill.
 // - A scout's result goes to disk, because the isolate may end before the second request (shelf/scout-notes.ts).
-// - The result of a HEAD is kept apart, and counts only for the next HEAD. A mail scanner checks a link that works once,
-//   and then its recipient opens it: that GET must still be a scout.
+// - A HEAD's result counts only for the next HEAD. A mail scanner may check a one-time link with HEAD. The recipient's
+//   GET must still be forwarded whole, or a fill would use up the link.
 
 import { outlineOf } from "../../sharing/outline.ts";
 import { type Predicted, presentOf, type ScoutNote } from "../../sharing/predictor.ts";
@@ -14,14 +14,14 @@ import { cacheable, evidenceOf, isFromOrigin, shareabilityOfAnswer } from "./obs
 
 type Ports = Pick<FetchPorts, "predictor" | "store" | "knowledge" | "now">;
 
-/** The record of a URL's HEADs. Without a query in its URL, it says nothing about the path (sharing/paths.ts). */
+/** HEADs have a record of their own. Its URL has no query, so that it does not affect the path's (sharing/paths.ts). */
 const ofHeads = (asked: ShardRequest): Predicted => ({
   ...asked,
   key: `HEAD ${asked.key}`,
   url: asked.url.replace(/\?.*/s, ""),
 });
 
-/** Writes down that a URL waits for its fill. Only the tier that asks the origin does, because all scouts pass it. */
+/** Saves a scout's result to disk. Only the tier that contacts the origin does that, because all scouts pass it. */
 export function noteScout(ports: Ports, asked: Predicted, answer: UpstreamAnswer): void {
   const note = isFromOrigin(answer) ? ports.predictor.noteOf(asked, presentOf(ports)) : undefined;
   if (note !== undefined) ports.store.keepNote(asked.key, note);
@@ -39,7 +39,7 @@ export function noteHead(ports: Ports, asked: ShardRequest, result: FetchResult)
   noteScout(ports, ofHeads(asked), answer);
 }
 
-/** Reminds the predictor of an earlier request for a URL that is not stored. */
+/** Restores the result of an earlier scout or HEAD, if the predictor knows nothing of the URL. */
 export function recallFirstVisit(ports: Ports, asked: ShardRequest): void {
   const { predictor, store } = ports;
   const present = presentOf(ports);

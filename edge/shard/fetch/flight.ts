@@ -1,6 +1,6 @@
-// A fetch that several requests share. It belongs to the shard, not to the request that began it, whose client may
-// leave. A request joins unless a matching purge is newer than what the flight knew when it began; purges of other
-// objects never split a flight. Tags are known only from the answer, so each request checks them itself at release.
+// A *flight* is a fetch in progress, which several requests may share. It belongs to the shard, so it continues if its
+// first client leaves. A request for /a joins it unless /a was purged after it began; a purge of /b makes no
+// difference. Cache tags are known only from the response, so each request checks those itself before it answers.
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
@@ -51,18 +51,17 @@ export interface Relayed extends Unstored, Pick<Kept, "withheld"> {
 export interface Flight {
   /** The canonical URL, by which unsafe methods invalidate. */
   readonly url: string;
-  /** What was known of purges when it began: the stamp of what it fetches. */
+  /** The purges that were known when it began. They become its response's `seen`. */
   readonly vector: Vector;
   readonly head: Promise<FetchResult>;
-  /** Requests that wait for its head. */
+  /** How many requests wait for the response's header. */
   waiting: number;
   /** The visitors who have joined it, including those who wait at edges. */
   visitors: number;
   /** No request waited for it, so it was cancelled: no request joins any more. */
   abandoned: boolean;
-  /** An unsafe method changed the resource meanwhile, or may do so unreported: no request joins and nothing is stored. */
+  /** A POST or the like has changed its URL, or could do so unnoticed. No request joins, and nothing is stored. */
   invalidated: boolean;
-  /** From when no request could join it any more, because it had ended. */
   endedAt?: EpochMillis;
   /** Whether other requests may find it; if not, it is one client's own. */
   readonly shared: boolean;
@@ -72,17 +71,17 @@ export interface Flight {
   readonly abandon: () => void;
   /** Its response has turned out to be an immutable file, so a purge that spares those leaves it open. */
   isImmutable?: true | undefined;
-  /** Its response is the same for all codings, and waits for a comparison of its content. */
+  /** Its response suits all codings, and is held back until its body has been compared. */
   isCompared?: boolean;
   /** Its body, once there is one. */
   buffer: BodyBuffer | undefined;
 }
 
-/** How the request of a fetch goes on that got no connection; undefined after any other result. */
+/** Where the edge should send a request whose fetch got no connection; undefined after any other result. */
 export const handoverOf = (result: FetchResult | undefined): Handover | undefined =>
   result?.kind === "failed" ? result.failure.handover : undefined;
 
-/** A result whose body has arrived whole meanwhile, with that body: the store may have evicted it already. */
+/** Attaches the body to a result if it has left the buffer in the meantime. The store may have evicted it already. */
 export function withWholeBody(result: FetchResult): FetchResult {
   if (result.kind !== "kept" || result.buffer === undefined || result.buffer.joinable) return result;
   const body = result.wholeBody?.();
@@ -100,6 +99,6 @@ export function mayJoin(flight: Flight, target: PurgeTarget, purges: PurgeSet): 
 export const isCurrent = ({ invalidated, url, vector }: Flight, purges: PurgeSet): boolean =>
   !invalidated && purges.verdict(purgeTarget(url, []), vector) === "alive";
 
-/** Whether a change may concern a fetch of `url`. Groups are known only from a response, so they concern the whole site. */
+/** Whether a change may affect a fetch of `url`. Its `Cache-Groups` are not known yet, so any group of the site may. */
 export const mayAffect = ({ urls, site, groups }: Change, url: string): boolean =>
   urls.includes(url) || (groups.length > 0 && url.startsWith(site));

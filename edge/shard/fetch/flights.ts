@@ -1,11 +1,10 @@
-// The fetches that a shard has under way. A request joins one where it may, or begins its own, both within limits.
-// Requests may join while the body is still arriving, and a body that will be stored is read to its end even when its
-// last reader has left. **Decided: a flight whose head has not arrived is cancelled once no request has waited for it
-// for `ABANDONED_AFTER_MILLIS`**, and frees its slot at the origin's gate. Until the head arrives it is
-// unknown whether the answer can be stored, and clients that leave could otherwise occupy the origin at no cost to
-// themselves. During the pause a client that tries again joins the flight. A background refresh goes on though no
-// request waits for it. **Decided: a shared fetch gets the full time, whatever its first client has left**, because a
-// client that joins may have more. It ends early when the last of them has left.
+// Request coalescing at a shard: a request joins a fetch in progress (flight.ts) or starts one, both within limits. It
+// may join while the body is still arriving. A body that will be stored is read to its end, even without a reader.
+//
+// **Decided: a flight without a response is cancelled a second after its last request has left**, unless it runs in the
+// background. Clients that disconnect could otherwise occupy the origin at no cost to themselves.
+// **Decided: a shared fetch gets the full timeout.** Ann may have one second left when she starts it, and Bob much
+// more.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
@@ -44,7 +43,7 @@ import { runFetch } from "./run-fetch.ts";
 import { needsOtherVariant, type SentFor, sentFor, withoutUnsent } from "./selection.ts";
 import { isDue, isSpare, SpareFills } from "./spare-fills.ts";
 
-/** How long a flight goes on without anybody who waits for its head: a client that tries again at once finds it. */
+/** How long a flight outlasts its last waiting request, so that a client which retries at once can join it. */
 export const ABANDONED_AFTER_MILLIS = 1_000;
 /** Requests that wait for the head of one flight; beyond it they are refused with 503. */
 export const MOST_FOLLOWERS = 10_000;
@@ -55,16 +54,14 @@ export interface JoinedFlight {
   readonly isLeader: boolean;
 }
 
-/** How a request joins a flight. */
 export interface JoinOptions {
-  /** The stored response that the next tier is asked to confirm. */
+  /** The stored response to revalidate. */
   readonly confirm: Entry | undefined;
   readonly flightKind: FlightKind;
-  /** Fields that select variants, by an answer that is not in the store yet. */
+  /** Headers that select variants, according to a response that is not stored yet. */
   readonly learned?: readonly string[];
-  /** What the fetch asks for, if not for everything. */
+  /** The range to fetch, if not the whole object. */
   readonly how?: HowToFetch;
-  /** The decision that has led to it. */
   readonly sharing?: SharingDecision;
   /** No request waits for it. */
   readonly isBackground?: true;
@@ -72,7 +69,7 @@ export interface JoinOptions {
 
 type FlightPorts = Omit<FetchPorts, "finished" | "learned" | "comparing">;
 
-/** The time of a request that has just arrived at its edge. */
+/** The time budget of a request that has just arrived at its edge. */
 const FULL_TIME = millis(LIMITS.requestBudgetMillis);
 
 /** The flights of one cache key. */
@@ -82,10 +79,7 @@ interface OfOneKey {
   readonly members: Map<Flight, ShardRequest>;
 }
 
-/**
- * A response that is not stored belongs to the request that began the flight. If that request has left, nothing else
- * will read the body.
- */
+/** Cancels an unstored body whose request has left. No other request would read it. */
 const discardUnread = ({ head }: Flight): void =>
   void head.then((result) => {
     if (result.kind === "relay") discard(result.answer.body);
@@ -98,10 +92,7 @@ export class Flights {
   readonly #spare: SpareFills;
   readonly #handovers = new RecentHandovers();
   readonly #inFlight: InFlight<string, Flight>;
-  /**
-   * The flights under way by cache key, and what its answers vary by as far as the flights know: the store learns it
-   * later.
-   */
+  /** The flights by cache key, with the `Vary` that they have seen. The store learns that only when a body ends. */
   readonly #byKey = new Map<string, OfOneKey>();
 
   constructor(ports: FlightPorts, judge: Judge) {
@@ -165,8 +156,8 @@ export class Flights {
   }
 
   /**
-   * Notes if a flight is handed over. The edge's request then takes the place of a whole one: `replace` begins a flight
-   * that ends with the edge's report, so other visitors wait for what it shows.
+   * If a scout is handed over to its edge, `replace` starts a stand-in flight, which ends when the edge reports the
+   * response's header. So other visitors can still wait for the scout.
    */
   #onHandover({ key }: ShardRequest, { head, isWhole }: Flight, replace: (reported: Upstream) => void): void {
     void head.then((result) => {
@@ -179,7 +170,7 @@ export class Flights {
     });
   }
 
-  /** A flight whose response has arrived and serves this request, although it may have asked for another coding. */
+  /** A flight whose response has arrived and suits this request, although its Accept-Encoding may have been different. */
   #inAnyCoding(shardRequest: ShardRequest, names: readonly string[]): Flight | undefined {
     const compared = this.#inFlight.find(comparedKeyOf(shardRequest, names));
     return compared?.isCompared ? compared : this.#inFlight.find(arrivingKeyOf(shardRequest, names));
@@ -216,16 +207,13 @@ export class Flights {
       !needsOtherVariant(shared, vary, this.#ports.store.varyOf(shared.key))
     )
       return;
-    // A fill in another coding will show the same.
+    // A fill of this key in another coding is in progress, and one is enough.
     if (this.observer.fillsOf(shared.key) !== undefined && learnable(shared.route, vary).length === 0) return;
     if (!isSpare(shared)) this.observer.observe(shared, { kind: "spare-fill" });
     this.refresh(shared, { confirm: this.#judge.entryToConfirm(shared, found), learned: vary });
   }
 
-  /**
-   * Fetches a response for all clients in the background, or revalidates the stored one, unless that is already in
-   * progress. No request waits for it.
-   */
+  /** Fetches or revalidates a response in the background, unless that is already in progress. */
   refresh(shardRequest: ShardRequest, options: Pick<JoinOptions, "confirm" | "learned">): void {
     if (this.#mayChangeUnreported(shardRequest)) return;
     const flightKind = shardRequest.personal ? "own-fill" : "shared-fill";
@@ -254,10 +242,7 @@ export class Flights {
     return undefined;
   }
 
-  /**
-   * Stores an answer that came without a flight. While its body arrives, an unsafe method invalidates it like any
-   * other.
-   */
+  /** Stores the response to a POST. It gets a flight, so that another POST can invalidate it while its body arrives. */
   keep(shardRequest: ShardRequest, vector: Vector, answer: UpstreamAnswer, terms: Terms): Kept {
     const { status, fields } = answer;
     const head = Promise.withResolvers<FetchResult>();
@@ -287,7 +272,7 @@ export class Flights {
     for (const flight of this.#inFlight) if (mayAffect(change, flight.url)) flight.invalidated = true;
   }
 
-  /** Whether an edge may still bypass the cache for this URL, by another version of the configuration. */
+  /** Whether some edge would not report a POST to this URL, because its version of the configuration does not cache it. */
   #mayChangeUnreported({ request }: ShardRequest): boolean {
     return this.#ports.isReported?.(request.context.url) === false;
   }
@@ -325,8 +310,7 @@ export class Flights {
     ).catch((): FetchResult => ({ kind: "failed", failure: FAILURES.broken }));
     let hasHead = false;
     const abandon = () => {
-      // A body that has begun is stored or relayed at its readers' pace, and one without readers is cancelled there
-      // (pump.ts).
+      // Once the body has begun, body/pump.ts decides whether to cancel it.
       if (hasHead) return;
       flight.abandoned = true;
       signal.abort();
@@ -366,15 +350,15 @@ export class Flights {
   }
 
   /**
-   * All that the answers of a cache key vary by, with `more` added. Flights that began before that was known are listed
-   * under it from now on, so that a request that knows it joins them instead of beginning another.
+   * Adds `more` to the headers that a key varies by, and returns all of them. Earlier flights are listed again under
+   * their variants. So once `Vary: Accept-Language` is known, a French request still finds the French flight.
    */
   #learn(key: string, more: readonly string[]): readonly string[] {
     const ofKey = this.#byKey.get(key);
     const names = [...new Set([...(ofKey?.names ?? []), ...more])];
     if (ofKey === undefined || names.length === ofKey.names.length) return names;
     ofKey.names = names;
-    // In the order in which they began: of two for the same variant, the earlier one is closed to requests.
+    // Oldest first, so that the newer of two flights for one variant is the one that requests find.
     for (const [flight, shardRequest] of ofKey.members)
       if (flight.shared && !flight.isWhole) this.#inFlight.list(flight, flightKeyOf(shardRequest, names));
     return names;
@@ -428,6 +412,6 @@ const contentOf = ({ request }: ShardRequest): number => request.content?.byteLe
  */
 export const hasLooped = ({ request }: ShardRequest): boolean => loopOf(request.fields.get("cdn-loop")) > 0;
 
-/** Why a request may not join: it may be part of what it would wait for, it is a spare fill, or there is no room. */
+/** The error for a request that could neither join nor start a flight. */
 export const joinFailure = (shardRequest: ShardRequest): UpstreamFailure =>
   hasLooped(shardRequest) ? FAILURES.loop : isSpare(shardRequest) ? FAILURES.notCached : FAILURES.overloaded;

@@ -39,8 +39,7 @@ export function applyHead(
     case "nothing":
       return;
     case "same": {
-      // The shield may know purges that this shard does not know yet. Its stamp would then cover a purge that
-      // invalidated this body.
+      // If the shield knows purges that this shard lacks, its stamp could hide one that invalidates the stored body.
       if (!coversAll(knowledge.vector, seen)) return;
       if (isSettling(knowledge, entry.target, answer.fields, answer)) return;
       const fields = mergeNotModified(response, answer);

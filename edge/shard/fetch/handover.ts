@@ -1,6 +1,6 @@
-// Which fetches get a shard's few connections (origin/connections.ts), and how long they wait for one. A fetch that
-// gets none is handed over to its visitor's edge, and nothing is stored. That costs a scout nothing, because its response
-// is not stored anyway. It would cost a crowd an origin request for each visitor.
+// Ranks the fetches that compete for a shard's few connections (origin/connections.ts). A fetch that gets none is
+// *handed over*: its visitor's edge asks the origin, and nothing is stored. That costs a scout nothing, because its
+// response is not stored anyway. But a fill with 100 waiting visitors would become 100 origin requests.
 //
 // | the fetch                                             | priority | waits                     |
 // |-------------------------------------------------------|----------|---------------------------|
@@ -22,30 +22,27 @@ import { NO_FREE_CONNECTION } from "../../tier/failures.ts";
 import type { UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
 import type { HandoverOffer, RequestContext, ResponseOutline } from "../../tier/wire.ts";
 
-/** Long enough for a fast origin to answer a page's files in turn, and short beside a slow origin's own time. */
+/** How long a fetch for one visitor waits: enough for a fast origin to free a connection, and little for a slow one. */
 const LONE_PATIENCE_MILLIS = 200;
 /** How long a crowd's fill waits for each of its visitors, and at most. */
 const VISITOR_PATIENCE_MILLIS = 400;
 const CROWD_PATIENCE_MILLIS = 8_000;
-/** For so long after a handover, the next visitor of its URL counts as the second. */
+/** For this long after a handover, the next fill of its URL counts one more visitor. */
 const RECENT_MILLIS = 10_000;
-/** The keys of that time, at 200 handovers a second. */
+/** Enough keys for that time at 200 handovers a second. */
 const RECENT_KEYS = 2_048;
 
-/**
- * What a fetch is for. `own`: a response for one visitor. `for-later`: the same, but it may give later visitors hits, as a
- * comparison does. `spare`: a fill that follows a scout in the background.
- */
+/** `own`: for one visitor. `for-later`: may also give later visitors hits, as a comparison. `spare`: spare-fills.ts. */
 export type FetchPurpose = "own" | "for-later" | "fill" | "spare";
 
-/** The offer of a request's sender, if it is meant for this tier. */
+/** The edge's offer to take over the request, if it applies to this tier. */
 export const offerOf = ({ takesOver, tier }: RequestContext): HandoverOffer | undefined =>
   takesOver?.from === tier ? takesOver : undefined;
 
 /** Types whose files count as large if their length is unknown, as after a range. */
 const LARGE_TYPES = /^(?:video\/|audio\/|application\/(?:octet-stream|zip)$)/;
 
-/** The visitors that a fill of such responses counts as, besides its own. Sending a large file twice costs as much as a crowd. */
+/** Extra visitors that a large file's fill counts, because fetching it twice costs the origin as much as a crowd. */
 export function weightOf(expected: readonly ResponseOutline[]): number {
   const isLarge = ({ length, type = "" }: ResponseOutline): boolean =>
     length === undefined ? LARGE_TYPES.test(type) : Number(length) > EDGE_LIMITS.entryBytes;
@@ -86,7 +83,7 @@ export function urgencyWith(
   };
 }
 
-/** What the edge got under a lent slot, without its body. If it got nothing, the requests that wait look up again. */
+/** The response header that the edge reports after a handover. If it reports none, waiting requests look up again. */
 export async function answerUnder(slot: LentSlot, region: RegionId, now: () => EpochMillis): Promise<UpstreamResult> {
   const requestAt = now();
   const header = await slot.returned;

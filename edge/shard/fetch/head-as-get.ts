@@ -42,7 +42,7 @@ function isExpectedSmall(known: Known): boolean {
   const expected = expectedOf(known);
   if (expected === undefined) return false;
   if (expected !== known.page || expected.length !== undefined) return isSmall(expected);
-  // A shared response has a digest if it was stored in one piece, as an API's is before a purge.
+  // Without a length, a digest shows that the last response fitted one entry, as for /api/items before a purge.
   return expected.digest !== undefined && (isSmall(expected) || expected.type === "application/json");
 }
 

@@ -1,6 +1,7 @@
-// What happens to an answer: it is stored while its readers read along, stored in segments, or relayed to its client
-// without being stored. A stored response is stamped with the purges that were known when its origin fetch began
-// (docs/consistency.md). The shard pumps the body into a buffer, so it is stored even if every reader leaves.
+// Stores a fetched response while its clients read it, stores it in segments, or forwards it without storing it. A
+// stored response records the purges that were known when its origin fetch began. So a page that is purged while the
+// origin renders it counts as purged (docs/consistency.md). The shard reads the body itself, even if every client
+// leaves.
 
 import type { After } from "../../../config/runtime/timers.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
@@ -41,7 +42,7 @@ import type { PartWanted } from "./part-wanted.ts";
 import { errorMadeFor, type SentFor, selection } from "./selection.ts";
 import { wouldReplaceByError } from "./stored-errors.ts";
 
-/** One fetch: for which request, and which stored response it may confirm. */
+/** One fetch, with the request that started it. */
 export interface Fetch extends SentFor, CacheKey, Pick<ShardRequest, "whole" | "visitor"> {
   readonly request: TierRequest;
   readonly route: Route;
@@ -49,26 +50,25 @@ export interface Fetch extends SentFor, CacheKey, Pick<ShardRequest, "whole" | "
   readonly vector: Vector;
   /** Whether the request is specific to one client (Authorization, or a cookie that is not in the key). */
   readonly personal: boolean;
-  /** A stored response whose validators the next tier is asked to confirm; never one that a purge has invalidated. */
+  /** The stored response to revalidate. It was not hard-purged when the fetch began. */
   readonly confirm: Entry | undefined;
   readonly flight: Pick<Flight, "invalidated"> & { buffer: BodyBuffer | undefined };
   /** The range it asks for, if not the whole object. */
   readonly part?: PartWanted | undefined;
   /** What its response must agree with to be shared; absent if the fill is its visitor's whole request. */
   readonly expects?: Expectation | undefined;
-  /** The object is replaced again and again: relay it as one answer, or store it whole. */
+  /** The object keeps changing at the origin, so it is not split into segments. */
   readonly unsegmented?: true | undefined;
 }
 
-/** What a shared fill must agree with. */
 export interface Expectation {
-  /** What visitors have got by now. */
+  /** The responses that visitors have got so far. */
   readonly outlines: () => readonly ResponseOutline[];
   /** Resolves once the content of their responses is known. */
   readonly contents: () => Promise<unknown>;
   /**
-   * What came before this fill. After a `scout`, an error is for nobody, because the origin may need something that fills
-   * withhold. After a `success`, it is for the fill's own visitor, and the others ask once more.
+   * What came before this fill. After a successful `scout`, no visitor gets the fill's error: the origin may need a
+   * header that fills omit. After a `success`, only the fill's own visitor gets it, and the others try once more.
    */
   readonly follows: "scout" | "success" | undefined;
 }
@@ -80,7 +80,7 @@ export interface FetchPorts {
   readonly allowance: Pick<FillAllowance, "take" | "countHit">;
   readonly knowledge: Knowledge;
   readonly upstream: Upstream;
-  /** Without it, a file that the origin has dropped answers only the clients that accept its coding. */
+  /** Decompresses a file that the origin has deleted, for clients that do not accept its coding (dropped-file.ts). */
   readonly decode?: SiblingPorts["decode"];
   readonly digester: BeginDigest;
   /** Counts a request that its unknown cookies have sent to the origin, for `meridian top`. */
@@ -91,7 +91,7 @@ export interface FetchPorts {
   readonly large: LargeObjects;
   /** Objects larger than this, in bytes, are stored in segments if possible. */
   readonly wholeUpTo: number;
-  /** Whether the version of the configuration is still in use, under which this shard handles its requests. */
+  /** False if this version of the configuration must not store the URL (shard-versions.ts). */
   readonly mayStore?: (url: string) => boolean;
   /** Whether every edge reports a change of this URL by an unsafe method. */
   readonly isReported?: (url: string) => boolean;
@@ -109,10 +109,7 @@ export interface Fetched {
   readonly seen: Vector;
 }
 
-/**
- * Relays a response without storing it. An origin's error is shared with all waiting requests, unless it is too large
- * or too slow (error-body.ts); anything else belongs to one client.
- */
+/** Forwards a response without storing it. Only an error can be shared with all waiting requests (error-body.ts). */
 export async function relay(
   ports: FetchPorts,
   fetch: Fetch,
@@ -194,10 +191,7 @@ export function keep(ports: FetchPorts, fetch: Fetch, fetched: Fetched, response
 const isExpectedTooLarge = ({ wasTooLarge, facts }: UpstreamAnswer): boolean =>
   wasTooLarge ?? facts?.cacheStatus.at(-1)?.endsWith(";detail=too-large") ?? false;
 
-/**
- * Stores a large object: its head becomes an entry at once, and the owners of its segments read its body
- * (`covered`).
- */
+/** Stores a large object's head at once. The shards that own its segments then read the bytes `covered` from here. */
 export function keepInSegments(
   ports: FetchPorts,
   fetch: Fetch,
@@ -217,7 +211,7 @@ export const sourceOf = (ports: FetchPorts, { route }: Fetch, body: Body & { kin
 
 export type Listing = ReturnType<typeof listing>;
 
-/** The entry that a response becomes, and how to store it; `form` has its total length, or the place of its body. */
+/** Builds a response's entry, and a function that stores it. `form`: its total length, or its segments or part. */
 export function listing(
   ports: FetchPorts,
   fetch: Fetch,
@@ -233,7 +227,7 @@ export function listing(
   const mayBeCut = !settling && response.status === 200 && !fetch.personal && !isWhole;
   const selecting = learnable(fetch.route, vary);
   const of = { variant, tags, selecting: selecting.length === 0 ? undefined : selecting };
-  // An immutable file must reach the disk, which takes no larger body than a segment.
+  // An immutable file must be written to disk, where no body may be larger than a segment.
   const wholeUpTo = target.isImmutable ? SEGMENT_BYTES : ports.wholeUpTo;
   const cut = mayBeCut ? segmentSetOf(response.fields, form.total, wholeUpTo, of) : undefined;
   const entry: Entry = {

@@ -1,5 +1,5 @@
-// What the result of a flight shows about sharing its URL, as observations for `learn` (sharing/learn.ts). A client's own
-// response speaks for visitors like that client, and a shared fill's for guests.
+// Turns the result of a fetch into an observation for `learn` (sharing/learn.ts). A client's own response is evidence
+// about visitors with the same cookie names, and a fill's response is evidence about guests.
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { isOriginError } from "../../http/store.ts";
@@ -21,7 +21,7 @@ import type { Relayed } from "./flight.ts";
 
 /** Statuses for a malformed or oversized request, such as one with too many cookies. */
 const CLIENT_FAULTS: ReadonlySet<number> = new Set([400, 414, 431]);
-/** An origin that takes so long may be holding a long poll, and nobody should wait for two of those. */
+/** A response that takes this long may be a long poll. No request should wait for two of those in a row. */
 export const LONG_POLL_MILLIS = 2_000;
 
 type Asked = Pick<ShardRequest, "visitor" | "policy">;
@@ -34,7 +34,6 @@ export const shareabilityOfAnswer = ({ visitor, policy }: Asked, answer: Upstrea
 
 export const isLongPoll = ({ timings }: UpstreamAnswer): boolean => (timings.origin ?? 0) >= LONG_POLL_MILLIS;
 
-/** The observation that a visitor's own response with this outline is cacheable. */
 export function cacheable(visitor: VisitorFacts, outline: ResponseOutline): Observation & { kind: "cacheable" } {
   const isGuest = visitor.traits.length === 0 && doubtedTraits(headOf(outline), visitor).length === 0;
   return { kind: "cacheable", visitor, outline: { ...outline, isGuests: isGuest ? true : undefined } };
@@ -55,13 +54,14 @@ export function ofOwnAnswer(
   if (isErrorOfOrigin(answer) && (isTransient || shareability.kind !== "shareable")) return { kind: "error" };
   if (shareability.kind === "nothing" || CLIENT_FAULTS.has(answer.status)) return undefined;
   if (shareability.kind === "shareable") return cacheable(visitor, outlineOf(answer, visitor.parameters));
-  // A missing page is missing for all, and a missing cookie is not the fault of the others.
+  // No cookie is blamed for a 404 where no shared page is known, or for a response that sets a cookie the visitor
+  // lacks.
   const isBlamed = (shareability.unless ?? []).every(isDeletion) && (answer.status < 400 || known.page !== undefined);
   const blamed = isBlamed ? visitor.traits.filter(({ proof }) => proof !== "none").map(hashedTrait) : [];
   return { kind: "private", visitor, response: privateResponse(shareability, answer), blamed, sentAt };
 }
 
-/** What the response to a shared fill shows that was not stored. */
+/** The observation for a shared fill whose response was not stored. */
 export function ofUnstoredFill(request: Asked, { answer, reason }: Relayed): Observation | undefined {
   if (isErrorOfOrigin(answer)) return { kind: "fill-fails" };
   const visitor = asFill(request.visitor);
@@ -69,7 +69,7 @@ export function ofUnstoredFill(request: Asked, { answer, reason }: Relayed): Obs
   if (shareability.kind !== "private") {
     return reason === "fill-differs" ? { kind: "fill-differs", outline: outlineOf(answer) } : undefined;
   }
-  // The fill was a guest's whole request, or its visitor lacked a cookie that every guest is given.
+  // A guest would have got this too if the fill omitted nothing, or if the origin sets a cookie for each new visitor.
   const isGuests = shareability.unless !== undefined || (equalsFill(request.visitor) && !request.visitor.isFill);
   if (!isGuests) return { kind: "fill-differs" };
   return {

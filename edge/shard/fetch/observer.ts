@@ -1,6 +1,7 @@
-// Tells the predictor what a shard's flights show: at once what their headers do, and later what their content does. No
-// response waits for that. Requests that need the result wait here, so that a crowd causes only as many comparisons as
-// it takes to clear its traits, and these run side by side.
+// Reports each fetch of a shard to the predictor: its header at once, and its digest when the body has ended. The
+// response itself is not delayed. Other requests can wait here for the result. If 1,000 visitors arrive, each with
+// another value of one unknown cookie, three are compared in parallel. The rest wait, and get hits if those three
+// agree.
 
 import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import { waitFor } from "../../body/in-flight.ts";
@@ -70,7 +71,7 @@ export class Observer {
     this.#fillForOthers = fillForOthers;
   }
 
-  /** Observes a request that goes whole after this decision, or a fill that has its visitor's credentials. */
+  /** Observes a visitor's whole request, or a fill that has its visitor's credentials. */
   ofOwn(request: ShardRequest, { head, isWhole }: Flight, sharing: SharingDecision | undefined): void {
     const { route, visitor } = request;
     const lacking = sharing?.kind === "compare" ? sharing.traits : undefined;
@@ -105,8 +106,8 @@ export class Observer {
   }
 
   /**
-   * Begins the fill that a URL's first visitor has left to the second, if cookies keep the second from being that fill.
-   * It leaves beside this visitor's comparison, so that a crowd does not wait for the two in turn.
+   * A URL's second request is usually its fill, but one with an unknown cookie must be a comparison. This starts the
+   * fill in parallel, so that other visitors do not wait for the two in turn.
    */
   fillIfPutOff(request: ShardRequest): void {
     const { fills, isFillDue } = this.#known(request);
@@ -129,7 +130,7 @@ export class Observer {
     if (known.isFillDue && (!wasNew || this.#mayFillEarly(request))) this.#fillForOthers(request, lengthOf(outline));
   }
 
-  /** Only a client's own request counts, and only the first. */
+  /** Counts a hit for the allowance. The predictor needs only the first hit by a visitor. */
   ofHit(request: ShardRequest): void {
     this.#ports.allowance.countHit(request.key);
     const { page, hasHit } = this.#known(request);
@@ -140,7 +141,7 @@ export class Observer {
     return this.#ports.predictor.observe(request, observation, presentOf(this.#ports), evidence);
   }
 
-  /** The comparisons under way that clear all these traits if they agree; undefined if there are too few. */
+  /** Waits for comparisons in progress that can clear all these traits; undefined if there are too few. */
   clearing(request: ShardRequest, traits: readonly UnclearedTrait[]): Promise<Ending[]> | undefined {
     const content = this.contentFor(request);
     if (content !== undefined) return content;
@@ -170,7 +171,7 @@ export class Observer {
     return isSampled && fills.length > 0 ? Promise.all(fills).then(() => "unknown") : undefined;
   }
 
-  /** Resolves once the content of the visitors' responses is known that are arriving for a key. */
+  /** Resolves when the visitors' responses that are arriving for a key have been hashed. */
   samplesOf(key: string): Promise<unknown> {
     return Promise.all(this.#samples.of(key).values());
   }
@@ -185,7 +186,7 @@ export class Observer {
     return this.#ports.predictor.recall(request, presentOf(this.#ports)).known;
   }
 
-  /** A shield leaves that fill to the shard which has sent the request. */
+  /** Takes a fill from the allowance. A shield never does: the shard that sent the scout sends the fill. */
   #mayFillEarly({ request, key }: ShardRequest): boolean {
     return request.context.tier === "shard" && this.#ports.allowance.take(key);
   }
@@ -207,15 +208,15 @@ export class Observer {
     const reason = answer.facts?.refused;
     if (reason !== undefined) this.observe(request, { kind: "refused", reason }, evidence);
     const traits = doubtedTraits(headOf(this.#known(request).page ?? outline), request.visitor).map(hashedTrait);
-    // The origin may set this visitor's cookie for the fill, whose body must then equal a visitor's (agreement.ts). So
-    // the fill stays due until a response has a whole body.
+    // If the origin sets this visitor's cookie for the fill too, their bodies must be compared (sharing/agreement.ts).
+    // A range is not enough for that, so the fill waits until some visitor has got the whole body.
     const isTooEarly = answer.status === 206 && !isTaggedFile(answer) && traits.some(isCookie);
     // The next deployment may delete an immutable file at the origin, so that is always filled.
     const needsAllowance = isNew(before) && this.#known(request).isFillDue && !isImmutable(answer);
     const isPutOff = needsAllowance && !this.#mayFillEarly(request);
     const fillIfDue = (): void => {
       if (isPutOff) return;
-      // A fill with credentials would only be repeated.
+      // A fill with credentials (`storePersonal`) needs no second fill after it.
       if (isWhole && !isTooEarly && this.#known(request).isFillDue) this.#fillForOthers(request, lengthOf(outline));
     };
     const sampled = (digest: string | undefined): Sample => {
@@ -237,7 +238,7 @@ export class Observer {
     return verdict();
   }
 
-  /** A whole request gets a shared response if the next tier has cleared it. */
+  /** The shield has answered a whole request with a shared response, so it has cleared the visitor's traits. */
   #clearedAbove(request: ShardRequest, result: Kept): Ending {
     const { response, seen } = result.entry;
     if (isTransientError(this.#ports, request, response.status)) return "failed";
@@ -260,14 +261,14 @@ export class Observer {
         { kind: "shared", outline, isWanted, isLongPoll: isLongPoll(answer), isArriving },
         evidence,
       );
-    // Few visitors of a script or an image have a trait that counts, so its digest waits until one does.
+    // Cookies are not compared for scripts and images, so these are hashed only when a comparison needs it.
     if (request.visitor.wants === "asset" && isTaggedFile(response)) return shared(this.#outlineOf(entry, undefined));
     if (ended === undefined) return shared(this.#outlineOf(entry, entry.body));
     shared(outlineOf(response), true);
     return this.#bounded(ended.then(() => shared(this.#outlineOf(entry, wholeBody?.()))));
   }
 
-  /** A stored response outlasts what is known of it, as after a restart. */
+  /** Gives the predictor the stored page to compare with, if it lacks that page's digest, as after a restart. */
   #recallStored(request: ShardRequest, { vary = [] }: Evidence): void {
     const { page } = this.#known(request);
     const entry = page?.digest === undefined || page.isPurged ? this.#freshEntry(request, vary) : undefined;
@@ -283,7 +284,7 @@ export class Observer {
     return withContent(outlineOf(response), response, bytes && digestOf(this.#ports.digester, response.fields, bytes));
   }
 
-  /** The shared response for a request whose own response varies by `named`, unless it may have changed at the origin. */
+  /** The fresh, unpurged entry to compare a visitor's response with. `named`: that response's `Vary`. */
   #freshEntry(request: ShardRequest, named: readonly string[]): Entry | undefined {
     const { store, now } = this.#ports;
     const vary = store.varyOf(request.key) ?? [];
@@ -294,7 +295,7 @@ export class Observer {
     return ttlOf(entry.response.terms, now()) > 0 ? entry : undefined;
   }
 
-  /** A body may stream for long, or have a slow client. Its content still counts when it is known. */
+  /** Limits the wait for a slow body or client. A digest that comes later is still recorded. */
   #bounded<Result>(content: Promise<Result>): Promise<Result | undefined> {
     return waitFor(content, millis(SHARD_LIMITS.contentMillis), this.#ports.after);
   }

@@ -1,7 +1,7 @@
-// What a fill does with a 206 or 416. A part of a large object yields its head and segments. A part that is the whole
-// of a small object is stored as a whole; any other part is stored as a part until more is needed. Parts are joined
-// only under one strong entity tag (RFC 9111 section 3.4, RFC 9110 section 15.3.7.3). A 206 without a valid
-// `Content-Range` is relayed and never stored.
+// Handles a 206 or 416 in response to a fill. `bytes 0-1048575/50000000` becomes a large object's head and first
+// segment. `bytes 0-99/100` is stored as a 200. Any other part of a small object is stored as it is, until more is
+// needed. Parts are joined only under one strong ETag (RFC 9111 section 3.4, RFC 9110 section 15.3.7.3). A 206 without
+// a valid `Content-Range` is forwarded and never stored.
 
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
@@ -24,8 +24,8 @@ import { shareabilityOfAnswer } from "./observations.ts";
 import { type PartWanted, partToAsk } from "./part-wanted.ts";
 
 /**
- * How long a file without a lifetime stays stored while the origin sends ranges instead of confirming it. If it were
- * dropped at once, an `ETag` that differs each time would make every second range fetch the whole file.
+ * How long a file without a lifetime stays stored while the origin answers its revalidations with 206 instead of 304.
+ * If it were dropped at once, an ETag that differs each time would make every second range fetch the whole file.
  */
 export const UNCONFIRMED_MILLIS = 600_000;
 
@@ -60,7 +60,7 @@ export async function concludePart(
     ports.finished(fetch.flight);
     return { kind: "relay", answer, seen, shared: false, reason: "part" };
   }
-  // A shard asks its shield for a segment, which the shield need not fetch twice.
+  // If the fill asked for exactly the request's range, as a shield does for a shard, its answer needs no second fetch.
   const isAsAsked = part.range === request.fields.get("range") && part.ifRange === request.fields.get("if-range");
   const relayed = (reason: string): Promise<FetchResult> | AskAgain =>
     isAsAsked || isDropped(fetch, answer)
@@ -96,7 +96,7 @@ export async function concludePart(
   }
 }
 
-/** Whether a part answers only the client that has asked to revalidate a file, and the stored file stays. */
+/** Whether the stored file stays, although its revalidation has brought a 206 (`UNCONFIRMED_MILLIS`). */
 const leavesStored = ({ now }: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): boolean =>
   fetch.part?.kind === "verbatim" &&
   fetch.confirm !== undefined &&
@@ -105,7 +105,7 @@ const leavesStored = ({ now }: FetchPorts, fetch: Fetch, answer: UpstreamAnswer)
   answer.facts?.personal !== true &&
   shareabilityOfAnswer(fetch, answer).kind === "shareable";
 
-/** Whether an answer is private, and its visitor will send their whole request in any case. */
+/** Whether an answer is private and will be discarded, because its visitor then sends their whole request. */
 function isDropped(fetch: Fetch, answer: UpstreamAnswer): boolean {
   const hasVisitor = fetch.visitor.isFill ? fetch.whole.context.fill?.like !== undefined : fetch.expects !== undefined;
   return hasVisitor && shareabilityOfAnswer(fetch, answer).kind === "private";
@@ -160,7 +160,7 @@ async function combine(
   const { part, body: own, response: stored } = held;
   const isSame = equalsStrongly(stored.fields.get("etag") ?? "", answer.fields.get("etag") ?? "");
   const isPurged = ports.knowledge.purges.verdict(held.target, held.seen) === "hard";
-  // The whole gets the older part's stamp. If neither stamp is older, no stamp would be true.
+  // The joined body gets the stored part's stamp. That is safe only if the new part has seen all of those purges.
   const isYounger = coversAll(seen, held.seen);
   if (part === undefined || own === undefined || answer.body.kind !== "stream" || where.total !== part.total) {
     return fetchAgain(fetch, answer, "whole");

@@ -27,7 +27,7 @@ export interface HowToFetch {
   readonly unsegmented?: true | undefined;
 }
 
-/** A `Range` that no origin refuses for its form. Others wait for a revalidation, so one client must not spoil it. */
+/** A well-formed `Range`. Others may join a revalidation, so one client's malformed range must not make it fail. */
 const PLAIN_RANGE = /^bytes=\d{0,15}-\d{0,15}(, ?\d{0,15}-\d{0,15})*$/;
 
 /** Whether a request is for a range of a file whose other bytes would be fetched in vain (sharing/ranges.ts). */
@@ -38,10 +38,7 @@ export function wantsOnlyItsRange({ request, visitor }: ShardRequest, found: Fou
   return expected !== undefined && isTooLarge(expected);
 }
 
-/**
- * What a request with this lookup result asks of the next tier; `replaced` counts how often the object was replaced
- * during the request.
- */
+/** Which bytes a fetch requests. `replaced`: how often the object has changed during this request. */
 export function howToFetch(
   { request, route }: Pick<ShardRequest, "request" | "route">,
   found: Found,
@@ -57,10 +54,7 @@ export function howToFetch(
   return replaced > 1 ? { part, unsegmented: true } : { part };
 }
 
-/**
- * The range to request of an object that is not stored: a shareable one, or the client's own; undefined for the whole
- * object.
- */
+/** The range for an unstored object: a segment, or with "all" the client's own. Undefined for the whole object. */
 export function partToAsk({ method, fields }: TierRequest, forward: "key" | "all"): PartWanted | undefined {
   const range = fields.get("range");
   if (method !== "GET" || range === undefined) return undefined;
@@ -70,8 +64,8 @@ export function partToAsk({ method, fields }: TierRequest, forward: "key" | "all
 }
 
 /**
- * The range that goes with a revalidation, which the origin sends in place of a 304 (RFC 9110 section 13.2.2). A file
- * without a lifetime is revalidated for each request, so it gets the client's own range.
+ * The range that is sent with a revalidation, in case the file has changed (RFC 9110 section 13.2.2). A file without a
+ * lifetime is revalidated for each request, so it gets the client's own range instead of a segment.
  */
 function partIfChanged(request: TierRequest, { response, segments, part, body }: Entry): PartWanted | undefined {
   if (hasLifetime(response.terms)) return segments && partToAsk(request, "key");

@@ -1,6 +1,6 @@
-// Gets a response from the next tier and decides what happens to it (keep.ts). A 304 is checked before it merges,
-// because a body that a purge has invalidated must not become valid again. If an answer varies by a field that was not
-// sent, the fetch asks once more. An answer that is unlike what visitors got is not shared (sharing/agreement.ts).
+// Runs one fetch from the next tier, and decides whether its response is stored or only forwarded (keep.ts). A 304
+// never revives a body that was purged in the meantime. If the response varies by a header that the fill omitted, the
+// fetch is repeated with it. A response that differs from what visitors got is not shared (sharing/agreement.ts).
 
 import { targetOfUrl } from "../../../config/runtime/spelling/normal-url.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
@@ -54,7 +54,7 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
   const sent = { ...fetch, own, confirm };
   const received = isOwn || answer.facts !== undefined ? answer : withoutGuestCookies(answer, request, fetch.policy);
   const shareability = own === "whole" ? shareabilityOfAnswer(fetch, answer) : undefined;
-  // Listing a field would not help a response that is private anyway.
+  // Do not report withheld headers for a private response: adding them to `variantHeaders` would not help.
   const isPrivate = shareability !== undefined && shareability.kind !== "shareable";
   const reported = { ...sent, withheld: isPrivate ? undefined : withheldToReport(sent, answer, withheld) };
   const comparable = own === undefined ? onceComparable(ports, reported, received) : undefined;
@@ -64,7 +64,7 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
 
 const wholeTarget = ({ context }: TierRequest): string => context.written ?? targetOfUrl(context.url);
 
-/** A shared fill's request, with what its response should be like: a shield may not have seen the visitors' responses. */
+/** Adds the expected response to a fill's request, because the shield may not have seen what visitors got. */
 function withExpectation({ request, expects }: Fetch): TierRequest {
   const { context } = request;
   const like = expects?.outlines()[0];
@@ -72,18 +72,14 @@ function withExpectation({ request, expects }: Fetch): TierRequest {
   return { ...request, context: { ...context, fill: { ...context.fill, like } } };
 }
 
-/**
- * Decides what happens to an answer to the request that was sent. Synchronous where possible, so that readers attach in
- * time.
- */
+/** Stores or forwards an answer. Synchronous where possible, so that readers attach before the body flows. */
 function conclude(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): FetchResult | Promise<FetchResult> {
   const { request, confirm, vector } = fetch;
   const ownBy = ownByVary(fetch, answer);
   // mutant: store-time-stamps, with ports.knowledge.vector
   const seen = answer.facts?.seen ?? vector;
   const fetched = { answer, seen };
-  // An error of the shield itself says nothing about the object: all waiting requests share it, and need not ask
-  // separately.
+  // The shield's own error, such as an overload, says nothing about the URL. All waiting requests share it.
   if (answer.facts?.answered.by === "none")
     return relay(ports, fetch, fetched, { reason: "shield-error", isShareable: true });
   if (answer.status === 304 && confirm !== undefined) return mergeConfirmation(ports, fetch, confirm, fetched);
@@ -130,18 +126,14 @@ function whyOwn(fetch: Fetch, answer: UpstreamAnswer): string {
   return shareability.kind === "nothing" ? "status" : fetch.request.method === "GET" ? "scout" : "method";
 }
 
-/**
- * The validators still match: the stored response gets the new fields and a new stamp, unless a purge has invalidated
- * it in the meantime.
- */
+/** Applies a 304: the stored response gets the new headers and stamp, unless it was purged in the meantime. */
 async function mergeConfirmation(
   ports: FetchPorts,
   fetch: Fetch,
   confirm: Entry,
   { answer, seen }: Fetched,
 ): Promise<FetchResult> {
-  // The shield may know purges that this shard does not know yet. Its stamp would then cover a purge that invalidated
-  // this body.
+  // If the shield knows purges that this shard lacks, its stamp could hide one that invalidates the stored body.
   const { knowledge } = ports;
   // mutant: 304-by-unknown-purges
   const isJudged = coversAll(knowledge.vector, seen) || (await knowledge.consult(seen)).kind !== "behind";
@@ -168,7 +160,7 @@ async function mergeConfirmation(
     return relay(ports, fetch, { answer: { ...whole, body }, seen }, { reason: decision.reason, isShareable: false });
   }
   const response = { status: confirm.response.status, fields, terms: decision.terms };
-  // The row has the old age and stamp, and a prefetched response must be fresh after a restart too.
+  // The row on disk keeps its old age and stamp. A prefetch rewrites it, so that the page is fresh after a restart too.
   const isShelved = confirm.isShelved && !fetch.request.context.isPrefetch && staysCurrent(confirm.response, response);
   const { entry, store, ...listed } = listing(ports, fetch, { answer, seen }, response, { ...confirm, isShelved });
   store(confirm.body);

@@ -1,7 +1,6 @@
-// Which request fields a fill sends to the origin, and which variant its response is: the rules of request/withheld.ts
-// applied to what is stored. A request with a field that its URL's responses vary by is answered from a response made
-// with that field, or by a fill of its own. Invariant: everything that a fill sends in addition to the key is a part of
-// the variant under which its response is stored, in every tier.
+// Which request headers a fill sends, and as which variant its response is stored (request/withheld.ts has the rules).
+// If /a has `Vary: X-Tenant`, a request with `X-Tenant: 7` never gets a response that was fetched without that header.
+// Invariant: in every tier, each header that a fill sends beyond the key is a part of the stored response's variant.
 
 import type { Route } from "../../../config/schema/schema.ts";
 import { isOriginError, isOutage } from "../../http/store.ts";
@@ -38,7 +37,6 @@ export interface SentFor {
   readonly isAgain?: true;
 }
 
-/** A request that is being answered by the next tier. */
 interface FetchQuestion extends SentFor {
   readonly request: TierRequest;
   readonly route: Route;
@@ -52,10 +50,7 @@ export function sentFor({ route, request }: ShardRequest, vary: readonly string[
   return { selecting: learnable(route, vary) };
 }
 
-/**
- * A request without the fields that no fill sends. If the response varies by one of them, it is stored as the variant
- * without that field, and a client that has the field sends its whole request.
- */
+/** Removes the headers that no fill sends, so that the response is stored as the variant without them. */
 export function withoutUnsent<Of extends Pick<ShardRequest, "request" | "route">>(shardRequest: Of): Of {
   const { request, route } = shardRequest;
   const keyed: string[] = [
@@ -67,8 +62,8 @@ export function withoutUnsent<Of extends Pick<ShardRequest, "request" | "route">
 }
 
 /**
- * Whether a request needs a variant that the store knows nothing of. A bucket names Origin only in its response to a
- * request that has one, which no fill may have had yet. `named`: the last response's `Vary`.
+ * Whether a CORS request must not use the stored response. A bucket sends `Vary: Origin` only if the request has an
+ * Origin, so a font that was stored without one seems to suit everybody. `named`: the last response's `Vary`.
  */
 export const needsOtherVariant = (
   { visitor, route }: Pick<ShardRequest, "visitor" | "route">,
@@ -78,10 +73,7 @@ export const needsOtherVariant = (
 
 const NOTHING: Withheld = { learned: [], unlisted: [], constant: [] };
 
-/**
- * The fields that the response varies by and that were not sent. Errors are ignored: they say little about variants and
- * do not justify a second request.
- */
+/** The headers that a response varies by, but that its fill omitted. Empty for an error, which is not worth a retry. */
 export function withheldOf({ route, request, own, selecting = [] }: FetchQuestion, answer: UpstreamAnswer): Withheld {
   // A shield has already sent what its origin needs. Only tiers add members to Cache-Status.
   if (own !== undefined || isOriginError(answer.status) || (answer.facts?.cacheStatus.length ?? 0) > 0) return NOTHING;
@@ -128,8 +120,8 @@ export function ownByVary(
 }
 
 /**
- * Which variant a response is, and whether it belongs to one client because of a field that it varies by. It varies by
- * its own `Vary`, by the fields sent to the origin, and by the fields that the next tier selected it by.
+ * A response's variant, by its `Vary`, the headers that the fill sent, and those that the next tier selected it by.
+ * `hasUnlisted`: one of these is a header that fills never send, so the response belongs to one client.
  */
 export function selection(
   { store }: { readonly store: ShardStore },
@@ -148,10 +140,7 @@ export function selection(
   return { vary: names, variant: variantKey(names, request.fields), hasUnlisted };
 }
 
-/**
- * For whom an error was made, if `vary` selects its variant. An outage is the same for all requests that differ only in
- * fields which the origin has not seen.
- */
+/** Which requests may share an error. For an outage, only the headers that the origin has seen must match. */
 export function errorMadeFor(
   { route, request, selecting = [] }: FetchQuestion,
   { status, facts }: UpstreamAnswer,
@@ -164,13 +153,10 @@ export function errorMadeFor(
   return { vary: names, variant: variantKey(names, request.fields), sender };
 }
 
-/** The client of a request, as an origin tells clients apart that have no credentials. */
+/** The address by which an origin tells anonymous clients apart. */
 export const senderOf = ({ context }: TierRequest): string => context.client.address ?? "unknown";
 
-/**
- * The fields that a response was selected by, which a tier that stores it must know, and those withheld from its
- * origin.
- */
+/** What the tier below must know to store a response: which headers selected it, and which the origin did not get. */
 export function selectionFacts(
   { store }: { readonly store: ShardStore },
   { key, request, route }: ShardRequest,

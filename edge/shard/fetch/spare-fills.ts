@@ -1,6 +1,6 @@
-// Fills that no visitor waits for. Within an allowance (sharing/fill-allowance.ts), one follows the first cacheable response
-// for a URL, so that its second visitor already gets a hit. While many scouts are still under way, as after a cold start,
-// they are postponed: visitors wait for the scouts, and these fills would double the work of the shard and of its origin.
+// *Spare fills* run in the background, with no visitor waiting. One follows a URL's first cacheable response, so that
+// its second visitor already gets a hit (sharing/fill-allowance.ts limits that). They are postponed while many scouts
+// are in progress, as after a cold start, because they would double the load just when visitors are waiting.
 // All regions share a URL's spare fills: a shield declines one that it would not have sent itself.
 
 import type { After } from "../../../config/runtime/timers.ts";
@@ -10,14 +10,14 @@ import type { Known } from "../../sharing/known.ts";
 import type { Judge } from "../judge.ts";
 import { impersonal, plainGet, type ShardRequest } from "../request/shard-request.ts";
 
-/** With this many scouts under way, a shard postpones the fills that follow them: so many at most, for so long. */
+/** While 8 scouts are in progress, a shard postpones up to 128 spare fills, for up to two seconds. */
 export const BURST_SCOUTS = 8;
 const POSTPONED_FILLS = 128;
 export const POSTPONED_MILLIS = 2_000;
 
 export const isSpare = ({ whole }: ShardRequest): boolean => whole.context.fill?.isSpare === true;
 
-/** Whether a spare fill may go on. A shield has not seen the responses that edges have reported to their shards. */
+/** Whether a spare fill may be sent. The URL can be unknown to a shield, which does not get edges' reports. */
 export const isDue = ({ isFillDue, fills, spareFills }: Known): boolean =>
   isFillDue || (fills.kind === "unknown" && spareFills > 0);
 
@@ -77,7 +77,8 @@ export class SpareFills {
     for (const shared of this.#postponed.splice(0)) {
       const { known, vary } = this.#judge.recall(shared);
       if (!known.isFillDue || this.#judge.hasUnlistedField(shared, vary)) continue;
-      // A shield knows nothing of this shard's hits, so it must not decline a fill that they have paid for.
+      // A shield may decline a spare fill, but knows nothing of this shard's hits. So a page with hits gets an ordinary
+      // fill.
       this.#begin(shared.personal || known.hasHit ? shared : asSpare(shared), vary);
     }
   }

@@ -36,10 +36,7 @@ export function termsOfPost(
   return decision.kind === "store" ? decision.terms : undefined;
 }
 
-/**
- * Whether the response declares itself the representation of the POSTed URL, and GETs of that URL use the same route.
- * Compared by cache key: the purge spelling would equate different URLs.
- */
+/** Whether Content-Location names the POSTed URL, by cache key, and GETs of that URL use the same route. */
 function isOfItsUrl(
   { request, route, key }: ShardRequest,
   { fields }: UpstreamAnswer,

@@ -12,8 +12,8 @@ type Ports = Pick<JudgePorts, "store" | "knowledge" | "now">;
 type Asked = Pick<ShardRequest, "key" | "url" | "policy"> & { readonly confirm?: Entry | undefined };
 
 /**
- * Whether a response is an origin's error that must not be stored, because it would replace a better one, or all variants
- * if it has another `Vary`. Only an error that the route lists replaces a response which can no longer answer.
+ * Whether storing an error would evict a good response. Any variant counts, because another `Vary` evicts them all.
+ * Only a status in `ttl.byStatus` may do that, and only once the response is too stale to be served.
  */
 export function wouldReplaceByError({ store, knowledge, now }: Ports, asked: Asked, status: number): boolean {
   if (!isOriginError(status)) return false;

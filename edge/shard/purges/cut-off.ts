@@ -1,6 +1,6 @@
-// What a shard may release without a lease. The route chooses between availability and consistency: serve what is
-// stored, for a minute at most; revalidate everything, and release only what was just fetched; or refuse. A shield
-// never answers from its store without a lease, because a tier below would release that answer again.
+// What a shard may serve when it cannot get a lease, and so may have missed a purge. The route's `whenCutOff` chooses:
+// serve what is stored, for a minute at most; revalidate everything; or refuse. A shield never answers from its store
+// without a lease, because the shard below would store that response and keep serving it.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { between, type EpochMillis } from "../../../config/runtime/units.ts";
@@ -11,8 +11,8 @@ import type { Tier } from "../../tier/wire.ts";
 import type { LeaseState } from "./purge-knowledge.ts";
 
 /**
- * `full`: under a lease. `serve`: stored responses may be released without one. `ask`: only what was just fetched may.
- * A request whose lease is pending plans as if it had it, and waits for it before any release (cached-request.ts).
+ * `full`: there is a lease. `serve`: stored responses may be served without one. `ask`: they must be revalidated. A
+ * pending lease counts as `full`, because the request waits for it before it answers (cached-request.ts).
  */
 export type Trust = "full" | "serve" | "ask" | "refuse";
 

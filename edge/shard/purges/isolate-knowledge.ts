@@ -1,7 +1,6 @@
-// What the shards of one region know together while they share an isolate: one purge set and one lease. A purge that
-// one of them learns of is then known to all, and one answer of the hub serves all. It outlives a shard's object, but
-// not the isolate. The objects share only this data, no promises: an object that is gone would leave the others
-// waiting.
+// The purges and the lease that a region's shards share within an isolate, so that one answer of the hub serves them
+// all. It outlives a shard's Durable Object. It holds only data and no promises: if the object behind a promise were
+// evicted, the others would wait for ever.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
@@ -20,7 +19,7 @@ import { timeLeft } from "../../tier/lease.ts";
 
 type RegionDescription = Pick<SyncResponse, "ring" | "versions" | "changes">;
 
-/** Messages of a hub that has lost its log may arrive among those of its successor. */
+/** A hub that loses its log gets a new id. Old messages may still arrive, so the changes of several ids are kept. */
 const HUB_LOGS = 4;
 
 export class IsolateKnowledge {
@@ -32,7 +31,7 @@ export class IsolateKnowledge {
   #versions: ActiveVersions = {};
   /** False until the hub has named the versions, or a shard has recalled them. */
   knowsVersions = false;
-  /** The latest changes of each log of the hub, and the log that it has by its last answer. */
+  /** The latest changes by hub id, and the id in the hub's last answer. */
   readonly #changes = new Map<HubId, RegionChanges>();
   #hub: HubId | undefined;
   /** A purged URL has other spellings under each version of the configuration. */
@@ -47,16 +46,13 @@ export class IsolateKnowledge {
   #permit: { readonly length: Millis; readonly until: EpochMillis } | undefined;
   /** When the hub last refused a lease or did not answer; undefined after it granted one. */
   refusedAt: EpochMillis | undefined;
-  /**
-   * When the hub last refused because it is overloaded. It is not asked for a while, because each request adds to its
-   * load.
-   */
+  /** When the hub was last overloaded. It is then left alone for a while. */
   overloadedAt: EpochMillis | undefined;
-  /** Until when tiers below may release responses that were sent to them under this lease. */
+  /** Until when edges and other shards may still serve the responses that were sent to them. */
   #sentUntil = epochMillis(0);
-  /** The same for those sent before the latest purge was known. */
+  /** The same, but only for responses that were sent before the latest purge arrived. */
   #olderUntil = epochMillis(0);
-  /** Purges that this isolate heard of and its hub lacked, and since when. */
+  /** Purges that this isolate has heard of but its hub could not supply, and since when. */
   #gap: { readonly heard: Vector; readonly since: EpochMillis } | undefined;
   /** When the latest successful request to the hub was sent: every purge that the hub knew then is known here. */
   newsAt: EpochMillis | undefined;
@@ -71,13 +67,12 @@ export class IsolateKnowledge {
     return this.purges.vector;
   }
 
-  /** How long the lease still lasts; 0 without one, and by a clock that was set back to before it was requested. */
+  /** How long the lease still lasts. 0 without one, or if the clock was set back to before it was requested. */
   leaseLeft(now: EpochMillis): Millis {
     // mutant: lease-for-ever, with millis(this.leasedUntil === undefined ? 0 : 2_000)
     return this.#left(this.leasedUntil, now);
   }
 
-  /** The same for the provisional lease. */
   provisionalLeft(now: EpochMillis): Millis {
     return this.#left(this.#provisionalUntil, now);
   }
@@ -128,28 +123,25 @@ export class IsolateKnowledge {
     this.#olderUntil = this.#sentUntil;
   }
 
-  /** The purges as edges get them that use this configuration. */
+  /** The recent purges, in the form for edges with this configuration. */
   recentUnder({ routes }: Config): RecentPurges {
     const writer = this.#writers.get(routes) ?? new RecentPurgesWriter(canonicalUrls(routes), this.#recentScopes);
     this.#writers.set(routes, writer);
     return writer.of(this.purges);
   }
 
-  /** A response is sent to the tier below, which may release it until `until`. */
+  /** Records that the tier below may serve a response until `until`. */
   sent(until: EpochMillis): void {
     this.#sentUntil = epochMillis(Math.max(this.#sentUntil, until));
   }
 
-  /** How long tiers below may still release responses from before the latest purge or change. Until then, it is not applied. */
+  /** How long lower tiers may still serve responses from before the latest purge or change. Its receipt waits for that. */
   appliesIn(now: EpochMillis): Millis {
     // More than a response is ever valid for means that the clock was set back.
     return millis(Math.min(SHARD_LIMITS.sentValidMillis, Math.max(0, this.#olderUntil - now)));
   }
 
-  /**
-   * Takes over the ring and the versions in the answer to a request sent at `requestedAt`, unless a later one was
-   * answered before.
-   */
+  /** Adopts the ring and the versions from a hub's answer, unless a later request has been answered first. */
   describe({ ring, versions = {}, changes }: RegionDescription, requestedAt: EpochMillis, now: EpochMillis): void {
     if (requestedAt < this.#describedAt && this.#describedAt <= now) return;
     this.#describedAt = requestedAt;
@@ -163,14 +155,14 @@ export class IsolateKnowledge {
     if (JSON.stringify(versions) !== JSON.stringify(this.#versions)) this.#versions = versions;
   }
 
-  /** All purges have been applied that the hub knew when it answered a request sent at `requestedAt`. */
+  /** Records that the isolate has all purges that the hub knew at `requestedAt`. */
   heard(requestedAt: EpochMillis, now: EpochMillis): void {
     this.newsAt = latest(this.newsAt, requestedAt, now);
   }
 
   /**
-   * Whether some of the purges in `heard` are lost, with the disk of the only hub that had them: a hub that grants
-   * leases, and has just answered, has lacked them for longer than it may go without hearing the others.
+   * Whether missing purges are lost for good. Say `weur.9` has arrived, but `weur.8` has not. A hub that grants leases
+   * hears the others regularly. If it still lacks `weur.8` after that time, the only disk that had it is gone.
    */
   isGapLost(heard: Vector, now: EpochMillis): boolean {
     if (this.#gap !== undefined && coversAll(this.purges.vector, this.#gap.heard)) this.#gap = undefined;
@@ -178,28 +170,20 @@ export class IsolateKnowledge {
     return this.#gap !== undefined && now - this.#gap.since > LIMITS.hearingMillis + LIMITS.leaseMillis;
   }
 
-  /**
-   * The hub granted a lease for a request sent at `requestedAt`. It does not shorten one that another shard got
-   * meanwhile.
-   */
+  /** Records a lease, which counts from `requestedAt`. It never shortens one that another shard has got. */
   granted(requestedAt: EpochMillis, lease: Millis, now: EpochMillis): void {
     // mutant: lease-from-the-answer, with latest(this.leasedUntil, addMillis(now, lease), addMillis(now, lease))
     this.leasedUntil = latest(this.leasedUntil, addMillis(requestedAt, lease), addMillis(now, lease));
     this.refusedAt = undefined;
   }
 
-  /**
-   * The same for a provisional lease. It uses the minute for which a route serves while cut off, so that minute does
-   * not begin again after it.
-   */
+  /** Records a provisional lease. It uses up the minute for which a route serves while cut off, and starts no new one. */
   grantedProvisionally(requestedAt: EpochMillis, lease: Millis, now: EpochMillis): void {
     // mutant: a-minute-after-the-provisional, with $ this.leasedUntil = addMillis(requestedAt, millis(0));
     this.#provisionalUntil = latest(this.#provisionalUntil, addMillis(requestedAt, lease), addMillis(now, lease));
   }
 }
 
-/**
- * The later instant, unless `before` is from a clock that has been set back since: nothing can be later than `most`.
- */
+/** The later of two instants. `before` is ignored if it exceeds `most`, which shows that the clock was set back. */
 const latest = (before: EpochMillis | undefined, at: EpochMillis, most: EpochMillis): EpochMillis =>
   before !== undefined && before > at && before <= most ? before : at;

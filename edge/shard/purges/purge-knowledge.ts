@@ -1,10 +1,12 @@
-// Which purges a shard knows, and until when it may act on that. A lease from the region's hub permits it to release
-// responses for a short time, once the purges that came with the lease are applied. The lease counts from before the
-// hub was asked. A shard requests one when a request needs it and renews it in the background at half its life; pushed
-// purges do not prolong it. An idle shard requests none. A shard that gets none is cut off, and the route decides
-// (cut-off.ts). Shards of a region that share an isolate share purges and lease (isolate-knowledge.ts).
-// After a pause the hub must hear other hubs first. It then answers at once with what it has, and the shard asks again
-// in the background. Meanwhile routes that serve while cut off may have a provisional lease, and fetches may begin.
+// Keeps a shard's purges up to date. The region's hub sends all purges that it knows together with a *lease*:
+// permission to serve for two seconds, counted from the shard's request. A shard that misses a purge thus notices
+// within that time. It requests a lease on demand, and renews it in the background at half its life. Pushed purges do
+// not extend it. A shard that gets none is cut off (cut-off.ts). Shards in one isolate share both
+// (isolate-knowledge.ts).
+//
+// After an idle period, the hub must contact other hubs before it grants a lease. It answers "pending", and the shard
+// asks again in the background. Meanwhile fetches may start, and routes that serve while cut off may get a provisional
+// lease.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { isOverloaded } from "../../../config/runtime/object-fault.ts";
@@ -17,28 +19,22 @@ import type { ApplyRequest, SyncRequest, SyncResponse } from "../../../control-p
 import { SHARD_LIMITS } from "../../limits.ts";
 import type { IsolateKnowledge } from "./isolate-knowledge.ts";
 
-/**
- * A lease with less left is renewed before it is used: its answer still has to reach an edge, perhaps in another
- * region.
- */
+/** A lease with less time left is renewed before use, because the response still has to reach a distant edge. */
 export const LEASE_SHORT_MILLIS = 250;
-/** A hub that gave a shard no lease is waited for again after this long; until then it is asked in the background. */
+/** For this long after the hub has refused a lease, it is asked only in the background. */
 export const LEASE_RETRY_MILLIS = 1_000;
 /** After so many leases in a row that have expired on their way, a shard goes on without one. */
 export const EXPIRED_LEASES = 3;
-/** Hubs for whose purges a shard asks at once: clients may name any, and a region has one, with a few earlier ones. */
+/** The most hub ids in one request for purges. Clients can invent ids, but a region has only a few real ones. */
 const WANTED_HUBS = 64;
 
 /** Under which conditions a request may be answered. */
 export type LeaseState =
-  /** Under a live lease, and not behind the request. */
+  /** The lease is live, and the shard has all purges that the request demands. */
   | { readonly kind: "leased" }
-  /** The hub has answered, and is hearing other hubs. A fetch may begin, but nothing may be released yet. */
+  /** The hub is contacting other hubs before it grants a lease. A fetch may start, but nothing may be served yet. */
   | { readonly kind: "pending" }
-  /**
-   * No lease can be had. What is known may be outdated, but covers the request. `since`: when the last lease ended,
-   * however long the shard was idle; undefined if this object never had one.
-   */
+  /** The shard gets no lease, but has the purges that the request demands. `since`: the end of its last lease, if any. */
   | { readonly kind: "cut-off"; readonly since: EpochMillis | undefined }
   /** The request knows of purges that neither the shard nor its hub could get. */
   | { readonly kind: "behind" };
@@ -57,12 +53,11 @@ export type LeaseUse = Pick<Route, "whenCutOff"> | undefined;
 export const ANY_LEASE: LeaseUse = { whenCutOff: "serve" };
 
 export class Knowledge {
-  /** What the region's shards in this isolate know together. It may outlive this object. */
   readonly isolate: IsolateKnowledge;
   #asking: Promise<void> | undefined;
-  /** The question that waits until the hub has heard other hubs. */
+  /** The background request for a lease that is pending. */
   #pending: Promise<void> | undefined;
-  /** What the next question to the hub is for, besides a lease. */
+  /** The purges that the next request to the hub asks for. */
   #wanted: Vector = EMPTY_VECTOR;
   readonly #ask: AskHub;
   readonly #now: () => EpochMillis;
@@ -99,14 +94,13 @@ export class Knowledge {
     return millis(Math.max(this.leaseLeft, mayUse ? this.isolate.provisionalLeft(this.#now()) : 0));
   }
 
-  /** The length of a long lease that an edge may get now; undefined if it may get none. */
   get longLease(): Millis | undefined {
     return this.isolate.longLease(this.#now());
   }
 
   /**
-   * For how long from now the tier below may release a response that is sent now: for the rest of the lease or, without
-   * one, until `until`. Short, because a purge is not applied before that.
+   * Records that a response is sent now, and returns how long the tier below may use it: until the lease ends, or else
+   * `until`. The time is capped, because the next purge must wait for it.
    */
   send(until: EpochMillis | undefined, route?: LeaseUse): Millis | undefined {
     const now = this.#now();
@@ -120,7 +114,6 @@ export class Knowledge {
     return valid;
   }
 
-  /** How long tiers below may still release responses from before the latest purge. */
   get appliesIn(): Millis {
     return this.isolate.appliesIn(this.#now());
   }
@@ -142,8 +135,7 @@ export class Knowledge {
     if (covers && left > 0) {
       if (left > LIMITS.leaseMillis / 2) return { kind: "leased" };
       const renewed = this.#renew(undefined);
-      // A response released in the last moments of a lease would reach the edge after its end, and would be requested
-      // again.
+      // With less time left, the response would reach the edge after the lease has ended, and be requested again.
       if (left > LEASE_SHORT_MILLIS || this.#wasRefusedLately) return { kind: "leased" };
       await renewed;
       if (this.leaseLeftFor(route) > 0) return { kind: "leased" };
@@ -154,7 +146,7 @@ export class Knowledge {
     return this.isPending(route) ? { kind: "pending" } : this.#stateFor(route);
   }
 
-  /** Gets the hub's news, unless a lease has just brought them. Whether the hub has heard other hubs does not matter. */
+  /** Gets the hub's latest purges, unless a recent lease has brought them. It does not wait for a pending lease. */
   refresh(): Promise<LeaseState> {
     return this.consult(EMPTY_VECTOR, ANY_LEASE);
   }
@@ -177,7 +169,7 @@ export class Knowledge {
    * missing.
    */
   apply(news: ApplyRequest): "whole" | "gap" {
-    // A hub that lacks events which are known here may not know the latest decision either.
+    // A hub that lacks events which this shard knows may also name an outdated version of the configuration.
     const isCurrent = coversAll(news.vector, this.vector);
     const { gap } = this.isolate.merge(news, this.#now());
     if (news.changes !== undefined) this.isolate.mergeChanges(news.changes);
@@ -200,7 +192,7 @@ export class Knowledge {
     return refusedAt !== undefined && this.#now() - refusedAt < LEASE_RETRY_MILLIS;
   }
 
-  /** False by a clock that was set back to before the refusal. */
+  /** False if the clock was set back to before the refusal. */
   get #isHubOverloaded(): boolean {
     const { overloadedAt } = this.isolate;
     const since = overloadedAt === undefined ? Number.POSITIVE_INFINITY : this.#now() - overloadedAt;
@@ -208,8 +200,8 @@ export class Knowledge {
   }
 
   /**
-   * Asks the hub once for all waiting requests. Those that need newer purges than it is being asked for share the next
-   * question. Any client can demand purges that do not exist, and a question for each would keep the others waiting.
+   * Sends one request to the hub for all callers. Those that need further purges share the next one. Any client can
+   * demand purges that do not exist, and a request for each would keep the others waiting.
    */
   async #renew(want: Vector | undefined): Promise<void> {
     if (this.#isHubOverloaded || (want === undefined && this.#pending !== undefined)) return;
@@ -239,7 +231,7 @@ export class Knowledge {
     try {
       const news = await this.#ask(this.vector, want, when);
       this.isolate.describe(news, requestedAt, this.#now());
-      // With a gap, the answer was meant for a node that knew more: its purges are applied, but it gives no lease.
+      // An answer that skips purges which this shard lacks is applied, but grants no lease.
       if (this.apply(news) === "whole") {
         this.isolate.heard(requestedAt, this.#now());
         if (news.pending !== undefined) return this.#takePending(news.pending, requestedAt);
@@ -258,7 +250,7 @@ export class Knowledge {
     if (hasExpired && asked < EXPIRED_LEASES) await this.#askHub(undefined, when, asked + 1);
   }
 
-  /** The real lease is requested even under a provisional one: a route serves for a minute only after a real one. */
+  /** Requests the real lease even under a provisional one. Only a real one allows a minute of serving while cut off. */
   #takePending({ provisionalMillis }: NonNullable<SyncResponse["pending"]>, requestedAt: EpochMillis): void {
     if (provisionalMillis !== undefined) this.isolate.grantedProvisionally(requestedAt, provisionalMillis, this.#now());
     this.#pending ??= this.#askHub(undefined, {}).finally(() => {

@@ -1,7 +1,11 @@
-// Whether a fetched response must not be stored because it may be older than a purge: the purge lets its origin settle,
-// or another cache answers for the origin (below). Such a response answers all requests that wait for it and
-// none that arrive later. The tiers below are notified that they must not store it either: by their own clocks the
-// settle time may be over, or may not have begun.
+// Whether a response that was fetched after a purge may still be the old one. It then answers the requests that wait
+// for it, but is not stored. Lower tiers are notified, because their own clocks could decide otherwise. There are two
+// causes:
+//
+// - The purge gives the origin time to settle, for example until a database replica has caught up.
+// - Another cache has answered for the origin, such as its host's CDN, which purges do not reach. **Decided: this
+//   distrust ends** when `Age` shows a fetch after the purge, or after `PURGE_LIMITS.otherCacheMillis`. Such a cache
+//   may keep an unchanged file for months, and one purge must not stop caching for so long (docs/consistency.md).
 
 import { signOfCache } from "../../../config/runtime/sign-of-cache.ts";
 import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
@@ -31,14 +35,6 @@ export function isSettling(
   );
 }
 
-// Whether a response that another cache gave for the origin, such as the origin's own CDN, may be older than a purge.
-// Purges do not reach that cache. Stored here, its old response would outlive the purge, even once that cache has
-// dropped it. So it is treated like a response of an origin that lags (settling.ts): the requests that wait for it
-// share it, and nothing is stored. **Decided: this distrust ends**, for a response whose age shows that the other cache
-// fetched it after the purge, and for every response after `PURGE_LIMITS.otherCacheMillis`. A hosted site's cache may
-// keep an unchanged file for months, and one purge of everything must not stop caching for so long. docs/consistency.md
-// states what this assumes.
-
 /** Whether another cache gave this answer for the origin. A shield's answers have been judged there. */
 export const isFromOtherCache = ({ fields, facts, madeOf }: UpstreamAnswer): boolean =>
   (facts === undefined || madeOf === "under-way") && signOfCache(fields) !== undefined;
@@ -47,7 +43,7 @@ export const isFromOtherCache = ({ fields, facts, madeOf }: UpstreamAnswer): boo
 function mayPredatePurge(purges: PurgeSet, target: PurgeTarget, answer: UpstreamAnswer, version: Version): boolean {
   // mutant: another-cache-as-the-origin
   if (!isFromOtherCache(answer)) return false;
-  // The response's stamp covers the purges in a gap, whose scopes and dates have not arrived yet.
+  // Some purges have been heard of but have not arrived. Any of them may match, and the stamp would hide it.
   if (!coversAll(purges.vector, purges.heard)) return true;
   const purgedAt = purges.purgedAt(target, beforeAnyPurge(purges.vector), version);
   if (purgedAt === undefined) return false;
@@ -62,9 +58,8 @@ function mayPredatePurge(purges: PurgeSet, target: PurgeTarget, answer: Upstream
 }
 
 /**
- * What was known before anybody purged anything: the two events with which each hub begins its log
- * (control-plane/hub/peers/joining.ts). The second purges everything if the hub cannot tell the first start of all hubs
- * from the loss of all logs. Other caches have nothing to do with that.
+ * The vector before any user's purge. Each hub begins its log with two events (control-plane/hub/peers/joining.ts). The
+ * second may purge everything as a precaution, which says nothing about changes at the origin.
  */
 const beforeAnyPurge = (vector: Vector): Vector =>
   Object.fromEntries(Object.entries(vector).map(([hub, counter]) => [hub, Math.min(counter, 2)]));

@@ -1,6 +1,6 @@
-// Finds keys that are a large part of their shard's requests, and says over how many other shards their requests should
-// be spread. One request in a few is counted. A shard does not know how busy the others are, so it compares a key with
-// the rest of its own requests, which are about as many in every shard.
+// Detects hot keys, such as a viral article that gets half of its shard's requests, and computes how many other shards
+// should serve them too. Only a sample of requests is counted. A shard does not know how busy the others are, so it
+// assumes that each has as many requests as it has for its other keys.
 
 import { hash32 } from "../../../config/runtime/hash.ts";
 import { addMillis, between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
@@ -8,13 +8,13 @@ import { SHARD_LIMITS } from "../../limits.ts";
 
 /** Keys that are counted in one window. A hot key is among the first. */
 const HOT_KEYS_COUNTED = 256;
-/** A key is spread until each shard has less of it than its other requests divided by this. */
+/** A key is spread until it adds at most a sixteenth to each shard's other requests. */
 const HOT_KEY_PART = 16;
 /** The most replicas of one key: other shards that answer for it. */
 const HOT_KEY_REPLICAS = 63;
 
 export class HotKeys {
-  /** By the keys' hashes. A key that is hot is among the first of each window. */
+  /** By the hash of the key. */
   readonly #counts = new Map<number, number>();
   #requests = 0;
   #sampled = 0;
@@ -22,10 +22,7 @@ export class HotKeys {
   /** Over how many other shards a key's requests are spread now. */
   #replicas: ReadonlyMap<number, number> = new Map();
 
-  /**
-   * Counts a request that the owner of the key answers. Returns how many other shards should answer for it as well:
-   * mostly 0.
-   */
+  /** Counts a request at the key's owner. Returns how many other shards should serve the key too, usually 0. */
   count(key: string, now: EpochMillis): number {
     this.#endsAt ??= addMillis(now, millis(SHARD_LIMITS.hotKeyWindowMillis));
     if (now >= this.#endsAt) this.#judge(now);
@@ -52,7 +49,6 @@ export class HotKeys {
     this.#endsAt = addMillis(now, millis(SHARD_LIMITS.hotKeyWindowMillis));
   }
 
-  /** A key is spread until each shard's part of it is small beside its other requests. */
   #spread(): ReadonlyMap<number, number> {
     const replicas = new Map<number, number>();
     for (const [hash, count] of this.#counts) {

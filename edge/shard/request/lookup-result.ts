@@ -17,7 +17,6 @@ export type ForwardReason = "uri-miss" | "vary-miss" | "stale" | "request" | "pa
 export const usesOf = (found: Found): number | undefined =>
   found.kind === "entry" ? found.entry.uses : found.kind === "miss" ? found.uses : undefined;
 
-/** Why a request with this lookup result is forwarded to the next tier. */
 export function forwardReason(found: Found): Exclude<ForwardReason, "collapsed"> {
   switch (found.kind) {
     case "miss":
@@ -28,11 +27,7 @@ export function forwardReason(found: Found): Exclude<ForwardReason, "collapsed">
   }
 }
 
-/**
- * An outcome with what is known at release: the freshness left of a response that was just stored, the key on routes
- * that show it (RFC 9211 sections 2.3 and 2.6), and `detail` if the response goes out without a lease. `ttl`: the
- * freshness left of the entry that the response is made from, if it is.
- */
+/** Adds `ttl` if just stored, `key` if the route shows it, and `detail` if there is no lease (RFC 9211 section 2). */
 export function withDetails(
   outcome: Outcome,
   asked: Pick<ShardRequest, "key" | "route" | "leaseState">,

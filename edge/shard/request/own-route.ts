@@ -1,18 +1,14 @@
-// The route under which a node handles a request from another node. Nodes send each other only a route's name, and
-// during a deployment they run different releases for minutes, with different configurations. **Decided: each node
-// applies the rules of its own release.** If it has no route of that name, it uses the one that matches the URL, as it
-// did before the deployment. Residency is the exception: the regions that the sender's route allows travel with the
-// request.
+// Finds the route for a request from another node. Nodes send only a route's name, and during a deployment they have
+// different configurations for minutes. **Decided: each node applies its own.** If a new edge names the route `blog`,
+// which an old shard lacks, the shard uses the route that matches the URL. Residency is the exception: the regions that
+// the sender's route allows travel with the request.
 
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import { routeNamed } from "../../route/match-route.ts";
 import { chooseRoute } from "../../route/protected-route.ts";
 import type { TierRequest } from "../../tier/tier.ts";
 
-/**
- * `request` under a route of this node's configuration; undefined if it has none for the URL, such as one of a new
- * host.
- */
+/** `request` with a route of this node's configuration; undefined if none matches, as for a new host. */
 export function underOwnRoute(config: Config, request: TierRequest): TierRequest | undefined {
   const { method, context } = request;
   if (routeNamed(config, context.route) !== undefined) return request;

@@ -1,7 +1,6 @@
-// Reloads: requests whose directives refuse a stored response (RFC 9111 section 5.2.1). Each one needs a revalidation
-// that began after it arrived, or a client could get a new index together with an old file that the index describes.
-// A crowd of them must not keep the origin busy. So the reloads of a key go in *rounds*, whose requests share one
-// revalidation. A reload that arrives after a round has begun waits for the next one.
+// Coalesces reloads: requests with `no-cache` or the like (RFC 9111 section 5.2.1). Each needs a revalidation that
+// began after it arrived, or a package manager could get a new index together with an old file. To protect the origin,
+// the reloads of a key go in *rounds*. Ann's starts one. Bob and Eve arrive during it, so they wait and share the next.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import type { After } from "../../../config/runtime/timers.ts";
@@ -77,7 +76,7 @@ export class Reloads {
     }
   }
 
-  /** Begins the next round once the pause is over and this one is answered: its revalidation is too old to join. */
+  /** Starts the next round after the pause. The current one must have ended, or requests would join its revalidation. */
   async #next(round: Round, pause: number): Promise<EpochMillis> {
     const { now, after } = this.#ports;
     await new Promise<void>((resolve) => after(millis(Math.max(0, pause)), resolve));

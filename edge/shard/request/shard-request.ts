@@ -37,10 +37,7 @@ export const timeLeft = (
   now: EpochMillis,
 ): Millis => millis(Math.max(0, request.context.budgetMillis - Math.max(0, now - arrivedAt)));
 
-/**
- * A request as it is sent on, with the time that remains for its response. Durations travel, because clocks of machines
- * differ.
- */
+/** Sets the time that remains for a forwarded request. It is a duration, because machines' clocks differ. */
 export const withBudget = <Sent extends TierRequest>(request: Sent, budgetMillis: Millis): Sent => ({
   ...request,
   context: { ...request.context, budgetMillis },
@@ -72,10 +69,7 @@ function reduced({ request, route, visitor }: Pick<ShardRequest, "request" | "ro
   return { ...request, fields: withoutCredentials(request.fields, route, context.url), context: { ...context, fill } };
 }
 
-/**
- * What two requests must have in common to share a fill: key, method, request directives, and every field that may
- * select a variant, until the answer's `Vary` (`names`) is known.
- */
+/** What requests must have in common to share a fill: key, method, directives and all headers that may select a variant. */
 export function flightKeyOf(
   { key, request, route, policy }: Pick<ShardRequest, "key" | "request" | "route" | "policy">,
   names: readonly string[],
@@ -99,10 +93,7 @@ export const plainGet = (request: TierRequest): TierRequest => ({
   fields: request.fields.only((name) => name !== "cache-control" && name !== "pragma"),
 });
 
-/**
- * The request as a refresh sends it, for all clients: of the client's own fields it keeps only the cookies that are in
- * the key.
- */
+/** The request as a background refresh sends it: without credentials, directives and cookies outside the key. */
 export function impersonal<Of extends Pick<ShardRequest, "personal" | "route" | "request" | "visitor">>(asked: Of): Of {
   const request = plainGet(reduced(asked));
   return { ...asked, personal: false, request, whole: request, visitor: asFill(asked.visitor) };

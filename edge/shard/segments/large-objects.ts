@@ -1,5 +1,5 @@
-// A shard's part in large objects (edge/segments/head.ts has the design). It releases heads without their bodies,
-// answers for the segments that it owns, and holds the whole bodies that arrive for its heads.
+// A shard's part in large objects, which are stored as a *head* without a body, and as segments spread over the shards
+// (edge/segments/head.ts). It serves heads and its own segments, and holds a body while the segments' owners read it.
 
 import { sharesOf } from "../../../config/runtime/memory-budget.ts";
 import type { Millis } from "../../../config/runtime/units.ts";
@@ -23,7 +23,7 @@ import { UnsteadyObjects } from "./unsteady-objects.ts";
 import { type ObjectRequest, type SegmentPorts, wantedOf, withIndex } from "./wanted-segment.ts";
 
 export interface LargePorts extends OwnerPorts {
-  /** The next tier without the earlier owners of keys, which have no whole bodies. */
+  /** The next tier itself. A key's earlier owner is skipped, because it has no whole bodies. */
   readonly above: SegmentPorts["upstream"];
 }
 
@@ -47,15 +47,11 @@ export class LargeObjects {
     this.#bodies = new StreamingBodies({ ...ports, upstream: ports.above }, this.#store);
   }
 
-  /** Number of segment fetches in progress. */
   get flights(): number {
     return this.#owner.flights;
   }
 
-  /**
-   * Takes the answer that has brought a head, with the bytes `covered` of its object. `isUnranged`: it is the whole
-   * object, although a range was requested.
-   */
+  /** Takes over the body, with the bytes `covered`, that came with a head. `isUnranged`: the origin ignored a range. */
   take(
     object: ObjectRequest,
     head: Head,
@@ -71,7 +67,7 @@ export class LargeObjects {
     this.#bodies.take(wanted, { source, covered, stamp: { seen: head.seen, bornAt: head.response.terms.bornAt } });
   }
 
-  /** What the receiver of a head must know. `ttl`: the head's freshness left. */
+  /** What an edge or shard needs to fetch a head's segments. `ttl`: the head's remaining freshness. */
   factsOf(asked: ShardRequest, head: Head, ttl: Millis): HeadFacts {
     const segments = segmentsOfHead(head);
     this.unsteady.noteReleased(asked.url, segments);
@@ -79,10 +75,7 @@ export class LargeObjects {
     return { segments, arrivingUpTo, details: { ttl, ...detailsOf(asked) } };
   }
 
-  /**
-   * Whether the tier below gets the whole of a large object that has no segments, although it requested a part. It
-   * would take a part as a sign that the origin supports ranges. Its own clients still get the part they requested.
-   */
+  /** Whether a shield ignores a range of a large unsegmented object. A 206 would suggest that the origin has ranges. */
   sendsWholeObject({ request }: ShardRequest, entry: Entry, body: Body): boolean {
     return request.context.tier === "shield" && (lengthOf(body) ?? 0) > this.wholeUpTo && entry.part === undefined;
   }

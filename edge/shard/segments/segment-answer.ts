@@ -1,5 +1,5 @@
-// A shard's answers to a request for a segment: the segment's bytes, or one of two statuses with a meaning of their own
-// between nodes. Like every response, a segment carries the purges that were known when it was fetched.
+// A shard's answers to a request for a segment: its bytes, or an internal status for "replaced" or "absent". Like every
+// response, a segment carries the purges that were known when it was fetched.
 
 import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
@@ -28,11 +28,11 @@ export type SegmentAnswer =
 export type NoSegment =
   /** The URL now returns another version. */
   | { readonly kind: "replaced" }
-  /** The shard does not have the segment, and was not to fetch it. */
+  /** The segment is not stored, and the request forbids fetching it. */
   | { readonly kind: "absent" }
   | { readonly kind: "failed"; readonly failure: UpstreamFailure };
 
-/** The purges known when a fetch began, and when its response was born. */
+/** The purges known when a fetch began, and when its response had age 0. */
 export interface Stamp {
   readonly seen: Vector;
   readonly bornAt: EpochMillis;
@@ -52,7 +52,7 @@ export function segmentEntry(
   ]);
   const none = millis(0);
   const windows = { freshFor: none, staleWhileRevalidateFor: none, staleIfErrorFor: none };
-  // A segment is released only with its head, whose terms decide.
+  // A segment needs no lifetime, because it is served only while its head may be.
   const terms = { bornAt, ...windows, mustRevalidate: true, alwaysRevalidate: true };
   const response = { status: 206, fields, terms };
   const common = { kind: "entry", checkedVersion: -1, uses: 0 } as const;

@@ -1,7 +1,6 @@
-// The shard that owns a segment. It answers from its store, or gets these bytes once for all requests that wait: from a
-// whole body that streams through the shard with the head, or else as a range from the next tier. It accepts only bytes
-// of the requested version (by the response's `ETag` and length). Any other version means that the object has
-// been replaced, and the owner then invalidates it in its region.
+// Serves a segment at the shard that owns it. A missing segment is fetched once for all waiting requests: from a
+// download in progress at the head's shard, or else as a range from the next tier. ETag and length must match the
+// head's. If they do not, the file has been replaced at the origin, and this shard invalidates it in its region.
 
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { Urgency } from "../../../origin/ports.ts";
@@ -60,7 +59,6 @@ export class SegmentOwner {
     );
   }
 
-  /** Number of segment fetches in progress. */
   get flights(): number {
     return this.#inFlight.size;
   }
@@ -161,7 +159,7 @@ export class SegmentOwner {
     const answer = await this.#ports.askHead({ ...request, keyed: wanted, context });
     if (answer?.facts === undefined) return undefined;
     if (answer.status === SEGMENT_ABSENT) return void discard(answer.body);
-    // That shard is no tier of its own, so it has neither a member in `Cache-Status` nor a time.
+    // The head's shard is in the same tier, so it appears in neither `Cache-Status` nor `Server-Timing`.
     const madeOf = answer.facts.answered.outcome === "hit" ? "stored" : undefined;
     return { ...answer, madeOf, facts: { ...answer.facts, cacheStatus: [] }, timings: {} };
   }

@@ -1,7 +1,8 @@
-// Whole bodies of large objects that stream through the shard with their head. Owners of segments ask
-// here before they ask the next tier. A body starts with the fill that fetches the object, or because the origin
-// ignores ranges, as RFC 9110 section 14.2 allows: a missing segment is then available only together with everything
-// before it. The origin is first asked for the rest of the object from that segment on, then for all of it.
+// Downloads of large objects in progress at the shard that has their head. The owners of segments ask here before they
+// ask the next tier, so a 1 GB video costs the origin one fill instead of a thousand ranges.
+//
+// A download also starts if the origin ignores a segment's range (RFC 9110 section 14.2). The origin is then asked for
+// the rest of the object from that segment on, and failing that, for all of it.
 
 import { hash32 } from "../../../config/runtime/hash.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
@@ -31,7 +32,7 @@ const REMEMBERED_OBJECTS = 1_024;
 const SKIPPED_SEGMENTS = 8;
 /** How long a whole body waits for a reader if the origin ignores ranges: a new one would start at the first byte. */
 export const UNRANGED_LINGERS_MILLIS = 60_000;
-/** How long any body waits while more than `LINGERING_BODIES` stream through the shard. */
+/** The shorter wait for a reader while more than `LINGERING_BODIES` bodies are open. */
 const CROWDED_LINGERS_MILLIS = 2_000;
 /** Whole bodies that may wait for long in one shard. Each occupies a connection of an origin. */
 const LINGERING_BODIES = 64;
@@ -65,7 +66,7 @@ export class StreamingBodies {
   readonly #requested = new Map<string, Promise<unknown>>();
   /** Objects whose origins ignore ranges, by hash. A wrong or missing entry costs time, but never correctness. */
   readonly #unranged = new Map<number, true>();
-  /** By the same hash, and as harmless. */
+  /** Objects that the next tier is downloading, by hash. This is only a hint, too. */
   readonly #above = new Map<number, BodyAbove>();
 
   constructor(ports: SegmentPorts, store: SegmentStore) {
@@ -73,7 +74,6 @@ export class StreamingBodies {
     this.#store = store;
   }
 
-  /** Takes a streaming body of the object to which `wanted` belongs. */
   take(wanted: WantedSegment, { source, covered, stamp }: ArrivingBody): StampedBody {
     const { after, hold } = this.#ports;
     const body = new StreamingBody(source, wanted.segment, covered, {
@@ -128,7 +128,7 @@ export class StreamingBodies {
     return this.#unranged.has(hash32(setId));
   }
 
-  /** Starting a body again makes an origin without ranges send everything before it again. */
+  /** How long an unread body stays open. Longer without ranges, because a new download would start at the first byte. */
   #lingerFor(wanted: WantedSegment): Millis {
     if (this.#bodies.size > LINGERING_BODIES) return millis(CROWDED_LINGERS_MILLIS);
     return millis(this.#isUnranged(wanted) ? UNRANGED_LINGERS_MILLIS : SHARD_LIMITS.bodyLingersMillis);
@@ -184,10 +184,7 @@ export class StreamingBodies {
     return failed(SEGMENT_FAILURES.refused);
   }
 
-  /**
-   * The request for a large object from byte `from` on, or for all of it. Its bytes are stored unchanged, so no other
-   * coding is accepted.
-   */
+  /** Requests the object from byte `from` on, or all of it, in the coding of its stored segments. */
   #wholeRequest(wanted: WantedSegment, from: number | undefined): UpstreamRequest {
     const { etag, isEncoded, selecting = [] } = wanted.segment;
     const { segment: _one, askedAs: _here, ...context } = wanted.request.context;
@@ -203,11 +200,6 @@ export class StreamingBodies {
 
 const failed = (failure: UpstreamFailure): NoSegment => ({ kind: "failed", failure });
 
-// One large body that streams through a shard, read segment by segment as their owners request them. A segment that has
-// to stream by unrequested, on the way to a later one, is stored by this shard. So any number of readers cost one fetch
-// and a few segments of memory. If no segment is requested for a while, the body is cancelled. A truncated body always
-// ends with an error.
-
 interface StreamingPorts {
   readonly after: After;
   readonly hold: Hold;
@@ -217,6 +209,11 @@ interface StreamingPorts {
   readonly store: (index: number, bytes: Uint8Array) => void;
 }
 
+/**
+ * One download, which advances as owners request its segments. If segment 5 is requested while it is at 3, this shard
+ * stores 3 and 4 itself. So any number of readers cost one fetch and a few segments of memory. The download is
+ * cancelled if no segment is requested for a while. A truncated body always ends with an error.
+ */
 export class StreamingBody {
   readonly #source: ByteSource;
   readonly #set: SegmentSet;
@@ -249,7 +246,7 @@ export class StreamingBody {
     return this.#buffers.get(index)?.joinable === false ? undefined : index - this.#position;
   }
 
-  /** A segment that has a `distanceTo`. The body advances to it at full speed. */
+  /** Reads a segment for which `distanceTo` is defined. The body advances to it at full speed. */
   segment(index: number): ByteSource {
     const source = this.#bufferOf(index).read();
     this.#requested.add(index);
@@ -280,7 +277,6 @@ export class StreamingBody {
     return buffer;
   }
 
-  /** Whether the source has been read to its end. */
   async #isAtEnd(): Promise<boolean> {
     if (this.#position <= this.last || this.last < 0) return false;
     if (rangeOf(this.#set, this.last).last !== this.#covered.last) return false;
@@ -303,7 +299,7 @@ export class StreamingBody {
       for (let left = last - first + 1; left > 0; ) {
         const chunk = await taken.upTo(left);
         left -= chunk.byteLength;
-        // Its owner stores it.
+        // A requested segment is stored by its owner, so it need not be kept here.
         if (this.#requested.has(index)) buffer.release();
         buffer.write(chunk);
         await roomIn(this.#ports.after, buffer, () => this.#isAwaitedAfter(index));

@@ -1,7 +1,7 @@
-// Large objects whose entity tag differs from one request to the next, as when servers behind one address make it from
-// a file's inode or date. Their segments cannot be joined, so a range would break off at its first missing segment.
-// Ranges of such an object bypass the cache for a while. **Decided: one replaced version proves nothing**, however many
-// readers report it: the file may have changed. The proof is that the version after it, of the same length, fails too.
+// Detects large files whose ETag differs from one request to the next, as when two servers derive it from the inode.
+// Their segments cannot be joined, so their ranges bypass the cache for a while. **Decided: one new ETag proves
+// nothing**, however many readers report it, because the file may have changed. The proof is a second change at the
+// same length.
 
 import { hash32 } from "../../../config/runtime/hash.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
@@ -19,7 +19,7 @@ const REPLACED_OBJECTS = 1_024;
 interface Replacement {
   readonly total: number;
   readonly until: EpochMillis;
-  /** The purges that were known then. A later one of the URL ends this. */
+  /** The purges that were known then. A later purge of the URL discards this record. */
   readonly seen: Vector;
   readonly isRepeated: boolean;
   /** The hash of the entity tag of the latest head that has been released since. */

@@ -69,10 +69,7 @@ export function withIndex(wanted: WantedSegment, index: number): WantedSegment {
   return { ...wanted, segment, id: segmentKey(wanted.key, segment) };
 }
 
-/**
- * Whether the bytes of a response may be stored. Those of a private one belong to no stored head. The variant is the
- * head's: it is in the segment's key, and the request has the fields that select it.
- */
+/** Whether a response's bytes may be stored as a segment. The variant needs no check: it is in the segment's key. */
 export function mayBeStored({ route, visitor }: WantedSegment, answer: UpstreamAnswer): boolean {
   const { directives } = selectDirectives(answer.fields, targetsOf(route));
   return !directives.noStore && !directives.private && mayAnswerOthers(answer, visitor);

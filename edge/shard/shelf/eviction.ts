@@ -1,13 +1,13 @@
-// Which rows leave a full shelf. As in memory (`../../store/worth.ts`), a row's worth grows with how often its key is
-// requested and falls with its size, and the one that is worth least among a random sample goes. Ids are hashes, so
-// neighbours are such a sample.
+// Evicts rows when a shard's disk is full. As in memory (`../../store/worth.ts`), a row is worth more if it is popular
+// and small, and the least valuable of a random sample are deleted. Ids are hashes, so consecutive rows are such a
+// sample.
 
 import type { Bytes } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import type { Frequencies } from "./frequencies.ts";
 import { keyHashOf, type ShelfRows } from "./row.ts";
 
-/** Rows that are compared for eviction, how many of them are evicted, and how often before a write. */
+/** The rows in a sample, the most that are evicted from it, and the most samples for one write. */
 const SHELF_SAMPLED_ROWS = 64;
 const SHELF_EVICTED_TOGETHER = 16;
 const SHELF_EVICTION_ROUNDS = 8;
@@ -24,7 +24,6 @@ export class Eviction {
   readonly #frequencies: Frequencies;
   /** The id after the last sample. */
   #next = 0;
-  /** Rows that it has deleted. */
   evicted = 0;
 
   constructor(rows: ShelfRows, capacity: Bytes, frequencies: Frequencies) {
@@ -33,10 +32,7 @@ export class Eviction {
     this.#frequencies = frequencies;
   }
 
-  /**
-   * Evicts rows that are worth less than a new one, until `needed` bytes are free. Returns false if they do not
-   * suffice.
-   */
+  /** Evicts rows that are worth less than the new one until `needed` bytes are free. Returns whether they are. */
   makeRoomFor(row: SizedRow, needed: number): boolean {
     const fits = (): boolean => this.#rows.size + needed <= this.#capacity;
     const worth = this.#worthOf(row);

@@ -1,9 +1,8 @@
-// How often keys were requested lately, counted by their hashes. A key shares its counters with others, so it may seem
-// to be requested more often than it is, and after a while every count is halved. It is a hint: a wrong answer costs a
-// write or an eviction, never a response. This is a count-min sketch with ageing, as in TinyLFU (Einziger, Friedman and
-// Manes 2017).
+// Estimates how often each key was requested recently, with a count-min sketch whose counts are halved periodically, as
+// in TinyLFU (Einziger, Friedman and Manes 2017). Keys share counters, so an estimate may be too high. That costs a
+// write or an eviction, never a wrong response.
 
-/** Counters of one byte each, for how often keys were requested of an isolate lately: enough for 100,000 keys. */
+/** One byte each, and enough for 100,000 keys. */
 const FREQUENCY_COUNTERS = 2 ** 18;
 const MOST = 255;
 
@@ -20,7 +19,7 @@ export class Frequencies {
   add(hash: number): void {
     const [first, second] = this.#slotsOf(hash);
     const count = Math.min(MOST, this.of(hash) + 1);
-    // Only the lower counter is wrong if another key has raised one of them.
+    // Conservative update: a counter that another key has already raised further stays as it is.
     this.#counters[first] = Math.max(this.#counters[first] ?? 0, count);
     this.#counters[second] = Math.max(this.#counters[second] ?? 0, count);
     this.#added += 1;

@@ -1,8 +1,8 @@
-// An entry as a row of the shelf: a head as JSON, and the body's bytes. A row names everything that it depends on, so a
-// reader can tell whether it may still use it: the cache key, which begins with a version of the route's key rules, the
-// route's policy for storing, and the addresses of the other origins that may have sent it. It also names the
-// request fields that select it. A row of its own for those would double the billed writes of nearly every page, and
-// if only that row was evicted, outdated variants would not be deleted.
+// The format of an entry on disk: a JSON head and the body. A row records its cache key, its route's storing policy and
+// the addresses of alternative origins. So after a change of `ttl`, for example, old rows are no longer used.
+//
+// Each row also has its own `Vary`. A separate row for that would double the billed writes, and its eviction would
+// leave outdated variants behind.
 
 import { hash32, shortHash } from "../../../config/runtime/hash.ts";
 import type { Bytes, EpochMillis } from "../../../config/runtime/units.ts";
@@ -34,7 +34,6 @@ export interface FoundRow<Head = string> {
   readonly body: () => Uint8Array | undefined;
 }
 
-/** Ids from `first` to `last`. */
 export interface IdRange {
   readonly first: number;
   readonly last: number;
@@ -71,10 +70,8 @@ export interface RowHead extends RowKey {
 }
 
 /**
- * A row's id is made of three hashes: of the URL (32 bits), of the key (14) and of the variant (6). So the rows of a
- * URL are neighbours, and a change deletes them together. Those of a key are neighbours as well: a look-up reads their
- * heads, and selects the variant for its request. The last hash also limits how many variants of a key are on disk,
- * because clients choose them.
+ * A row's id joins three hashes: of the URL (32 bits), the key (14) and the variant (6). So one range of ids deletes a
+ * URL, and one finds all variants of a key. Clients choose variants, and six bits also limit those to 64.
  */
 const KEYS_PER_URL = 2 ** 14;
 const VARIANTS_PER_KEY = 2 ** 6;
@@ -84,7 +81,6 @@ const idsWith = (hash: number, ids: number): IdRange => ({ first: hash * ids, la
 /** The ids of a URL's rows. Another URL rarely has the same ones, and then loses its rows as well. */
 export const idsOfUrl = (url: string): IdRange => idsWith(hash32(url), KEYS_PER_URL * VARIANTS_PER_KEY);
 
-/** The hash of a key and its URL. */
 export const keyHash = ({ key, url }: Pick<CacheKey, "key" | "url">): number =>
   hash32(url) * KEYS_PER_URL + (hash32(key) % KEYS_PER_URL);
 
@@ -128,10 +124,7 @@ export function headOf(json: string, key: string): RowHead | undefined {
   return head?.v === 2 && head.key === key ? head : undefined;
 }
 
-/**
- * Whether the row of a response may stay after the origin has confirmed the response with new fields: it says the same
- * about tags, variants, lifetimes and immutability. Its older age does no harm.
- */
+/** Whether a row may stay after a 304: tags, `Vary`, lifetimes and immutability are unchanged. Its old age is safe. */
 export const staysCurrent = (before: StoredResponse, after: StoredResponse): boolean =>
   rulesOf(before) === rulesOf(after);
 

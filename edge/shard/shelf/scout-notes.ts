@@ -1,7 +1,7 @@
-// What scouts have shown, on disk. A quiet shard loses its isolate between two visits of a page. Without a note, every
-// visitor would be the first, and the page would never be filled. Notes are hints: a lost one costs one more scout.
-// They are rows of the shelf with negative ids, which no look-up of an entry and no eviction reads. Their number is
-// fixed, and a note overwrites the one in its slot.
+// Keeps scouts' results on disk. On a quiet site, a shard loses its memory between two visits of /about. Every visitor
+// would then be the first, and the page would never be cached. A lost note only costs one more scout.
+//
+// Notes are rows with negative ids, which lookups and eviction skip. They have a fixed number of slots, chosen by hash.
 
 import { hash32, shortHash } from "../../../config/runtime/hash.ts";
 import { type Bucket, takeFrom } from "../../../config/runtime/token-bucket.ts";
@@ -54,7 +54,7 @@ export class ScoutNotes {
     return true;
   }
 
-  /** A fill has followed its scout before the note was written. */
+  /** Drops an unwritten note, because its page has been stored. */
   withdraw(key: string): void {
     this.#unwritten.delete(this.#idOf(key));
   }

@@ -1,8 +1,7 @@
-// A shard's second tier: entries on disk. An entry is written when it is used again, because most responses are
-// requested only once. A large object is written when it is fetched, because memory cannot hold it until then. What is
-// found goes to memory, and is an entry like any other from then on. Writes are collected into batches, and
-// shelf.worker.ts chooses the moment for each. Invariant: an unsafe request is answered only after the rows of what it
-// changed are deleted. Otherwise a response from before the change could come back after a restart.
+// The *shelf* is a shard's disk cache. An entry is normally written at its second use, because most URLs are requested
+// only once. A large object is written at once, because memory cannot hold it. An entry that is read goes back to
+// memory. Writes are batched, and shelf.worker.ts schedules them. Invariant: a POST to /a is answered only after the
+// rows of /a are deleted. Otherwise the old page could come back after a restart.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { type Bucket, takeFrom } from "../../../config/runtime/token-bucket.ts";
@@ -40,45 +39,35 @@ import {
 } from "./row.ts";
 import { ScoutNotes } from "./scout-notes.ts";
 
-/**
- * Entries that a shard may write at once, and a second in the long run: the platform bills every row, and a flood of
- * URLs must not.
- */
+/** The rate limit for writing entries. The platform bills every row, so a flood of URLs must not be written. */
 export const SHELF_WRITE_BURST = 1_000;
 export const SHELF_WRITES_PER_SECOND = 5;
-/** The same for segments: a disk of the default size at once, and then a fifth of the shard's time. */
+/** The limit for segments: a burst fills a disk of the default size, and the rate takes a fifth of the shard's time. */
 export const SHELF_SEGMENT_BURST = 1_024;
 const SHELF_SEGMENTS_PER_SECOND = 10;
-/** The same for what only a quiet shard needs on disk: entries that were requested once, and the new age after a 304. */
+/** The limit for writes that only a quiet shard needs: entries that were requested once, and the new age after a 304. */
 export const SHELF_FIRST_WRITE_BURST = 60;
 export const SHELF_FIRST_WRITES_PER_SECOND = 0.1;
 /** How often a busy shard writes: while it does, its responses wait until the disk has confirmed it. */
 const SHELF_WRITE_MILLIS = 1_000;
-/**
- * A batch of this size is written at once, which takes 5 to 15 ms. Memory may have evicted the entries of a smaller
- * one, so each shard of an isolate adds up to this much.
- */
+/** A batch of this size is written at once, in 5 to 15 ms. Each shard may hold this much besides its entries. */
 export const SHELF_BATCH_BYTES = 1 * MiB;
-/**
- * The largest body on the shelf, a segment: it takes 10 ms to read and 20 ms to write, during which the shard answers
- * nobody.
- */
+/** The largest body on disk. It blocks the shard for 10 ms when it is read, and for 20 ms when it is written. */
 export const SHELF_BODY_BYTES = SEGMENT_BYTES;
-/** What can be used for less time is not written. */
+/** An entry that becomes unusable sooner is not written. */
 const SHELF_LIFE_MILLIS = 60_000;
-/** Keys whose last request a shard remembers: more than it has scouts under way. */
+/** Keys for which the last request's id is remembered: more than a shard has scouts in progress. */
 const SHELF_USERS = 256;
-/** Keys that are known to have no rows: more than requests are under way, which look twice. */
+/** Keys that are remembered to have no rows: more than there are requests in progress. */
 const SHELF_ABSENT_ROWS = 4_096;
 
-/** What is looked for. */
 export interface Sought extends Pick<CacheKey, "key" | "url"> {
-  /** The request's, which select a variant. */
+  /** The request's headers, which select a variant. */
   readonly fields: Fields;
   readonly policy: Policy;
-  /** For a segment: the one of its object, whose tags it does not have itself. */
+  /** For a segment: its object's purge target, since a segment's row has no tags. */
   readonly target?: PurgeTarget;
-  /** A client's request that may look for it several times, which is one use. */
+  /** The client request's id. Several lookups with one id count as one use. */
   readonly by?: string | undefined;
 }
 
@@ -86,9 +75,9 @@ export interface Sought extends Pick<CacheKey, "key" | "url"> {
 export interface FetchedFor {
   readonly policy: Policy;
   readonly tier: RequestContext["tier"];
-  /** No tier above has the entry. */
+  /** It came straight from the origin, so no shield has it. */
   readonly isFromOrigin?: boolean;
-  /** It is the first fill of its URL, which was looked up before only for a scout. */
+  /** It is its URL's first fill, so the only earlier lookup was the scout's. */
   readonly followsScout?: boolean;
 }
 
@@ -101,7 +90,6 @@ interface Offer {
   readonly size: number;
 }
 
-/** What a shelf needs of its shard. */
 export interface ShelfPorts {
   readonly now: () => EpochMillis;
   /** Counts the memory of what waits to be written. */
@@ -117,7 +105,6 @@ const RATES = {
   response: { burst: SHELF_WRITE_BURST, perSecond: SHELF_WRITES_PER_SECOND },
   segment: { burst: SHELF_SEGMENT_BURST, perSecond: SHELF_SEGMENTS_PER_SECOND },
 } as const;
-/** For entries that were requested once. */
 const FIRST_RATE = { burst: SHELF_FIRST_WRITE_BURST, perSecond: SHELF_FIRST_WRITES_PER_SECOND };
 
 type RowKind = keyof typeof RATES;
@@ -159,7 +146,7 @@ export class Shelf {
     return { ...this.#counts, evicted: this.#eviction.evicted };
   }
 
-  /** The entry that memory lacks, and its key there. No purge that the shard knows invalidates it. */
+  /** Reads the entry for a request, unless a hard purge has invalidated it. */
   find(sought: Sought, { purges }: Pick<Knowledge, "purges">): { rowKey: RowKey; entry: Entry } | undefined {
     this.#count(sought, sought.by);
     const found = this.#try(() => {
@@ -175,15 +162,11 @@ export class Shelf {
     const { rowKey, entry } = found;
     this.#counts.hits += 1;
     if (verdict === "soft") return found;
-    // It has survived all purges that are known by now. With its old stamp it would be lost once they are folded
-    // (stamp.ts).
+    // The entry has survived all known purges. Raise its stamp, or folding them would invalidate it (purges/stamp.ts).
     return { rowKey, entry: { ...entry, seen: join(entry.seen, purges.vector) } };
   }
 
-  /**
-   * Counts the visitor whom a prefetch expects as a use, so that the response is written when it is stored. A quiet
-   * region would otherwise lose it with its isolate before that visitor arrives.
-   */
+  /** Counts an extra use for a prefetch, so that its response is written at once and survives until a visitor comes. */
   expect(rowKey: Pick<CacheKey, "key" | "url">): void {
     this.#count(rowKey, undefined);
   }
@@ -234,9 +217,9 @@ export class Shelf {
   }
 
   /**
-   * An entry was stored in memory. It replaces an older one here, and is written if memory has lacked its key before,
-   * or if it belongs to a large object. The tier that asks the origin writes some others as well, so all of a quiet site
-   * survives a restart. It always writes an immutable file, because the next deployment may delete it at the origin.
+   * Deletes the row that a new entry replaces. The entry is written if its key has missed before, or if it is large.
+   * The tier that contacts the origin also writes a few at their first request, so that a quiet site survives a
+   * restart. It always writes an immutable file, because the next deployment may delete that at the origin.
    */
   stored(rowKey: RowKey, entry: Entry, { policy, tier, isFromOrigin, followsScout }: FetchedFor): void {
     this.#notes.withdraw(rowKey.key);
@@ -268,10 +251,7 @@ export class Shelf {
     return kind !== "refused";
   }
 
-  /**
-   * An entry in memory was used again, so it is worth a row. Call this for entries that were written as well, from time
-   * to time, so that they are not evicted here.
-   */
+  /** Counts a hit in memory, and queues an unwritten entry. Occasional calls keep a written one from eviction. */
   used(rowKey: RowKey, entry: Entry, policy: Policy, by?: Sought["by"]): void {
     if (this.#offers.get(rowId(rowKey, rowKey.variant))?.entry === entry) return;
     if (this.#count(rowKey, by) === "counted") this.#offer(rowKey, entry, policy);
@@ -288,7 +268,7 @@ export class Shelf {
     return "counted";
   }
 
-  /** Adds an entry to the batch, if the budget covers all of the batch. So no entry has to wait for a later one. */
+  /** Adds an entry to the batch, if the rate limit allows writing the whole batch. */
   #offer(rowKey: RowKey, entry: Entry, policy: Policy): void {
     const now = this.#ports.now();
     if (entry.isShelved || this.batch === "full" || !isWorthARow(entry, now)) return;
@@ -323,7 +303,7 @@ export class Shelf {
     let total = 0;
     for (const [id, { rowKey, entry, policy, size }] of this.#offers) {
       this.#withdraw(id);
-      // Not before: the isolate keeps the entry if the platform evicts this object, but not what waits here.
+      // Set only now: if the platform evicts this object, the entry survives in the isolate, but the batch does not.
       entry.isShelved = true;
       if (!this.#eviction.makeRoomFor({ id, size: entry.body?.byteLength ?? 0 }, total + size)) continue;
       const kind = kindOf(entry);
@@ -337,10 +317,7 @@ export class Shelf {
     this.#counts.written += batch.length;
   }
 
-  /**
-   * Deletes the row of a response that is no longer the newest of its variant. Otherwise it would return once memory
-   * has lost the newer one, or once a purge has invalidated only that. Never throws.
-   */
+  /** Deletes a replaced response's row, which would otherwise be served once the newer one is gone. Never throws. */
   outdate(rowKey: RowKey): void {
     const vary = rowKey.vary.join();
     const isOutdated = (other: RowKey): boolean =>
@@ -359,7 +336,6 @@ export class Shelf {
     for (const url of urls) this.#rows.deleteRange(idsOfUrl(url));
   }
 
-  /** Deletes everything. */
   clear(): void {
     this.dropBatch();
     this.#rows.deleteRange({ first: Number.MIN_SAFE_INTEGER, last: Number.MAX_SAFE_INTEGER });
@@ -381,8 +357,8 @@ export class Shelf {
 }
 
 /**
- * Not what only a group's name could invalidate, nor what expires soon. A large object is worth its rows even then,
- * because a revalidation saves its whole body.
+ * Excludes entries with `Cache-Groups`, since rows cannot be found by group, and those that expire soon. A large object
+ * is written even then, because a 304 saves its whole body.
  */
 function isWorthARow(entry: Entry, now: EpochMillis): boolean {
   const { response, body, part } = entry;
@@ -397,10 +373,7 @@ function isWorthARow(entry: Entry, now: EpochMillis): boolean {
   );
 }
 
-// Remembers for which keys a look-up found no rows. A response that memory and disk lack is fetched and then stored,
-// which would look for its older row once more, and a look-up in SQLite costs as much as a dozen in memory.
-
-/** The same rows; only this object may write to them. */
+/** Remembers keys without rows, because each miss looks twice and SQLite is slow. All writes must go through it. */
 export function rememberAbsent(rows: ShelfRows): ShelfRows {
   const absent = new Map<number, true>();
   return {

@@ -11,15 +11,9 @@ import { addMillis, type Bytes, bytes, type EpochMillis, MiB, millis } from "../
 import type { ShelfRow, ShelfRows } from "./row.ts";
 import { Shelf, type ShelfPorts } from "./shelf.ts";
 
-/**
- * How long a shard waits with a write after a response, so that the body arrives first: if a write fails, the
- * platform resets the shard, and responses that are still being sent break off.
- */
+/** The pause between a response and a write. A failed write resets the shard, and breaks off bodies being sent. */
 export const SHELF_AFTER_MILLIS = 50;
-/**
- * How long a shard writes nothing after a failure: its disk is probably full, and each attempt costs it some
- * responses.
- */
+/** How long a shard writes nothing after a failure. Its disk is probably full, and each attempt breaks responses. */
 export const SHELF_PAUSE_MILLIS = 600_000;
 
 /** The shards of this isolate that are writing, or whose last write has failed: when they may write again. */
@@ -102,10 +96,7 @@ export class ShelfShell {
   }
 }
 
-/**
- * Deletes what a shard has on disk. Without a shelf it would miss changes, and then return with an earlier
- * configuration.
- */
+/** Call it when the shelf is turned off. Its rows would miss invalidations, and be served if it is turned on again. */
 export const deleteShelf = ({ sql }: Pick<DurableObjectStorage, "sql">): void =>
   void sql.exec("DROP TABLE IF EXISTS shelf");
 

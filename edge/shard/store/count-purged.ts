@@ -36,11 +36,7 @@ export function countSpared(added: PurgeSet, entries: Iterable<Entry>, known: Pu
   return count;
 }
 
-// What a purge would match, without purging. The entries are matched against a purge set that contains this purge
-// alone. An entry that an earlier purge invalidated stays in the store until it is looked up or evicted, and is not
-// counted.
-
-/** Counts the entries that a purge matches and that no `known` purge has invalidated, and the bytes of their bodies. */
+/** Counts the entries that a purge would match, and their bytes. Entries that are already purged do not count. */
 export function dryRun(
   { scopes, keepImmutable }: Omit<DryRunRequest, "v">,
   entries: Iterable<Entry>,

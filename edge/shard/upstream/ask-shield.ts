@@ -1,7 +1,6 @@
-// Which node a shard asks, and with what. It asks the regions of its shield in order (ask-in-order.ts), those that
-// failed recently last, and the origin directly if its own region may do that. A shield that knows fewer purges than
-// the request is sent the missing ones and asked once more. So a purge needs to be sent only once, because every
-// request carries the vector that its response must cover. How messages travel is decided in upstream.worker.ts.
+// Chooses where a shard sends a miss. It tries the origin's shield regions in order (ask-in-order.ts), those that
+// failed recently last, or the origin itself if its own region may. Every request names the purges that the shard
+// knows. If the shard has `weur.7` and the shield only `weur.6`, the shard sends the missing purge and asks once more.
 
 import { addMillis, between, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
@@ -101,8 +100,8 @@ export class ShieldAsker {
   }
 
   /**
-   * Asks a shield once a connection is free. If none is, the edge asks the shield's region, and not the origin: the
-   * connections may all be waiting at the shield's full gate.
+   * Asks a shield once a connection is free. If none is, the edge is sent to the shield's region and not to the origin,
+   * because the connections may all be waiting for the origin's `maxConcurrent`.
    */
   async #connect(to: ShardId, request: UpstreamRequest, patience: Millis): Promise<RegionReply<UpstreamResult>> {
     const { connections, now } = this.#ports;

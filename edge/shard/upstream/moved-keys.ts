@@ -1,7 +1,7 @@
-// What the shards of a region ask each other after their ring has changed (docs/architecture.md). A shard forwards a
-// request for a key that it does not own. An owner that lacks a response asks the earlier owner before it asks the next
-// tier, and a shard that helps with a hot key (../request/hot-keys.ts) asks the owner. The answer has the `seen` vector
-// and the age of the stored response, so it is judged and stored like a shield's.
+// Keeps the cache warm when a region's number of shards changes. Say /a moves from shard 1 to shard 5. Shard 1 forwards
+// requests for it to shard 5. On a miss, shard 5 asks for shard 1's stored response before it asks the next tier.
+// Likewise, a replica of a hot key (../request/hot-keys.ts) asks the owner. Such a response keeps its age and its
+// `seen`.
 
 import type { CancelSignal } from "../../../origin/ports.ts";
 import { discard } from "../../body/source.ts";
@@ -24,9 +24,8 @@ export interface OtherShards {
 }
 
 /**
- * The owner's response to a request that came to the wrong shard. Undefined if this shard has to answer itself, because
- * it is the owner or the owner is lost. It does not answer for one that is overloaded, since that would pass the load
- * on to the origin.
+ * Forwards a request to its key's owner. Undefined if this shard must answer: it is the owner, or the owner is lost. It
+ * does not stand in for an overloaded owner, since that would pass the load on to the origin.
  */
 export async function askOwner(
   { ring, ask }: OtherShards,
@@ -41,7 +40,7 @@ export async function askOwner(
   return reply.kind === "answer" && facts ? { ...reply.answer, facts } : undefined;
 }
 
-/** The next tier, behind the earlier owners of keys. */
+/** Wraps the next tier, so that a key's earlier owner is asked first. */
 export const behindEarlierOwners =
   (others: OtherShards, upstream: Upstream): Upstream =>
   async (request) =>

@@ -39,7 +39,6 @@ import { ShieldAsker } from "./ask-shield.ts";
 /** Timeout for telling the meter that responses have tags, and the pause between attempts. The meter may be cold. */
 const TAG_REPORT_MILLIS = 5_000;
 
-/** What the shell needs of its shard. */
 interface ShardParts {
   /** The shard's index in its region. */
   readonly index: number;
@@ -52,18 +51,12 @@ interface ShardParts {
   readonly holdCoder: Hold;
   /** See `FetchPorts`. */
   readonly isReported: (url: string) => boolean;
-  /**
-   * The clients of origins, by their settings. All versions of the configuration share them, and so the limits of what
-   * an origin gets.
-   */
+  /** Origin clients by their settings. All versions of the configuration share them, and thus their limits. */
   readonly origins: Map<string, WorkerOriginClient>;
   readonly connections: Connections;
 }
 
-/**
- * The next tier of one shard. It lives as long as the shard's instance, because its origin clients queue that shard's
- * requests.
- */
+/** The next tier of one shard. It lives as long as the shard's instance, whose requests its origin clients queue. */
 export class UpstreamShell {
   readonly coders: ReturnType<typeof codersWith>;
   readonly #env: Environment;
@@ -108,10 +101,7 @@ export class UpstreamShell {
     );
   }
 
-  /**
-   * After an unsafe method has changed something (RFC 9111 section 4.4), no request joins a body that was requested
-   * before.
-   */
+  /** Keeps requests from joining a fetch that began before a POST or the like (RFC 9111 section 4.4). */
   invalidate(change: Change): void {
     this.#negotiation.invalidate(change);
   }
@@ -202,12 +192,6 @@ function clientKey(name: string, origin: Origin): string {
   return known;
 }
 
-// Reports what the fields of fetched responses show, once per isolate: that there are tags, to the region's meter, and
-// in the local run, that an origin relies on fields which a deployment does not get. No response waits for a report.
-// Tags are reported at once and not with the counts, which take seconds: a purge may follow the first tagged response
-// immediately, and must not be told that there was none (control-plane/api/purges/tag-warning.worker.ts).
-
-/** The shard that reports. */
 interface Reporter {
   readonly env: Environment;
   readonly region: RegionId;
@@ -217,7 +201,10 @@ interface Reporter {
 /** When each region's meter may be told again: never, once it has confirmed a report. */
 const nextReportAt = new Map<RegionId, number>();
 
-/** Tells the region's meter of a response with tags. If that fails, a later response with tags repeats it. */
+/**
+ * Reports the isolate's first response with tags to the meter, or a later one if that fails. It does not wait for the
+ * next counts: a purge by tag may follow at once, and must not warn that no tags were seen.
+ */
 function reportTags({ env, region, after }: Reporter, fields: Fields): void {
   if (Date.now() < (nextReportAt.get(region) ?? 0) || tagsOf(fields).length === 0) return;
   const timeoutMillis = TAG_REPORT_MILLIS;
@@ -232,10 +219,7 @@ function reportTags({ env, region, after }: Reporter, fields: Fields): void {
 /** The losses that were logged: at most two for each origin. */
 const logged = new Set<string>();
 
-/**
- * Logs what `origin` says only in Cloudflare's own fields, for the launcher. A deployment logs nothing: a field that
- * arrives there is not lost.
- */
+/** Warns in a local run if an origin relies on Cloudflare's own headers, which a deployment may not get. */
 function reportLostFields(env: Environment, origin: string, fields: Fields): void {
   if (ownRegion(env) === undefined) return;
   for (const loss of lostFields([fields])) {

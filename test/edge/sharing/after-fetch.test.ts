@@ -11,7 +11,7 @@ import {
   isForFollowers,
   type Unstored,
   type Waiter,
-  whyForwardedInFull,
+  whyForwardedWhole,
 } from "../../../edge/sharing/after-fetch.ts";
 import type { SharingDecision } from "../../../edge/sharing/decide.ts";
 import { type Fills, NOTHING_KNOWN } from "../../../edge/sharing/known.ts";
@@ -139,6 +139,6 @@ test.each<[string, Fills, SharingDecision]>([
   ["fill-fails", { kind: "refused", scout, reason: "fill-fails" }, SCOUT],
   ["cookie", { kind: "doubted", scout }, { kind: "compare", traits: [], mayWait: false, cause: "cookie" }],
   ["parameters", { kind: "doubted", scout }, { kind: "private", reason: "parameters" }],
-])("Cache-Status explains a full request with %s", (expected, fills, sharing) => {
-  expect(whyForwardedInFull({ ...NOTHING_KNOWN, fills }, sharing)).toBe(expected);
+])("Cache-Status explains a whole request with %s", (expected, fills, sharing) => {
+  expect(whyForwardedWhole({ ...NOTHING_KNOWN, fills }, sharing)).toBe(expected);
 });
