@@ -40,7 +40,8 @@ export function decoded(response: Response, after: After): View | undefined {
   const named = headers.get("content-encoding")?.toLowerCase();
   const coding = CODINGS.find((known) => known === named);
   const encoded = coding === undefined || response.status === 206 ? null : response.body;
-  if (coding === undefined || encoded === null) return undefined;
+  // Some servers name a coding for an empty body, which no decoder accepts.
+  if (coding === undefined || encoded === null || headers.get("content-length") === "0") return undefined;
 
   let plain: ByteSource | undefined;
   const open = (): ByteSource => {

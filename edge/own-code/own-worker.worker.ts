@@ -2,6 +2,7 @@
 // "meridian/worker", and `inFrontOf` for the script's default export. The team's `fetch` gets only the sites' requests:
 // the control API has its own port in the local run, so a login that hid it would go unnoticed until the deployment.
 
+import { AsyncLocalStorage } from "node:async_hooks";
 import { log } from "../../config/runtime/log.worker.ts";
 import { CLIENT_FIELD } from "../../config/runtime/node/client-assertion.ts";
 import { DATA_CENTRE_FIELD } from "../../config/runtime/node/emulated-edges.ts";
@@ -33,7 +34,8 @@ interface Visit {
   readonly calls: { readonly request: Request; readonly response: Response; readonly view: View | undefined }[];
 }
 
-const visits = new WeakMap<ExecutionContext, Visit>();
+/** Not found by `ctx`, because libraries for tracing pass on a wrapper of it. */
+const visits = new AsyncLocalStorage<Visit>();
 
 /** The fields that say who and where a visitor is, on the platform and in the local run. */
 const VISITOR_FIELDS = ["cf-connecting-ip", CLIENT_FIELD, DATA_CENTRE_FIELD, "meridian-from"];
@@ -41,7 +43,7 @@ const VISITOR_FIELDS = ["cf-connecting-ip", CLIENT_FIELD, DATA_CENTRE_FIELD, "me
 /** Meridian as the team's code calls it. */
 export const forOwnCode = (meridian: Meridian): Handler => ({
   async fetch(request, env, ctx) {
-    const visit = visits.get(ctx);
+    const visit = visits.getStore();
     const response = await meridian.fetch(visit === undefined ? request : ofVisitor(request, visit.request), env, ctx);
     const view = decoded(response, after);
     visit?.calls.push({ request, response, view });
@@ -91,9 +93,8 @@ async function answerVisitor(
   ...[request, env, ctx]: Parameters<Handler["fetch"]>
 ): Promise<Response> {
   const visit: Visit = { request: asOnPlatform ? await asOnPlatform(request, env) : request, calls: [] };
-  visits.set(ctx, visit);
   try {
-    const result = await handle(visit.request, env, ctx);
+    const result = await visits.run(visit, () => handle(visit.request, env, ctx));
     assertResponse(result);
     if (asOnPlatform) warnOfChangedUrl(visit, result);
     return forVisitor(visit, result);

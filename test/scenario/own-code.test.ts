@@ -24,6 +24,7 @@ const site = createServer(async (request, response) => {
     response.writeHead(status, { ...fields, ...(body && { "content-length": body.length }) }).end(body);
   };
   if (has("drops")) return request.socket.destroy();
+  if (has("empty")) return send(200, { "content-encoding": "gzip", "content-length": 0 });
   if (has("521")) return send(521, {});
   if (method === "POST") return send(200, {}, `${headers["content-length"]} ${(await text(request)).length}`);
   if (has("missing")) return send(403, { etag: '"403"' }, "Access denied");
@@ -100,6 +101,10 @@ describe("before the cache", () => {
 
   test("a decoded body loses the strong tag of the compressed one", async () => {
     expect((await cdn.cached("/zipped/tag", front("clone"))).headers.get("etag")).toBe('W/"1"');
+  });
+
+  test("an empty body that claims a coding can be read", async () => {
+    expect((await cdn.fetch("/passed/empty", front("text"))).status).toBe(200);
   });
 
   test("code that always unzips a body still gets the zipped bytes", async () => {

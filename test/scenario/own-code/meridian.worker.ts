@@ -34,7 +34,8 @@ async function fetch(request, env, ctx) {
   if (way === "who")
     return Response.json({ ...request.cf, url: request.url, address: request.headers.get("cf-connecting-ip") });
   if (way === "throws") throw new Error("a mistake in front");
-  const response = await meridian.fetch(request, env, ctx);
+  // Libraries for tracing wrap the context.
+  const response = await meridian.fetch(request, env, { waitUntil: (work) => ctx.waitUntil(work) });
   if (way !== "twice") return FRONT[way](response);
   const fragment = await meridian.fetch(new Request(new URL("/staff/menu", request.url)), env, ctx);
   return Response.json([response.status, fragment.status]);
