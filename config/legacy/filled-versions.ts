@@ -2,8 +2,8 @@
 // those values after an upgrade. This file finds them, and changes nothing: a stored value does not show whether the user
 // wrote it. The version's content decides and not its age, because a rollback stores an old text again.
 
+import { isJsonObject, type JsonMembers } from "../runtime/parse-json.ts";
 import { EARLIER_DEFAULTS } from "./defaults.ts";
-import { isJsonObject, type JsonMembers } from "./json-members.ts";
 
 /** A default of an earlier release that a version still has. */
 export interface EarlierDefault {

@@ -1,7 +1,7 @@
 // What release 5392365 answered and saved lacks members that are required since. The command line adds them before it
 // checks the shape, with the value that means "none". A member that is there is never replaced.
 
-import { isJsonObject, type JsonMembers } from "./json-members.ts";
+import { isJsonObject, type JsonMembers } from "../runtime/parse-json.ts";
 
 /** Members to add, by the path to their objects. `*` stands for every element or member. */
 type Additions = Readonly<Record<string, JsonMembers>>;

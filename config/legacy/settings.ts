@@ -3,10 +3,10 @@
 // the schema to refuse.
 
 import { LIMITS } from "../limits.ts";
+import { isJsonObject, type JsonMembers } from "../runtime/parse-json.ts";
 import { normalHost } from "../runtime/spelling/normal-host.ts";
 import type { Report } from "../schema/rules.ts";
 import { formatPath } from "../schema/schema-errors.ts";
-import { isJsonObject, type JsonMembers } from "./json-members.ts";
 
 /** A configuration without old forms, and a notice for each one that it had. `input` is not changed. */
 export function upgradeSettings(input: unknown): { readonly upgraded: unknown; readonly notices: readonly string[] } {

@@ -1,6 +1,8 @@
 // Advice for more hits, and its one form as text. The advisor (edge/advice/advisor.ts) makes it, and `init`, `doctor`,
 // `top`, `explain`, the dashboard and `meridian/test` show it. Paths and names in it come from clients and origins.
 
+import { someOf } from "./wording.ts";
+
 /** A sentence, and the lines of a configuration or of a response that it introduces. */
 export interface AdviceStep {
   readonly text: string;
@@ -38,9 +40,7 @@ export const HEADING_PATHS = 3;
 
 /** What a piece of advice is about, and what is wrong there. */
 export function adviceHeading({ paths, pathCount, route, finding }: Advice): string {
-  const shown = paths.slice(0, HEADING_PATHS);
-  const more = pathCount > shown.length ? ` and ${pathCount - shown.length} more` : "";
-  return `${shown.join(", ")}${more} (route ${route}): ${finding}`;
+  return `${someOf(paths.slice(0, HEADING_PATHS), pathCount)} (route ${route}): ${finding}`;
 }
 
 /** The gain and the price, as sentences. */

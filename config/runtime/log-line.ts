@@ -1,6 +1,8 @@
 // A line of the log: one JSON object with a constant `message`. Details are in other members, so that the platform can
 // filter and group lines. No member contains a token, a body or a URL with its query.
 
+import { parseJson } from "./parse-json.ts";
+
 /** The details of a line. */
 export interface LogDetails {
   /** The `Meridian-Request-Id` of the response that the line is about. */
@@ -20,10 +22,5 @@ export function logLine(message: string, { fault, ...details }: LogDetails = {})
 /** A line that `logLine` wrote; undefined for any other text of a runtime. */
 export function readLogLine(text: string): ({ readonly message: string } & LogDetails) | undefined {
   if (!text.startsWith('{"message":"')) return undefined;
-  try {
-    return JSON.parse(text) as { readonly message: string };
-  } catch {
-    // Another text that begins like JSON.
-    return undefined;
-  }
+  return parseJson(text) as { readonly message: string } | undefined;
 }

@@ -1,4 +1,4 @@
-// Parses JSON from outside without throwing.
+// Parses JSON from outside without throwing, and tests its shape before a schema has.
 
 /** The value; undefined, which no JSON stands for, if the text is not JSON. */
 export function parseJson(text: string): unknown {
@@ -9,3 +9,9 @@ export function parseJson(text: string): unknown {
     throw problem;
   }
 }
+
+export type JsonMembers = Readonly<Record<string, unknown>>;
+
+/** Whether a value is an object as JSON has them: no list, promise or map. */
+export const isJsonObject = (value: unknown): value is JsonMembers =>
+  Object.prototype.toString.call(value) === "[object Object]";

@@ -2,6 +2,7 @@
 // form. The edge applies them, and `doctor` checks them. Invariant: a deployed site's public name is replaced only if
 // `originHeader` says so, because its origin may be configured with that name.
 
+import { withoutPort } from "../runtime/spelling/host-aliases.ts";
 import { READS_FORWARDED_HOST } from "./frameworks.ts";
 import type { Origin, Route } from "./schema.ts";
 
@@ -13,9 +14,6 @@ export interface SiteName {
 
 /** A server that is reached by one of these may call itself by another. */
 export const THIS_MACHINE: readonly string[] = ["localhost", "127.0.0.1", "[::1]", "0.0.0.0", "[::]"];
-
-/** A host's name or address alone. */
-export const withoutPort = (host: string): string => host.replace(/:\d+$/, "");
 
 /** The `Host` of requests to an origin. */
 export function hostSeenBy({ url, host }: Origin, siteHost: string): string {

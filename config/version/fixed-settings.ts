@@ -2,6 +2,7 @@
 // `meridian config` can say which settings of a file need a deployment. **Decided: no value leaves the CDN.** A
 // collector's URL may contain a key, and every token that may read gets this answer.
 
+import { isJsonObject } from "../runtime/parse-json.ts";
 import { type Config, configSchema } from "../schema/schema.ts";
 
 /** For each setting, the SHA-256 of its value with all defaults, in hex. */
@@ -21,6 +22,6 @@ export async function fixedSettings(
 }
 
 const inOrder = (_name: string, value: unknown): unknown =>
-  typeof value === "object" && value !== null && !Array.isArray(value)
+  isJsonObject(value)
     ? Object.fromEntries(Object.entries(value).sort(([one], [other]) => (one < other ? -1 : 1)))
     : value;

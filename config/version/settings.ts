@@ -5,6 +5,7 @@
 
 import { LIMITS } from "../limits.ts";
 import { shortHash } from "../runtime/hash.ts";
+import { parseJson } from "../runtime/parse-json.ts";
 import { migrateSettings, withFormat } from "../runtime/stored/applied-settings.ts";
 import { originGroup } from "../schema/origin-group.ts";
 import type { Config, ConfigInput, Route } from "../schema/schema.ts";
@@ -30,12 +31,8 @@ export const nameOfCompiled = ({ origins, routes }: Settings): string => shortHa
 export function withSettings(compiled: Config, settings: string): Validation {
   const bytes = utf8Length(settings);
   if (bytes > LIMITS.versionBytes) return invalid("", tooLarge(bytes));
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(settings);
-  } catch {
-    return invalid("", "must be JSON");
-  }
+  const parsed = parseJson(settings);
+  if (parsed === undefined) return invalid("", "must be JSON");
   if (typeof parsed !== "object" || parsed === null) return invalid("", "must be an object with origins and routes");
   const migrated = migrateSettings({ ...parsed });
   if (migrated.kind === "refused") return invalid("", migrated.detail);

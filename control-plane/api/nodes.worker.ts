@@ -8,8 +8,8 @@ import { parseJson } from "../../config/runtime/parse-json.ts";
 import { storageFault, storageRefusal } from "../../config/runtime/storage-fault.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import { greatCircle } from "../../config/runtime/world/distance.ts";
-import { regionsOf } from "../../config/runtime/world/places.ts";
-import { REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
+import { regionPlace, regionsOf } from "../../config/runtime/world/places.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { Refusal } from "../hub/commands.ts";
 import { API_LIMITS } from "./limits.ts";
@@ -39,7 +39,7 @@ export async function ask<Body>(
   ports: ControlPorts,
   { node, region }: RegionNode,
   question: Question,
-  timeout: Millis,
+  timeout: Millis = millis(LIMITS.gatherTimeoutMillis),
 ): Promise<NodeAnswer<Body>> {
   const signal = ports.deadline(timeout);
   const posted = { method: "POST", body: JSON.stringify(question.command) };
@@ -103,9 +103,8 @@ export function askAll<Body>(
   nodeOf: (region: RegionId) => Node,
   question: Question,
 ): Promise<readonly NodeAnswer<Body>[]> {
-  const timeout = millis(LIMITS.gatherTimeoutMillis);
   return Promise.all(
-    regionsOf(ports.config).map((region) => ask<Body>(ports, { node: nodeOf(region), region }, question, timeout)),
+    regionsOf(ports.config).map((region) => ask<Body>(ports, { node: nodeOf(region), region }, question)),
   );
 }
 
@@ -115,21 +114,12 @@ export const answersIn = <Body>(answers: readonly NodeAnswer<Body>[]) => ({
   missing: answers.flatMap((answer) => (answer.kind === "answer" ? [] : [answer.region])),
 });
 
-const orders = new WeakMap<Config, Map<RegionId, readonly RegionId[]>>();
-
-/** All regions, `first` first and then by distance from it; computed once for each. */
+/** All regions, `first` first and then by distance from it. */
 function hubOrder(config: Config, first: RegionId): readonly RegionId[] {
-  const known = orders.get(config) ?? new Map<RegionId, readonly RegionId[]>();
-  orders.set(config, known);
-  const order = known.get(first) ?? orderFrom(config, first);
-  known.set(first, order);
-  return order;
-}
-
-function orderFrom(config: Config, first: RegionId): readonly RegionId[] {
-  const place = (region: RegionId) => config.regions[region]?.place ?? REGIONS[region].place;
-  const distance = (region: RegionId): number => (region === first ? -1 : greatCircle(place(first), place(region)));
-  return [...regionsOf(config)].sort((a, b) => distance(a) - distance(b));
+  const from = regionPlace(config, first);
+  const distance = (region: RegionId): number =>
+    region === first ? -1 : greatCircle(from, regionPlace(config, region));
+  return regionsOf(config).toSorted((a, b) => distance(a) - distance(b));
 }
 
 /** A refusal, or no answer. */

@@ -1,6 +1,7 @@
 // The control API over this isolate's bindings. It is built once for each isolate and environment. With an unreadable
 // token list every token is refused, and the log has the cause.
 
+import DASHBOARD_PAGE from "meridian:dashboard";
 import { deployedFaults } from "../../config/deployment/origin-reach.ts";
 import { deployedAs } from "../../config/deployment/own-environment.worker.ts";
 import { TokenChecker } from "../../config/runtime/json-web-token.worker.ts";
@@ -17,7 +18,6 @@ import { regionsOf } from "../../config/runtime/world/places.ts";
 import { secretsNeeded } from "../../config/schema/secrets.ts";
 import { parseTokens, type TokenRecord } from "./access/access.ts";
 import { controlApp } from "./app.worker.ts";
-import { DASHBOARD_PAGE } from "./page/dashboard-page.worker.ts";
 import type { ControlPorts } from "./ports.worker.ts";
 import { receiptSigner } from "./purges/receipt-signer.worker.ts";
 import type { ControlApp } from "./route.worker.ts";

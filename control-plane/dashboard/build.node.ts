@@ -8,6 +8,7 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import * as z from "zod";
+import type { JsonMembers } from "../../config/runtime/parse-json.ts";
 import { worldOutline } from "../../config/runtime/world/world-outline.node.ts";
 import { auditSchema, tokenListSchema } from "../api/access/access-routes.ts";
 import { explanationSchema } from "../api/observe/explanation.ts";
@@ -73,8 +74,6 @@ const LEFT_OUT = new Set(
   "$schema id title description example examples pattern maximum minItems maxItems propertyNames".split(" "),
 );
 
-type Json = Readonly<Record<string, unknown>>;
-
 /**
  * The schemas of all answers that the page reads, generated from the API's own. It keeps the keywords that `check.ts`
  * implements, and throws on an unknown one, so that no rule is dropped by oversight.
@@ -94,25 +93,25 @@ export function answerShapes(): Shapes {
     explanation: explanationSchema,
     tailLine: tailLineSchema,
   });
-  const { $defs, properties } = z.toJSONSchema(answers) as unknown as { $defs: Json; properties: Json };
+  const { $defs, properties } = z.toJSONSchema(answers) as unknown as { $defs: JsonMembers; properties: JsonMembers };
   return { $defs: mapped($defs), answers: mapped(properties) as Shapes["answers"] };
 }
 
-const mapped = (shapes: Json): Record<string, Shape> =>
-  Object.fromEntries(Object.entries(shapes).map(([name, shape]) => [name, reduced(shape as Json)]));
+const mapped = (shapes: JsonMembers): Record<string, Shape> =>
+  Object.fromEntries(Object.entries(shapes).map(([name, shape]) => [name, reduced(shape as JsonMembers)]));
 
-function reduced(schema: Json): Shape {
+function reduced(schema: JsonMembers): Shape {
   const kept: Record<string, unknown> = {};
   for (const [keyword, value] of Object.entries(schema)) {
     if (LEFT_OUT.has(keyword)) continue;
     if (!CHECKED.has(keyword)) throw new Error(`the page cannot check the keyword ${keyword} of the API's schemas`);
-    if (keyword === "properties") kept[keyword] = mapped(value as Json);
+    if (keyword === "properties") kept[keyword] = mapped(value as JsonMembers);
     // Alternatives exclude each other by a constant, so one of them matching is enough.
-    else if (keyword === "anyOf" || keyword === "oneOf") kept.anyOf = (value as Json[]).map(reduced);
-    else if (keyword === "items") kept[keyword] = reduced(value as Json);
+    else if (keyword === "anyOf" || keyword === "oneOf") kept.anyOf = (value as JsonMembers[]).map(reduced);
+    else if (keyword === "items") kept[keyword] = reduced(value as JsonMembers);
     // The page treats closed objects as open: a newer API may add members.
     else if (keyword !== "additionalProperties") kept[keyword] = value;
-    else if (typeof value === "object") kept[keyword] = reduced(value as Json);
+    else if (typeof value === "object") kept[keyword] = reduced(value as JsonMembers);
   }
   return kept;
 }

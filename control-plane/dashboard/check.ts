@@ -4,6 +4,8 @@
 // a value outside the schema (another region, another state) is a fault whose message says to reload the page. Unknown
 // fields are accepted, since an older page may meet a newer API.
 
+import { isJsonObject } from "../../config/runtime/parse-json.ts";
+
 /** The keywords of JSON Schema that the API's schemas use and the page checks. */
 export interface Shape {
   readonly $ref?: string;
@@ -73,7 +75,7 @@ function fault(value: unknown, shape: Shape, at: string, shapes: Shapes): string
 function isOfType(value: unknown, type: string): boolean {
   switch (type) {
     case "object":
-      return typeof value === "object" && value !== null && !Array.isArray(value);
+      return isJsonObject(value);
     case "array":
       return Array.isArray(value);
     case "null":

@@ -95,8 +95,3 @@ const minutes = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2
 
 /** The time of day without seconds. */
 export const formatMinute = (at: EpochMillis): string => minutes.format(at);
-
-/** `1 region`, `3 regions`; `plural` for irregular plurals. */
-export function formatPlural(count: number, noun: string, plural = `${noun}s`): string {
-  return `${count} ${count === 1 ? noun : plural}`;
-}

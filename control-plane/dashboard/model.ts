@@ -3,6 +3,7 @@
 // are here too. Instants in answers are from the answering region's clock, in ISO 8601.
 
 import type { z } from "zod";
+import { isJsonObject } from "../../config/runtime/parse-json.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { auditSchema, tokenListSchema } from "../api/access/access-routes.ts";
 import type { explanationSchema } from "../api/observe/explanation.ts";
@@ -95,16 +96,13 @@ export interface ViewAnswers {
   readonly tokens?: PageAnswer<PageTokenList>;
 }
 
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
-
 /**
  * Reads an `application/problem+json` body; anything else, such as a proxy's page, becomes a problem with only the
  * status.
  */
 export function problemOf(status: number, body: unknown): PageProblem {
-  const entry = isObject(body) ? body : {};
-  const errors = Array.isArray(entry.errors) ? entry.errors.filter(isObject) : [];
+  const entry = isJsonObject(body) ? body : {};
+  const errors = Array.isArray(entry.errors) ? entry.errors.filter(isJsonObject) : [];
   return {
     status,
     title: typeof entry.title === "string" ? entry.title : `The answer was ${status}`,

@@ -7,10 +7,15 @@ import { DASHBOARD_LIMITS } from "./limits.ts";
 import { instantOf, type RegionReport, reportOf, type Sample } from "./model.ts";
 
 /** Cumulative counters, which restart at zero with their process. */
-export type RateTotals = Pick<
-  RegionReport,
-  "requests" | "clientBytes" | "originRequests" | "originFailures" | "originCacheHits" | "originFailovers"
->;
+const COUNTERS = [
+  "requests",
+  "clientBytes",
+  "originRequests",
+  "originFailures",
+  "originCacheHits",
+  "originFailovers",
+] as const;
+export type RateTotals = Pick<RegionReport, (typeof COUNTERS)[number]>;
 
 /** Traffic over an interval. */
 export interface Rates {
@@ -26,35 +31,17 @@ export interface Rates {
 /** The samples in the window of current traffic (`DASHBOARD_LIMITS.dashboardRecentMillis`), oldest first. */
 export type Recent = readonly Sample[];
 
-const NO_TOTALS: RateTotals = {
-  requests: 0,
-  clientBytes: 0,
-  originRequests: 0,
-  originFailures: 0,
-  originCacheHits: 0,
-  originFailovers: 0,
-};
+const totalsOf = (count: (counter: keyof RateTotals) => number): RateTotals =>
+  Object.fromEntries(COUNTERS.map((counter) => [counter, count(counter)])) as RateTotals;
+
+const NO_TOTALS = totalsOf(() => 0);
 
 /**
  * The difference between two reports of one region; if any counter fell, the region restarted and all of `next` is new.
  */
 export function increments(previous: RateTotals, next: RateTotals): RateTotals {
-  const restarted =
-    next.requests < previous.requests ||
-    next.clientBytes < previous.clientBytes ||
-    next.originRequests < previous.originRequests ||
-    next.originFailures < previous.originFailures ||
-    next.originCacheHits < previous.originCacheHits ||
-    next.originFailovers < previous.originFailovers;
-  const from = restarted ? NO_TOTALS : previous;
-  return {
-    requests: next.requests - from.requests,
-    clientBytes: next.clientBytes - from.clientBytes,
-    originRequests: next.originRequests - from.originRequests,
-    originFailures: next.originFailures - from.originFailures,
-    originCacheHits: next.originCacheHits - from.originCacheHits,
-    originFailovers: next.originFailovers - from.originFailovers,
-  };
+  const restarted = COUNTERS.some((counter) => next[counter] < previous[counter]);
+  return totalsOf((counter) => next[counter] - (restarted ? 0 : previous[counter]));
 }
 
 /**
@@ -105,14 +92,7 @@ export function totalRates(regions: Readonly<Partial<Record<RegionId, Rates>>>):
   };
 }
 
-const add = (a: RateTotals, b: RateTotals): RateTotals => ({
-  requests: a.requests + b.requests,
-  clientBytes: a.clientBytes + b.clientBytes,
-  originRequests: a.originRequests + b.originRequests,
-  originFailures: a.originFailures + b.originFailures,
-  originCacheHits: a.originCacheHits + b.originCacheHits,
-  originFailovers: a.originFailovers + b.originFailovers,
-});
+const add = (a: RateTotals, b: RateTotals): RateTotals => totalsOf((counter) => a[counter] + b[counter]);
 
 const perSecond = (counted: RateTotals, elapsedSeconds: number): Rates => ({
   requestsPerSecond: counted.requests / elapsedSeconds,

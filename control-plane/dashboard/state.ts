@@ -152,11 +152,7 @@ export function reduce(state: PageState, action: Action): PageState {
     case "opened":
       return { ...state, view: action.view, answers: {} };
     case "signed-out":
-      return {
-        ...SIGNED_OUT,
-        view,
-        session: { kind: "signed-out", ...(action.message !== undefined && { message: action.message }) },
-      };
+      return { ...SIGNED_OUT, view, session: action };
     case "refreshed":
       return refreshed(state, action);
     case "lost":
@@ -231,19 +227,8 @@ function currentAlerts(state: PageState): readonly Alert[] {
   if (!state.regions) return [];
   const { regions, lostRegions, cutLinks, rates, purges = [], hubsDifferSince, sample } = state;
   const reports = sample?.regions.filter(({ reachable }) => reachable) ?? [];
-  return alertsOf(
-    {
-      regions,
-      lostRegions,
-      cutLinks,
-      rates,
-      reports,
-      purges,
-      series: sample?.total.series ?? [],
-      ...(hubsDifferSince !== undefined && { hubsDifferSince }),
-    },
-    nowOf(state),
-  );
+  const series = sample?.total.series ?? [];
+  return alertsOf({ regions, lostRegions, cutLinks, rates, reports, purges, series, hubsDifferSince }, nowOf(state));
 }
 
 /** The cluster's time as of the last answer: ages are relative to it, so a wrong browser clock does no harm. */
@@ -291,18 +276,8 @@ function withFormReceipt(state: PageState, purge: Purge): PageState {
 const sent = (receipt: Purge) => ({ kind: "sent", receipt }) as const;
 
 /** An edit starts a new attempt and clears the previous errors. */
-function edited(form: PurgeForm, edit: FormEdit): PurgeForm {
-  const { kind = form.kind, soft = form.soft, keepImmutable = form.keepImmutable, reason = form.reason } = edit;
-  const { refill = form.refill } = edit;
-  return {
-    kind,
-    soft,
-    keepImmutable,
-    refill,
-    reason,
-    text: { ...form.text, ...edit.text },
-    submission: { kind: "editing" },
-  };
+function edited({ idempotencyKey: _used, ...form }: PurgeForm, edit: FormEdit): PurgeForm {
+  return { ...form, ...edit, text: { ...form.text, ...edit.text }, submission: { kind: "editing" } };
 }
 
 function without<Key extends "question" | "failure" | "hubsDifferSince">(state: PageState, key: Key): PageState {

@@ -2,7 +2,7 @@
 // urgent alert decides; the others follow it as a list.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import { formatPlural } from "./format.ts";
+import { formatPlural } from "../../config/runtime/wording.ts";
 import { healthOf } from "./model.ts";
 import { type AlertNow, alertsIn, type PageState } from "./state.ts";
 

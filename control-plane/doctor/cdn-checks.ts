@@ -2,6 +2,7 @@
 // regions are in one place and may share memory, which is not a fault.
 
 import { RELAY_ADVICE } from "../../config/runtime/purge-methods.ts";
+import { formatPlural } from "../../config/runtime/wording.ts";
 import type { DiagnosedNode, Diagnosis } from "../api/observe/diagnosis.ts";
 import type { TopsAnswer } from "../api/observe/top.ts";
 import { type CommandFailure, describeFailure } from "../operations/failure.ts";
@@ -126,7 +127,7 @@ function checkSecrets({ diagnosis: { missingSecrets }, runsOn }: CdnFacts): Chec
 /** An isolate has 128 MB. Objects may share it with each other, and perhaps with the Worker that serves clients. */
 function checkIsolates({ diagnosis, runsOn }: CdnFacts, nodes: readonly AnsweringNode[]): CheckResult {
   const isolates = tally(nodes.map(({ facts }) => facts.isolate));
-  const detail = `${nodes.length} nodes in ${isolates.length} ${isolates.length === 1 ? "isolate" : "isolates"}`;
+  const detail = `${nodes.length} nodes in ${formatPlural(isolates.length, "isolate")}`;
   const isSharedWithEdge = isolates.some(([isolate]) => isolate === diagnosis.edge.isolate);
   if (runsOn === "machine" || !isSharedWithEdge) return ok("memory of nodes", detail);
   return warning(

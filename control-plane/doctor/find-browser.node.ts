@@ -1,20 +1,11 @@
 // Finds the browser for tests of pages: Debian's chromium or another that is installed.
 
-import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
 import { chromium } from "playwright-core";
+import { isExecutable } from "../monitoring/programs.node.ts";
 
 /** The headless shell comes first. It has the same engine, and opens a page in a fraction of the time. */
 const NAMES = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
-
-const isExecutable = (path: string): boolean => {
-  try {
-    accessSync(path, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
-};
 
 /**
  * The browser's program: MERIDIAN_BROWSER, on the search path, or what playwright-core installed; undefined if there is

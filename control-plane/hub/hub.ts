@@ -17,7 +17,7 @@ import type { VersionId } from "../../config/version/version.ts";
 import { shardsOf } from "../membership/membership-state.ts";
 import type { ControlEvent } from "../purge/event.ts";
 import { purgesIn } from "../purge/purge-set.ts";
-import { covers, type Dot, EMPTY_VECTOR, join, parseDot, type Vector } from "../purge/vector.ts";
+import { countOf, covers, type Dot, EMPTY_VECTOR, join, parseDot, type Vector } from "../purge/vector.ts";
 import type {
   AwaitRequest,
   AwaitResponse,
@@ -43,7 +43,7 @@ import { LeaseHolders } from "./receipts/lease-holders.ts";
 import { LongLeases } from "./receipts/long-leases.ts";
 import { type PageRequest, readPage } from "./receipts/purge-list.ts";
 import { Receipts } from "./receipts/receipts.ts";
-import { describe, RingKeeper, type RingState } from "./region-ring.ts";
+import { describe, RingKeeper } from "./region-ring.ts";
 import type { KnownVersion } from "./rollout/messages.ts";
 import { Rollout } from "./rollout/rollout.ts";
 import { TokenRegistry } from "./token-registry.ts";
@@ -269,8 +269,26 @@ export class HubCore {
   /** This hub's state. If it has not joined, it tries to. */
   state(): HubState {
     if (!this.#peers.joining.isDone) this.#peers.leasePermission.query();
-    const parts = { setup: this.#setup, ports: this.#ports, ledger: this.#ledger, peers: this.#peers };
-    return stateOf({ ...parts, holders: this.#holders, ring: this.#ring.state, startedAt: this.#startedAt });
+    const { base } = this.#ledger;
+    return {
+      hub: this.#ledger.hub,
+      region: this.#setup.region,
+      vector: this.#ledger.vector,
+      joined: this.#peers.joining.isDone,
+      members: [...this.#ledger.members].map(([region, hub]) => ({
+        region,
+        hub,
+        heardAt: this.#peers.heldBy(region)?.heardAt,
+        unansweredSince: this.#peers.leasePermission.unansweredSince(region),
+      })),
+      drained: this.#ledger.drained,
+      ring: this.#ring.state,
+      subscribers: this.#holders.list(),
+      logLength: this.#ports.log.length(),
+      forgotten: base && { events: countOf(base.vector), at: base.at },
+      emptied: base?.emptied,
+      startedAt: this.#startedAt,
+    };
   }
 
   /** The same for monitoring: queries the other hubs first, so that their state is current. */
@@ -356,38 +374,3 @@ export class HubCore {
     return catchUp({ ledger: this.#ledger, peers: this.#peers, condition: this.#condition }, want, duration);
   }
 }
-
-interface HubParts {
-  readonly setup: HubSetup;
-  readonly ports: Pick<HubPorts, "log">;
-  readonly ledger: Ledger;
-  readonly peers: Peers;
-  readonly holders: LeaseHolders;
-  readonly ring: RingState | undefined;
-  readonly startedAt: EpochMillis;
-}
-
-function stateOf({ setup, ports, ledger, peers, holders, ring, startedAt }: HubParts): HubState {
-  const { base } = ledger;
-  return {
-    hub: ledger.hub,
-    region: setup.region,
-    vector: ledger.vector,
-    joined: peers.joining.isDone,
-    members: [...ledger.members].map(([region, hub]) => ({
-      region,
-      hub,
-      heardAt: peers.heldBy(region)?.heardAt,
-      unansweredSince: peers.leasePermission.unansweredSince(region),
-    })),
-    drained: ledger.drained,
-    ring,
-    subscribers: holders.list(),
-    logLength: ports.log.length(),
-    forgotten: base && { events: countOf(base.vector), at: base.at },
-    emptied: base?.emptied,
-    startedAt,
-  };
-}
-
-const countOf = (vector: Vector): number => Object.values(vector).reduce((sum, counter) => sum + counter, 0);

@@ -145,6 +145,18 @@ const base = z.object({
   settles: z.record(hubId, z.array(settle)).optional(),
 });
 
+/** What both hubs of an exchange send. */
+const exchanged = {
+  region,
+  regions: z.string(),
+  vector,
+  base: base.optional(),
+  events: z.array(event),
+  held: held.optional(),
+  holders: holders.optional(),
+  claims: vector.optional(),
+};
+
 /** The messages that a hub takes by POST, by path. */
 export const messages = {
   sync: z.object({
@@ -157,19 +169,7 @@ export const messages = {
     atOnce: z.literal(true).optional(),
   }),
   changed: z.object({ v: v1, scopes: z.array(counter).optional() }),
-  exchange: z.object({
-    v: v1,
-    from: hubId,
-    region,
-    regions: z.string(),
-    vector,
-    base: base.optional(),
-    events: z.array(event),
-    held: held.optional(),
-    holders: holders.optional(),
-    claims: vector.optional(),
-    news: z.literal(true).optional(),
-  }),
+  exchange: z.object({ v: v1, from: hubId, ...exchanged, news: z.literal(true).optional() }),
   await: z.object({
     v: v1,
     dots: z.array(dot).max(HUB_LIMITS.awaitDots),
@@ -261,15 +261,8 @@ export const answers = {
   exchange: z.object({
     v: v1,
     hub: hubId,
-    region,
-    regions: z.string(),
-    vector,
-    base: base.optional(),
-    events: z.array(event),
+    ...exchanged,
     more: z.boolean(),
-    held: held.optional(),
-    holders: holders.optional(),
-    claims: vector.optional(),
     joining: z.enum(["new-log", "new-regions"]).optional(),
     earlierLeasesFor: duration.optional(),
     restored: z.literal(true).optional(),

@@ -23,13 +23,11 @@ export class Condition {
     if (holds()) return true;
     if (duration <= 0) return false;
     const timer = this.#timer(duration);
-    let check: () => void = () => undefined;
-    const fulfilled = new Promise<void>((resolve) => {
-      check = () => {
-        if (holds()) resolve();
-      };
-      this.#waiting.add(check);
-    });
+    const { promise: fulfilled, resolve } = Promise.withResolvers<void>();
+    const check = (): void => {
+      if (holds()) resolve();
+    };
+    this.#waiting.add(check);
     try {
       await Promise.race([fulfilled, timer.done]);
     } finally {

@@ -1,5 +1,6 @@
 // The responses of `init`'s look at a site, each with the path that it was requested for.
 
+import { someOf } from "../../config/runtime/wording.ts";
 import { hostsIn, mediaTypeOf, redirectTarget, type SeenResponse } from "../site/response.ts";
 
 /** One response of the site, to a guest without cookies. */
@@ -22,5 +23,5 @@ export const mentions = (one: Seen, host: string): boolean =>
 /** The paths of some responses, for a sentence. */
 export function listed(seen: readonly Seen[]): string {
   const paths = seen.map(({ path }) => path);
-  return paths.length <= 3 ? paths.join(", ") : `${paths.slice(0, 3).join(", ")} and ${paths.length - 3} more`;
+  return someOf(paths.slice(0, 3), paths.length);
 }

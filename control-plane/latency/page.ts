@@ -2,6 +2,7 @@
 // foreign text (names, errors, URLs) is escaped. Numbers are the report's own.
 
 import { millis } from "../../config/runtime/units.ts";
+import { formatPlural } from "../../config/runtime/wording.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
 import { drawMap, type Outline, SPEED_BOUNDS, speedOf } from "./map.ts";
 import { completeness } from "./notes.ts";
@@ -67,7 +68,7 @@ ${method(report)}
 
 function subtitle(report: LatencyReport): string {
   const date = new Date(report.startedAt).toISOString().replace("T", " ").slice(0, 16);
-  const places = report.places.length === 1 ? "1 place" : `${report.places.length} places`;
+  const places = formatPlural(report.places.length, "place");
   const failures = { all: "", some: ", some probes failed", none: ", no probe was answered" }[
     completeness(report.places)
   ];
@@ -217,7 +218,7 @@ function method(report: LatencyReport): string {
 <dt>cold</dt><dd>A URL never requested before: <code>meridian-probe</code> with a new value is added to the query. It passes through every tier to the origin.</dd>
 <dt>warm</dt><dd>The same URL repeatedly${report.perSecond === undefined ? ", each time right after a request that is not counted, like the rest of a page" : ""}.</dd>
 ${visits}${direct}
-<dt>order</dt><dd>Rounds, each with every place and kind once in a new random order, so that drift during the measurement affects all alike. ${report.concurrency} ${report.concurrency === 1 ? "probe" : "probes"} at a time, ${(report.tookMillis / 1000).toFixed(0)} seconds in all.</dd>
+<dt>order</dt><dd>Rounds, each with every place and kind once in a new random order, so that drift during the measurement affects all alike. ${formatPlural(report.concurrency, "probe")} at a time, ${(report.tookMillis / 1000).toFixed(0)} seconds in all.</dd>
 <dt>places</dt><dd>${placed}</dd>
 <dt>percentiles</dt><dd>By nearest rank, for each place and kind.</dd>
 </dl>

@@ -4,7 +4,7 @@
 
 import type { HitSource } from "../../config/runtime/metrics/hit-source.ts";
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
-import type { Coordinates } from "../../config/runtime/world/regions.ts";
+import type { ProbePlace } from "./places.ts";
 import type { ProbeKind } from "./plan.ts";
 
 /** Percentiles and extremes of one series. */
@@ -59,11 +59,7 @@ export interface ConnectionPhases {
   readonly lastByte?: Millis;
 }
 
-export interface PlaceReport {
-  readonly name: string;
-  /** The value of `Meridian-From`; absent for "here". */
-  readonly from?: string;
-  readonly place?: Coordinates;
+export interface PlaceReport extends ProbePlace {
   /** The region that answered most of its probes through the CDN. */
   readonly region?: string;
   /** `direct` is absent if the origin was not measured; `first` at a fixed rate, or if no edge had a copy. */

@@ -1,6 +1,7 @@
 // Aggregates observations into a report. It keeps every time, since a comparison with another run needs them.
 // `notes.ts` interprets the numbers.
 
+import { remembered } from "../../config/runtime/memoized.ts";
 import type { HitSource } from "../../config/runtime/metrics/hit-source.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { ConnectionFault } from "../site/connection-faults.ts";
@@ -77,8 +78,7 @@ export class Collector {
     increment(tally.statuses, String(observation.status));
     if (observation.region !== undefined) increment(tally.regions, observation.region);
     for (const [tier, milliseconds] of Object.entries(observation.timings)) {
-      const times = tally.timings.get(tier) ?? [];
-      tally.timings.set(tier, times);
+      const times = remembered(tally.timings, tier, () => []);
       times.push(millis(milliseconds));
     }
   }
@@ -109,21 +109,16 @@ export class Collector {
 
   #tally(place: number, kind: ProbeKind): LatencyTally {
     const key = `${place} ${kind}`;
-    let tally = this.#tallies.get(key);
-    if (!tally) {
-      tally = {
-        errors: 0,
-        times: [],
-        lastByte: [],
-        timings: new Map(),
-        errorKinds: new Map(),
-        outcomes: new Map(),
-        regions: new Map(),
-        statuses: new Map(),
-      };
-      this.#tallies.set(key, tally);
-    }
-    return tally;
+    return remembered(this.#tallies, key, () => ({
+      errors: 0,
+      times: [],
+      lastByte: [],
+      timings: new Map(),
+      errorKinds: new Map(),
+      outcomes: new Map(),
+      regions: new Map(),
+      statuses: new Map(),
+    }));
   }
 }
 
@@ -160,13 +155,7 @@ function distribution(times: readonly Millis[]): LatencyDistribution {
   };
 }
 
-const medianOf = (values: readonly Millis[]): Millis =>
-  millis(
-    quantile(
-      [...values].sort((a, b) => a - b),
-      0.5,
-    ),
-  );
+const medianOf = (values: readonly Millis[]): Millis => distribution(values).p50;
 
 /** To whole microseconds: a clock's further digits are noise. */
 const rounded = (value: Millis): Millis => millis(Math.round(value * 1000) / 1000);

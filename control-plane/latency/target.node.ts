@@ -39,17 +39,9 @@ export async function inspectTarget(
       return result;
     }),
   );
-  const regions = new Set<string>();
-  let answers = 0;
-  let failure: ProbeFailure | undefined;
-  for (const result of results) {
-    if (result.kind === "failed") {
-      failure ??= result;
-      continue;
-    }
-    answers++;
-    if (result.observation.region !== undefined) regions.add(result.observation.region);
-  }
-  if (answers === 0 && failure !== undefined) return { kind: "unusable", failure };
+  const answered = results.filter((result) => result.kind === "answered");
+  const failure = results.find((result) => result.kind === "failed");
+  if (answered.length === 0 && failure !== undefined) return { kind: "unusable", failure };
+  const regions = new Set(answered.flatMap(({ observation }) => observation.region ?? []));
   return { kind: regions.size > 1 ? "placed" : "here" };
 }

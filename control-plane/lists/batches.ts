@@ -3,6 +3,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { KiB } from "../../config/runtime/units.ts";
+import { SCOPE_FIELDS } from "../purge/scope.ts";
 import { type Listed, type ListWarning, leftOut, siteOf } from "./scopes.ts";
 
 /** Scopes of one purge of a longer list: five seconds of the API's rate, so progress shows. */
@@ -20,8 +21,6 @@ export interface ScopeFields {
   readonly tags: string[];
   readonly hosts: string[];
 }
-
-const FIELDS = { url: "urls", prefix: "prefixes", tag: "tags", host: "hosts" } as const;
 
 /** One batch if a single purge can take all scopes. */
 export function batchesOf(scopes: readonly Listed[]): (readonly Listed[])[] {
@@ -46,14 +45,14 @@ export const keyOfBatch = (key: string, index: number, batches: number): string 
 
 export function fieldsOf(scopes: readonly Listed[]): ScopeFields {
   const fields: ScopeFields = { urls: [], prefixes: [], tags: [], hosts: [] };
-  for (const { kind, value } of scopes) fields[FIELDS[kind]].push(value);
+  for (const { kind, value } of scopes) fields[SCOPE_FIELDS[kind]].push(value);
   return fields;
 }
 
 /** The scope of a batch to which a problem of the API points, as in `/urls/3`. */
 export function scopeAt(batch: readonly Listed[], pointer: string): Listed | undefined {
   const [, field, index] = pointer.split("/");
-  return batch.filter(({ kind }) => FIELDS[kind] === field)[Number(index)];
+  return batch.filter(({ kind }) => SCOPE_FIELDS[kind] === field)[Number(index)];
 }
 
 /** As much of a problem of the API as tells which scopes it is about. */

@@ -2,6 +2,8 @@
 // programs write them. It drops nothing but a comment. What an item's text means is decided in readings.ts, and whether a
 // scope beside a URL counts in line-scopes.ts and columns.ts.
 
+import { parseJson } from "../../config/runtime/parse-json.ts";
+
 /** Quotes within quotes that are removed, as of code in a spreadsheet's cell. */
 const NESTED_QUOTES = 4;
 /** How far a closing quote is looked for, and past how many others. Otherwise a line of quotes takes quadratic time. */
@@ -179,12 +181,8 @@ function quotedAt(
 /** A string from code with its escapes decoded; undefined if they are not JSON's. */
 function withoutEscapes(text: string): string | undefined {
   if (!text.includes("\\")) return text;
-  try {
-    return JSON.parse(`"${text}"`) as string;
-  } catch {
-    // Other languages' escapes, and Windows' paths, would name a URL that does not exist.
-    return undefined;
-  }
+  // Other languages' escapes, and Windows' paths, would name a URL that does not exist.
+  return parseJson(`"${text}"`) as string | undefined;
 }
 
 /** `[text](url)` of Markdown. Its text is dropped, unless that is a URL too. */

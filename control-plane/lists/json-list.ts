@@ -1,6 +1,7 @@
 // Reads a list that is JSON (RFC 8259), or has an object on each line: an array of strings, records, which are
 // like a table's rows, or a purge's body. Invariant: a member that may name scopes is read or refuses the list, never passed over.
 
+import { isJsonObject, type JsonMembers } from "../../config/runtime/parse-json.ts";
 import { jsonFault } from "../input/json-fault.ts";
 import { type Cell, hasUrl, SAMPLED_ROWS, TableScopes, URL_IN_TEXT } from "./columns.ts";
 import type { ItemKind } from "./items.ts";
@@ -21,11 +22,6 @@ const SHAPES = 'JSON is an array of URLs, an array of records, or an object with
 
 /** Objects and arrays within each other in a record. Exports have a few. */
 const NESTED_MEMBERS = 32;
-
-type JsonRecord = Readonly<Record<string, unknown>>;
-
-const isRecord = (value: unknown): value is JsonRecord =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** The scopes of a JSON text; undefined if the text is not meant to be JSON. */
 export function readJsonList(pasted: string, options: ListOptions): ReadList | undefined {
@@ -67,12 +63,13 @@ class JsonList {
   }
 
   read(value: unknown): ReadList {
-    const inner = isRecord(value) && Object.keys(value).length === 1 && isRecord(value.data) ? value.data : value;
-    const refused = isRecord(inner) ? this.#object(inner) : this.#array(inner as unknown[], this.#usual);
+    const inner =
+      isJsonObject(value) && Object.keys(value).length === 1 && isJsonObject(value.data) ? value.data : value;
+    const refused = isJsonObject(inner) ? this.#object(inner) : this.#array(inner as unknown[], this.#usual);
     return refused ?? this.#scopes.list;
   }
 
-  #object(object: JsonRecord): ListRefusal | undefined {
+  #object(object: JsonMembers): ListRefusal | undefined {
     const members = Object.entries(object);
     const all = members.find(([name, value]) => /everything/i.test(name) && value !== false);
     if (all !== undefined) return this.#refusal(all[0], "a list cannot name everything; use --everything");
@@ -86,7 +83,7 @@ class JsonList {
       // An export may wrap its one array in an object.
       const isWrapped = lists.length === 1 && lists[0]?.[0] === name && !/pref|tag|host|key/i.test(name);
       const kind = MEMBERS.get(name) ?? (isWrapped ? this.#usual : undefined);
-      const hasLists = isRecord(value) && Object.keys(value).some((inner) => MEMBERS.has(inner));
+      const hasLists = isJsonObject(value) && Object.keys(value).some((inner) => MEMBERS.has(inner));
       const mayBeMeant = Array.isArray(value) || hasLists || /^(?:url|prefix|tag|host)$/.test(name);
       if (kind === undefined && (mayBeMeant || lists.length === 0)) {
         return this.#refusal(name, `it is unclear what this member means. ${SHAPES}`);
@@ -132,7 +129,7 @@ class JsonList {
   }
 
   #positionOf(value: unknown): ListPosition {
-    const own = isRecord(value) || Array.isArray(value) ? Object.values(value) : [value];
+    const own = isJsonObject(value) || Array.isArray(value) ? Object.values(value) : [value];
     const line = own.reduce<number>((last, one) => Math.max(last, this.#lineOf(textOf(one))), 1);
     const shown = own.map((one) => (typeof one === "object" && one !== null ? "..." : `${one}`));
     return { line, written: shown.join(", ") };

@@ -2,8 +2,7 @@
 // the site that the caller names. "Everything" cannot be listed, so a stray line never purges it.
 
 import { printable } from "../../config/runtime/printable.ts";
-import type { Scope } from "../purge/event.ts";
-import { type ParsedScope, parseHostScope, parsePrefixScope, parseTagScope, parseUrlScope } from "../purge/scope.ts";
+import { type ParsedScope, SCOPE_PARSERS, textOf } from "../purge/scope.ts";
 import type { Item, ItemKind } from "./items.ts";
 import { LIST_LIMITS } from "./limits.ts";
 import { joinedUrls, nameReadings, type Readings, urlReadings } from "./readings.ts";
@@ -157,7 +156,7 @@ export class ListScopes {
     if (isUrl && isPath(readings[0]) && sites.length === 0) return NO_SITE;
     for (const [index, text] of texts.entries()) {
       const pattern = isUrl ? whyPattern(text) : undefined;
-      const parsed: ParsedScope = pattern ? { kind: "invalid", detail: pattern } : PARSERS[kind](text);
+      const parsed: ParsedScope = pattern ? { kind: "invalid", detail: pattern } : SCOPE_PARSERS[kind](text);
       if (parsed.kind === "invalid" && index === 0) return parsed.detail;
       if (parsed.kind === "invalid") continue;
       const scope = { kind, value: textOf(parsed.scope), line, isAlternative: index > 0, ...(isAside && { isAside }) };
@@ -223,26 +222,4 @@ function whyPattern(url: string): string | undefined {
   if (!path.includes("*") && query !== "*") return undefined;
   const folder = path.slice(0, path.lastIndexOf("/", `${path}*`.indexOf("*")) + 1);
   return `a URL names one page, and * is no pattern. Purge the prefix ${query === "*" ? path : folder}, or write %2A for a real asterisk`;
-}
-
-const PARSERS: Readonly<Record<ItemKind, (text: string) => ParsedScope>> = {
-  url: parseUrlScope,
-  prefix: parsePrefixScope,
-  tag: parseTagScope,
-  host: parseHostScope,
-};
-
-function textOf(scope: Scope): string {
-  switch (scope.kind) {
-    case "url":
-      return scope.url;
-    case "prefix":
-      return scope.prefix;
-    case "tag":
-      return scope.tag;
-    case "host":
-      return scope.host;
-    case "everything":
-      return "";
-  }
 }

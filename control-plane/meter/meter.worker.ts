@@ -7,6 +7,7 @@
 // meter costs nothing.
 
 import { LIMITS } from "../../config/limits.ts";
+import { remembered } from "../../config/runtime/memoized.ts";
 import { collectMillis } from "../../config/runtime/metrics/pace.worker.ts";
 import type { PopularUrl } from "../../config/runtime/metrics/popular-urls.ts";
 import type { TailRequest, TailWatch } from "../../config/runtime/metrics/tail.ts";
@@ -91,15 +92,11 @@ export class Meter extends NodeObject {
   }
 
   get #responses(): RecentResponses {
-    const responses = edgeResponses.get(this.ctx.id.name) ?? RecentResponses.byStatus(EDGE_RESPONSES);
-    edgeResponses.set(this.ctx.id.name, responses);
-    return responses;
+    return remembered(edgeResponses, this.ctx.id.name, () => RecentResponses.byStatus(EDGE_RESPONSES));
   }
 
   get #origins(): OriginHealth {
-    const origins = originHealth.get(this.ctx.id.name) ?? new OriginHealth();
-    originHealth.set(this.ctx.id.name, origins);
-    return origins;
+    return remembered(originHealth, this.ctx.id.name, () => new OriginHealth());
   }
 
   /** The ledger's totals, with the origins' health. */

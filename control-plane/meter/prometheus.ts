@@ -1,6 +1,7 @@
 // Metrics in Prometheus's text exposition format 0.0.4: one family at a time, with HELP and TYPE, then a line for each
 // series of each region. It only formats. https://prometheus.io/docs/instrumenting/exposition_formats/
 
+import { remembered } from "../../config/runtime/memoized.ts";
 import {
   LABEL_VALUES,
   type Label,
@@ -34,11 +35,7 @@ export interface RegionMetrics {
  */
 export function expose(regions: readonly RegionMetrics[]): string {
   const families = new Map<MetricName, string[]>();
-  const linesOf = (name: MetricName): string[] => {
-    const lines = families.get(name) ?? [];
-    families.set(name, lines);
-    return lines;
-  };
+  const linesOf = (name: MetricName): string[] => remembered(families, name, () => []);
   for (const { region, totals, scraped } of regions) {
     for (const [name, value] of Object.entries(scraped) as [ScrapedName, number][]) {
       linesOf(name).push(line(name, { region }, value));

@@ -2,7 +2,12 @@
 // stored (fresh or stale) or shared with another request's fill. Bypassed and refused requests are excluded from the
 // ratio. Quantiles are estimates: exact to the bucket, linear within it.
 
-import { ANY_BREAKER, BREAKER_STATES, TIME_BUCKETS } from "../../config/runtime/metrics/metric-catalogue.ts";
+import {
+  ANY_BREAKER,
+  BREAKER_STATES,
+  type MetricName,
+  TIME_BUCKETS,
+} from "../../config/runtime/metrics/metric-catalogue.ts";
 import {
   type Distribution,
   type Measurements,
@@ -11,6 +16,7 @@ import {
   seriesKey,
 } from "../../config/runtime/metrics/tally.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
+import { addDistributions } from "./totals.ts";
 
 /** The main figures of some totals. */
 export interface Summary extends Required<Omit<MeterSample, "at">> {
@@ -44,11 +50,20 @@ export function addSample(sample: MeterSample, more: Omit<MeterSample, "at">): M
   };
 }
 
-const addDistributions = (a: Distribution, b: Distribution): Distribution => ({
-  buckets: a.buckets.map((count, index) => count + (b.buckets[index] as number)),
-  sum: a.sum + b.sum,
-});
-
+/** The figures that are the sum of all series of one metric. */
+const SUMMED: Readonly<Partial<Record<MetricName, Exclude<keyof Summary, "timeToFirstByte">>>> = {
+  meridian_requests_total: "requests",
+  meridian_confirmed_hits_total: "confirmedHits",
+  meridian_client_bytes_total: "clientBytes",
+  meridian_origin_requests_total: "originRequests",
+  meridian_origin_failures_total: "originFailures",
+  meridian_origin_bytes_total: "originBytes",
+  meridian_origin_answers_from_a_cache_total: "originCacheHits",
+  meridian_origin_failovers_total: "originFailovers",
+  meridian_coalesced_followers_total: "coalescedFollowers",
+  meridian_shard_entries: "entries",
+  meridian_shard_bytes: "entryBytes",
+};
 const HITS = new Set(["hit", "stale", "collapsed"]);
 const NOT_CACHEABLE = new Set(["bypass", "refused"]);
 
@@ -75,47 +90,13 @@ export function summarise(totals: Measurements): Summary {
   for (const [key, value] of [...Object.entries(totals.counters), ...Object.entries(totals.gauges)]) {
     const series = parseSeriesKey(key);
     if (series === undefined) continue;
-    switch (series.name) {
-      case "meridian_requests_total":
-        result.requests += value;
-        if (!NOT_CACHEABLE.has(series.labels.outcome ?? "")) result.cacheable += value;
-        if (HITS.has(series.labels.outcome ?? "")) result.hits += value;
-        if (series.labels.outcome === "hit" && series.labels.tier === "edge") result.edgeHits += value;
-        if (series.labels.status === "5xx" && series.labels.outcome !== "refused") result.errors += value;
-        break;
-      case "meridian_confirmed_hits_total":
-        result.confirmedHits += value;
-        break;
-      case "meridian_client_bytes_total":
-        result.clientBytes += value;
-        break;
-      case "meridian_origin_requests_total":
-        result.originRequests += value;
-        break;
-      case "meridian_origin_failures_total":
-        result.originFailures += value;
-        break;
-      case "meridian_origin_bytes_total":
-        result.originBytes += value;
-        break;
-      case "meridian_origin_answers_from_a_cache_total":
-        result.originCacheHits += value;
-        break;
-      case "meridian_origin_failovers_total":
-        result.originFailovers += value;
-        break;
-      case "meridian_coalesced_followers_total":
-        result.coalescedFollowers += value;
-        break;
-      case "meridian_shard_entries":
-        result.entries += value;
-        break;
-      case "meridian_shard_bytes":
-        result.entryBytes += value;
-        break;
-      default:
-        break;
-    }
+    const figure = SUMMED[series.name];
+    if (figure !== undefined) result[figure] += value;
+    if (series.name !== "meridian_requests_total") continue;
+    if (!NOT_CACHEABLE.has(series.labels.outcome ?? "")) result.cacheable += value;
+    if (HITS.has(series.labels.outcome ?? "")) result.hits += value;
+    if (series.labels.outcome === "hit" && series.labels.tier === "edge") result.edgeHits += value;
+    if (series.labels.status === "5xx" && series.labels.outcome !== "refused") result.errors += value;
   }
   for (const [key, value] of Object.entries(totals.distributions)) {
     if (parseSeriesKey(key)?.name !== "meridian_time_to_first_byte_seconds") continue;

@@ -46,7 +46,7 @@ export function addTo(totals: Totals, deltas: Measurements, most: number = METER
   }
   for (const [key, value] of Object.entries(deltas.distributions)) {
     if (!isDistribution(value) || !admits(totals.distributions, key, "histogram")) dropped += 1;
-    else totals.distributions[key] = sum(totals.distributions[key], value);
+    else totals.distributions[key] = addDistributions(totals.distributions[key], value);
   }
   for (const [key, value] of Object.entries(deltas.gauges)) {
     if (!Number.isFinite(value) || !admits(totals.gauges, key, "gauge")) dropped += 1;
@@ -72,7 +72,8 @@ export function mergeTotals(parts: readonly Measurements[]): Totals {
 export const seriesIn = (totals: Measurements): number =>
   Object.keys(totals.counters).length + Object.keys(totals.distributions).length + Object.keys(totals.gauges).length;
 
-function sum(before: Distribution | undefined, added: Distribution): Distribution {
+/** The sum of two histograms with the same buckets. */
+export function addDistributions(before: Distribution | undefined, added: Distribution): Distribution {
   if (before === undefined) return added;
   return {
     buckets: before.buckets.map((value, index) => value + (added.buckets[index] as number)),

@@ -22,6 +22,7 @@ export interface PlacelessPanel {
     readonly type: string;
     readonly title: string;
     readonly targets?: readonly { readonly expr: string }[];
+    readonly [member: string]: unknown;
   };
 }
 
@@ -52,7 +53,7 @@ const thresholds = (steps: readonly ColourStep[]) => ({
 export const heading = (title: string): PlacelessPanel => ({
   width: 24,
   height: 1,
-  json: { type: "row", title, ...{ collapsed: false, panels: [] } },
+  json: { type: "row", title, collapsed: false, panels: [] },
 });
 
 /** One number, whose colour says whether it is good. Eight of them fill a row. */
@@ -63,22 +64,20 @@ export const figure = (
   height: 4,
   json: {
     ...base("stat", settings),
-    ...{
-      fieldConfig: {
-        defaults: {
-          unit: settings.unit,
-          noValue: "–",
-          color: { mode: "thresholds" },
-          thresholds: thresholds(settings.steps),
-        },
-        overrides: [],
+    fieldConfig: {
+      defaults: {
+        unit: settings.unit,
+        noValue: "–",
+        color: { mode: "thresholds" },
+        thresholds: thresholds(settings.steps),
       },
-      options: {
-        colorMode: "background",
-        graphMode: "area",
-        textMode: "value",
-        reduceOptions: { calcs: ["lastNotNull"], fields: "", values: false },
-      },
+      overrides: [],
+    },
+    options: {
+      colorMode: "background",
+      graphMode: "area",
+      textMode: "value",
+      reduceOptions: { calcs: ["lastNotNull"], fields: "", values: false },
     },
   },
 });
@@ -97,28 +96,26 @@ export const chart = (
   height: 8,
   json: {
     ...base("timeseries", settings),
-    ...{
-      fieldConfig: {
-        defaults: {
-          unit: settings.unit,
-          min: 0,
-          ...(settings.unit === "percentunit" ? { max: 1 } : {}),
-          custom: {
-            lineWidth: settings.stacked ? 0 : 2,
-            fillOpacity: settings.stacked ? 70 : 0,
-            stacking: { mode: settings.stacked ? "normal" : "none", group: "A" },
-            showPoints: "never",
-          },
+    fieldConfig: {
+      defaults: {
+        unit: settings.unit,
+        min: 0,
+        ...(settings.unit === "percentunit" ? { max: 1 } : {}),
+        custom: {
+          lineWidth: settings.stacked ? 0 : 2,
+          fillOpacity: settings.stacked ? 70 : 0,
+          stacking: { mode: settings.stacked ? "normal" : "none", group: "A" },
+          showPoints: "never",
         },
-        overrides: Object.entries(settings.colours ?? {}).map(([name, fixedColor]) => ({
-          matcher: { id: "byName", options: name },
-          properties: [{ id: "color", value: { mode: "fixed", fixedColor } }],
-        })),
       },
-      options: {
-        legend: { displayMode: "list", placement: "bottom", showLegend: true, calcs: [] },
-        tooltip: { mode: "multi", sort: "desc" },
-      },
+      overrides: Object.entries(settings.colours ?? {}).map(([name, fixedColor]) => ({
+        matcher: { id: "byName", options: name },
+        properties: [{ id: "color", value: { mode: "fixed", fixedColor } }],
+      })),
+    },
+    options: {
+      legend: { displayMode: "list", placement: "bottom", showLegend: true, calcs: [] },
+      tooltip: { mode: "multi", sort: "desc" },
     },
   },
 });
@@ -138,30 +135,28 @@ export const bands = (
   height: settings.height,
   json: {
     ...base("state-timeline", settings),
-    ...{
-      fieldConfig: {
-        defaults: {
-          color: { mode: "thresholds" },
-          custom: { fillOpacity: 80, lineWidth: 0 },
-          mappings: [
-            {
-              type: "value",
-              options: Object.fromEntries(
-                settings.states.map(([text, color], value) => [String(value), { index: value, text, color }]),
-              ),
-            },
-          ],
-          thresholds: thresholds(settings.states.map(([, colour], value) => [value === 0 ? null : value, colour])),
-        },
-        overrides: [],
+    fieldConfig: {
+      defaults: {
+        color: { mode: "thresholds" },
+        custom: { fillOpacity: 80, lineWidth: 0 },
+        mappings: [
+          {
+            type: "value",
+            options: Object.fromEntries(
+              settings.states.map(([text, color], value) => [String(value), { index: value, text, color }]),
+            ),
+          },
+        ],
+        thresholds: thresholds(settings.states.map(([, colour], value) => [value === 0 ? null : value, colour])),
       },
-      options: {
-        mergeValues: true,
-        showValue: "never",
-        rowHeight: 0.8,
-        legend: { displayMode: "list", placement: "bottom", showLegend: false, calcs: [] },
-        tooltip: { mode: "single", sort: "none" },
-      },
+      overrides: [],
+    },
+    options: {
+      mergeValues: true,
+      showValue: "never",
+      rowHeight: 0.8,
+      legend: { displayMode: "list", placement: "bottom", showLegend: false, calcs: [] },
+      tooltip: { mode: "single", sort: "none" },
     },
   },
 });

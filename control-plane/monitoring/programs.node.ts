@@ -35,16 +35,7 @@ function findProgram(
   more: readonly string[] = [],
 ): string | undefined {
   const folders = [...searchPath.split(delimiter), "/usr/sbin", "/usr/local/bin", ...more];
-  return folders
-    .map((folder) => join(folder, name))
-    .find((path) => {
-      try {
-        accessSync(path, constants.X_OK);
-        return true;
-      } catch {
-        return false;
-      }
-    });
+  return folders.map((folder) => join(folder, name)).find(isExecutable);
 }
 
 /**
@@ -109,3 +100,13 @@ export async function installPrometheus(): Promise<string | undefined> {
     await rm(folder, { recursive: true, force: true });
   }
 }
+
+/** Whether this process may run the file. */
+export const isExecutable = (path: string): boolean => {
+  try {
+    accessSync(path, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
+};

@@ -3,9 +3,11 @@
 // default.
 
 import { LIMITS } from "../../config/limits.ts";
+import { isJsonObject } from "../../config/runtime/parse-json.ts";
 import { withFramework } from "../../config/schema/frameworks.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { routeSchema } from "../../config/schema/schema.ts";
+import type { WrittenSettings } from "./written-settings.ts";
 
 /** One field; `from` or `to` is absent if it is new or gone. */
 export interface Difference {
@@ -14,18 +16,13 @@ export interface Difference {
   readonly to?: unknown;
 }
 
-interface Compared {
-  readonly origins: Readonly<Record<string, unknown>>;
-  readonly routes: readonly unknown[];
-}
-
-export function differences(before: Compared, after: Compared): Difference[] {
+export function differences(before: WrittenSettings, after: WrittenSettings): Difference[] {
   const [earlier, later] = [before, after].map(named) as [object, object];
   return [...compare("", earlier, later)];
 }
 
 /** The settings with all defaults, and routes by their names. What is invalid stays as it is written. */
-function named({ origins, routes }: Compared): object {
+function named({ origins, routes }: WrittenSettings): object {
   const filled = routes.map((route) => {
     const read = routeSchema.safeParse(route).data;
     return read === undefined ? route : withFramework(read);
@@ -46,7 +43,7 @@ function* compare(path: string, from: unknown, to: unknown): Iterable<Difference
     yield* compareItems(path, from, to);
     return;
   }
-  if (!isPlain(from) || !isPlain(to)) {
+  if (!isJsonObject(from) || !isJsonObject(to)) {
     yield { path, from: withoutDefaults(path, from), to: withoutDefaults(path, to) };
     return;
   }
@@ -83,7 +80,7 @@ function itemsOf(list: readonly unknown[]): ReadonlyMap<string, number> {
 /** A whole route or origin that is new or gone: only the fields that say something about it. */
 function withoutDefaults(path: string, value: unknown): unknown {
   const [kind, ...names] = path.split(".");
-  if (!isPlain(value) || names.length !== 1) return value;
+  if (!isJsonObject(value) || names.length !== 1) return value;
   const usual =
     kind === "routes" ? routeSchema.safeParse({ name: "x", origin: "x" }) : originSchema.safeParse({ url: "http://x" });
   const defaults = usual.data as Readonly<Record<string, unknown>>;
@@ -91,6 +88,3 @@ function withoutDefaults(path: string, value: unknown): unknown {
     Object.entries(value).filter(([name, own]) => JSON.stringify(own) !== JSON.stringify(defaults[name])),
   );
 }
-
-const isPlain = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);

@@ -2,6 +2,7 @@
 // `status`. It only reads: the user decides whether a value was meant.
 
 import { type EarlierDefault, earlierDefaultsIn } from "../../config/legacy/filled-versions.ts";
+import { someOf } from "../../config/runtime/wording.ts";
 import { COMPILED, type VersionId } from "../../config/version/version.ts";
 import { ROUTES } from "../api/routes.ts";
 import type { ApiClient, FailedAnswer } from "./client.node.ts";
@@ -40,8 +41,5 @@ export function earlierDefaultsLines({ version, settings }: CheckedVersion): str
   ];
 }
 
-function routesText(names: readonly string[]): string {
-  const more = names.length - NAMED_ROUTES;
-  const listed = names.slice(0, NAMED_ROUTES).join(", ");
-  return `the ${names.length === 1 ? "route" : "routes"} ${listed}${more > 0 ? ` and ${more} more` : ""}`;
-}
+const routesText = (names: readonly string[]): string =>
+  `the ${names.length === 1 ? "route" : "routes"} ${someOf(names.slice(0, NAMED_ROUTES), names.length)}`;

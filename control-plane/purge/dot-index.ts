@@ -3,6 +3,7 @@
 // is purged again leaves its earlier dot in the index; callers check the scope's current state, and rebuilding after
 // `clear` removes such leftovers.
 
+import { remembered } from "../../config/runtime/memoized.ts";
 import type { HubId, Vector } from "./vector.ts";
 
 interface Listed {
@@ -58,12 +59,7 @@ export class DotIndex {
   }
 
   #listOf(hub: HubId): HubList {
-    let list = this.#byHub.get(hub);
-    if (list === undefined) {
-      list = { dots: [], isSorted: true };
-      this.#byHub.set(hub, list);
-    }
-    return list;
+    return remembered(this.#byHub, hub, () => ({ dots: [], isSorted: true }));
   }
 }
 

@@ -11,25 +11,32 @@ export type ParsedScope =
   | { readonly kind: "scope"; readonly scope: Scope }
   | { readonly kind: "invalid"; readonly detail: string };
 
+/** The member of the API's bodies that lists each kind of scope. */
+export const SCOPE_FIELDS = { url: "urls", prefix: "prefixes", tag: "tags", host: "hosts" } as const;
+
 export const EVERYTHING: Scope = { kind: "everything" };
 
 const invalid = (detail: string): ParsedScope => ({ kind: "invalid", detail });
 
-/** A scope's key. Different scopes have different keys. */
-export function scopeKey(scope: Scope): string {
+/** A scope's URL, prefix, tag or host. */
+export function textOf(scope: Scope): string {
   switch (scope.kind) {
     case "url":
-      return `url ${scope.url}`;
+      return scope.url;
     case "prefix":
-      return `prefix ${scope.prefix}`;
+      return scope.prefix;
     case "tag":
-      return `tag ${scope.tag}`;
+      return scope.tag;
     case "host":
-      return `host ${scope.host}`;
+      return scope.host;
     case "everything":
       return "everything";
   }
 }
+
+/** A scope's key, such as `tag shoes`. Different scopes have different keys. */
+export const scopeKey = (scope: Scope): string =>
+  scope.kind === "everything" ? scope.kind : `${scope.kind} ${textOf(scope)}`;
 
 /**
  * A URL as clients use it, or `//host/path` for both schemes. Invalid: no host, a fragment, a path that ends in `/*`,
@@ -56,6 +63,9 @@ export function parsePrefixScope(text: string): ParsedScope {
   const result = parseUrl(text);
   return result.kind === "invalid" ? result : { kind: "scope", scope: { kind: "prefix", prefix: result.url } };
 }
+
+/** The parser for each kind of scope that has a text. */
+export const SCOPE_PARSERS = { url: parseUrlScope, prefix: parsePrefixScope, tag: parseTagScope, host: parseHostScope };
 
 /** A logged scope in this release's normal form. */
 export function respelt(scope: Scope): Scope {

@@ -46,3 +46,6 @@ export function parseDot(text: string): Dot | undefined {
   const match = /^([a-z-]{2,8}\.[a-z0-9]{4,16})\.([1-9][0-9]{0,14})$/.exec(text);
   return match ? { hub: match[1] as string, counter: Number(match[2]) } : undefined;
 }
+
+/** The number of events that a vector covers. */
+export const countOf = (vector: Vector): number => Object.values(vector).reduce((sum, counter) => sum + counter, 0);

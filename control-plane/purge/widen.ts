@@ -2,6 +2,7 @@
 // list, and may cover more. The deepest prefixes that save enough are chosen, the fullest first: a flood of changes
 // below one path then invalidates that path, and not its site. Everything is the last resort, for tags and hosts.
 
+import { remembered } from "../../config/runtime/memoized.ts";
 import type { Scope } from "./event.ts";
 import { purgeTarget } from "./purge-target.ts";
 import { EVERYTHING, scopeKey } from "./scope.ts";
@@ -37,11 +38,7 @@ export function widened(scopes: readonly Scope[], limit = LIMIT): readonly Scope
     const groups = new Map<string, Scope[]>();
     for (const { scope, prefixes } of paths) {
       const prefix = prefixes[depth];
-      if (prefix !== undefined)
-        groups
-          .set(prefix, groups.get(prefix) ?? [])
-          .get(prefix)
-          ?.push(scope);
+      if (prefix !== undefined) remembered(groups, prefix, () => []).push(scope);
     }
     const prefixes = enoughOf(groups, list, limit);
     if (prefixes !== undefined) return withoutCovered([...list, ...prefixes]);

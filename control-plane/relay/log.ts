@@ -2,7 +2,9 @@
 // requests, so they are cut and made printable.
 
 import { printable } from "../../config/runtime/printable.ts";
+import { someOf } from "../../config/runtime/wording.ts";
 import type { Receipt } from "../client/messages.ts";
+import { textOf } from "../purge/scope.ts";
 import type { Purge } from "./purge-forms.ts";
 
 /** Characters of a line, and of a request's part in it. */
@@ -31,27 +33,11 @@ export function lineOf(event: RelayEvent, at: string, format: "text" | "json"): 
   return printable(format === "json" ? JSON.stringify({ at, ...event, text }) : `${at} ${event.kind}: ${text}`);
 }
 
-/** A purge's URL, prefix or tag. */
-export function textOf({ scope }: Purge): string {
-  switch (scope.kind) {
-    case "url":
-      return scope.url;
-    case "prefix":
-      return scope.prefix;
-    case "tag":
-      return scope.tag;
-    case "host":
-      return scope.host;
-    case "everything":
-      return "everything";
-  }
-}
-
 /** Such as `tag a, tag b, tag c and 4 more`. */
 export function summaryOf(purges: readonly Purge[]): string {
-  const named = purges.slice(0, NAMED_SCOPES).map((purge) => {
-    const { kind } = purge.scope;
-    return `${kind === "url" || kind === "everything" ? "" : `${kind} `}${quoted(textOf(purge))}`;
+  const named = purges.slice(0, NAMED_SCOPES).map(({ scope }) => {
+    const kind = scope.kind === "url" || scope.kind === "everything" ? "" : `${scope.kind} `;
+    return kind + quoted(textOf(scope));
   });
-  return named.join(", ") + (purges.length > NAMED_SCOPES ? ` and ${purges.length - NAMED_SCOPES} more` : "");
+  return someOf(named, purges.length);
 }

@@ -9,8 +9,9 @@ import { API_SCOPE_BURST, API_SCOPES_PER_SECOND } from "../api/access/purge-quot
 import { CLIENT_LIMITS } from "../client/limits.ts";
 import type { PurgeRequest } from "../client/messages.ts";
 import { type ApiEndpoint, callApi } from "../client/transport.web.ts";
+import { SCOPE_FIELDS, textOf } from "../purge/scope.ts";
 import type { Backlog, Batch } from "./backlog.ts";
-import { type RelayLog, summaryOf, textOf } from "./log.ts";
+import { type RelayLog, summaryOf } from "./log.ts";
 import { type Outcome, outcomeOf } from "./outcome.ts";
 
 /** The pause before each batch. The many requests of one edit then share a receipt. */
@@ -129,11 +130,12 @@ export class Sender {
   }
 }
 
-const FIELDS = { url: "urls", prefix: "prefixes", tag: "tags", host: "hosts" } as const;
-
 function bodyOf(batch: Batch): PurgeRequest {
   const { scope, severity } = batch[0] as Batch[number];
-  const scopes = scope.kind === "everything" ? { everything: true } : { [FIELDS[scope.kind]]: batch.map(textOf) };
+  const scopes =
+    scope.kind === "everything"
+      ? { everything: true }
+      : { [SCOPE_FIELDS[scope.kind]]: batch.map((one) => textOf(one.scope)) };
   return { ...scopes, soft: severity === "soft", reason: "meridian relay" };
 }
 

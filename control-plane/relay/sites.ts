@@ -3,7 +3,7 @@
 // and remove nothing. The scheme says nothing either, because programs reach their proxy by plain HTTP.
 
 import type { Scope } from "../purge/event.ts";
-import { EVERYTHING } from "../purge/scope.ts";
+import { EVERYTHING, textOf } from "../purge/scope.ts";
 
 /** What the relay knows about the sites that it purges. Hosts have a port unless it is the default. */
 export interface Sites {
@@ -46,7 +46,7 @@ export const wholeCache = ({ given }: Sites): readonly Scope[] =>
 /** All of the host of a URL or prefix. Undefined for other scopes, which may match on any host. */
 export function siteOf(scope: Scope): Scope | undefined {
   if (scope.kind !== "url" && scope.kind !== "prefix") return undefined;
-  return wholeHost((scope.kind === "url" ? scope.url : scope.prefix).split("/")[2] as string);
+  return wholeHost(textOf(scope).split("/")[2] as string);
 }
 
 /** Whether a scope is a whole host or everything, as those of `widened` are. */
@@ -63,7 +63,7 @@ export function widened(sites: Sites, scope: Scope): readonly Scope[] {
 export function onSites(sites: Sites, scope: Scope): readonly Scope[] {
   if (scope.kind === "everything") return wholeCache(sites);
   if (sites.given.length === 0 || (scope.kind !== "url" && scope.kind !== "prefix")) return [scope];
-  const [, named, path] = /^\/\/([^/]*)(.*)$/.exec(scope.kind === "url" ? scope.url : scope.prefix) ?? [];
+  const [, named, path] = /^\/\/([^/]*)(.*)$/.exec(textOf(scope)) ?? [];
   const urls = hostsFor(sites, named).map((host) => `//${host}${path}`);
   return urls.map((url) => (scope.kind === "url" ? { kind: "url", url } : { kind: "prefix", prefix: url }));
 }

@@ -1,6 +1,7 @@
 // A route's actions, prepared once: lists become sets, patterns are normalised, networks are parsed. A route without
 // actions has no entry here, and its requests pay for one lookup.
 
+import { memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { type AccessRules, accessRules } from "./access.ts";
@@ -23,28 +24,20 @@ export interface RouteActions {
   readonly errorPages: ErrorPages | undefined;
 }
 
-const prepared = new WeakMap<Route, RouteActions>();
-
 /** The actions of a route; undefined if it has none. */
-export function actionsOf(route: Route): RouteActions | undefined {
-  if (route.actions === undefined) return undefined;
-  let actions = prepared.get(route);
-  if (actions === undefined) {
-    actions = prepare(route.actions);
-    prepared.set(route, actions);
-  }
-  return actions;
-}
+export const actionsOf = ({ actions }: Route): RouteActions | undefined => actions && prepared(actions);
 
-const prepare = (actions: Actions): RouteActions => ({
-  access: actions.access && accessRules(actions.access),
-  rateLimit: actions.rateLimit,
-  waitingRoom: actions.waitingRoom,
-  jwt: actions.jwt,
-  redirect: actions.redirect && redirectRules(actions.redirect),
-  cors: actions.cors,
-  signingKeys: actions.signed && new Map(Object.entries(actions.signed.keys)),
-  removed: (actions.request?.remove ?? []).map((name) => name.toLowerCase()),
-  response: actions.response,
-  errorPages: actions.errorPages && errorPages(actions.errorPages),
-});
+const prepared = memoizedFor(
+  (actions: Actions): RouteActions => ({
+    access: actions.access && accessRules(actions.access),
+    rateLimit: actions.rateLimit,
+    waitingRoom: actions.waitingRoom,
+    jwt: actions.jwt,
+    redirect: actions.redirect && redirectRules(actions.redirect),
+    cors: actions.cors,
+    signingKeys: actions.signed && new Map(Object.entries(actions.signed.keys)),
+    removed: (actions.request?.remove ?? []).map((name) => name.toLowerCase()),
+    response: actions.response,
+    errorPages: actions.errorPages && errorPages(actions.errorPages),
+  }),
+);

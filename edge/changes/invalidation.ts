@@ -9,6 +9,7 @@ import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
+import { textOf } from "../../control-plane/purge/scope.ts";
 import { widened } from "../../control-plane/purge/widen.ts";
 import type { OwedChange, OwedResponse } from "../../control-plane/purge/wire.ts";
 import { Fields } from "../http/fields.ts";
@@ -189,7 +190,7 @@ const scopesOf = ({ urls, groups }: Change, prefixes: readonly string[] = []): S
  */
 function concealed(scope: Scope, routes: readonly Route[]): Scope {
   if (scope.kind !== "url" && scope.kind !== "prefix") return scope;
-  const url = scope.kind === "url" ? scope.url : scope.prefix;
+  const url = textOf(scope);
   const bound = [...readingRoutes(routes, url)].filter((route) => route?.residency !== undefined);
   if (bound.length === 0) return scope;
   const patterns = bound.flatMap((route) => route?.match.paths ?? []);

@@ -2,7 +2,7 @@
 // their names. A wrong guess in one direction costs hits, and in the other it leaves the origin's `Vary` to keep
 // clients apart. Cookies have their own file (request/cookies.ts).
 
-import { memoized } from "../../config/runtime/memoized.ts";
+import { memoized, memoizedFor } from "../../config/runtime/memoized.ts";
 import { whyReserved } from "../../config/schema/reserved-fields.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import type { Fields } from "./fields.ts";
@@ -52,14 +52,7 @@ export function hasOwnCredential(fields: Fields, route: Route): boolean {
   return false;
 }
 
-const namedByRoute = new WeakMap<Route, readonly string[]>();
-
-function namedBy(route: Route): readonly string[] {
-  let names = namedByRoute.get(route);
-  if (names === undefined) {
-    const listed = [...route.key.headers, ...ownNames(route), ...Object.keys(route.actions?.request?.set ?? {})];
-    names = listed.map((name) => name.toLowerCase());
-    namedByRoute.set(route, names);
-  }
-  return names;
-}
+const namedBy = memoizedFor((route: Route): readonly string[] => {
+  const listed = [...route.key.headers, ...ownNames(route), ...Object.keys(route.actions?.request?.set ?? {})];
+  return listed.map((name) => name.toLowerCase());
+});

@@ -7,6 +7,7 @@
 //   edge --(after 20 s without a request: push)--> meter
 
 import { LIMITS } from "../../config/limits.ts";
+import { remembered } from "../../config/runtime/memoized.ts";
 import { pushTally } from "../../config/runtime/metrics/meter-push.worker.ts";
 import { collectMillis, quietMillis } from "../../config/runtime/metrics/pace.worker.ts";
 import { type MeterAcknowledgement, type MeterPush, type PushId, Tally } from "../../config/runtime/metrics/tally.ts";
@@ -29,15 +30,6 @@ import { learnWatch } from "./tail.worker.ts";
 export const SERIES_SENT_ALONG = 12;
 
 const newTally = (region: RegionId): Tally => new Tally(crypto.randomUUID(), region);
-
-function remembered<Key, Value>(map: Map<Key, Value>, key: Key, make: () => Value): Value {
-  let value = map.get(key);
-  if (value === undefined) {
-    value = make();
-    map.set(key, value);
-  }
-  return value;
-}
 
 // --- at the edge
 

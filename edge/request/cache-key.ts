@@ -256,22 +256,15 @@ function parameterFilter(query: Route["key"]["query"]): (name: string) => boolea
   return "only" in query ? listed : (name) => !listed(name);
 }
 
-const namespaces = new WeakMap<Route, string>();
-
 /**
  * Everything in a route that affects what a key means or how its responses are made, including its requests to the
  * origin.
  */
-function namespaceOf(route: Route): string {
-  let namespace = namespaces.get(route);
-  if (namespace === undefined) {
-    const asks = [route.actions?.rewrite, route.actions?.request].filter((rules) => rules !== undefined);
-    const { name, key, forward, variantHeaders, changedIn, address } = route;
-    const changed = changedIn === undefined && address === undefined ? [] : [{ changedIn, address }];
-    // Up to release 0.4.0, routes that forward everything could store one client's response for another.
-    const rules = forward === "all" ? 3 : 2;
-    namespace = shortHash(JSON.stringify([rules, name, key, forward, variantHeaders, ...asks, ...changed]));
-    namespaces.set(route, namespace);
-  }
-  return namespace;
-}
+const namespaceOf = memoizedFor((route: Route): string => {
+  const asks = [route.actions?.rewrite, route.actions?.request].filter((rules) => rules !== undefined);
+  const { name, key, forward, variantHeaders, changedIn, address } = route;
+  const changed = changedIn === undefined && address === undefined ? [] : [{ changedIn, address }];
+  // Up to release 0.4.0, routes that forward everything could store one client's response for another.
+  const rules = forward === "all" ? 3 : 2;
+  return shortHash(JSON.stringify([rules, name, key, forward, variantHeaders, ...asks, ...changed]));
+});

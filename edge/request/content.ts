@@ -6,6 +6,7 @@
 // ignored**, as RFC 9110 section 14.2 allows. So are the conditions of a POST, for which an origin would have to answer
 // 412 instead of 304 (section 13.1.2).
 
+import { parseJson } from "../../config/runtime/parse-json.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { Fields } from "../http/fields.ts";
 import { takeToken } from "./jwt.ts";
@@ -53,7 +54,7 @@ export const keyedBytes = (fields: Fields, content: Uint8Array): Uint8Array => {
 function isGraphqlQuery(fields: Fields, content: Uint8Array): boolean {
   const type = fields.get("content-type")?.split(";")[0]?.trim().toLowerCase();
   if (type !== "application/json" || fields.has("content-encoding")) return false;
-  const parsed = parseJson(content);
+  const parsed = parseJson(new TextDecoder().decode(content));
   const requests = Array.isArray(parsed) ? parsed : [parsed];
   return requests.length > 0 && requests.every(isQuery);
 }
@@ -65,12 +66,3 @@ const isQuery = (request: unknown): boolean =>
   typeof request.query === "string" &&
   request.query.includes("{") &&
   !/\b(?:mutation|subscription)\b/.test(request.query);
-
-function parseJson(content: Uint8Array): unknown {
-  try {
-    return JSON.parse(new TextDecoder().decode(content));
-  } catch {
-    // The origin says what is wrong with it.
-    return undefined;
-  }
-}

@@ -2,6 +2,7 @@
 // removed once it has been checked: clients that may use the route share its responses. Other requests, such as
 // uploads, bring it to the origin.
 
+import { isJsonObject } from "../../config/runtime/parse-json.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
 import { Fields } from "../http/fields.ts";
 import { takeCookie } from "../http/take-cookie.ts";
@@ -31,15 +32,12 @@ export const wrongClaim = ({ claims = {} }: JwtRule, given: Readonly<Record<stri
     ([name, values]) => !valuesOf(name, claimAt(given, name)).some((value) => values.includes(value)),
   )?.[0];
 
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
-
 /**
  * The claim with this name, or else the nested one at this path. Names may have dots at any level, such as
  * `https://shop.example/roles`, so the longest name that exists is taken.
  */
 function claimAt(claims: unknown, path: string): unknown {
-  if (!isObject(claims)) return undefined;
+  if (!isJsonObject(claims)) return undefined;
   if (Object.hasOwn(claims, path)) return claims[path];
   for (let dot = path.lastIndexOf("."); dot > 0; dot = path.lastIndexOf(".", dot - 1)) {
     const name = path.slice(0, dot);
@@ -52,8 +50,8 @@ function claimAt(claims: unknown, path: string): unknown {
 const WORDS: ReadonlySet<string> = new Set(["scope", "scp"]);
 
 function valuesOf(name: string, claim: unknown): string[] {
-  if (Array.isArray(claim)) return claim.filter((member) => !isObject(member)).map(String);
-  if (claim === undefined || isObject(claim)) return [];
+  if (Array.isArray(claim)) return claim.filter((member) => !isJsonObject(member)).map(String);
+  if (claim === undefined || isJsonObject(claim)) return [];
   // Users may choose the text of other claims: whoever is called "admin Ann" is no admin.
   return WORDS.has(name) ? String(claim).split(" ") : [String(claim)];
 }

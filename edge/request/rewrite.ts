@@ -5,12 +5,13 @@
 // leads to. With `/static*` to `/assets/*`, `/static../vip` would become `/assets/../vip`, which is another route's
 // page, without that route's protection. Such a path is not rewritten.
 
+import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { spellPart } from "../../config/runtime/spelling/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { isBelow } from "../route/folded-path.ts";
 import { type PathRule, pathRule, targetOf } from "./path-pattern.ts";
 
-const compiled = new WeakMap<Route, readonly PathRule[]>();
+const compiled = memoizedFor((route: Route): readonly PathRule[] => route.actions?.rewrite?.map(pathRule) ?? []);
 
 /**
  * Path and query for the origin, from the client's in any spelling. The first rule that matches the normal form applies.
@@ -38,17 +39,11 @@ export function clientPath(route: Route, asked: string, named: string): string {
 }
 
 function rewriteOf(route: Route, pathAndQuery: string): { rule: PathRule; rewritten: string } | undefined {
-  const rules = route.actions?.rewrite;
-  if (rules === undefined) return undefined;
-  let prepared = compiled.get(route);
-  if (prepared === undefined) {
-    prepared = rules.map(pathRule);
-    compiled.set(route, prepared);
-  }
+  if (route.actions?.rewrite === undefined) return undefined;
   const end = pathAndQuery.indexOf("?");
   const path = end < 0 ? pathAndQuery : pathAndQuery.slice(0, end);
   const normal = spellPart(path);
-  for (const rule of prepared) {
+  for (const rule of compiled(route)) {
     const target = targetOf(rule, normal);
     if (target === undefined || !staysInFolder(rule, target)) continue;
     return { rule, rewritten: (targetOf(rule, path) ?? target) + pathAndQuery.slice(path.length) };

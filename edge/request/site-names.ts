@@ -4,9 +4,9 @@
 // an `Origin` or `Referer` of another site is never changed. The results depend only on the configuration and on the
 // request that the origin gets, so they may be stored.
 
-import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
+import { withoutAlias, withoutPort } from "../../config/runtime/spelling/host-aliases.ts";
 import { originGroup } from "../../config/schema/origin-group.ts";
-import { hostSeenBy, presentedName, THIS_MACHINE, withoutPort } from "../../config/schema/presented-name.ts";
+import { hostSeenBy, presentedName, THIS_MACHINE } from "../../config/schema/presented-name.ts";
 import type { Config, Origin, Route } from "../../config/schema/schema.ts";
 import type { Fields } from "../http/fields.ts";
 import { isSafe } from "../http/invalidate.ts";

@@ -4,7 +4,7 @@
 // exactly: `/account/*` covers the paths below it, but not `/account` itself. Other ways in which an origin may read a
 // path are handled by protected-route.ts.
 
-import { memoized } from "../../config/runtime/memoized.ts";
+import { memoized, memoizedFor } from "../../config/runtime/memoized.ts";
 import { spellPart } from "../../config/runtime/spelling/normal-url.ts";
 import type { Conditions } from "../../config/schema/conditions.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
@@ -77,22 +77,15 @@ function requestTest({ host, method }: RouteSubject): (candidate: CompiledRoute)
 /** A host in lower case, without its port. */
 const hostOf = memoized((host) => host.toLowerCase().replace(/:[0-9]*$/, ""));
 
-const compilations = new WeakMap<readonly Route[], readonly CompiledRoute[]>();
-
 /** The compiled routes, cached for each list. */
-export function compiled(routes: readonly Route[]): readonly CompiledRoute[] {
-  let compilation = compilations.get(routes);
-  if (compilation === undefined) {
-    compilation = routes.map((route) => ({
-      route,
-      hosts: anyOf(route.match.hosts?.map((pattern) => pattern.toLowerCase())),
-      paths: anyOf(route.match.paths?.map((pattern) => comparable(spellPath(pattern)))),
-      methods: route.match.methods && withHead(route.match.methods),
-    }));
-    compilations.set(routes, compilation);
-  }
-  return compilation;
-}
+export const compiled = memoizedFor((routes: readonly Route[]): readonly CompiledRoute[] =>
+  routes.map((route) => ({
+    route,
+    hosts: anyOf(route.match.hosts?.map((pattern) => pattern.toLowerCase())),
+    paths: anyOf(route.match.paths?.map((pattern) => comparable(spellPath(pattern)))),
+    methods: route.match.methods && withHead(route.match.methods),
+  })),
+);
 
 const withHead = (methods: readonly string[]): ReadonlySet<string> =>
   new Set(methods.includes("GET") ? [...methods, "HEAD"] : methods);

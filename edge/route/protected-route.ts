@@ -6,6 +6,7 @@
 // (400) only if two protected routes match and neither can replace the other. `strictPaths: false` turns this off, for
 // origins known to read paths in only one way.
 
+import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { unescapedOnce } from "../../config/runtime/spelling/unescaping.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { isPlain, readingsOf } from "./folded-path.ts";
@@ -106,8 +107,6 @@ interface Folding {
   readonly isSimple: boolean;
 }
 
-const foldings = new WeakMap<readonly Route[], Folding | "unprotected">();
-
 /** The protected routes among those that `matching` finds for the path's readings. */
 function protectedReadings(
   routes: readonly Route[],
@@ -135,14 +134,7 @@ function protectedReadings(
   return found;
 }
 
-function foldingOf(routes: readonly Route[]): Folding | "unprotected" {
-  let folding = foldings.get(routes);
-  if (folding === undefined) {
-    folding = routes.some(isProtected) ? fold(routes) : "unprotected";
-    foldings.set(routes, folding);
-  }
-  return folding;
-}
+const foldingOf = memoizedFor((routes: readonly Route[]) => (routes.some(isProtected) ? fold(routes) : "unprotected"));
 
 function fold(routes: readonly Route[]): Folding {
   const patterns = routes.flatMap(({ match }) => match.paths ?? []);

@@ -4,6 +4,7 @@
 import { hash32 } from "../../config/runtime/hash.ts";
 import type { Origin } from "../../config/schema/schema.ts";
 import type { OriginState } from "../../origin/origin.ts";
+import { wholeStatus } from "../sharing/outline.ts";
 import type { UpstreamResult } from "../tier/tier.ts";
 import type { Tier } from "../tier/wire.ts";
 
@@ -32,6 +33,3 @@ export function compareStatus(own: number, shadow: UpstreamResult): "same" | "di
   if (shadow.kind === "failure") return "failed";
   return wholeStatus(own) === wholeStatus(shadow.status) ? "same" : "different";
 }
-
-/** The status for the whole response: 200 for a part of it (206), and for the client's cached one (304). */
-export const wholeStatus = (status: number): number => (status === 206 || status === 304 ? 200 : status);

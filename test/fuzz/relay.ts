@@ -1,8 +1,12 @@
 // The requests that a site sends to the relay.
 
 import fc from "fast-check";
-import { parsePrefixScope, parseTagScope, parseUrlScope } from "../../control-plane/purge/scope.ts";
-import { textOf as scopeText } from "../../control-plane/relay/log.ts";
+import {
+  parsePrefixScope,
+  parseTagScope,
+  parseUrlScope,
+  textOf as scopeText,
+} from "../../control-plane/purge/scope.ts";
 import { PURGE_METHODS, translate } from "../../control-plane/relay/purge-forms.ts";
 import { readHead } from "../../control-plane/relay/request-head.ts";
 import { tagsOfPattern } from "../../control-plane/relay/tag-patterns.ts";
@@ -37,8 +41,8 @@ export const RELAY: readonly Target[] = [
       const { scope } = purge;
       if (scope.kind === "everything" || scope.kind === "host") must(given.length === 0, "it leaves the sites");
       else
-        mustEqual(PARSERS[scope.kind](scopeText(purge)), { kind: "scope", scope }, "the API would read another scope");
-      const host = scope.kind === "url" || scope.kind === "prefix" ? scopeText(purge).split("/")[2] : undefined;
+        mustEqual(PARSERS[scope.kind](scopeText(scope)), { kind: "scope", scope }, "the API would read another scope");
+      const host = scope.kind === "url" || scope.kind === "prefix" ? scopeText(scope).split("/")[2] : undefined;
       must(host === undefined || given.length === 0 || given.includes(host), "it leaves the sites", host);
     }
   }),

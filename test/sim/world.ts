@@ -11,7 +11,7 @@ import type { Config, ConfigInput } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
 import { withAddresses } from "../../config/version/settings.ts";
 import type { VersionId } from "../../config/version/version.ts";
-import { GOSSIP_LIMITS } from "../../control-plane/hub/gossip/limits.ts";
+import { GOSSIP_REPAIR_MOST_MILLIS } from "../../control-plane/hub/gossip/fan-out.ts";
 import type { HubCore, PurgeOutcome } from "../../control-plane/hub/hub.ts";
 import { messages } from "../../control-plane/hub/messages.ts";
 import { covers, type Dot, parseDot } from "../../control-plane/purge/vector.ts";
@@ -52,7 +52,7 @@ export interface Result {
 }
 
 /** Time for everything to become idle: twice the longest pause before a repair. */
-const SETTLING_MILLIS = 2 * GOSSIP_LIMITS.gossipRepairMostMillis + 10_000;
+const SETTLING_MILLIS = 2 * GOSSIP_REPAIR_MOST_MILLIS + 10_000;
 /** Time for the last requests. */
 const LAST_MILLIS = LIMITS.requestBudgetMillis + 10_000;
 

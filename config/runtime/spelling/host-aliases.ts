@@ -42,7 +42,8 @@ export function sitesOfHost(aliases: Aliases, host: string): string[] {
   return [...new Set([...(Object.hasOwn(aliases, host) ? [] : [host]), ...sites])];
 }
 
-const withoutPort = (host: string): string => host.replace(/:[0-9]+$/, "");
+/** A host's name or address alone. */
+export const withoutPort = (host: string): string => host.replace(/:[0-9]+$/, "");
 
 /**
  * Joins two lists of aliases and resolves chains: the target of an alias in `first` may itself be an alias in `second`.

@@ -1,5 +1,5 @@
 // Where the people of each country are, roughly, and on which continent: one point per country, latitude first, in
-// degrees. Made by make-country-places.node.ts from Natural Earth's borders (public domain); change it there, not here.
+// degrees. make-country-places.node.ts makes the table from Natural Earth's borders (public domain); change it there.
 
 import type { Continent } from "./continents.ts";
 import type { Coordinates } from "./regions.ts";

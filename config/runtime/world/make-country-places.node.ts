@@ -1,5 +1,5 @@
 /// <reference path="../../typescript/geography.d.ts" />
-// Makes country-places.ts: for each country one point that stands for its people, and its continent.
+// Makes the table in country-places.ts: for each country one point that stands for its people, and its continent.
 //   node config/runtime/world/make-country-places.node.ts
 // The point is the middle of the country's area (Natural Earth, through world-atlas) unless CENTRES says otherwise,
 // which it does where most people live far from that middle, where the area lies on several continents, and where the
@@ -92,7 +92,9 @@ const CENTRES: Readonly<Record<string, Readonly<Record<string, readonly [number,
   },
 };
 
-/** The text of country-places.ts. Throws if a country has no continent or no point, or has two. */
+const FILE = new URL("./country-places.ts", import.meta.url);
+
+/** The text of country-places.ts with a new table. Throws if a country has no continent or no point, or has two. */
 export function countryPlacesSource(): string {
   const continents = new Map<string, string>();
   for (const [continent, codes] of Object.entries(COUNTRIES_OF)) {
@@ -113,7 +115,7 @@ export function countryPlacesSource(): string {
       return `  ${code}: [${latitude}, ${longitude}, "${continent}"],\n`;
     });
   if (lines.length !== continents.size) throw new Error("a continent lists a country that ISO 3166 does not");
-  return `${HEADER}${lines.join("")}${FOOTER}`;
+  return readFileSync(FILE, "utf8").replace(/(?<=^const PLACES.*\n)[^}]*/m, lines.join(""));
 }
 
 /** The middle of each country's largest feature (Australia has a second one for some reefs), latitude first. */
@@ -137,34 +139,4 @@ function addOnce<Value>(map: Map<string, Value>, code: string, value: Value): vo
   map.set(code, value);
 }
 
-const HEADER = `// Where the people of each country are, roughly, and on which continent: one point per country, latitude first, in
-// degrees. Made by make-country-places.node.ts from Natural Earth's borders (public domain); change it there, not here.
-
-import type { Continent } from "./continents.ts";
-import type { Coordinates } from "./regions.ts";
-
-/** What is known of a country. */
-export interface CountryPlace {
-  readonly coordinates: Coordinates;
-  readonly continent: Continent;
-}
-
-/**
- * The point and continent of a country by its ISO 3166 code in capitals (XK for Kosovo); undefined if there is no such
- * country.
- */
-export function countryPlace(code: string): CountryPlace | undefined {
-  const entry = Object.hasOwn(PLACES, code) ? PLACES[code] : undefined;
-  return entry && { coordinates: { latitude: entry[0], longitude: entry[1] }, continent: entry[2] };
-}
-
-/** Every code that \`countryPlace\` knows. */
-export const countryCodes = (): string[] => Object.keys(PLACES);
-
-const PLACES: Readonly<Record<string, readonly [latitude: number, longitude: number, continent: Continent]>> = {
-`;
-const FOOTER = "};\n";
-
-if (import.meta.main) {
-  writeFileSync(new URL("./country-places.ts", import.meta.url), countryPlacesSource());
-}
+if (import.meta.main) writeFileSync(FILE, countryPlacesSource());

@@ -6,7 +6,7 @@ import { normaliseUrl } from "../../../config/runtime/spelling/normal-url.ts";
 import { purgeSpelling } from "../../../config/runtime/spelling/purge-spelling.ts";
 import type { Scope } from "../../purge/event.ts";
 import { probesOf } from "../../purge/purge-target.ts";
-import { absoluteUrls } from "../../purge/scope.ts";
+import { absoluteUrls, scopeKey } from "../../purge/scope.ts";
 import { authorize, type TokenRecord } from "./access.ts";
 
 type TokenLimits = Pick<TokenRecord, "hosts" | "prefixes" | "tags">;
@@ -74,7 +74,7 @@ export function rightsBeyond(own: Rights, wanted: Rights): readonly string[] {
       ...(wanted.prefixes ?? []).map((prefix) => ({ kind: "prefix", prefix }) as const),
       ...(wanted.tags ?? []).map((tag) => ({ kind: "tag", tag }) as const),
     ];
-    for (const scope of scopes) if (!mayPurge(own, scope)) beyond.push(Object.values(scope).join(" "));
+    for (const scope of scopes) if (!mayPurge(own, scope)) beyond.push(scopeKey(scope));
   }
   return beyond;
 }

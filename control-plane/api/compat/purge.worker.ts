@@ -2,13 +2,15 @@
 // the formats can differ. Those are the caller's.
 
 import type { Context } from "hono";
+import { absoluteUrls } from "../../purge/scope.ts";
+import type { TokenRecord } from "../access/access.ts";
 import { admit } from "../access/admission.worker.ts";
+import { mayPurge } from "../access/token-limits.ts";
 import { type Result, refusedFor } from "../problems.ts";
-import type { PurgeBody } from "../purges/purge-body.ts";
+import type { PurgeBody, PurgeRequest } from "../purges/purge-body.ts";
 import { receiptStatus } from "../purges/receipts.ts";
 import { type SubmittedPurge, submitPurge } from "../purges/submit-purge.worker.ts";
 import type { Mount } from "../route.worker.ts";
-import { withAllowedSchemes } from "./schemes.ts";
 import { readWait, type Wait } from "./wait.ts";
 
 /** An accepted purge, and what its answer has in every format. */
@@ -47,3 +49,19 @@ export async function purgeCompatibly(
   const status = receiptStatus(receipt.state, wait.value);
   return { kind: "value", value: { ...submitted.value, wait: wait.value, status, headers } };
 }
+
+/**
+ * Other CDNs' URLs and prefixes have no scheme, and mean both. A token that is limited to `https://host/news` may purge
+ * only one, so such a scope is reduced to that one. A scope only ever becomes narrower, and the receipt shows it.
+ */
+const withAllowedSchemes = (request: PurgeRequest, token: TokenRecord): PurgeRequest => ({
+  ...request,
+  scopes: request.scopes.map(({ scope, pointer }) => {
+    if ((scope.kind !== "url" && scope.kind !== "prefix") || mayPurge(token, scope)) return { scope, pointer };
+    const each =
+      scope.kind === "url"
+        ? absoluteUrls(scope.url).map((url) => ({ ...scope, url }))
+        : absoluteUrls(scope.prefix).map((prefix) => ({ ...scope, prefix }));
+    return { scope: [...each].find((one) => mayPurge(token, one)) ?? scope, pointer };
+  }),
+});

@@ -4,7 +4,7 @@
 
 import type { z } from "zod";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { join, type Vector } from "../../purge/vector.ts";
+import { countOf, join, type Vector } from "../../purge/vector.ts";
 import type { regionListSchema, statsSchema } from "../schemas.ts";
 
 type RegionList = z.output<typeof regionListSchema>;
@@ -117,7 +117,6 @@ export function regionsBehind(
   regions: readonly Region[],
 ): readonly { readonly id: RegionId; readonly lacks: number }[] {
   const heard = regions.flatMap(({ id, hub }) => (hub ? [{ id, vector: hub.vector }] : []));
-  const eventsIn = (vector: Vector): number => Object.values(vector).reduce((sum, counter) => sum + counter, 0);
-  const all = eventsIn(heard.reduce<Vector>((known, { vector }) => join(known, vector), {}));
-  return heard.map(({ id, vector }) => ({ id, lacks: all - eventsIn(vector) })).filter(({ lacks }) => lacks > 0);
+  const all = countOf(heard.reduce<Vector>((known, { vector }) => join(known, vector), {}));
+  return heard.map(({ id, vector }) => ({ id, lacks: all - countOf(vector) })).filter(({ lacks }) => lacks > 0);
 }

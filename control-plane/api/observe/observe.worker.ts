@@ -4,7 +4,7 @@
 import type { z } from "zod";
 import { LIMITS } from "../../../config/limits.ts";
 import type { Measurements, MeterTotals } from "../../../config/runtime/metrics/tally.ts";
-import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { HubState, ReceiptPage } from "../../hub/commands.ts";
@@ -91,8 +91,7 @@ const fieldsIn = (text: string): (readonly [string, string])[] =>
 async function healthOf(ports: ControlPorts): Promise<Health> {
   const region = ports.ownRegion;
   const base = { region, mode: ports.localMode ? ("local" as const) : ("production" as const) };
-  const after = millis(LIMITS.gatherTimeoutMillis);
-  const answer = await ask<HubState>(ports, { node: ports.hub(region), region }, { path: "/state" }, after);
+  const answer = await ask<HubState>(ports, { node: ports.hub(region), region }, { path: "/state" });
   if (answer.kind === "answer" && answer.body.joined) return { status: "ok", ...base };
   const detail = answer.kind === "unreachable" ? `the hub ${answer.detail}` : "the hub does not accept purges yet";
   return { status: "degraded", ...base, detail };

@@ -1,8 +1,7 @@
 // GET /v1/regions and /v1/regions/{id}, draining, and changing shards: queries every region's hub for its own state.
 // Drains come from one hub, the own region's if it answers; others learn of them by gossip within moments.
 
-import { LIMITS } from "../../../config/limits.ts";
-import { type Millis, millis } from "../../../config/runtime/units.ts";
+import type { Millis } from "../../../config/runtime/units.ts";
 import { regionsOf, shardCount, weightsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { DrainCommand, HubState, ShardsCommand } from "../../hub/commands.ts";
@@ -94,9 +93,7 @@ async function decide(
   if (answer.kind !== "answer") return problemResponse(problemOf(answer));
   // The decision also holds for a region that is down.
   const own: NodeAnswer<HubState> =
-    answer.region === id
-      ? answer
-      : await ask(ports, { node: ports.hub(id), region: id }, { path: "/state" }, millis(LIMITS.gatherTimeoutMillis));
+    answer.region === id ? answer : await ask(ports, { node: ports.hub(id), region: id }, { path: "/state" });
   const { drained } = answer.body;
   return jsonResponse(regionSchema, {
     ...regionView(ports.config, id, reportOf(own), drained),

@@ -11,14 +11,7 @@ import { epochMillis } from "../../../config/runtime/units.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import type { PurgeCommand } from "../../hub/commands.ts";
 import type { MinVersion, Scope } from "../../purge/event.ts";
-import {
-  type ParsedScope,
-  parseHostScope,
-  parsePrefixScope,
-  parseTagScope,
-  parseUrlScope,
-  scopeKey,
-} from "../../purge/scope.ts";
+import { SCOPE_FIELDS, SCOPE_PARSERS, scopeKey } from "../../purge/scope.ts";
 import { maySpare } from "../../purge/sparing.ts";
 import { EXAMPLES } from "../examples.ts";
 import { faultsOf, invalidBody, readJson } from "../json-body.ts";
@@ -162,16 +155,11 @@ function readScopes(body: z.output<typeof purgeBodySchema>, aliases: Config["ali
     const detail = "requires settleSeconds, the time for which older responses are not stored";
     errors.push({ pointer: "/minVersion", detail });
   }
-  const fields: readonly [string, readonly string[] | undefined, (text: string) => ParsedScope][] = [
-    ["urls", body.urls, parseUrlScope],
-    ["prefixes", body.prefixes, parsePrefixScope],
-    ["tags", body.tags, parseTagScope],
-    ["hosts", body.hosts, parseHostScope],
-  ];
-  for (const [field, texts, parse] of fields) {
-    for (const [index, text] of (texts ?? []).entries()) {
+  for (const kind of ["url", "prefix", "tag", "host"] as const) {
+    const field = SCOPE_FIELDS[kind];
+    for (const [index, text] of (body[field] ?? []).entries()) {
       const pointer = `/${field}/${index}`;
-      const result = parse(text);
+      const result = SCOPE_PARSERS[kind](text);
       if (result.kind === "invalid") errors.push({ pointer, detail: result.detail });
       else {
         for (const scope of onSites(aliases, result.scope)) {

@@ -2,7 +2,6 @@
 // signs a hub's receipts, and a purge that no hub accepted is a 503, never a receipt. A dry run queries every region and
 // purges nothing.
 
-import { readShape } from "../../../config/runtime/read-shape.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
@@ -13,8 +12,7 @@ import type { TokenRecord } from "../access/access.ts";
 import { noteStart } from "../access/audit.worker.ts";
 import { addLimit } from "../access/request-facts.worker.ts";
 import { maySee } from "../access/token-limits.ts";
-import { readBody } from "../body.worker.ts";
-import { faultsOf, invalidBody, readJson } from "../json-body.ts";
+import { readAs, readBody } from "../body.worker.ts";
 import { API_LIMITS } from "../limits.ts";
 import { answersIn, ask, askAll, askHubs, type NodeAnswer, problemOf, reasonOf } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
@@ -88,20 +86,17 @@ async function purge(on: Mount, call: Call<unknown>, via: RegionId | undefined):
 }
 
 async function refillEarlier(on: Mount, { context, token }: Call<unknown>): Promise<Response> {
-  const text = await readBody(context.req.raw);
-  const json = text.kind === "problem" ? text : readJson(text.value);
-  if (json.kind === "problem") return problemResponse(json.problem);
-  const body = readShape(refillBodySchema, json.value);
-  if (!body.success) return problemResponse(invalidBody(body.error.issues.flatMap(faultsOf)).problem);
+  const body = await readAs(refillBodySchema, context.req.raw);
+  if (body.kind === "problem") return problemResponse(body.problem);
   const purges: Receipt[] = [];
-  for (const id of new Set(body.data.purges)) {
+  for (const id of new Set(body.value.purges)) {
     const found = await receiptOf(on.ports, id, token);
     if (found.kind === "problem") return problemResponse(found.problem);
     purges.push(found.value);
   }
   const unlogged = await noteStart(on, context, "prefetch");
   if (unlogged !== undefined) return problemResponse(unlogged);
-  return jsonResponse(prefetchResultSchema, await refill(on.ports, token, purges, body.data.refill));
+  return jsonResponse(prefetchResultSchema, await refill(on.ports, token, purges, body.value.refill));
 }
 
 async function dryRun({ ports, tagWarning }: Mount, request: PurgeRequest): Promise<Response> {

@@ -5,6 +5,7 @@ import type { z } from "zod";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeCommand, Receipt, ReceiptState } from "../../hub/commands.ts";
 import type { Scope } from "../../purge/event.ts";
+import { SCOPE_FIELDS, textOf } from "../../purge/scope.ts";
 import type { receiptSchema } from "../schemas.ts";
 
 /** The API's receipt without its signature. */
@@ -21,23 +22,8 @@ export function instant(at: EpochMillis | undefined): string | undefined {
 export function groupScopes(scopes: readonly Scope[]): UnsignedReceipt["scopes"] {
   const grouped: UnsignedReceipt["scopes"] = { urls: [], prefixes: [], tags: [], hosts: [], everything: false };
   for (const scope of scopes) {
-    switch (scope.kind) {
-      case "url":
-        grouped.urls.push(scope.url);
-        break;
-      case "prefix":
-        grouped.prefixes.push(scope.prefix);
-        break;
-      case "tag":
-        grouped.tags.push(scope.tag);
-        break;
-      case "host":
-        grouped.hosts.push(scope.host);
-        break;
-      case "everything":
-        grouped.everything = true;
-        break;
-    }
+    if (scope.kind === "everything") grouped.everything = true;
+    else grouped[SCOPE_FIELDS[scope.kind]].push(textOf(scope));
   }
   return grouped;
 }

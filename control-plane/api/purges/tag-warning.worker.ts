@@ -2,7 +2,6 @@
 // purge is complete, and removes nothing. The warning needs proof: every region's meter must answer that it knows of
 // none (control-plane/meter/ledger.ts). A meter that is silent, late or unsure prevents the warning, never the purge.
 
-import { LIMITS } from "../../../config/limits.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
@@ -58,7 +57,7 @@ export class TagWarning {
 
   async #saysNone(region: RegionId): Promise<boolean> {
     const meter = { node: this.#ports.meter(region), region };
-    const answer = await ask<TagsAnswer>(this.#ports, meter, { path: "/tags" }, millis(LIMITS.gatherTimeoutMillis));
+    const answer = await ask<TagsAnswer>(this.#ports, meter, { path: "/tags" });
     if (answer.kind !== "answer") return false;
     if (answer.body.tags !== "none") this.#mayHaveTags = true;
     return answer.body.tags === "none";

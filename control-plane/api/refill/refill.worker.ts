@@ -98,8 +98,7 @@ async function refillRegion(ports: ControlPorts, region: RegionId, visits: Refil
     .map(({ from, ...query }) => gone({ ...query, country: from }));
   if (command.length > 0) {
     // If this fails, `ask` logs it, and the next refill skips the same URLs.
-    const timeout = millis(LIMITS.gatherTimeoutMillis);
-    await ask(ports, { node: ports.meter(region), region }, { path: "/popular/forget", command }, timeout);
+    await ask(ports, { node: ports.meter(region), region }, { path: "/popular/forget", command });
   }
   return visits.map((visit) => visit.queries.map(lineFor).reduce(joined));
 }

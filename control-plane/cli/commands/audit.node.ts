@@ -1,6 +1,7 @@
 // `meridian audit`: who did what through the control API, when, from where, and with which outcome.
 
 import type { Command } from "commander";
+import { someOf } from "../../../config/runtime/wording.ts";
 import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import type { AnswerOf } from "../../api/route.ts";
 import { ROUTES } from "../../api/routes.ts";
@@ -78,5 +79,5 @@ const rowOf = ({ at, by, client, action, outcome, about, of, count }: ShownAudit
   client ?? "-",
   count > 1 ? `${action} (${count} times)` : action,
   outcome,
-  of > about.length ? `${about.join(", ")} and ${of - about.length} more` : about.join(", "),
+  someOf(about, of),
 ];

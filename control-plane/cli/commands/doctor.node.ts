@@ -4,6 +4,7 @@
 
 import type { Command } from "commander";
 import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
+import { formatPlural } from "../../../config/runtime/wording.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { Diagnosis } from "../../api/observe/diagnosis.ts";
 import { ROUTES } from "../../api/routes.ts";
@@ -180,5 +181,5 @@ function countText(results: readonly CheckResult[]): string {
   const count = (severity: CheckSeverity): number => results.filter((result) => result.severity === severity).length;
   const [problems, warnings] = [count("problem"), count("warning")];
   if (problems + warnings === 0) return "Everything is in order.";
-  return `${problems} ${problems === 1 ? "problem" : "problems"}, ${warnings} ${warnings === 1 ? "warning" : "warnings"}.`;
+  return `${formatPlural(problems, "problem")}, ${formatPlural(warnings, "warning")}.`;
 }

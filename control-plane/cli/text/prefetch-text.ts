@@ -2,13 +2,14 @@
 // for each URL.
 
 import { bytes } from "../../../config/runtime/units.ts";
+import { formatPlural } from "../../../config/runtime/wording.ts";
 import type { PrefetchResult } from "../../api/prefetch/lines.ts";
 import { LIST_LIMITS } from "../../lists/limits.ts";
 import { formatBytes } from "./measures.ts";
 
 /** So many URLs in so many regions, in words. */
 export const extentOf = (urls: number, regions: number): string =>
-  `${urls} ${urls === 1 ? "URL" : "URLs"} in ${regions} ${regions === 1 ? "region" : "regions each"}`;
+  `${formatPlural(urls, "URL")} in ${formatPlural(regions, "region", "regions each")}`;
 
 /** A result for people, without its failures. */
 export function resultLines(result: PrefetchResult): string[] {

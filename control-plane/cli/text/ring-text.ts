@@ -1,6 +1,7 @@
 // A region's shards in words, and a change under way.
 
 import type { z } from "zod";
+import { formatPlural } from "../../../config/runtime/wording.ts";
 import { weightsOf } from "../../../config/runtime/world/places.ts";
 import type { regionSchema } from "../../api/schemas.ts";
 
@@ -11,7 +12,7 @@ export const weightsIn = ({ ring, shards }: AnsweredRegion): readonly number[] =
 
 /** `4 shards`, or `3 shards (weights 1,1,2)`. */
 export function namedShards(weights: readonly number[]): string {
-  const count = `${weights.length} ${weights.length === 1 ? "shard" : "shards"}`;
+  const count = formatPlural(weights.length, "shard");
   return weights.every((weight) => weight === 1) ? count : `${count} (weights ${weights.join()})`;
 }
 

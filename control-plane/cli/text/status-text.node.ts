@@ -3,6 +3,7 @@
 
 import type { z } from "zod";
 import { bytes, millis } from "../../../config/runtime/units.ts";
+import { formatPlural } from "../../../config/runtime/wording.ts";
 import { findingsOf, type HealthFacts, regionsBehind } from "../../api/observe/findings.ts";
 import type { receiptPageSchema, regionListSchema, statsSchema } from "../../api/schemas.ts";
 import { type BusyRegion, busyRegions } from "../../cost/busy-regions.ts";
@@ -187,9 +188,7 @@ function stateText(region: ListedRegion, { colours }: Terminal): string {
 export function agreementText(regions: readonly ListedRegion[]): string {
   const hubs = regions.filter(({ hub }) => hub);
   if (hubs.length === 0) return "No hub answered.";
-  const behind = regionsBehind(regions).map(
-    ({ id, lacks }) => `${id} lacks ${lacks} ${lacks === 1 ? "event" : "events"}`,
-  );
+  const behind = regionsBehind(regions).map(({ id, lacks }) => `${id} lacks ${formatPlural(lacks, "event")}`);
   if (behind.length > 0) return `The hubs do not have the same events yet: ${behind.join(", ")}.`;
   return hubs.length === 1 ? "One hub answered." : `The ${hubs.length} hubs that answered have the same events.`;
 }

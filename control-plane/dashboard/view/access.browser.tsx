@@ -1,6 +1,7 @@
 // Who did what, and which tokens exist. Both are only read here: `meridian token` creates and revokes tokens.
 
 import type { JSX } from "preact";
+import { someOf } from "../../../config/runtime/wording.ts";
 import { formatAgo, formatDate } from "../format.ts";
 import { type AuditList, instantOf, type PageTokenList } from "../model.ts";
 import { nowOf, type PageState } from "../state.ts";
@@ -39,7 +40,7 @@ const auditTable = (entries: readonly AuditRow[], state: PageState): JSX.Element
       { name: "When", cell: ({ at }) => <span title={at}>{formatAgo(instantOf(at), nowOf(state))}</span> },
       { name: "Who", kind: "name", cell: ({ by = "nobody known" }) => by },
       { name: "Action", cell: ({ action }) => action },
-      { name: "About", kind: "wide", cell: aboutText },
+      { name: "About", kind: "wide", cell: ({ about, of }) => someOf(about, of) },
       {
         name: "Outcome",
         cell: ({ outcome, count }) => <span class="status">{count > 1 ? `${outcome} (${count} times)` : outcome}</span>,
@@ -47,9 +48,6 @@ const auditTable = (entries: readonly AuditRow[], state: PageState): JSX.Element
       { name: "Address", cell: ({ client = "" }) => client },
     ],
   });
-
-const aboutText = ({ about, of }: AuditRow): string =>
-  of > about.length ? `${about.join(", ")} and ${of - about.length} more` : about.join(", ");
 
 const tokenTable = (tokens: readonly TokenRow[]): JSX.Element =>
   table<TokenRow>({
@@ -68,6 +66,5 @@ const tokenTable = (tokens: readonly TokenRow[]): JSX.Element =>
 
 function limitsText({ hosts = [], prefixes = [], tags = [] }: TokenRow): string {
   const limits = [...hosts, ...prefixes, ...tags.map((tag) => `tag ${tag}`)];
-  const shown = limits.slice(0, 5).join(", ");
-  return limits.length > 5 ? `${shown} and ${limits.length - 5} more` : shown;
+  return someOf(limits.slice(0, 5), limits.length);
 }

@@ -4,8 +4,9 @@
 
 import type { JSX } from "preact";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
+import { formatPlural } from "../../../config/runtime/wording.ts";
 import type { PageControls } from "../controls.ts";
-import { formatAgo, formatClock, formatFor, formatPlural } from "../format.ts";
+import { formatAgo, formatClock, formatFor } from "../format.ts";
 import { instantOf, scopesOf } from "../model.ts";
 import { outcomeOf } from "../purge-form.ts";
 import { type AlertNow, nowOf, type PageState } from "../state.ts";

@@ -3,6 +3,7 @@
 // without an end. Whatever could not be compared is reported as such, and never counts as equal.
 
 import type { Advice } from "../../../config/runtime/advice.ts";
+import { formatPlural } from "../../../config/runtime/wording.ts";
 import type { ConnectionFault } from "../../site/connection-faults.ts";
 import { parseSetCookie } from "../../site/cookie-jar.ts";
 import { linksOfPage } from "../../site/page-links.ts";
@@ -96,7 +97,7 @@ function summaryOf(urls: readonly [ObservedUrl, ...ObservedUrl[]], findings: rea
   const hasContent = pages.some((page) => contentPatterns(page).some((pattern) => pattern !== undefined));
   const equal = hasContent ? ": no difference" : ": equal headers, but no page's content could be compared";
   const verdict = findings.every(({ severity }) => severity === "ok") ? equal : "";
-  const extent = `${compared} ${compared === 1 ? "URL" : "URLs"} of ${site}`;
+  const extent = `${formatPlural(compared, "URL")} of ${site}`;
   return ok(
     "site",
     `compared ${extent} with the origin${verdict}; returning visitors get hits for ${hits.length} of ${urls.length}`,

@@ -5,6 +5,7 @@
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { ControlEvent, PurgeEvent, Requested, Scope } from "../../purge/event.ts";
 import { type LogPosition, newestFirst } from "../../purge/log-order.ts";
+import { scopeKey } from "../../purge/scope.ts";
 import { formatDot } from "../../purge/vector.ts";
 import { AUDIT_LIMITS } from "./limits.ts";
 
@@ -86,7 +87,7 @@ function matches(entry: AuditEntry, { by, action, outcome, since }: AuditFilter)
 function subjectOf(event: AuditedEvent): Pick<AuditEntry, "about" | "of"> {
   switch (event.kind) {
     case "purge": {
-      const about = event.scopes.slice(0, AUDIT_SUBJECTS).map(textOf);
+      const about = event.scopes.slice(0, AUDIT_SUBJECTS).map(shownScope);
       return { about, of: event.scopes.length };
     }
     case "drain":
@@ -110,19 +111,9 @@ function subjectOf(event: AuditedEvent): Pick<AuditEntry, "about" | "of"> {
 }
 
 /** A scope for people. Queries are left out: sites put secrets into them, and the purge's receipt has the whole URL. */
-function textOf(scope: Scope): string {
-  switch (scope.kind) {
-    case "url":
-      return scope.url.replace(/\?.*$/s, "?...").slice(0, AUDIT_LIMITS.auditCharacters);
-    case "prefix":
-      return `prefix ${scope.prefix}`.slice(0, AUDIT_LIMITS.auditCharacters);
-    case "tag":
-      return `tag ${scope.tag}`.slice(0, AUDIT_LIMITS.auditCharacters);
-    case "host":
-      return `host ${scope.host}`;
-    case "everything":
-      return "everything";
-  }
+function shownScope(scope: Scope): string {
+  const text = scope.kind === "url" ? scope.url.replace(/\?.*$/s, "?...") : scopeKey(scope);
+  return scope.kind === "host" ? text : text.slice(0, AUDIT_LIMITS.auditCharacters);
 }
 
 // Reads pages of the audit log, newest first. Purges are read from the hub's log, where they remain as long as their

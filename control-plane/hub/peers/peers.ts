@@ -2,6 +2,7 @@
 // comparing vectors. Work is pending while a hub may lack events of this one; only then is an alarm set, with growing
 // pauses. An idle hub sends nothing. The ledger stores events; `gossip/` chooses targets and content.
 
+import { remembered } from "../../../config/runtime/memoized.ts";
 import { addMillis, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import { isRegionId, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { type RegionSet, regionSet } from "../../membership/majority.ts";
@@ -314,12 +315,7 @@ export class Peers {
   }
 
   #link(region: RegionId): PeerLink {
-    let link = this.#links.get(region);
-    if (link === undefined) {
-      link = newLink(this.#held.get(region)?.vector ?? EMPTY_VECTOR);
-      this.#links.set(region, link);
-    }
-    return link;
+    return remembered(this.#links, region, () => newLink(this.#held.get(region)?.vector ?? EMPTY_VECTOR));
   }
 }
 

@@ -2,6 +2,7 @@
 // into the next one, so that hundreds of waiting clients cost a few messages. The region may hold a query open until
 // its purges are applied; the number of open queries and of purges in each is bounded.
 
+import { remembered } from "../../../config/runtime/memoized.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { type Dot, formatDot } from "../../purge/vector.ts";
@@ -100,19 +101,11 @@ export class ReceiptQueries {
 
   #queueOf(region: RegionId, kind: Queue["kind"]): Queue {
     const name = `${region} ${kind}`;
-    let queue = this.#queues.get(name);
-    if (queue === undefined) {
-      queue = { region, kind, next: undefined, isAsking: false };
-      this.#queues.set(name, queue);
-    }
-    return queue;
+    return remembered(this.#queues, name, () => ({ region, kind, next: undefined, isAsking: false }));
   }
 }
 
 function newBatch(): QueryBatch {
-  let settle: (answered: boolean) => void = () => undefined;
-  const answered = new Promise<boolean>((resolve) => {
-    settle = resolve;
-  });
+  const { promise: answered, resolve: settle } = Promise.withResolvers<boolean>();
   return { dots: new Map(), within: millis(0), answered, settle };
 }

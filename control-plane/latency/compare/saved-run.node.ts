@@ -26,12 +26,7 @@ const savedRun = z.object({
     .array(
       z.object({
         name: z.string(),
-        series: z.object({
-          cold: series.optional(),
-          warm: series.optional(),
-          first: series.optional(),
-          direct: series.optional(),
-        }),
+        series: z.object({ cold: series, warm: series, first: series, direct: series }).partial(),
       }),
     )
     .max(LATENCY_LIMITS.latencyPlaces),

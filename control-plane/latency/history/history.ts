@@ -20,12 +20,7 @@ const pastRun = z.object({
   places: z.array(
     z.object({
       name: z.string(),
-      series: z.object({
-        cold: times.optional(),
-        warm: times.optional(),
-        first: times.optional(),
-        direct: times.optional(),
-      }),
+      series: z.object({ cold: times, warm: times, first: times, direct: times }).partial(),
     }),
   ),
 });

@@ -2,8 +2,8 @@
 
 import { hash } from "node:crypto";
 import { resolve } from "node:path";
-import { isJsonObject } from "../../../config/legacy/json-members.ts";
 import { upgradeSettings } from "../../../config/legacy/settings.ts";
+import { isJsonObject } from "../../../config/runtime/parse-json.ts";
 import { lostCharacters } from "../../../config/schema/lost-characters.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { type FixedSettings, fixedSettings } from "../../../config/version/fixed-settings.ts";

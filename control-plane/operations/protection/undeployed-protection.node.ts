@@ -2,6 +2,7 @@
 // both from the control API, because the file on this machine may be neither. A deployment of other routes ends the
 // version, and so the notice. The notice never changes an exit code.
 
+import { someOf } from "../../../config/runtime/wording.ts";
 import { COMPILED, SAVED_COMMENT, type VersionId } from "../../../config/version/version.ts";
 import { ROUTES } from "../../api/routes.ts";
 import type { ApiClient } from "../client.node.ts";
@@ -52,6 +53,5 @@ export function undeployedLines(found: UndeployedProtection, cdn: CdnKind): stri
 
 function routesText(routes: readonly TightenedRoute[]): string {
   const named = routes.slice(0, NAMED_ROUTES).map(({ name, settings }) => `${name} (${settings.join(", ")})`);
-  const more = routes.length - named.length;
-  return `${routes.length === 1 ? "Route" : "Routes"}: ${named.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+  return `${routes.length === 1 ? "Route" : "Routes"}: ${someOf(named, routes.length)}`;
 }

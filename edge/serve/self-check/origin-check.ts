@@ -9,9 +9,9 @@ import { EDGE_LIMITS } from "../../limits.ts";
 import type { AdmittedRequest } from "../../request/admit.ts";
 import { withoutCredentials } from "../../request/keyed-fields.ts";
 import { fillFor } from "../../sharing/guest-cookies.ts";
+import { wholeStatus } from "../../sharing/outline.ts";
 import { visitorOf } from "../../sharing/visitor.ts";
 import type { Answered } from "../../tier/wire.ts";
-import { wholeStatus } from "../../upstream/shadow.ts";
 
 /** A response, as far as versions of it are compared. */
 export interface ComparedResponse {

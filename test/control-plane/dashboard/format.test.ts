@@ -3,12 +3,12 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
+import { formatPlural } from "../../../config/runtime/wording.ts";
 import {
   formatAgo,
   formatBytes,
   formatCount,
   formatMillis,
-  formatPlural,
   formatRate,
   formatRatio,
   UNKNOWN,

@@ -6,8 +6,9 @@
 
 import { geoEqualEarthRaw } from "d3-geo";
 import type { JSX } from "preact";
+import { formatPlural } from "../../../../config/runtime/wording.ts";
 import type { Coordinates } from "../../../../config/runtime/world/regions.ts";
-import { formatPlural, formatRate } from "../../format.ts";
+import { formatRate } from "../../format.ts";
 import { cutLine, labelSides } from "../../map-layout.ts";
 import { type CutLink, HEALTHS, healthOf, type PageHealth, type Region } from "../../model.ts";
 import type { PageState } from "../../state.ts";

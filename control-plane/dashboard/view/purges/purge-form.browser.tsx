@@ -3,8 +3,9 @@
 // scopes; the result stays until the next edit, and changes are announced to screen readers.
 
 import type { JSX } from "preact";
+import { formatPlural } from "../../../../config/runtime/wording.ts";
 import type { PageControls } from "../../controls.ts";
-import { formatBytes, formatPlural } from "../../format.ts";
+import { formatBytes } from "../../format.ts";
 import { DASHBOARD_LIMITS } from "../../limits.ts";
 import type { Purge } from "../../model.ts";
 import {

@@ -1,0 +1,9 @@
+// Numbers of things and shortened lists, in the words of all messages.
+
+/** `1 region`, `3 regions`; `plural` for irregular plurals. */
+export const formatPlural = (count: number, noun: string, plural = `${noun}s`): string =>
+  `${count} ${count === 1 ? noun : plural}`;
+
+/** `a, b and 3 more`, for two names of five in `all`. */
+export const someOf = (named: readonly string[], all: number): string =>
+  named.join(", ") + (all > named.length ? ` and ${all - named.length} more` : "");
