@@ -20,7 +20,7 @@ import {
   type News,
   usualWidth,
 } from "./crowd.ts";
-import { Lead } from "./lead.ts";
+import { Leader } from "./leader.ts";
 import { collapsed, mayTake, questionOf } from "./likeness.ts";
 import { WaitingList } from "./waiting-list.ts";
 
@@ -32,7 +32,7 @@ export const LEFT_BY_FOLLOWERS_BYTES = 6 * MiB;
 /** What a member does next. */
 export type Joined =
   /** It asks the region: with `lead` for its crowd, otherwise for itself. After a wait, there may be a copy by now. */
-  | { readonly kind: "lead"; readonly lead: Lead | undefined; readonly hasWaited: boolean }
+  | { readonly kind: "lead"; readonly leader: Leader | undefined; readonly hasWaited: boolean }
   /** It takes a leader's response. */
   | { readonly kind: "take"; readonly reply: RegionsReply }
   /** It looks for a copy, and joins again if there is none. */
@@ -41,7 +41,7 @@ export type Joined =
   | { readonly kind: "gone"; readonly failure: RegionFailure };
 
 const LOOK: Joined = { kind: "look" };
-const ALONE: Joined = { kind: "lead", lead: undefined, hasWaited: false };
+const ALONE: Joined = { kind: "lead", leader: undefined, hasWaited: false };
 
 /** The crowds of one isolate. */
 export class Crowds {
@@ -74,14 +74,14 @@ export class Crowds {
     const crowd = this.#crowdOf(member);
     const slot = crowd.waitingList.enter();
     if (slot !== undefined)
-      return { kind: "lead", lead: new Lead(crowd, slot, member, this.#memory, ports), hasWaited: false };
+      return { kind: "lead", leader: new Leader(crowd, slot, member, this.#memory, ports), hasWaited: false };
     // The fill that they wait for needs memory, too.
     if (this.#flights.free < member.bytes + LEFT_BY_FOLLOWERS_BYTES)
       return { kind: "gone", failure: { ...REGION_FAILURES.crowded, region: member.request.region } };
     return crowd.waitingList.wait(member, ports.after, ports.signal()).then((call): Joined => {
       switch (call.kind) {
         case "lead":
-          return { kind: "lead", lead: new Lead(crowd, call.slot, member, this.#memory, ports), hasWaited: true };
+          return { kind: "lead", leader: new Leader(crowd, call.slot, member, this.#memory, ports), hasWaited: true };
         case "news":
           return this.#hear(member, call.news, ports);
         case "gone":

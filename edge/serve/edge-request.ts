@@ -34,7 +34,7 @@ import { discard } from "../body/source.ts";
 import { afterInvalidation } from "../changes/edge-change.ts";
 import type { Member } from "../coalescing/crowd.ts";
 import type { Joined } from "../coalescing/crowds.ts";
-import type { Lead } from "../coalescing/lead.ts";
+import type { Leader } from "../coalescing/leader.ts";
 import { mayUseCopies } from "../copies/copy.ts";
 import { CopyLookup } from "../copies/copy-lookup.ts";
 import { failureIn, VERSION_CHANGED_AT_EDGE } from "../http/cache-status.ts";
@@ -145,7 +145,7 @@ export class EdgeRequest {
   /** A response that the origin made for this client under an earlier version, and the request's `destinationOf`. */
   #kept: { readonly destination: string; readonly answer: ClientAnswer } | undefined;
   /** What it holds while it asks a region. */
-  #lead: Lead | undefined;
+  #leader: Leader | undefined;
   #reservation: Reservation<unknown> | undefined;
   #running: PromiseWithResolvers<void> | undefined;
 
@@ -184,7 +184,7 @@ export class EdgeRequest {
       }
       return this.#deliver(state.outcome);
     } finally {
-      this.#lead?.end();
+      this.#leader?.end();
       this.#reservation?.end();
       this.#running?.resolve();
       if (this.#kept !== undefined) discard(this.#kept.answer.body);
@@ -328,7 +328,7 @@ export class EdgeRequest {
 
   /** Looks for a copy in the isolate's memory. */
   #copy(query: Query): State {
-    return this.#hit(query, query.lookup?.inMemory()) ?? { at: this.#lead === undefined ? "wait" : "store", query };
+    return this.#hit(query, query.lookup?.inMemory()) ?? { at: this.#leader === undefined ? "wait" : "store", query };
   }
 
   #hit(query: Query, copy: Content | undefined): State | undefined {
@@ -349,7 +349,7 @@ export class EdgeRequest {
   #joined(query: Query, joined: Joined): State {
     switch (joined.kind) {
       case "lead":
-        this.#lead = joined.lead;
+        this.#leader = joined.leader;
         return { at: joined.hasWaited ? "copy" : "store", query };
       case "take":
         return { at: "reply", query, reply: joined.reply };
@@ -419,12 +419,12 @@ export class EdgeRequest {
     const { serving, keyed, lookup } = query;
     const { method, fields, upload, content, arrivedAt } = serving;
     const { regions, version, now } = this.#edge;
-    const lead = this.#lead;
+    const leader = this.#leader;
     const to = regions.shardFor(serving, attempt.region, keyed.key);
     const budget = millis(Math.max(0, LIMITS.requestBudgetMillis - (now() - arrivedAt)));
     const exchange = lookup?.exchangeWith(to.region, sends > 0);
     const takesOver = query.takesOver
-      ? ({ from: "shard", visitors: lead?.visitors ?? 1, takesSlot: true } as const)
+      ? ({ from: "shard", visitors: leader?.visitors ?? 1, takesSlot: true } as const)
       : undefined;
     const context = {
       ...contextOf(serving, to.ring.version, budget),
@@ -432,8 +432,12 @@ export class EdgeRequest {
       takesOver,
       ...exchange?.context,
     };
-    lead?.sending();
-    const call = { patience: attempt.patience, signal: lead?.signal ?? this.#signal(method), isForAll: lead?.isForAll };
+    leader?.sending();
+    const call = {
+      patience: attempt.patience,
+      signal: leader?.signal ?? this.#signal(method),
+      isForAll: leader?.isForAll,
+    };
     const sent = await this.#ports.askShard(to, { method, fields, context, content, upload }, call);
     if (sent.kind !== "answer") return sent;
     regions.learnShards(to, keyed.key, sent.answer);
@@ -448,17 +452,17 @@ export class EdgeRequest {
     if (query.visitor && sharing) this.#edge.privateRequests.learn(keyed.key, query.visitor, sharing);
     // An upload takes time on the way, however near the region is.
     const onTheWay = upload === undefined ? timeOnTheWay(reply.answer) : undefined;
-    return { kind: "answer", answer: lead ? await lead.gather(reply) : reply, onTheWay };
+    return { kind: "answer", answer: leader ? await leader.gather(reply) : reply, onTheWay };
   }
 
   /** Acts on what a copy, a leader or a region has replied. A leader first passes it on. */
   #reply(query: Query, given: RegionsReply): Next {
     const { serving } = query;
-    const lead = this.#lead;
+    const leader = this.#leader;
     this.#reservation?.end();
-    [this.#lead, this.#reservation] = [undefined, undefined];
-    const reply = lead?.finish(given) ?? given;
-    if (lead !== undefined && ++query.leads < MOST.leads && lead.shouldWait(reply)) return { at: "wait", query };
+    [this.#leader, this.#reservation] = [undefined, undefined];
+    const reply = leader?.finish(given) ?? given;
+    if (leader !== undefined && ++query.leads < MOST.leads && leader.shouldWait(reply)) return { at: "wait", query };
     switch (reply.kind) {
       case "refused":
         return this.#fallBack(query, troubleOf(reply.code), reply);
