@@ -109,7 +109,7 @@ export class Judge {
     return (reuse.usableOnErrorUntil ?? 0) <= this.#ports.now();
   }
 
-  /** What a request may share, given the `entry` that a fill has just brought. */
+  /** What a request may share, given the `entry` that a fill has just brought, if any. */
   decide(shardRequest: ShardRequest, entry: Entry | undefined): SharingDecision {
     const stored = entry && { response: entry.response, needsFill: false };
     return decide(this.recall(shardRequest).known, shardRequest, stored, this.#ports.now());

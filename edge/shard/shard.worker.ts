@@ -20,18 +20,15 @@ import { now } from "../../config/runtime/node/timers.worker.ts";
 import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { SHARD_DATABASE } from "../../config/runtime/stored/databases.ts";
 import { migrateDatabase } from "../../config/runtime/stored/migrate-database.ts";
-import type { After } from "../../config/runtime/timers.ts";
 import { millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { ApplyRequest, ApplyResponse, DryRunRequest } from "../../control-plane/purge/wire.ts";
 import { Connections } from "../../origin/connections.ts";
 import { ConnectionProbe } from "../../origin/connections.worker.ts";
-import type { WorkerOriginClient } from "../../origin/fetch.worker.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import type { TurnAsked } from "../action/turns.ts";
 import { TurnsShell } from "../action/turns.worker.ts";
-import type { Hold } from "../body/flight-memory.ts";
 import type { CopyPermits } from "../changes/copy-permits.ts";
 import { CopyRecall } from "../changes/copy-recall.ts";
 import { forgetInRegion, type Notified, type RegionShards } from "../changes/forget-in-region.ts";
@@ -73,7 +70,7 @@ import { deleteShelf, ShelfShell } from "./shelf/shelf.worker.ts";
 import { addedBy, countPurged, countSpared, dryRun } from "./store/count-purged.ts";
 import { ShardStore } from "./store/shard-store.ts";
 import type { OtherShards } from "./upstream/moved-keys.ts";
-import { UpstreamShell } from "./upstream/upstream.worker.ts";
+import { type ShardParts, UpstreamShell } from "./upstream/upstream.worker.ts";
 
 export class Shard extends NodeObject {
   readonly #name: string;
@@ -386,19 +383,11 @@ function applyPurges({ name, entries, knowledge, isolate }: ApplyingShard, news:
 }
 
 /** What all versions of the configuration share: the store, purges, memory and the limits of origins. */
-interface CommonParts {
+interface CommonParts extends Omit<ShardParts, "config" | "tally" | "isReported"> {
   readonly env: Environment;
   readonly region: RegionId;
-  readonly index: number;
-  readonly store: ShardStore;
-  readonly knowledge: Knowledge;
   readonly permits: CopyPermits;
   readonly ring: OwnRing;
-  readonly after: After;
-  readonly hold: Hold;
-  readonly holdCoder: Hold;
-  readonly origins: Map<string, WorkerOriginClient>;
-  readonly connections: Connections;
   readonly ask: OtherShards["ask"];
   readonly notify: RegionShards["notify"];
   readonly touchStorage: () => void;

@@ -7,13 +7,14 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import { verdictOf } from "./agreement.ts";
-import { agreed, clearanceOf, differed, forgetAgreement, type HashedTrait, type Sample } from "./comparisons.ts";
+import { agreed, differed, forgetAgreement, type HashedTrait, type Sample } from "./comparisons.ts";
+import { uncleared } from "./decide.ts";
 import { lapsed, marked, type PrivateResponse, unmarked, unmarkedForGuests, used } from "./hit-for-pass.ts";
 import { expectedOf, type Fills, type Known, RETRY_MILLIS, RETRY_VISITORS, SPARE_FILLS } from "./known.ts";
 import { agrees, compareContent, hasContent, haveOtherTags, withoutContent } from "./outline.ts";
 import type { Disagreement } from "./reasons.ts";
-import { doubtedTraits, headOf } from "./suitability.ts";
-import { isCleared, isCookie } from "./traits.ts";
+import { headOf } from "./suitability.ts";
+import { isCookie } from "./traits.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
 /** Samples that wait for a fill: as many as it takes to clear a name after a difference. */
@@ -108,7 +109,7 @@ const withFills = (known: Known, fills: Fills): Known =>
 
 function afterCacheable(known: Known, { visitor, outline }: Observed<"cacheable">, now: EpochMillis): Known {
   const { fills, page, retryAfter } = known;
-  const isLikeGuest = mayUseFill(known, visitor, outline, now);
+  const isLikeGuest = uncleared(known, visitor, headOf(outline), now).length === 0;
   const counted = { ...known, markers: unmarked(known.markers, visitor, isLikeGuest), passed: known.passed + 1 };
   const cookies = visitor.traits.filter(isCookie).map(({ name }) => name);
   const scouted = { kind: "scouted", scout: outline, cookies } as const;
@@ -151,24 +152,18 @@ function withScout(fills: Fills & { readonly kind: "scouted" }, scout: ResponseO
 function afterSecondScout(
   doubt: Fills & { readonly kind: "doubted" },
   scouted: Fills & { readonly kind: "scouted" },
-  mayUseFill: boolean,
+  isLikeGuest: boolean,
 ): Fills {
   const { scout: first, fill } = doubt;
   const second = scouted.scout;
   const again: Fills = { ...scouted, scout: { ...second, isGuests: undefined }, hasDiffered: true };
   if (fill === undefined || !agrees(second, fill)) {
-    if (!mayUseFill) return doubt;
+    if (!isLikeGuest) return doubt;
     return agrees(second, first) ? refused(first, "fill-differs") : { ...doubt, scout: second };
   }
   if (!first.isGuests || !agrees(first, fill) || !haveOtherTags(first, fill) || second.etag === fill.etag) return again;
   if (!second.isGuests) return doubt;
   return second.etag === first.etag ? refused(first, "fill-differs") : again;
-}
-
-function mayUseFill({ comparisons }: Known, visitor: VisitorFacts, own: ResponseOutline, now: EpochMillis): boolean {
-  const traits = doubtedTraits(headOf(own), visitor);
-  const clearance = clearanceOf(comparisons, now, traits);
-  return traits.every((trait) => isCleared(trait, clearance, now));
 }
 
 function afterContent(before: Known, sample: Sample, now: EpochMillis): Known {

@@ -22,6 +22,7 @@ import { type Bytes, KiB, MiB, millis } from "../../../config/runtime/units.ts";
 import { cutAfterFrames, endOfFrame } from "../../../config/runtime/zstd-frames.ts";
 import { concat, lengthOf, sourceOf } from "../../body/body-parts.ts";
 import type { Hold } from "../../body/flight-memory.ts";
+import { waitFor } from "../../body/in-flight.ts";
 import { type ByteSource, unsized } from "../../body/source.ts";
 import type { Coding } from "../../http/accept-encoding.ts";
 import type { SiblingPorts } from "./siblings.ts";
@@ -285,15 +286,5 @@ class Coded implements ByteSource {
 
 /** Whether a read takes so long that the output so far should be flushed. */
 async function isLate(next: Promise<unknown>, after: After): Promise<boolean> {
-  let cancelTimer = (): void => undefined;
-  const late = new Promise<boolean>((resolve) => {
-    cancelTimer = after(millis(COMPRESS_FLUSH_MILLIS), () => resolve(true));
-  });
-  const ended = next.then(
-    () => false,
-    () => false,
-  );
-  const result = await Promise.race([ended, late]);
-  cancelTimer();
-  return result;
+  return (await waitFor(Promise.allSettled([next]), millis(COMPRESS_FLUSH_MILLIS), after)) === undefined;
 }

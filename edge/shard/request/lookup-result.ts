@@ -14,8 +14,7 @@ export type Found = (Hit & { readonly reuse: Reuse }) | Miss;
 export type ForwardReason = "uri-miss" | "vary-miss" | "stale" | "request" | "partial" | "collapsed";
 
 /** How often the stored response was used, whether it is purged or only stale. */
-export const usesOf = (found: Found): number | undefined =>
-  found.kind === "entry" ? found.entry.uses : found.kind === "miss" ? found.uses : undefined;
+export const usesOf = (found: Found): number | undefined => (found.kind === "entry" ? found.entry.uses : found.uses);
 
 export function forwardReason(found: Found): Exclude<ForwardReason, "collapsed"> {
   switch (found.kind) {

@@ -39,7 +39,7 @@ import { ShieldAsker } from "./ask-shield.ts";
 /** Timeout for telling the meter that responses have tags, and the pause between attempts. The meter may be cold. */
 const TAG_REPORT_MILLIS = 5_000;
 
-interface ShardParts {
+export interface ShardParts {
   /** The shard's index in its region. */
   readonly index: number;
   readonly store: ShardStore;
