@@ -8,6 +8,13 @@
 // (workerd, `IoContext::now`). So a late tick holds the clock back, at exactly its due time. A clock that shows any
 // other time is not held. Invariant: while the clock may be held, no delay ends, no native timer starts, and
 // `caughtUp` waits (docs/consistency.md, "Clocks that fall behind").
+//
+// Only these keep an object awake, and each ends with its work:
+// - A shard: the deadlines of waiting requests; a lent slot, until five seconds after its last renewal; a fetch, for a
+//   second after its last client. A streaming response notices an orderly close at the next byte, or after ten minutes.
+// - A hub: about two seconds after a purge, to record it as complete; moments between two pushes, to batch purges; an
+//   alarm while another hub lacks events, or a region has missed a change.
+// - A meter: an alarm while there are counts to collect or write; a second at most in every five during `meridian tail`.
 
 import { type EpochMillis, type Millis, millis } from "./units.ts";
 

@@ -13,7 +13,7 @@ import {
   LEADS_WITHOUT_CLIENT_MILLIS,
   STREAM_KEEPS_SLOT_MILLIS,
   UNREFUSED_FOLLOWERS,
-} from "../../../edge/coalescing/lead.ts";
+} from "../../../edge/coalescing/leader.ts";
 import { CALLED_TOGETHER, SLOT_LAPSES_MILLIS } from "../../../edge/coalescing/waiting-list.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
 import { ABANDONED_AFTER_MILLIS } from "../../../edge/shard/fetch/flights.ts";
