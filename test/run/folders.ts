@@ -13,6 +13,7 @@ const DASHBOARD = scenarios("dashboard dashboard-live dashboard-views");
 export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "config/": [...scenarios("guides rollout upgrade"), "platform/scenarios"],
   "config/deployment/": ["package/wrangler-file", "package/guide"],
+  "config/examples/": ["package/examples", "platform/own-code"],
   "config/own-worker/": ["package/install"],
   "config/runtime/metrics/": scenarios("alerts traces"),
   "config/runtime/stored/": scenarios("migrations upgrade restart"),
@@ -57,6 +58,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "docs/cache-tests.md": ["package/cache-tests"],
   "docs/deploying.md": ["scenario/guides", "package/guide"],
   "docs/migration.md": ["scenario/guides", "sites/mediawiki"],
+  "docs/own-code.md": ["package/examples"],
   "docs/recipes.md": ["scenario/guides", ...sites("api deployments graphql images nginx")],
   "docs/tutorial.md": ["package/tutorial"],
 
@@ -70,7 +72,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/http/": [...scenarios("conformance differential"), ...platform("fields tags"), "sites/live-stream"],
   "edge/local/": scenarios("advance local/up local/data-centres test-api"),
   "edge/observe/": [...scenarios("traces top-cookies"), "cost/current"],
-  "edge/own-code/": scenarios("own-code"),
+  "edge/own-code/": ["scenario/own-code", "platform/own-code", "package/examples"],
   "edge/regions/": scenarios("places drain residency"),
   "edge/request/": [...scenarios("one-cdn hostile-requests"), ...sites("graphql sveltekit")],
   "edge/ring/": ["scenario/region-shards", "platform/hot-keys"],

@@ -150,7 +150,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   "lru-cache": ["edge/store/", "edge/sharing/predictor.ts"],
   maxmind: ["edge/route/geo/", "control-plane/local/door/geo-database.node.ts"],
   hono: ["control-plane/api/", "config/own-worker/", "config/meridian."],
-  meridian: ["config/own-worker/", "config/meridian."],
+  meridian: ["config/examples/", "config/own-worker/", "config/meridian."],
   zod: ["config/", "control-plane/"],
   aws4fetch: ["origin/"],
   ws: ["origin/example/"],

@@ -1,0 +1,77 @@
+// Chooses what may be cached, and assembles pages from their cached fragments (Edge Side Includes).
+
+import meridian, { type Environment, type FetchOrigin } from "meridian/worker";
+
+const INCLUDE = /<esi:include\s+src="([^"]*)"\s*\/>/g;
+/** Further fragments of a page are left out. */
+const MOST_FRAGMENTS = 20;
+const OUTAGE_SECONDS = 3 * 86_400;
+
+async function fetch(request: Request, env: Environment, ctx: ExecutionContext): Promise<Response> {
+  const fromCache = (asked: Request): Promise<Response> => meridian.fetch(withRouteHeaders(asked), env, ctx);
+  const response = await fromCache(request);
+  if (response.headers.get("Cache-Control") === "no-store") response.headers.delete("Age");
+  const isPage = response.headers.get("Content-Type")?.startsWith("text/html") && response.status !== 206;
+  if (!isPage || response.body === null) return response;
+
+  const html = await response.text();
+  const includes = [...html.matchAll(INCLUDE)].slice(0, MOST_FRAGMENTS);
+  const fragments = await Promise.all(includes.map(([, source = ""]) => fragmentAt(source, request, fromCache)));
+  const assembled = html.replace(INCLUDE, () => fragments.shift() ?? "");
+  const page = new Response(assembled, response);
+  for (const name of ["Content-Length", "ETag", "Last-Modified", "Accept-Ranges"]) page.headers.delete(name);
+  // A fragment may be personal.
+  page.headers.set("Cache-Control", "no-store");
+  return page;
+}
+
+/** Always sets both headers, so a visitor cannot choose them. */
+function withRouteHeaders(request: Request): Request {
+  const { pathname } = new URL(request.url);
+  const headers = new Headers(request.headers);
+  const hasToken = headers.has("Authorization");
+  const isPersonal = /\/(customer|checkout)/.test(pathname) || (hasToken && !headers.get("Cache-Id"));
+  headers.set("Skip-Cache", isPersonal ? "yes" : "no");
+  headers.set("Has-Bearer", hasToken ? "yes" : "no");
+  return new Request(request, { headers });
+}
+
+/** A fragment's HTML. It is empty if the fragment fails, or is on another host, which must not get the cookies. */
+async function fragmentAt(
+  source: string,
+  page: Request,
+  fromCache: (asked: Request) => Promise<Response>,
+): Promise<string> {
+  const url = URL.parse(source.replaceAll("&amp;", "&"), page.url);
+  if (url?.origin !== new URL(page.url).origin) return "";
+  const cookie = page.headers.get("Cookie");
+  const response = await fromCache(new Request(url, { headers: cookie === null ? {} : { Cookie: cookie } }));
+  const html = await response.text();
+  return response.ok ? html : "";
+}
+
+const fetchOrigin: FetchOrigin = async (request, next) => {
+  const response = await next(request);
+  const { status, headers } = response;
+  const mayBeCached = ["GET", "HEAD"].includes(request.method) && request.headers.get("Skip-Cache") !== "yes";
+  if (!mayBeCached) return response;
+
+  if (isForOtherGroup(request, response)) {
+    // This header takes precedence over all others, such as Surrogate-Control.
+    headers.set("Meridian-CDN-Cache-Control", "no-store");
+  } else if ([200, 404].includes(status) && headers.get("Cache-Control")?.includes("public")) {
+    headers.delete("Set-Cookie");
+    // The shop sends s-maxage, which turns `ttl.staleIfErrorSeconds` off.
+    headers.append("Cache-Control", `stale-if-error=${OUTAGE_SECONDS}`);
+  }
+  return response;
+};
+
+/** Whether the shop has answered for another group than the one in the cache key, as it does after a logout. */
+function isForOtherGroup(request: Request, { headers }: Response): boolean {
+  const id = request.headers.get("Cache-Id");
+  if (id && id !== headers.get("Cache-Id")) return true;
+  return headers.getSetCookie().some((cookie) => cookie.startsWith("group="));
+}
+
+export default { fetch, fetchOrigin };
