@@ -7,6 +7,7 @@ import configuration from "meridian:configuration";
 import type { Environment } from "../config/runtime/node/environment.worker.ts";
 import { isProbeName, isWarmerName, useBundled } from "../config/runtime/node/nodes.worker.ts";
 import { controlFetch, loadedWhenCreated, loadMeter } from "../control-plane/worker.ts";
+import { ownHandlers } from "../origin/own-code.worker.ts";
 import { isForControlHost } from "./serve/control-host.worker.ts";
 import { explain } from "./serve/explain/explain.worker.ts";
 import { answerOwnRequest, isOwnRequest } from "./serve/own-requests.worker.ts";
@@ -43,6 +44,7 @@ export default {
       return controlFetch(request, env, ctx, {
         explain: (query) => explain(env, query, countryOf),
         warm: (query) => warm(env, query, countryOf),
+        ownCode: ownHandlers(),
         purgedUrls: (url) => purgedUrls(env, url),
         probe: async (region, urls) => (await import("./serve/probe.worker.ts")).probe(env, region, urls),
       });

@@ -50,6 +50,8 @@ export interface ControlPorts {
   isolateName(): string;
   /** Secrets that the configuration needs and that are not set. */
   readonly missingSecrets: readonly string[];
+  /** The handlers of meridian.worker.ts. */
+  readonly ownCode?: readonly ("fetch" | "fetchOrigin")[];
   explain(query: ExplainQuery): Promise<Explained>;
   /** Requests a URL in a region, along the path of clients' requests. Never rejects for a network fault. */
   warm(query: WarmQuery): Promise<Warmed>;

@@ -8,10 +8,13 @@ import { printable } from "../../config/runtime/printable.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { checkOrigins, type OriginFacts } from "../doctor/origin-checks.ts";
 import { originFacts } from "../doctor/origin-facts.node.ts";
+import { hookDigest, withVariables } from "../local/own-code/hook-digest.node.ts";
+import { ownWorkerOf } from "../local/prepare/bundle.node.ts";
 import { CONFIG_NAME, PROJECT, shown } from "../package/locations.node.ts";
 import { wranglerFile } from "../package/wrangler-file.node.ts";
 import { otherApi } from "./account.node.ts";
 import { isHere } from "./arrival.node.ts";
+import { purgeCommand } from "./changed-hook.node.ts";
 import { checkDeployment, remedyText } from "./deploy-checks.ts";
 import { checkPlatform } from "./platform-checks.ts";
 import { allRoutes, openOrigins, type PlatformSettings } from "./platform-settings.ts";
@@ -69,12 +72,15 @@ export async function deploy(options: DeployOptions, config: Config, machine: Ma
     if (severity === "warning") machine.err(`warning: ${check}: ${detail}. ${advice}.`);
   }
 
-  if (!options.dryRun) return machine.publish({ config, settings, newSecrets: options.newSecrets === true }, machine);
+  const hook = withVariables(await hookDigest(ownWorkerOf(PROJECT.configuration)), settings.vars ?? {});
+  const wanted = { config, settings, hook };
+  if (!options.dryRun) return machine.publish({ ...wanted, newSecrets: options.newSecrets === true }, machine);
   const words = [...wranglerOptions(settings), "--dry-run", "--outdir", join(PROJECT.output, "deploy")];
   if ((await machine.build(words)) !== 0) {
     machine.err("wrangler failed: see above. Nothing was deployed.");
     return "failed";
   }
+  if (hook !== undefined) machine.out(`A deployment that changes fetchOrigin needs a purge:  ${purgeCommand(wanted)}`);
   machine.out(`${isExample ? "The Worker builds." : "The dry run passed."} Nothing was deployed.`);
   return "done";
 }

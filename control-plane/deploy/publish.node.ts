@@ -7,7 +7,6 @@ import { randomBytes } from "node:crypto";
 import * as z from "zod";
 import { whyNoCertificate } from "../../config/deployment/origin-reach.ts";
 import { type PublicRoute, ROUTES_VARIABLE, siteRoutes } from "../../config/deployment/public-routes.ts";
-import type { Config } from "../../config/schema/schema.ts";
 import { REQUIRED_SECRETS, secretsNeeded } from "../../config/schema/secrets.ts";
 import { withDocumentPaths } from "../package/locations.node.ts";
 import { type Account, LOG_IN, openAccount, type PlatformAnswer } from "./account.node.ts";
@@ -15,6 +14,7 @@ import { arrivalPorts } from "./arrival.node.ts";
 import { type SoughtDeployment, targetsOf, verdictOn } from "./arrival.ts";
 import { accountHosts, removeLeftOver } from "./attachments.node.ts";
 import { type AccountHosts, conflictsIn, leftOver } from "./attachments.ts";
+import { compareHooks, type Hooked } from "./changed-hook.node.ts";
 import { describeMissingSecrets } from "./deploy-checks.ts";
 import { routesVariable } from "./host-checks.ts";
 import { makeToken } from "./new-token.node.ts";
@@ -28,9 +28,7 @@ const MOVE_PURGES =
   "Purges that are sent to Cloudflare now succeed and remove nothing. Send them to Meridian: docs/deploying.md";
 
 /** What is to be deployed. */
-export interface Publication {
-  readonly config: Config;
-  readonly settings: PlatformSettings;
+export interface Publication extends Hooked {
   /** Whether the deployment's own secrets are created where they are missing. */
   readonly newSecrets: boolean;
 }
@@ -74,13 +72,16 @@ export async function publish(wanted: Publication, output: Output): Promise<Depl
   const { hosts: hostsBefore, obstacles } = await inspect(account, { ...wanted, settings }, before);
   if (obstacles.length > 0) return fail([...obstacles, "Nothing was deployed."]);
 
+  const hooks = await compareHooks(account, { ...wanted, settings }, before);
   const secrets = wanted.newSecrets ? createSecrets(before, output) : {};
-  const result = await upload(account.id, wranglerOptions(settings), secrets);
+  const result = await upload(account.id, [...wranglerOptions(settings), ...hooks.options], secrets);
   if (result.kind === "failed") {
     const again = await liveWorker(account, name);
     const after = again.kind === "value" ? again.value : undefined;
     const token = "API_TOKENS" in secrets ? [describeToken(after)] : [];
-    return fail([...describeFailure(result.code, { before, after }, settings), ...token]);
+    // The next run would find the new hook live, and ask for no purge.
+    const purge = after?.versions.join() === before.versions.join() ? [] : hooks.advice;
+    return fail([...describeFailure(result.code, { before, after }, settings), ...purge, ...token]);
   }
 
   const { hosts, faults } = await settleRoutes(
@@ -107,6 +108,7 @@ export async function publish(wanted: Publication, output: Output): Promise<Depl
       `Version ${result.version} is live, but:`,
       ...problems.map((line) => `  ${line}`),
       repeat,
+      ...hooks.advice,
       ...token,
       ...back,
     ]);
@@ -115,7 +117,7 @@ export async function publish(wanted: Publication, output: Output): Promise<Depl
     checked.unverified === 0
       ? ""
       : " Open the hosts that are not verified in a browser: their responses must have Meridian-Request-Id.";
-  const purges = before.migration === undefined ? [withDocumentPaths(MOVE_PURGES)] : [];
+  const purges = before.migration === undefined ? [withDocumentPaths(MOVE_PURGES)] : hooks.advice;
   for (const line of [`Deployed version ${result.version}.${doubt}`, ...purges, ...token, ...back]) output.out(line);
   return "done";
 }

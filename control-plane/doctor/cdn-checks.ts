@@ -45,6 +45,23 @@ export function checkCdn(facts: CdnFacts): CheckResult[] {
   ];
 }
 
+const OWN_CODE = {
+  fetch: "runs before the cache. A URL that it changes must be purged and explained in its new form",
+  fetchOrigin: "makes what is cached. Purge after you deploy a change to it",
+} as const;
+
+/** Says what a team's own code means for the other results. `running`: the CDN's handlers, if it has reported them. */
+export function checkOwnCode(
+  running: Diagnosis["ownCode"],
+  project: { readonly hasOwnWorker?: boolean | undefined },
+): CheckResult[] {
+  if (running === undefined ? !project.hasOwnWorker : running.length === 0) return [];
+  return [
+    ok("own code", "meridian.worker.ts is not checked. Differences between the site and its origin may come from it"),
+    ...(running ?? []).map((handler) => ok("own code", `${handler} ${OWN_CODE[handler]}`)),
+  ];
+}
+
 /** A warning if purges were sent to the site's address in the last minutes. Anybody can send one, so it is no problem. */
 export function checkRefusedPurges({ refusedPurges = [] }: Pick<TopsAnswer, "refusedPurges">): CheckResult[] {
   const [first] = refusedPurges;

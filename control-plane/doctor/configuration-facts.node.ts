@@ -1,6 +1,8 @@
 // Reads a configuration and the settings of wrangler.toml.
 
+import { existsSync } from "node:fs";
 import { processMachine } from "../deploy/deploy.node.ts";
+import { ownWorkerOf } from "../local/prepare/bundle.node.ts";
 import { loadConfiguration, noticesOf, ownOrExample } from "../local/prepare/configuration.node.ts";
 import { shown } from "../package/locations.node.ts";
 import { wranglerFile } from "../package/wrangler-file.node.ts";
@@ -11,7 +13,8 @@ export async function configurationFacts(file: string = ownOrExample()): Promise
   const loaded = await loadConfiguration(file);
   if (loaded.kind === "unusable") return loaded;
   try {
-    return { ...loaded, notices: noticesOf(loaded), settings: processMachine.settings(undefined) };
+    const settings = { ...processMachine.settings(undefined), hasOwnWorker: existsSync(ownWorkerOf(file)) };
+    return { ...loaded, notices: noticesOf(loaded), settings };
   } catch (error) {
     return { kind: "unusable", lines: [`${shown(wranglerFile())} cannot be read: ${(error as Error).message}`] };
   }

@@ -362,6 +362,7 @@ async function addRegions(
       script: splitScript(script).code,
       variables: bindingsOf(plan).variables,
       flags,
+      hasOwnCode: plan.own.declared !== NO_BINDINGS,
       geoFolder,
       bindings: { ...bindings, MERIDIAN_REGION: id, MERIDIAN_DESTINATIONS: JSON.stringify(cabling.destinations[id]) },
       peers: cabling.bindings[id] ?? {},

@@ -56,6 +56,7 @@ export interface RegionOptions {
   readonly geoFolder: string;
   /** Text bindings: configuration, keys, the region's own name. */
   readonly bindings: Readonly<Record<string, string>>;
+  readonly hasOwnCode: boolean;
   /** The user's variables and secrets. */
   readonly variables: Variables;
   /** The user's compatibility flags. */
@@ -206,6 +207,8 @@ export class LocalRegion {
       host,
       port: ports.unused,
       cf: false,
+      // Otherwise the runtime does not report a rejection in `waitUntil`.
+      verbose: this.options.hasOwnCode,
       log: new CrashLog(onLost),
       // The folder for durable data. Without it, Miniflare uses one that is deleted when the process exits.
       resourcePersistencePath: stateFolder,

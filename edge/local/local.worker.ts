@@ -8,6 +8,7 @@ import { nodesOf, ownRegion } from "../../config/runtime/node/nodes.worker.ts";
 import { verifyMac } from "../../config/runtime/node/peer-signature.worker.ts";
 import { WAITS_PATH } from "../../config/runtime/waits.ts";
 import { controlFetch } from "../../control-plane/worker.ts";
+import { ownHandlers } from "../../origin/own-code.worker.ts";
 import { explain } from "../serve/explain/explain.worker.ts";
 import { answerOwnRequest, isOwnRequest } from "../serve/own-requests.worker.ts";
 import { serve } from "../serve/serve.worker.ts";
@@ -35,6 +36,7 @@ export class Control extends WorkerEntrypoint<Environment> {
     return controlFetch(request, this.env, this.ctx, {
       explain: async (query) => explain(this.env, query, await addressReader(this.env)),
       warm: async (query) => warm(this.env, query, await addressReader(this.env)),
+      ownCode: ownHandlers(),
       purgedUrls: (url) => purgedUrls(this.env, url),
       probe: async (region, urls) => (await import("../serve/probe.worker.ts")).probe(this.env, region, urls),
     });

@@ -130,12 +130,16 @@ test("the same command then finishes, with a login that cannot read DNS, and the
   await expectHitUntilPurge(SITE, CONTROL, adminToken);
 });
 
-test("a second deployment asks for the origin's secret, sends it, and can be rolled back", async () => {
+test("a second deployment asks for the origin's secret, sends it, asks for a purge after a new hook, and can be rolled back", async () => {
   project.write("meridian.config.ts", blocks("Closing the origin", "ts").join());
   expect(await failing(DEPLOY)).toContain(PUT_SECRET);
   await run(PUT_SECRET);
   const before = liveVersion() ?? "";
+  project.write("meridian.worker.ts", "export default { fetchOrigin: (request, next) => next(request) };");
+  onTestFinished(() => rmSync(join(project.folder, "meridian.worker.ts")));
   const said = await run(DEPLOY);
+  expect(said).toContain(`purge them:  npx meridian purge --everything --wait complete --api https://${CONTROL}\n`);
+  expect(account.live(WORKER)?.metadata.bindings.map(({ name }) => name)).toContain("MERIDIAN_FETCH_ORIGIN");
   expect(said).toContain(`Deployed version ${liveVersion()}.\n`);
   expect(said).not.toContain("warning:");
   expect(network.lastKey).toBe(KEY);
@@ -183,7 +187,7 @@ test("a version from a gradual deployment knows its routes, and sends the client
 test("an origin in a VPC is deployed and reached, and no change lets clients choose its server", async () => {
   const url = "http://shop.internal";
   useOrigin(`url: "${url}"`, 'vpc_networks = [{ binding = "ORIGIN_SITE", network_id = "cf1:network" }]');
-  expect(await run(DEPLOY)).not.toContain("warning:");
+  expect(await run(DEPLOY)).not.toMatch(/warning:|fetchOrigin/);
   expect(await (await visit(SITE)).text()).toBe(`private ${url}/`);
   expect(await failing(apply({ url, host: "client" }))).toContain("must not be set with a VPC network");
   await run(apply({ url }));

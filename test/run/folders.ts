@@ -44,6 +44,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     ...scenarios("local/link local/silent-edge local/stalled-regions local/up hostile-requests upgrade wrangler-dev"),
     "package/edits",
   ],
+  "control-plane/local/own-code/": ["scenario/local/own-code", "package/edits"],
   "control-plane/local/watch/": ["scenario/local/up", "package/edits"],
   "control-plane/membership/": [...scenarios("hub drain"), "sim/gossip-scale"],
   "control-plane/meter/": [...scenarios("control-plane top-cookies idle"), "cost/current"],

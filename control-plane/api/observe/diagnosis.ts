@@ -37,6 +37,10 @@ export const diagnosisSchema = z
     missingSecrets: z
       .array(z.string())
       .meta({ description: "Secrets that the configuration needs and that are not set" }),
+    ownCode: z
+      .array(z.enum(["fetch", "fetchOrigin"]))
+      .optional()
+      .meta({ description: "The handlers of meridian.worker.ts" }),
     nodes: z.array(diagnosedNodeSchema),
   })
   .meta({ id: "Diagnosis", example: EXAMPLES.diagnosis });

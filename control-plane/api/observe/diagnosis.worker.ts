@@ -33,8 +33,14 @@ export function mountDiagnosis(on: Mount): void {
       ports.facts(),
       Promise.all(regionsOf(ports.config).map((region) => diagnoseRegion(ports, region))),
     ]);
-    const { ownRegion: region, missingSecrets } = ports;
-    return jsonResponse(diagnosisSchema, { region, edge, missingSecrets: [...missingSecrets], nodes: nodes.flat() });
+    const { ownRegion: region, missingSecrets, ownCode = [] } = ports;
+    return jsonResponse(diagnosisSchema, {
+      region,
+      edge,
+      missingSecrets: [...missingSecrets],
+      ownCode: [...ownCode],
+      nodes: nodes.flat(),
+    });
   });
   mount(on, ROUTES.edgeClock, async ({ context: { req } }) => {
     const { colo } = (req.raw.cf ?? {}) as { readonly colo?: string };

@@ -138,6 +138,12 @@ export const explanationSchema = z
       .string()
       .optional()
       .meta({ description: "Path and query for the origin; absent unless the route rewrites them" }),
+    ownCode: z
+      .array(z.enum(["fetch", "fetchOrigin"]))
+      .optional()
+      .meta({
+        description: "The handlers of meridian.worker.ts, which an explanation does not run; absent without any",
+      }),
     otherOrigins: z.array(namedOrigin).optional().meta({ description: "Asked in this order if `origin` fails" }),
     varyWithheld: z.array(z.string()).optional().meta({
       description: "Request fields in the origin's `Vary` that shared fills do not forward to it",

@@ -9,7 +9,7 @@ import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { Diagnosis } from "../../api/observe/diagnosis.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { allRoutes, openOrigins } from "../../deploy/platform-settings.ts";
-import { checkCdn, checkReach, checkRefusedPurges } from "../../doctor/cdn-checks.ts";
+import { checkCdn, checkOwnCode, checkReach, checkRefusedPurges } from "../../doctor/cdn-checks.ts";
 import type { CheckResult, CheckSeverity } from "../../doctor/check-result.ts";
 import { checkConfiguration } from "../../doctor/configuration-checks.ts";
 import { checkMachine } from "../../doctor/machine-checks.ts";
@@ -124,6 +124,10 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const results = [
     ...checkMachine({ ...machine, memoryMiB: config?.memoryMiB }),
     ...checkConfiguration(configuration, isProbed ? "platform" : runsOn),
+    ...checkOwnCode(
+      answer.kind === "answer" ? answer.value.ownCode : undefined,
+      configuration.kind === "loaded" ? configuration.settings : {},
+    ),
     ...checkOrigins(origins, configuration.kind === "loaded" ? allRoutes(configuration.settings) : []),
     ...(answer.kind === "answer"
       ? [...checkCdn({ diagnosis: answer.value, runsOn }), ...protection, ...purges, ...platform, ...site]

@@ -71,6 +71,7 @@ export function explanationText(explanation: ApiExplanation, now: number, termin
     const what = `${fields}: responses of this route vary by it, but the origin does not receive it.`;
     steps.push(["withheld", colours.yellow(what)]);
   }
+  for (const handler of explanation.ownCode ?? []) steps.push(["own code", colours.yellow(OWN_CODE[handler])]);
   const lines = [`${explanation.method} ${colours.bold(explanation.url)}`, "", ...steps.map(step(terminal))];
   if (explanation.live) return [...lines, "", storedText(explanation.live, explanation.advice, terminal)].join("\n");
   if (others.length > 0 && !isDirect) {
@@ -82,6 +83,11 @@ export function explanationText(explanation: ApiExplanation, now: number, termin
   lines.push("", "Rules of the route:", ...ruleLines(rules).map(step(terminal)));
   return [...lines, ...whatToDo(explanation.advice, [], terminal)].join("\n");
 }
+
+const OWN_CODE = {
+  fetch: "your fetch in meridian.worker.ts runs first. All this holds only if it passes the request on unchanged",
+  fetchOrigin: "your fetchOrigin in meridian.worker.ts may change the origin's path, response, lifetime and tags",
+} as const;
 
 const step =
   ({ colours }: Terminal) =>

@@ -20,6 +20,7 @@ export interface ReadBindings extends DeclaredBindings {
   readonly unread?: string | undefined;
 }
 
+/** Those of a project without own code. */
 export const NO_BINDINGS: ReadBindings = { variables: {}, required: [], types: {}, flags: [], stamps: new Map() };
 
 const SECRET_FILES = [".dev.vars", ".env", ".env.local"];

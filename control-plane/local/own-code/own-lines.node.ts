@@ -6,7 +6,7 @@ import { SourceMap, type SourceOrigin } from "node:module";
 import { resolve } from "node:path";
 import { unescape as unescapePath } from "node:querystring";
 import { readLogLine } from "../../../config/runtime/log-line.ts";
-import { moduleFile } from "../../package/locations.node.ts";
+import { moduleFile, withDocumentPaths } from "../../package/locations.node.ts";
 import { splitScript } from "../prepare/bundle.node.ts";
 import { Repetition, type RuntimeLine } from "../supervision/runtime-lines.ts";
 
@@ -14,6 +14,7 @@ import { Repetition, type RuntimeLine } from "../supervision/runtime-lines.ts";
 const EXCEPTION_CHARACTERS = 500;
 
 const IN_SCRIPT = /\bworker\.js:(\d+):(\d+)/g;
+const UNCAUGHT = /^uncaught exception; source = .*?; stack = /;
 const OF_MERIDIAN = ["edge/", "origin/", "control-plane/", "config/runtime/"].map(moduleFile);
 
 const isOwn = (place: string): boolean =>
@@ -45,13 +46,13 @@ export class OwnLines {
   take({ level, message }: RuntimeLine): boolean {
     const logged = readLogLine(message);
     if (logged?.message === "own code changed a URL") {
-      if (!this.#hasWarned) this.#notify(String(logged.problem));
+      if (!this.#hasWarned) this.#notify(withDocumentPaths(String(logged.problem)));
       this.#hasWarned = true;
       return true;
     }
     const isCaught = logged?.message === "own code failed";
-    if (!isCaught && (logged !== undefined || level !== "error")) return false;
-    const stack = isCaught ? String(logged.problem) : message;
+    if (!isCaught && (logged !== undefined || (level !== "error" && !UNCAUGHT.test(message)))) return false;
+    const stack = isCaught ? String(logged.problem) : message.replace(UNCAUGHT, "");
     const places = [...stack.matchAll(IN_SCRIPT)].flatMap(([, line, column]) => this.#placeOf(line, column) ?? []);
     const own = [...new Set(places.filter(isOwn))];
     if (!isCaught && own.length === 0) return false;

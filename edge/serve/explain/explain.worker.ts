@@ -16,6 +16,7 @@ import { regionPlace, regionsOf } from "../../../config/runtime/world/places.ts"
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { originGroup } from "../../../config/schema/origin-group.ts";
 import type { RegionRing } from "../../../control-plane/purge/wire.ts";
+import { ownHandlers } from "../../../origin/own-code.worker.ts";
 import { actBefore } from "../../action/before.ts";
 import { actionsOf } from "../../action/route-actions.ts";
 import { Fields } from "../../http/fields.ts";
@@ -130,6 +131,7 @@ export async function explain(
       shield: isDirect ? undefined : shield && ownerIn(shield),
       origin,
       originPath: rewritten === path ? undefined : rewritten,
+      ownCode: ownHandlers().length > 0 ? ownHandlers() : undefined,
       otherOrigins: otherOrigins.length > 0 ? otherOrigins : undefined,
       live: stored?.live,
       rules: {

@@ -5,7 +5,13 @@ import { bytes, MiB, millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import type { DiagnosedNode, Diagnosis } from "../../../control-plane/api/observe/diagnosis.ts";
-import { type CdnFacts, checkCdn, checkReach, checkRefusedPurges } from "../../../control-plane/doctor/cdn-checks.ts";
+import {
+  type CdnFacts,
+  checkCdn,
+  checkOwnCode,
+  checkReach,
+  checkRefusedPurges,
+} from "../../../control-plane/doctor/cdn-checks.ts";
 import type { CheckResult } from "../../../control-plane/doctor/check-result.ts";
 import { checkConfiguration } from "../../../control-plane/doctor/configuration-checks.ts";
 import { checkMachine, type MachineFacts } from "../../../control-plane/doctor/machine-checks.ts";
@@ -156,6 +162,12 @@ describe("the checks of a running CDN", () => {
     node("enam", "IAD", { facts: { ...FACTS, colo: "IAD", isolate: "IAD", ...change } });
 
   test("find nothing where all is well", () => expect(check({})).toEqual([]));
+
+  test("name the own code that runs, or else the project's", () => {
+    expect(checkOwnCode(["fetchOrigin"], {})[1]?.detail).toContain("fetchOrigin makes what is cached");
+    expect(checkOwnCode(undefined, { hasOwnWorker: true })).toHaveLength(1);
+    expect([...checkOwnCode([], { hasOwnWorker: true }), ...checkOwnCode(undefined, {})]).toEqual([]);
+  });
 
   test.each([
     [

@@ -142,7 +142,12 @@ export class StandInAccount {
       case "GET scripts/versions/ID":
         return {
           id: rest?.slice(-36),
-          resources: { script_runtime: {}, bindings: [] },
+          resources: {
+            script_runtime: {},
+            bindings: worker.versions
+              .find(({ id }) => rest?.endsWith(id))
+              ?.metadata.bindings.filter(({ type }) => type === "plain_text"),
+          },
           metadata: { created_on: new Date(0).toISOString() },
         };
       case "GET scripts/deployments": {
