@@ -21,11 +21,12 @@ const project = new Project(join(scratch, "busy shop"));
 const pathOf = (name: string): string => join(project.folder, name);
 
 const counts = { pages: 0, ordered: 0, confirmed: 0 };
+/** The order that waits at the origin until `up` has noticed the next edit. So every restart finds one in progress. */
+const heldOrders: (() => void)[] = [];
 const origins = ["a", "b"].map((name) =>
   createServer(async ({ url, method, headers }, response) => {
     if (method === "POST") counts.ordered++;
-    // So that every restart finds a request in progress.
-    if (method === "POST") await sleep(300);
+    if (method === "POST" && isOpen) await new Promise<void>((release) => heldOrders.push(release));
     // Only a link can send the client's Host.
     response.setHeader("X-Origin", headers.host === `127.0.0.1:${port}` ? name : `${name} without a link`);
     if (url === "/logo") response.setHeader("Cache-Control", "max-age=3600");
@@ -167,8 +168,11 @@ const EDITS: readonly Edit[] = [
 test.for(EDITS)("%s", async ([, save, said, answer, check]) => {
   const before = reloads().length;
   const news = (): string => reloads().slice(before).join("\n");
+  await up.until(() => heldOrders.length > 0);
   expected.push(answer);
   save();
+  await up.until(() => news() !== "");
+  heldOrders.shift()?.();
   await up.until(() => /^(?:applied|refused) /m.test(news()));
   reported++;
   expect(news()).toMatch(said);
@@ -178,6 +182,7 @@ test.for(EDITS)("%s", async ([, save, said, answer, check]) => {
 
 test("no request has failed, each answer fits the files, and each order has arrived once", async () => {
   isOpen = false;
+  heldOrders.shift()?.();
   await visitors;
   expect(misfits).toEqual([]);
   expect(counts.confirmed).toBeGreaterThan(10);
