@@ -28,10 +28,10 @@ afterAll(async () => {
 
 async function download(path: string, from: "weur" | "enam", first = 0) {
   const headers = first === 0 ? {} : { range: `bytes=${first}-` };
-  const { status, body, isWhole, ...got } = await platform.fetch(path, { from, headers });
+  const { status, body, isWhole, headers: given } = await platform.fetch(path, { from, headers });
   expect(status, body.toString("utf8", 0, 300)).toBe(first === 0 ? 200 : 206);
   expect([isWhole, body.equals(filmAt(path).subarray(first))]).toEqual([true, true]);
-  return got.headers["cache-status"];
+  return given["cache-status"];
 }
 
 /** Sends the first request for a file. It goes to the origin as it is, and nothing of its response is stored. */
