@@ -8,6 +8,14 @@ import { LongFilesFirst } from "./run/order.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
+/**
+ * V8 otherwise marks its whole heap after every 64 MiB of new buffers, and tests move gigabytes. Another version of Node
+ * may refuse these options.
+ */
+const execArgv = process.version.startsWith("v24.")
+  ? ["--external-memory-accounted-in-global-limit", "--initial-old-space-size=512"]
+  : [];
+
 /** Properties with thousands of cases take seconds on two busy cores. The timeout is not an assertion. */
 const units = { testTimeout: 30_000 } as const;
 
@@ -17,6 +25,7 @@ const units = { testTimeout: 30_000 } as const;
  * take a gigabyte of memory, so few run at once on a large machine too.
  */
 const processes = {
+  execArgv,
   maxWorkers: Math.min(availableParallelism(), 4) + 1,
   testTimeout: 120_000,
   hookTimeout: 180_000,
@@ -49,11 +58,16 @@ export default defineConfig({
     reporters: ["default", `${root}test/closing-line.ts`],
     projects: [
       // A process for each file would start Node and load the packages hundreds of times.
-      project("unit", 0, { ...units, isolate: false, setupFiles: ["test/fresh-modules.ts"] }),
+      project("unit", 0, {
+        ...units,
+        execArgv,
+        isolate: false,
+        setupFiles: ["test/fresh-modules.ts", "test/run/temporary-folder.ts"],
+      }),
       project("isolated", 0, units),
       project("first", 1, processes),
       // The work is fixed, and how long it takes depends on the machine's load. `.ci/run` limits the whole run.
-      project("proof", 2, { testTimeout: 0 }),
+      project("proof", 2, { execArgv, testTimeout: 0 }),
       project("timed", 3, { ...processes, maxWorkers: 1 }),
       project("alerts", 4, processes),
       project("scenario", 5, processes),

@@ -1,6 +1,6 @@
 // The latency report in a real browser: it makes no requests and draws its chart, in both colour schemes.
 
-import { mkdtempSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -48,10 +48,12 @@ describe.skipIf(executablePath === undefined)("the report in a browser (skipped 
   let browser: Browser;
   let address: string;
   beforeAll(async () => {
-    const file = join(mkdtempSync(join(tmpdir(), "meridian-")), "report.html");
+    const folder = mkdtempSync(join(tmpdir(), "meridian-"));
+    const file = join(folder, "report.html");
     writeFileSync(file, await reportHtml(report));
     address = pathToFileURL(file).href;
     browser = await startBrowser(executablePath ?? "");
+    return () => rmSync(folder, { recursive: true });
   });
   afterAll(() => browser?.close());
 
