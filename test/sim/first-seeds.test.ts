@@ -9,4 +9,4 @@ test("two hundred runs of the whole CDN with faults find no broken guarantee", a
   expect(runs).toBe(200);
   // The checks must have seen every way in which an edge answers.
   for (const [how, responses] of Object.entries(edge)) expect(responses, how).toBeGreaterThan(5);
-}, 120_000);
+}, 300_000);

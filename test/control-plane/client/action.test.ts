@@ -51,6 +51,8 @@ async function deploy(answering: Answering, inputs: Record<string, string>, npm 
   const child = spawn(process.execPath, [join(folder, ACTION, script)], {
     env: {
       GITHUB_OUTPUT: outputs,
+      // Most of a run's time goes into stripping the types.
+      NODE_COMPILE_CACHE: join(folder, "compiled"),
       PATH: `${folder}:/usr/bin:/bin`,
       ...Object.fromEntries(Object.entries(given).map(([name, value]) => [`INPUT_${name.toUpperCase()}`, value])),
     },

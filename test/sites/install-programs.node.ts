@@ -1,0 +1,12 @@
+// Installs the sites' programs from Debian in one go, for CI. A test installs what it lacks by itself, but each run of apt
+// reads all package lists again, and the tests beside it wait for its lock.
+
+import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
+import { requirePackages } from "./debian.node.ts";
+import { MEDIAWIKI_PACKAGES } from "./mediawiki.node.ts";
+import { WORDPRESS_PACKAGES } from "./wordpress.node.ts";
+
+const OTHERS = ["ffmpeg", "gcc", "php-laravel-framework", "python3-django"];
+const browser = findBrowser() === undefined ? ["chromium-headless-shell"] : [];
+
+await requirePackages([...new Set([...WORDPRESS_PACKAGES, ...MEDIAWIKI_PACKAGES, ...OTHERS, ...browser])]);
