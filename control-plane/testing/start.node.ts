@@ -96,8 +96,7 @@ async function configurationFor({
   }
   const checked = validate(given);
   if (checked.kind === "invalid") throw new Error(invalidFile("config", checked.errors).lines.join("\n"));
-  // It stands in for the project's file, so the project's own code runs.
-  return { config: checked.config, written: given, configFile: DEFAULT_CONFIG };
+  return { config: checked.config, written: given };
 }
 
 const defaultsFor = (origin: string): ConfigInput => ({
