@@ -123,7 +123,11 @@ async function withSite(launcher: LauncherProcess, { origin: given, ...others }:
   const origin =
     typeof given === "function" ? await given(await launcher.ask({ kind: "reserve", options: others })) : given;
   if (origin === undefined) return others;
-  if (typeof origin === "string" || isUrl(origin)) return { ...others, origin: String(origin) };
+  const isAddress = (value: unknown): boolean => typeof value === "string" || isUrl(value);
+  if (isAddress(origin)) return { ...others, origin: String(origin) };
+  const named = isOptions(origin) ? Object.entries(origin) : [];
+  if (named.length > 0 && named.every(([, address]) => isAddress(address)))
+    return { ...others, origin: Object.fromEntries(named.map(([name, address]) => [name, String(address)])) };
   const right = 'an address such as "http://127.0.0.1:3000" in origin, or a function that returns one';
   throw wrongArgument("startCdn", right, origin);
 }

@@ -19,8 +19,8 @@ export type StartSite = (control: Control) => string | URL | void | Promise<stri
 export interface CdnOptions {
   /** The path of a configuration, or one as `defineConfig` takes it. By default the project's. */
   readonly config?: string | ConfigInput | undefined;
-  /** Replaces the address of every origin: scheme, host and port. A function is called before the CDN starts. */
-  readonly origin?: string | URL | StartSite | undefined;
+  /** Replaces the address (scheme, host and port) of every origin, or of each named one. A function runs before the CDN starts. */
+  readonly origin?: string | URL | Readonly<Record<string, string | URL>> | StartSite | undefined;
   /** By default all of the configuration. Each is a process, so fewer start faster. */
   readonly regions?: readonly RegionId[] | undefined;
   /** Variables and secrets, as texts or JSON values. They replace those of wrangler's files and of the environment. */
@@ -29,7 +29,7 @@ export interface CdnOptions {
 
 /** The options as the launcher gets them. */
 export interface RunOptions extends CdnOptions {
-  readonly origin?: string | undefined;
+  readonly origin?: string | Readonly<Record<string, string>> | undefined;
 }
 
 /** A request that Meridian has sent to an origin. */

@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { printable } from "../../config/runtime/printable.ts";
 import { isRegionId, REGION_IDS } from "../../config/runtime/world/regions.ts";
-import type { ConfigInput, Route } from "../../config/schema/schema.ts";
+import type { Config, ConfigInput, Route } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
 import type { Cluster } from "../local/cluster.node.ts";
 import type { LaunchEvent } from "../local/events.ts";
@@ -42,9 +42,11 @@ export async function startForTests(options: RunOptions, stateFolder: string): P
   const fault = faultOf(options);
   if (fault !== undefined) throw new Error(fault);
   const { origin, regions } = options;
+  const configured = await configurationFor(options);
   const run: LaunchOptions = {
-    ...(await configurationFor(options)),
-    ...(origin !== undefined && { originUrls: [new URL(origin).origin] }),
+    ...configured,
+    ...(typeof origin === "object" && { config: withAddresses(configured.config, origin) }),
+    ...(typeof origin === "string" && { originUrls: [new URL(origin).origin] }),
     ...(regions !== undefined && { regions: [...new Set(regions)] }),
     env: options.env,
     stateFolder,
@@ -76,10 +78,24 @@ function faultOf(options: RunOptions): string | undefined {
   if (unknown !== undefined) return `startCdn has no option ${unknown}. It takes ${OPTIONS.join(", ")}.`;
   if (regions !== undefined && !(Array.isArray(regions) && regions.length > 0 && regions.every(isRegionId)))
     return `regions is ${JSON.stringify(regions)}, but must list some of ${REGION_IDS.join(", ")}.`;
-  const url = origin === undefined ? undefined : URL.parse(origin);
-  if (url === undefined || (url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`))
-    return undefined;
-  return `origin is ${JSON.stringify(origin)}, but must be scheme, host and port, such as http://127.0.0.1:3000.`;
+  const wrong = (typeof origin === "string" ? [origin] : Object.values(origin ?? {})).find((one) => !isAddress(one));
+  if (wrong === undefined) return undefined;
+  return `origin is ${JSON.stringify(wrong)}, but must be scheme, host and port, such as http://127.0.0.1:3000.`;
+}
+
+function isAddress(text: string): boolean {
+  const url = URL.parse(text);
+  return url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`;
+}
+
+/** Moves the named origins to these addresses. Unlike one address for all, this keeps their backups. */
+function withAddresses(config: Config, addresses: Readonly<Record<string, string>>): Config {
+  const moved = Object.entries(addresses).map(([name, address]) => {
+    if (!Object.hasOwn(config.origins, name))
+      throw new Error(`origin names ${name}, but the configuration has ${Object.keys(config.origins).join(", ")}.`);
+    return [name, { ...config.origins[name], url: new URL(address).origin }];
+  });
+  return { ...config, origins: { ...config.origins, ...Object.fromEntries(moved) } };
 }
 
 /** A project without a configuration gets the default settings for its `origin`, or else the example shop. */
@@ -87,7 +103,7 @@ async function configurationFor({
   config,
   origin,
 }: RunOptions): Promise<Pick<LaunchOptions, "config" | "written" | "configFile">> {
-  const isBare = config === undefined && origin !== undefined && !existsSync(DEFAULT_CONFIG);
+  const isBare = config === undefined && typeof origin === "string" && !existsSync(DEFAULT_CONFIG);
   const given = isBare ? defaultsFor(origin) : (config ?? ownOrExample());
   if (typeof given === "string") {
     const loaded = await loadConfiguration(given);

@@ -3,10 +3,17 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { copyFileSync } from "node:fs";
+import { copyFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { test } from "node:test";
 import { startCdn } from "meridian/test";
+
+const config = {
+  origins: { site: { url: "https://origin.example.com" } },
+  regions: { weur: {} },
+  routes: [{ name: "all", origin: "site" }],
+};
+writeFileSync("meridian.config.json", JSON.stringify(config));
 
 async function startExample(t, file, answer) {
   copyFileSync(file, "meridian.worker.ts");

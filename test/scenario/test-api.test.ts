@@ -180,6 +180,8 @@ test.each([
   [{ region: ["weur"] }, "startCdn has no option region. It takes config, origin, regions, env."],
   [{ regions: ["europe"] }, 'regions is ["europe"], but must list some of '],
   [{ origin: "localhost:3000" }, 'origin is "localhost:3000", but must be scheme, host and port'],
+  [{ origin: { shop: "localhost:3000" } }, 'origin is "localhost:3000", but must be scheme, host and port'],
+  [{ origin: { shpo: "http://127.0.0.1:3000" } }, "origin names shpo, but the configuration has shop"],
   ["http://127.0.0.1:3000", 'startCdn takes an object such as { origin: "http://127.0.0.1:3000" }, not "http'],
   [{ origin: () => ({ port: 3000 }) }, "in origin, or a function that returns one, not { port: 3000 }."],
   [{ config: Promise.resolve({}) }, "in config, not a promise (is an await missing?)."],

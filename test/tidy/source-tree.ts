@@ -43,8 +43,6 @@ export function runtimeOf(path: string): Runtime {
   if (path === "edge/worker.ts" || path === "control-plane/worker.ts") return "worker";
   // Scripts that run before the installation are plain JavaScript, for whatever Node version the machine has.
   if (path.endsWith(".mjs")) return "node";
-  // Node loads a project's configuration, whose name is fixed.
-  if (path.startsWith("config/examples/") && path.endsWith("/meridian.config.ts")) return "node";
   const suffix = /\.(web|worker|node|browser)\.tsx?$/.exec(path)?.[1];
   return suffix === undefined ? "pure" : (suffix as Runtime);
 }

@@ -7,8 +7,9 @@ import { startCdn } from "meridian/test";
 import { failing, mirrored, server } from "./stand-in.mjs";
 
 await once(server.listen(0, "127.0.0.1").unref(), "listening");
-process.env.STAND_IN_URL = `http://127.0.0.1:${server.address().port}`;
-const cdn = await startCdn({ regions: ["weur"], env: { MIRROR_PREFIX: "/copy", MISSES_PER_MINUTE: "10" } });
+const url = `http://127.0.0.1:${server.address().port}`;
+const origin = { site: url, forms: url, "mirror-1": url, "mirror-2": url, "mirror-3": url };
+const cdn = await startCdn({ origin, regions: ["weur"], env: { MIRROR_PREFIX: "/copy", MISSES_PER_MINUTE: "10" } });
 after(cdn.stop);
 // Resets the count of misses.
 beforeEach(() => cdn.advance(60));

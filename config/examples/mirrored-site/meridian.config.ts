@@ -2,9 +2,6 @@
 
 import { type ConfigInput, defineConfig } from "meridian";
 
-/** The tests set this variable. `startCdn({ origin })` would turn the backups off. */
-const at = (url: string): string => process.env.STAND_IN_URL ?? url;
-
 const failoverStatuses = [403, 404, 500, 502, 503, 504];
 
 const pages = {
@@ -15,12 +12,12 @@ const pages = {
 
 export default defineConfig({
   origins: {
-    site: { url: at("https://origin.example.com") },
+    site: { url: "https://origin.example.com" },
     // The same server. The code lets it set cookies only under this name.
-    forms: { url: at("https://origin.example.com") },
-    "mirror-1": { url: at("https://mirror-1.example.com"), failoverStatuses, backups: ["mirror-2", "mirror-3"] },
-    "mirror-2": { url: at("https://mirror-2.example.com"), failoverStatuses },
-    "mirror-3": { url: at("https://mirror-3.example.com"), failoverStatuses },
+    forms: { url: "https://origin.example.com" },
+    "mirror-1": { url: "https://mirror-1.example.com", failoverStatuses, backups: ["mirror-2", "mirror-3"] },
+    "mirror-2": { url: "https://mirror-2.example.com", failoverStatuses },
+    "mirror-3": { url: "https://mirror-3.example.com", failoverStatuses },
   },
   regions: { weur: {}, enam: {}, apac: {} },
   controlHost: "cdn-control.example.com",
