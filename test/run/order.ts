@@ -21,6 +21,12 @@ export const LONG_FILES: readonly string[] = [
   "test/sites/react-router.test.ts",
   "test/sites/wordpress-plugin.test.ts",
   "test/package/tutorial.test.ts",
+  "test/package/examples.test.ts",
+  "test/package/edits.test.ts",
+  "test/sites/django.test.ts",
+  "test/sites/tiddlywiki.test.ts",
+  "test/sites/socket-io.test.ts",
+  "test/sites/express.test.ts",
 ];
 
 /** Sites and the package come after the scenarios, which find most faults sooner. */
