@@ -21,6 +21,7 @@ import type { Connections } from "./connections.ts";
 import { isShort, readEarly } from "./early-body.worker.ts";
 import type { OriginError } from "./failure.ts";
 import { framingOf } from "./framing.ts";
+import { type Addressed, type Content, hookedExchange, type Prepared } from "./hooked-exchange.worker.ts";
 import { hasDotSegment, s3Path } from "./object-path.ts";
 import { contentTypeOf, OriginClient } from "./origin.ts";
 import { aroundOrigin, HookFailed } from "./own-code.worker.ts";
@@ -102,16 +103,6 @@ export function originSender(
     return { url, contentLength: headers["content-length"] ?? null, ask };
   }
 
-  /** Sends what a team's `fetchOrigin` passes to `next`. Throws if it is not for the origin at `base`. */
-  function sendChanged(changed: Request, base: string, clientHost: string | undefined, cancelled: AbortSignal) {
-    const { origin: server, pathname, search } = new URL(changed.url);
-    if (server !== base) throw new TypeError(`next sends only to ${base}. Use fetch for ${server}`);
-    const prepared = prepare({ path: pathname + search, fields: changed.headers, clientHost });
-    if (prepared === undefined) throw new TypeError("next cannot send this URL: it is too long, or has a backslash");
-    const { method, body, signal } = changed;
-    return prepared.ask({ method, body, signal: AbortSignal.any([cancelled, signal]) });
-  }
-
   return (request) => {
     const controller = new AbortController();
     const cancel = () => controller.abort();
@@ -127,42 +118,16 @@ export function originSender(
     const content = { method, body: upload?.body ?? (bytes as BodyInit | null), signal: controller.signal };
     // A `Request` would resolve /bucket/../other before the bucket's rules could refuse it.
     const hook = origin.s3 && hasDotSegment(s3Path(path)) ? undefined : aroundOrigin();
-    let unanswered = 0;
-    const ask = (): Promise<Response> => {
-      if (hook === undefined) return prepared.ask(content);
-      const { origin: base, host } = new URL(prepared.url);
-      return hook({
-        request: new Request(base + path, { ...content, headers: [...fields], redirect: "manual" }),
-        context: { origin: name, host: clientHost ?? host, env: environment },
-        stored: request.stored,
-        isPassed: request.isPassed,
-        after,
-        send(changed) {
-          const response = sendChanged(changed, base, clientHost, controller.signal);
-          unanswered += 1;
-          return response.finally(() => unanswered--);
-        },
-      });
-    };
+    const hooked =
+      hook && hookedExchange(hook, { request, fields, content, prepared }, { name, environment, after, prepare });
+    const ask = hooked?.ask ?? (() => prepared.ask(content));
     const takesWhole = request.takesWhole === true;
     const reply = exchange(ask, { origin, controller, after, takesWhole, isBound: binding !== undefined });
-    const waitsForHook = (): boolean => hook !== undefined && unanswered === 0;
-    return { reply, cancel, waitsForHook, upload: () => upload?.state() ?? { kind: "none" } };
+    // The hook may have left a body half read.
+    if (hooked && !upload)
+      void reply.then((got) => (got.kind === "reply" && !got.socket ? got.ended.then(cancel) : undefined));
+    return { reply, cancel, waitsForHook: hooked?.waitsForHook, upload: () => upload?.state() ?? { kind: "none" } };
   };
-}
-
-type Addressed = Pick<OriginRequest<WorkerBody>, "path" | "fields" | "clientHost">;
-
-interface Content {
-  readonly method: string;
-  readonly body: BodyInit | null;
-  readonly signal: AbortSignal;
-}
-
-interface Prepared {
-  readonly url: string;
-  readonly contentLength: string | null;
-  ask(content: Content): Promise<Response>;
 }
 
 /** Sends a request on that was meant for `target` and has returned to an edge (own-host.worker.ts). */

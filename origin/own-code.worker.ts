@@ -36,7 +36,7 @@ export interface HookedAttempt extends Pick<OriginRequest<never>, "stored" | "is
 export class HookFailed extends Error {}
 
 type HandlerName = "fetch" | "fetchOrigin";
-type AroundOrigin = (attempt: HookedAttempt) => Promise<Response>;
+export type AroundOrigin = (attempt: HookedAttempt) => Promise<Response>;
 
 let own: { readonly handlers: readonly HandlerName[]; readonly aroundOrigin?: AroundOrigin | undefined } = {
   handlers: [],

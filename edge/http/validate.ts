@@ -26,6 +26,12 @@ const OF_THE_BYTES: ReadonlySet<string> = new Set([
   "digest",
 ]);
 
+/**
+ * Internal fields of a response that has passed a team's `fetchOrigin` (own-code/whole.worker.ts): the origin's own
+ * headers, and the names of those that the hook has added.
+ */
+export const HOOK_FIELDS = { original: "meridian-internal-original", added: "meridian-internal-added" } as const;
+
 /** Servers evaluate conditions only where they would otherwise answer 2xx (RFC 9110 section 13.2.1). */
 const isSuccess = (status: number): boolean => status >= 200 && status < 300;
 
@@ -134,6 +140,12 @@ export function headSays(stored: Validated, head: Validated): "same" | "changed"
 export function mergeNotModified(stored: Pick<StoredResponse, "fields">, update: { readonly fields: Fields }): Fields {
   const news = withoutInternal(withoutHopByHop(update.fields));
   const replaced = new Set(["age", "date"]);
+  if (update.fields.has(HOOK_FIELDS.original)) {
+    // The hook has run again. If it no longer adds a lifetime, because the page is now private, the old one must go.
+    for (const name of stored.fields.get(HOOK_FIELDS.added)?.split(" ") ?? [])
+      if (!OF_THE_BYTES.has(name) && name !== "etag" && name !== "vary") replaced.add(name);
+    for (const name of Object.values(HOOK_FIELDS)) news.set(name, update.fields.get(name) ?? "");
+  }
   for (const [name] of news) if (!OF_THE_BYTES.has(name) && name !== "etag") replaced.add(name);
   const merged = new Fields();
   for (const [name, value] of stored.fields) if (!replaced.has(name)) merged.append(name, value);

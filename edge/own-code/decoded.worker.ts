@@ -25,6 +25,10 @@ export interface View {
 export const withBody = (body: Response["body"], { status, statusText, headers }: ResponseInit): Response =>
   new Response(body, { status, statusText, headers, encodeBody: "manual" });
 
+/** Only `fetch` itself can give a response its URL, against which code resolves a `Location`. */
+export const withUrl = (response: Response, { url }: Request): Response =>
+  Object.defineProperty(response, "url", { value: url, configurable: true });
+
 /** Gives `to` the values that `from` has for these names, or none. */
 export function copyHeaders(names: readonly string[], from: Headers, to: Headers): void {
   for (const name of names) {

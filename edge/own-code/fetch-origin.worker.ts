@@ -6,10 +6,10 @@
 import { failureOfStatus } from "../../origin/failure.ts";
 import { type FetchOrigin, type HookedAttempt, HookFailed } from "../../origin/own-code.worker.ts";
 import type { Fields } from "../http/fields.ts";
-import { decoded, type View, withBody } from "./decoded.worker.ts";
+import { copyHeaders, decoded, type View, withBody, withUrl } from "./decoded.worker.ts";
 import { assertResponse, logFault } from "./fault.worker.ts";
-import { withMadeBody } from "./made-body.worker.ts";
-import { asWhole, CONDITIONS, keepOriginal, originalOf, RANGE } from "./whole.worker.ts";
+import { dropValidators, withMadeBody } from "./made-body.worker.ts";
+import { asWhole, CONDITIONS, keepOriginal, originalOf, RANGE, wholeFields } from "./whole.worker.ts";
 
 /** Calls of `next` in one run. They share one slot at the gate, so a loop by mistake must end. */
 const MOST_CALLS = 50;
@@ -17,7 +17,8 @@ const MOST_CALLS = 50;
 /** The hook's result. Rejects with the origin's failure, or with `HookFailed`. */
 export async function throughHook(hook: FetchOrigin, attempt: HookedAttempt): Promise<Response> {
   const { request, isPassed } = attempt;
-  const original = originalOf(attempt);
+  // A QUERY has a body, so it could not be sent again.
+  const original = isRead(request) ? originalOf(attempt) : undefined;
   // The cache learns from this response, so the hook must see all of its headers.
   const first = original === undefined && !isPassed ? without(CONDITIONS, request) : request;
   const result = await new HookRun(attempt, first, original).run(hook);
@@ -29,7 +30,7 @@ const isRead = ({ method }: Request): boolean => method === "GET" || method === 
 
 /** A write keeps its conditions: `If-None-Match: *` protects an existing file. */
 function without(names: readonly string[], request: Request): Request {
-  if (!isRead(request)) return request;
+  if (!isRead(request) && request.method !== "QUERY") return request;
   const copy = new Request(request);
   for (const name of names) copy.headers.delete(name);
   return copy;
@@ -102,7 +103,7 @@ class HookRun {
     this.#received.push({ ...view, response, isPartial });
     // It has lost a race with another call.
     if (this.#isOver) discard(response);
-    return view.shown;
+    return withUrl(view.shown, request);
   }
 
   /** A hook that asks for a range of its own, such as the end of an archive, gets the real 206. */
@@ -117,22 +118,39 @@ class HookRun {
   /** Whether the hook has done more to a partial response than to change its headers, or to prefer another response. */
   #needsWhole(result: Response): boolean {
     const isMade = result.body !== null && !this.#received.some(({ body }) => body === result.body);
+    const isRecast = result.status !== 200 || result.headers.has("content-encoding");
     return this.#received.some(
-      ({ isPartial, body }) => isPartial && (isMade || body?.locked || (body === result.body && result.status !== 200)),
+      ({ isPartial, body, response }) =>
+        isPartial && (isMade || body?.locked || (body === result.body && isRecast) || hidesMediaType(response)),
     );
   }
 
   async #conclude(result: Response): Promise<Response> {
-    const passedOn = this.#received.findLast(({ body }) => body === result.body);
-    if (passedOn === undefined && !result.webSocket) {
-      const received = this.#received.map(({ response }) => response.headers);
+    const passedOn = this.#received.findLast(({ shown }) => shown.body === result.body);
+    if (result.webSocket) {
+      this.#end(passedOn);
+      return result;
+    }
+    const received = this.#received.map(({ response }) => response.headers);
+    const addsGzip =
+      result.headers.get("content-encoding") === "gzip" && !passedOn?.response.headers.has("content-encoding");
+    if (passedOn === undefined || addsGzip) {
       // The new body may still read the origin's.
       return withMadeBody(result, received, { onEnd: () => this.#end(), onFault: (fault) => this.#report(fault) });
     }
     this.#end(passedOn);
-    if (passedOn === undefined || result.webSocket) return result;
+    // The hook has read a clone. It will need the body next time too, so no original is kept for a revalidation.
+    if (passedOn.body !== result.body) return withBody(result.body, result);
+    const { ok, headers } = passedOn.response;
     const restored = passedOn.restore(result);
-    if (passedOn.response.ok && !this.#attempt.isPassed) keepOriginal(passedOn.response.headers, restored.headers);
+    // As in `new Response(errorPage.body, response)`.
+    if (restored.headers.get("etag") !== headers.get("etag"))
+      dropValidators(
+        restored.headers,
+        received.filter((one) => one !== headers),
+      );
+    if ((ok || passedOn.isPartial) && !this.#attempt.isPassed)
+      keepOriginal(wholeFields(passedOn.response, this.#original), restored.headers);
     return restored;
   }
 
@@ -159,8 +177,16 @@ class HookRun {
 const asIs = (response: Response): View => ({
   shown: new Response(response.body, response),
   body: response.body,
-  restore: (result) => withBody(result.body, result),
+  restore(result) {
+    const restored = withBody(result.body, result);
+    copyHeaders(["content-length"], response.headers, restored.headers);
+    return restored;
+  },
 });
 
-/** A body that the hook is reading cannot be cancelled, and need not be. */
+/** With several ranges, a hook that edits only HTML would let the page pass unedited. */
+const hidesMediaType = ({ headers }: Response): boolean =>
+  /^multipart\/byteranges/i.test(headers.get("content-type") ?? "");
+
+/** A body that the hook is reading cannot be cancelled. It is aborted with its attempt. */
 const discard = ({ body }: Response): void => void body?.cancel().catch(() => undefined);

@@ -1,6 +1,7 @@
 // Makes the headers of a hook's result true for a body that is not the origin's. `new Response(text, response)` copies
 // the origin's length and ETag. With those, the cache would cut the new body short, or join it with a range of the old.
 
+import { failureOfStatus } from "../../origin/failure.ts";
 import { sourceOf } from "../body/body-parts.ts";
 import { watched } from "../body/source.ts";
 import { bodyOf } from "../tier/message.worker.ts";
@@ -26,10 +27,7 @@ export async function withMadeBody(
   { onEnd, onFault }: { readonly onEnd: () => void; readonly onFault: (fault: unknown) => void },
 ): Promise<Response> {
   const headers = new Headers(made.headers);
-  for (const name of OF_THE_BYTES) {
-    const value = headers.get(name);
-    if (received.some((one) => value === one.get(name) || value === `W/${one.get(name)}`)) headers.delete(name);
-  }
+  dropValidators(headers, received);
   const coding = headers.get("content-encoding");
   // Only a response that comes straight from `fetch` has a URL, and a length that can be trusted.
   if (made.url === "" || coding !== null) headers.delete("content-length");
@@ -49,7 +47,17 @@ export async function withMadeBody(
     }
   };
   if (made.body === null) onEnd();
-  return withBody(made.body && byteStream({ read, cancel: source.cancel }), { status: made.status, headers });
+  // A 521 from the hook's own `fetch` of another server must not count against this origin.
+  const status = failureOfStatus(made.status) === undefined ? made.status : 502;
+  return withBody(made.body && byteStream({ read, cancel: source.cancel }), { status, headers });
+}
+
+/** Removes the validators that were copied from the headers of `others`, whose bodies are not this one. */
+export function dropValidators(headers: Headers, others: readonly Headers[]): void {
+  for (const name of OF_THE_BYTES) {
+    const value = headers.get(name);
+    if (others.some((one) => value === one.get(name) || value === `W/${one.get(name)}`)) headers.delete(name);
+  }
 }
 
 /** RFC 1952 section 2.3.1. */

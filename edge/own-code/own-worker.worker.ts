@@ -11,7 +11,7 @@ import { after } from "../../config/runtime/node/timers.worker.ts";
 import { type FetchOrigin, useOwnCode } from "../../origin/own-code.worker.ts";
 import { isForControlHost } from "../serve/control-host.worker.ts";
 import { isOwnRequest } from "../serve/own-requests.worker.ts";
-import { decoded, type View, withBody } from "./decoded.worker.ts";
+import { decoded, type View, withBody, withUrl } from "./decoded.worker.ts";
 import { assertResponse, logFault } from "./fault.worker.ts";
 import { throughHook } from "./fetch-origin.worker.ts";
 
@@ -47,7 +47,7 @@ export const forOwnCode = (meridian: Meridian): Handler => ({
     const response = await meridian.fetch(visit === undefined ? request : ofVisitor(request, visit.request), env, ctx);
     const view = decoded(response, after);
     visit?.calls.push({ request, response, view });
-    return view?.shown ?? response;
+    return withUrl(view?.shown ?? response, request);
   },
 });
 

@@ -6,28 +6,33 @@ import { KiB } from "../../config/runtime/units.ts";
 import type { HookedAttempt } from "../../origin/own-code.worker.ts";
 import { Fields } from "../http/fields.ts";
 import { readContentRange } from "../http/range.ts";
-import { mergeNotModified } from "../http/validate.ts";
+import { HOOK_FIELDS, mergeNotModified } from "../http/validate.ts";
 import { byteStream, copyHeaders, type View, withBody } from "./decoded.worker.ts";
 
-/** The origin's headers as JSON. Like every internal field, it reaches no client. */
-const ORIGINAL_FIELD = "meridian-internal-original";
 /** Longer headers are not kept twice. Such a response is fetched again when it has expired. */
 const ORIGINAL_CHARACTERS = 8 * KiB;
 
 export const CONDITIONS = ["if-none-match", "if-modified-since"] as const;
 export const RANGE = ["range", "if-range"] as const;
 
-/** Notes the origin's headers in the hook's result. A cookie was meant for one response only. */
-export function keepOriginal(original: Headers, result: Headers): void {
+/** The headers of an origin's response. Those of a 304 are completed by the `original` ones. */
+export function wholeFields({ status, headers }: Response, original: Fields | undefined): Fields {
+  const fields = Fields.from(headers);
+  return status === 304 && original !== undefined ? mergeNotModified({ fields: original }, { fields }) : fields;
+}
+
+/** Notes the origin's headers in internal fields of the hook's result. A cookie was meant for one response only. */
+export function keepOriginal(original: Fields, result: Headers): void {
   const text = JSON.stringify([...original].filter(([name]) => name !== "set-cookie"));
-  const hasValidator = original.has("etag") || original.has("last-modified");
-  if (hasValidator && text.length <= ORIGINAL_CHARACTERS) result.set(ORIGINAL_FIELD, text);
+  if (!(original.has("etag") || original.has("last-modified")) || text.length > ORIGINAL_CHARACTERS) return;
+  result.set(HOOK_FIELDS.added, [...result.keys()].filter((name) => !original.has(name)).join(" "));
+  result.set(HOOK_FIELDS.original, text);
 }
 
 /** What `keepOriginal` has noted in the response that an attempt revalidates. */
 export function originalOf({ stored }: HookedAttempt): Fields | undefined {
   try {
-    return Fields.from(JSON.parse(stored?.get(ORIGINAL_FIELD) ?? ""));
+    return Fields.from(JSON.parse(stored?.get(HOOK_FIELDS.original) ?? ""));
   } catch {
     // The response was stored without the hook, or the hook has made its body.
     return undefined;
@@ -37,8 +42,7 @@ export function originalOf({ stored }: HookedAttempt): Fields | undefined {
 /** The view of a 304 or a 206. Its body cannot be read. */
 export function asWhole(response: Response, original: Fields | undefined): View {
   const { status, headers } = response;
-  const fields = Fields.from(headers);
-  const whole = status === 304 && original !== undefined ? mergeNotModified({ fields: original }, { fields }) : fields;
+  const whole = wholeFields(response, original);
   const read = (): Promise<never> => Promise.reject(new Error("the origin has not sent the whole body"));
   const body = byteStream({ read, cancel: () => undefined });
   const shown = withBody(body, { status: 200, headers: [...whole] });

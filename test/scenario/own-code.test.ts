@@ -20,7 +20,7 @@ const site = createServer(async (request, response) => {
   const { url, method, headers } = request;
   const has = (word) => url.split("?")[0].includes(word);
   const send = (status, fields, body) => {
-    received.push({ url, headers, status });
+    received.push({ url, headers, status, port: request.socket.remotePort });
     response.writeHead(status, { ...fields, ...(body && { "content-length": body.length }) }).end(body);
   };
   if (has("drops")) return request.socket.destroy();
@@ -163,6 +163,31 @@ describe("behind the cache", () => {
     expect((await cdn.fetch(path)).cache.outcome).not.toBe("hit");
   });
 
+  test("a lifetime that the hook does not add to a 304 is gone", async () => {
+    const path = "/closing?hook=unlessPrivate";
+    await cdn.cached(path);
+    await cdn.advance(61);
+    extra = { "cache-control": "private" };
+    const outcomes = [(await cdn.fetch(path)).cache.outcome, (await cdn.fetch(path)).cache.outcome];
+    extra = {};
+    expect(askedFor(path).map(({ status }) => status)).toContain(304);
+    expect(outcomes).not.toContain("hit");
+  });
+
+  test("one response's body does not get another one's length and tag", async () => {
+    const response = await cdn.fetch("/missing?hook=swaps");
+    expect([response.status, response.headers.get("etag"), await response.text()]).toEqual([403, null, page("old")]);
+  });
+
+  test.for(["plain", "zipped"])("a %s body keeps its tag if the hook only reads a clone", async (kind) => {
+    const hit = await cdn.cached(`/${kind}?hook=inspects`);
+    expect([hit.headers.get("etag"), await hit.text()]).toEqual(['W/"1"', page("old")]);
+  });
+
+  test("a plain body for which the hook asks for gzip stays readable", async () => {
+    expect(await (await cdn.cached("/plain?hook=wantsGzip")).text()).toBe(page("old"));
+  });
+
   test("a returning browser's conditions do not hide a page's media type from the hook", async () => {
     const path = "/private/returning?hook=lifetime";
     const response = await cdn.fetch(path, { headers: { "if-none-match": '"1"' } });
@@ -216,6 +241,11 @@ describe("behind the cache", () => {
     const { headers, ...context } = await (await cdn.cached(url)).json();
     expect(context).toEqual({ origin: "site", host: "shop.example" });
     expect(headers.filter((name) => /x-visitor|x-from-cdn/.test(name))).toEqual([]);
+  });
+
+  test("connections to the origin are used again", async () => {
+    for (let visit = 0; visit < 10; visit++) await (await cdn.fetch("/passed/again")).text();
+    expect(new Set(askedFor("/passed/again").map(({ port }) => port)).size).toBeLessThan(10);
   });
 
   test("uploads, HEAD and WebSockets pass both sides", async () => {

@@ -3,6 +3,8 @@
 
 import { afterEach, expect, test, vi } from "vitest";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
+import { Fields } from "../../../edge/http/fields.ts";
+import { mergeNotModified } from "../../../edge/http/validate.ts";
 import { throughHook } from "../../../edge/own-code/fetch-origin.worker.ts";
 import { createOriginClient } from "../../../origin/fetch.worker.ts";
 import { useOwnCode } from "../../../origin/own-code.worker.ts";
@@ -14,7 +16,7 @@ const after = (delay, act) => clearTimeout.bind(undefined, setTimeout(act, delay
 function behind(hook, answer = () => new Response("tea"), settings = {}) {
   useOwnCode({ handlers: ["fetchOrigin"], aroundOrigin: (attempt) => throughHook(hook, attempt) });
   const sent = [];
-  const fetch = async (url, { headers }) => sent.push({ url, headers }) && answer(url);
+  const fetch = async (url, { headers, signal }) => sent.push({ url, headers, signal }) && answer(url, headers);
   const origin = originSchema.parse({
     url: "https://origin.test",
     headerTimeoutSeconds: 5,
@@ -33,6 +35,13 @@ afterEach(() => vi.useRealTimers());
 test.for([
   ["before next", never, undefined, "hook-timeout", "closed"],
   ["after next", (request, next) => next(request).then(never), undefined, "hook-timeout", "closed"],
+  [
+    "for most of the time",
+    (request, next) => new Promise((done) => after(4_900, done)).then(() => next(request)),
+    never,
+    "hook-timeout",
+    "closed",
+  ],
   ["because the origin does", (request, next) => next(request), never, "http_response_timeout", "open"],
 ])("a hook that hangs %s", async ([, hook, answer, error, breaker]) => {
   vi.useFakeTimers();
@@ -88,4 +97,46 @@ test("a hook that asks for a range of its own gets the 206", async () => {
     ["range", "bytes=0-9"],
   ]);
   expect(fields).toContainEqual(["x-status", "206"]);
+});
+
+test("a body that the hook leaves half read is aborted", async () => {
+  const { get, sent } = behind(async (request, next) => (await next(request)).body.getReader() && new Response(null));
+  await get("/a");
+  expect(sent[0].signal.aborted).toBe(true);
+});
+
+test("neither an exception during a health check nor another server's 521 counts against the origin", async () => {
+  expect(await behind(async (request, next) => (await next(request)).json()).client.isAlive()).toBe(true);
+  expect(await behind(() => new Response(null, { status: 521 })).get("/a")).toMatchObject({
+    kind: "response",
+    status: 502,
+  });
+});
+
+test("several ranges do not hide a page's media type from the hook", async () => {
+  const parts = { status: 206, headers: { "content-type": "multipart/byteranges; boundary=a" } };
+  const { get } = behind(
+    (request, next) => next(request),
+    (_url, { range }) => new Response("tea", range && parts),
+  );
+  expect((await get("/a", [["range", "bytes=0-0,1-"]])).status).toBe(200);
+});
+
+test("what one 304 has changed still holds after the next", async () => {
+  const answers = [
+    { headers: { etag: '"1"', "cache-control": "max-age=3600" } },
+    { status: 304, headers: { "cache-control": "max-age=5" } },
+    { status: 304 },
+  ];
+  const { client } = behind(
+    (request, next) => next(request),
+    () => new Response(null, answers.shift()),
+  );
+  const ask = async (stored) =>
+    Fields.from(
+      (await client.request({ method: "GET", path: "/", fields: [["if-none-match", '"1"']], stored })).fields,
+    );
+  let stored = await ask();
+  while (answers.length > 0) stored = mergeNotModified({ fields: stored }, { fields: await ask(stored) });
+  expect(stored.get("cache-control")).toBe("max-age=5");
 });

@@ -56,6 +56,22 @@ const HOOKS: Record<string, FetchOrigin> = {
     const response = await next(request);
     return response.ok ? response : next(new Request(new URL("/found", request.url)));
   },
+  async unlessPrivate(request, next) {
+    const response = await next(request);
+    if (response.headers.get("cache-control") !== "private")
+      response.headers.set("meridian-cdn-cache-control", "max-age=60, must-revalidate");
+    return response;
+  },
+  async swaps(request, next) {
+    const response = await next(request);
+    return new Response((await next(new Request(new URL("/found", response.url)))).body, response);
+  },
+  inspects: async (request, next) => FRONT.cloned(await next(request)),
+  async wantsGzip(request, next) {
+    const response = await next(request);
+    response.headers.set("content-encoding", "gzip");
+    return response;
+  },
   made: async (request, next) =>
     (await next(request)) && new Response("Not found", { status: 404, headers: { "cache-control": "max-age=600" } }),
   text: async (request, next) => edited(await next(request)),

@@ -1,0 +1,71 @@
+// Connects one request to an origin with a team's `fetchOrigin`. The hook gets the request without secret and signature.
+// What it passes to `next` is checked and signed like any other request, and can go only to the same origin.
+
+import type { Environment } from "../config/runtime/node/environment.worker.ts";
+import { now } from "../config/runtime/node/timers.worker.ts";
+import type { After } from "../config/runtime/timers.ts";
+import { type AroundOrigin, HookFailed } from "./own-code.worker.ts";
+import type { OriginRequest } from "./ports.ts";
+
+export type Addressed = Pick<OriginRequest<unknown>, "path" | "fields" | "clientHost">;
+
+export interface Content {
+  readonly method: string;
+  readonly body: BodyInit | null;
+  readonly signal: AbortSignal;
+}
+
+/** A request that may be sent. `ask` sends it with the origin's secret and signature. */
+export interface Prepared {
+  readonly url: string;
+  readonly contentLength: string | null;
+  ask(content: Content): Promise<Response>;
+}
+
+/** The request as it would be sent without a hook. */
+interface Unhooked extends Pick<Addressed, "fields"> {
+  readonly request: OriginRequest<unknown>;
+  readonly content: Content;
+  readonly prepared: Prepared;
+}
+
+interface Sender {
+  readonly name: string;
+  readonly environment: Environment;
+  readonly after: After;
+  readonly prepare: (request: Addressed) => Prepared | undefined;
+}
+
+export function hookedExchange(
+  hook: AroundOrigin,
+  { request: { path, clientHost, stored, isPassed, isCheck }, fields, content, prepared }: Unhooked,
+  { name, environment, after, prepare }: Sender,
+): { ask(): Promise<Response>; waitsForHook(): boolean } {
+  const { origin: base, host } = new URL(prepared.url);
+  const startedAt = now();
+  let sentAt = startedAt;
+  let unanswered = 0;
+
+  function send({ url, method, headers, body, signal }: Request): Promise<Response> {
+    const { origin: server, pathname, search } = new URL(url);
+    if (server !== base) throw new TypeError(`next sends only to ${base}. Use fetch for ${server}`);
+    const changed = prepare({ path: pathname + search, fields: headers, clientHost });
+    if (changed === undefined) throw new TypeError("next cannot send this URL: it is too long, or has a backslash");
+    sentAt = now();
+    unanswered += 1;
+    return changed.ask({ method, body, signal: AbortSignal.any([content.signal, signal]) }).finally(() => unanswered--);
+  }
+
+  function ask(): Promise<Response> {
+    const request = new Request(base + path, { ...content, headers: [...fields], redirect: "manual" });
+    const context = { origin: name, host: clientHost ?? host, env: environment };
+    return hook({ request, context, stored, isPassed, after, send }).catch((fault: unknown) => {
+      // A hook that expects JSON may throw for the health check's page, which must not demote a healthy origin.
+      if (isCheck && fault instanceof HookFailed) return prepared.ask(content);
+      throw fault;
+    });
+  }
+
+  // An origin that got less than half of the time is not to blame for a timeout.
+  return { ask, waitsForHook: () => unanswered === 0 || sentAt - startedAt > now() - sentAt };
+}
