@@ -56,7 +56,7 @@ const TABLE = {
   "not-configured": { status: 502, proxyError: "proxy_configuration_error", elsewhere: "all" },
   /** A team's `fetchOrigin` has thrown, or has not returned in time. */
   "hook-failed": { status: 502, proxyError: "proxy_internal_error", elsewhere: "none" },
-  "hook-timeout": { status: 504, proxyError: "proxy_internal_error", elsewhere: "none" },
+  "hook-timeout": { status: 504, proxyError: "http_response_timeout", elsewhere: "none" },
   /** The caller cancelled it, so this is never sent. */
   cancelled: { status: 502, proxyError: "connection_terminated", elsewhere: "none" },
 } as const satisfies Record<string, FailureFacts>;

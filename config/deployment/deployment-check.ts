@@ -6,3 +6,6 @@ export const DEPLOYMENT_FIELD = "meridian-deployment";
 
 /** `unknown`: the script has no binding `VERSION`. */
 export type DeploymentMatch = "same" | "other" | "unknown";
+
+/** The variable of a deployed version in which `deploy` records the digest of its `fetchOrigin`. */
+export const HOOK_VARIABLE = "MERIDIAN_FETCH_ORIGIN";

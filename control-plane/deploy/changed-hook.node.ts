@@ -3,12 +3,12 @@
 // It cannot see a secret's new value, or the hook of a version that wrangler has uploaded by itself.
 
 import * as z from "zod";
+import { HOOK_VARIABLE } from "../../config/deployment/deployment-check.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { Account } from "./account.node.ts";
 import { entrancesOf, type PlatformSettings } from "./platform-settings.ts";
 import type { LiveWorker } from "./what-is-live.ts";
 
-const VARIABLE = "MERIDIAN_FETCH_ORIGIN";
 const NONE = "none";
 
 const versionShape = z.object({
@@ -37,7 +37,9 @@ export async function compareHooks(
   const { hook = NONE, settings } = wanted;
   const digestIn = async (version: string): Promise<unknown> => {
     const read = await call(`/accounts/${id}/workers/scripts/${settings.name}/versions/${version}`, versionShape);
-    return (read.kind === "value" && read.value.resources.bindings.find(({ name }) => name === VARIABLE)?.text) || NONE;
+    return (
+      (read.kind === "value" && read.value.resources.bindings.find(({ name }) => name === HOOK_VARIABLE)?.text) || NONE
+    );
   };
   // Before the first migration, nothing is cached.
   const live = await Promise.all(before.migration === undefined ? [] : before.versions.map(digestIn));
@@ -48,6 +50,6 @@ export async function compareHooks(
     `Once npx meridian doctor finds one version everywhere, purge them:  ${purgeCommand(wanted)}`,
   ];
   // With `keep_vars`, a removed hook's digest would stay unless it is replaced.
-  const options = hook !== NONE || isChanged ? ["--var", `${VARIABLE}:${hook}`] : [];
+  const options = hook !== NONE || isChanged ? ["--var", `${HOOK_VARIABLE}:${hook}`] : [];
   return { options, advice: isChanged ? advice : [] };
 }
