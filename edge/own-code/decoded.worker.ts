@@ -7,7 +7,7 @@ import type { After } from "../../config/runtime/timers.ts";
 import { bytes } from "../../config/runtime/units.ts";
 import { sourceOf } from "../body/body-parts.ts";
 import type { ByteSource } from "../body/source.ts";
-import { CODINGS } from "../http/accept-encoding.ts";
+import { CODINGS, type Coding } from "../http/accept-encoding.ts";
 import { isWeak } from "../http/entity-tag.ts";
 import { codersWith } from "../shard/coding/encode.worker.ts";
 import { bodyOf } from "../tier/message.worker.ts";
@@ -38,6 +38,15 @@ export function copyHeaders(names: readonly string[], from: Headers, to: Headers
   }
 }
 
+/** Notices whether code has asked for its headers. If not, the original response can be sent, which saves a copy. */
+class Shown extends Response {
+  mayBeChanged = false;
+  override get headers(): Headers {
+    this.mayBeChanged = true;
+    return super.headers;
+  }
+}
+
 /** The plain view of a response. Undefined unless it is whole and compressed. */
 export function decoded(response: Response, after: After): View | undefined {
   const { headers } = response;
@@ -47,15 +56,8 @@ export function decoded(response: Response, after: After): View | undefined {
   // Some servers name a coding for an empty body, which no decoder accepts.
   if (coding === undefined || encoded === null || headers.get("content-length") === "0") return undefined;
 
-  let plain: ByteSource | undefined;
-  const open = (): ByteSource => {
-    // What a team's code reads is its own memory, so no budget refuses the decoder.
-    const { decode } = codersWith({ after, holdCoder: () => undefined }, bytes(Number.MAX_SAFE_INTEGER));
-    plain ??= decode(sourceOf(bodyOf(encoded, null)), coding) as ByteSource;
-    return plain;
-  };
-  const body = byteStream({ read: () => open().read(), cancel: () => open().cancel() });
-  const shown = withBody(body, response);
+  const body = byteStream(decoding(encoded, coding, after));
+  const shown = new Shown(body, { status: response.status, headers, encodeBody: "manual" });
   shown.headers.delete("content-encoding");
   shown.headers.delete("content-length");
   // A strong tag promises the compressed bytes, and a client could resume a download with it.
@@ -72,7 +74,9 @@ export function decoded(response: Response, after: After): View | undefined {
     };
   }
 
+  shown.mayBeChanged = false;
   const restore = (result: Response): Response => {
+    if (result === shown && !shown.mayBeChanged) return response;
     const restored = withBody(encoded, result);
     copyHeaders(["content-encoding", "content-length"], headers, restored.headers);
     if (weakened && result.headers.get("etag") === weakened) copyHeaders(["etag"], headers, restored.headers);
@@ -95,3 +99,15 @@ export const byteStream = (source: ByteSource): ReadableStream<Uint8Array> =>
     },
     cancel: () => source.cancel(),
   });
+
+/** Opens the decoder at the first read. Its closures must not capture the view, which would then be slow to collect. */
+function decoding(encoded: ReadableStream<Uint8Array>, coding: Coding, after: After): ByteSource {
+  let plain: ByteSource | undefined;
+  const open = (): ByteSource => {
+    // What a team's code reads is its own memory, so no budget refuses the decoder.
+    const { decode } = codersWith({ after, holdCoder: () => undefined }, bytes(Number.MAX_SAFE_INTEGER));
+    plain ??= decode(sourceOf(bodyOf(encoded, null)), coding) as ByteSource;
+    return plain;
+  };
+  return { read: () => open().read(), cancel: () => open().cancel() };
+}

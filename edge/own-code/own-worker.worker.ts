@@ -103,6 +103,9 @@ async function answerVisitor(
     if (!asOnPlatform) throw fault;
     logFault("fetch", fault);
     return new Response("meridian.worker.ts has thrown an exception. See Meridian's output.\n", { status: 500 });
+  } finally {
+    // A stream refers to its visit. The runtime would keep that cycle until a full garbage collection.
+    visit.calls.length = 0;
   }
 }
 

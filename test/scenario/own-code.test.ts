@@ -99,6 +99,11 @@ describe("before the cache", () => {
     });
   });
 
+  test("a header can be set on a compressed hit without a copy", async () => {
+    const { headers } = await cdn.cached("/zipped/unread", front("marks"));
+    expect([headers.get("x-mark"), headers.get("content-encoding")]).toEqual(["1", "gzip"]);
+  });
+
   test("a decoded body loses the strong tag of the compressed one", async () => {
     expect((await cdn.cached("/zipped/tag", front("clone"))).headers.get("etag")).toBe('W/"1"');
   });

@@ -18,6 +18,7 @@ const app = new Hono()
 
 const FRONT = {
   untouched: (response) => response,
+  marks: (response) => response.headers.set("x-mark", "1") ?? response,
   copy: (response) => new Response(response.body, response),
   status: ({ body, headers, status }) => new Response(body, { status: status === 200 ? 410 : status, headers }),
   clone: (response) => response.clone(),
