@@ -1,15 +1,4 @@
-// Runs before each unit test file. Within the file, `tmpdir()` is a folder of its own, which is removed afterwards.
+// Runs before each unit test file. `tmpdir()` becomes the run's own folder (fixtures/bundle-once.node.ts), which is
+// removed at its end. A folder for each file would not do: packages stay loaded, and may remember a path in it.
 
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterAll } from "vitest";
-
-const outer = tmpdir();
-const own = mkdtempSync(join(outer, "meridian-"));
-process.env.TMPDIR = own;
-
-afterAll(() => {
-  process.env.TMPDIR = outer;
-  rmSync(own, { recursive: true, force: true });
-});
+process.env.TMPDIR = process.env.MERIDIAN_TEST_BUNDLES;

@@ -141,6 +141,8 @@ describe("meridian config", () => {
 
   test("the default file is the project's, in whatever folder the command runs", async () => {
     const before = process.cwd();
+    // esbuild keeps the folder in which it is loaded, also for the later test files of this process.
+    await import("esbuild");
     process.chdir(tmpdir());
     try {
       const answering: Answering = ({ url }) => ({
