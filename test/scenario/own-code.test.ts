@@ -14,6 +14,7 @@ const LARGE = page("old", 600_000);
 const received = [];
 const askedFor = (path) => received.filter(({ url }) => url === path);
 let extra = {};
+let isDown = false;
 
 /** Words in the path say how it answers. Like nginx, it sends no media type with a 304. */
 const site = createServer(async (request, response) => {
@@ -23,7 +24,7 @@ const site = createServer(async (request, response) => {
     received.push({ url, headers, status, port: request.socket.remotePort });
     response.writeHead(status, { ...fields, ...(body && { "content-length": body.length }) }).end(body);
   };
-  if (has("drops")) return request.socket.destroy();
+  if (isDown || has("drops")) return request.socket.destroy();
   if (has("empty")) return send(200, { "content-encoding": "gzip", "content-length": 0 });
   if (has("521")) return send(521, {});
   if (method === "POST") return send(200, {}, `${headers["content-length"]} ${(await text(request)).length}`);
@@ -278,6 +279,15 @@ describe("behind the cache", () => {
       expect(await codeOf(`/${section}/a?hook=fragile`)).toBe("origin-hook-failed");
     extra = {};
     expect((await cdn.fetch("/afterwards")).status).toBe(200);
+  });
+
+  test("a stale page comes before the 503 with which a hook answers for an unreachable origin", async () => {
+    await cdn.cached("/stale?hook=rescues");
+    await cdn.advance(601);
+    isDown = true;
+    const response = await cdn.fetch("/stale?hook=rescues");
+    isDown = false;
+    expect([response.cache.outcome, await response.text()]).toEqual(["stale", page("old")]);
   });
 
   test("next rejects if the origin fails, be it with Cloudflare's 521, and that remains the origin's failure", async () => {

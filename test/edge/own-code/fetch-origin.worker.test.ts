@@ -11,6 +11,7 @@ import { useOwnCode } from "../../../origin/own-code.worker.ts";
 
 const BUCKET = { s3: { region: "eu-central-1", accessKeyId: "KEY", secretAccessKey: "KEY" } };
 const never = () => new Promise(() => undefined);
+/** The client's timers. Tests of timeouts replace them with vitest's, so none waits for real time. */
 const after = (delay, act) => clearTimeout.bind(undefined, setTimeout(act, delay));
 
 function behind(hook, answer = () => new Response("tea"), settings = {}) {
@@ -139,4 +140,13 @@ test("what one 304 has changed still holds after the next", async () => {
   let stored = await ask();
   while (answers.length > 0) stored = mergeNotModified({ fields: stored }, { fields: await ask(stored) });
   expect(stored.get("cache-control")).toBe("max-age=5");
+});
+
+test.for([
+  ["QUERY", "loses", undefined],
+  ["PUT", "keeps", "*"],
+])("a %s %s its conditions", async ([method, , condition]) => {
+  const { client, sent } = behind((request, next) => next(request));
+  await client.request({ method, path: "/a", fields: [["if-none-match", "*"]] });
+  expect(sent.map(({ headers }) => headers["if-none-match"])).toEqual([condition]);
 });
