@@ -23,6 +23,7 @@ export async function throughHook(hook: FetchOrigin, attempt: HookedAttempt): Pr
   const first = original === undefined && !isPassed ? without(CONDITIONS, request) : request;
   const result = await new HookRun(attempt, first, original).run(hook);
   if (result !== "needs-whole") return result;
+  // Without conditions and range no response is partial, so the hook runs twice at most.
   return throughHook(hook, { ...attempt, request: without([...CONDITIONS, ...RANGE], request) });
 }
 
