@@ -4,12 +4,13 @@ import type { DataCentreStore, StoreRecord } from "../../edge/store/data-centre-
 import type { Scheduler } from "../sim/scheduler.ts";
 import { SITE } from "./visits.ts";
 
-const READ_MILLIS = 5;
+/** A look into the store. */
+export const READ_MILLIS = 5;
 /** Until a record that was put can be read. */
 const WRITE_MILLIS = 20;
 
-/** A store that keeps each record for an hour at most. */
-export function emulatedStore(time: Scheduler): DataCentreStore {
+/** A store that keeps each record for `mostKeptFor` milliseconds at most, by default for an hour. */
+export function emulatedStore(time: Scheduler, mostKeptFor: number = SITE.keptMillis): DataCentreStore {
   const records = new Map<string, { readonly record: StoreRecord; readonly from: number; readonly until: number }>();
   return {
     async get(name) {
@@ -22,7 +23,7 @@ export function emulatedStore(time: Scheduler): DataCentreStore {
       records.set(name, {
         record,
         from: time.now + WRITE_MILLIS,
-        until: time.now + Math.min(keptFor, SITE.keptMillis),
+        until: time.now + Math.min(keptFor, mostKeptFor),
       });
       return true;
     },
