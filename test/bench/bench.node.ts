@@ -25,7 +25,7 @@ const HELP = `Usage: npm run bench -- [part] [options]
   new-urls    how long visitors wait for a slow origin under the limit of six connections, in virtual time
   locality    the share of requests that are answered in their data centre, in virtual time
   cookies     origin requests for visitors with cookies that no list knows, in virtual time
-  log FILE    origin requests and bytes for an access log, beside nginx's and no CDN, in virtual time
+  log FILE    an access log's load on the origin and its visitors' wait, beside other caches, in virtual time
   traces      hit ratios of the store on request traces, beside LRU and the best possible
   tiers       where the requests of a trace are answered: memory, disk, shield, origin
   disk        hits from a shard's disk, beside those from its memory

@@ -1,53 +1,22 @@
-// `npm run bench -- log FILE`: what the traffic of an access log costs its origin behind Meridian, behind a model of nginx,
-// and without a CDN. Nothing leaves the process. The run fails if a request gets anything but the origin's response.
+// `npm run bench -- log FILE`: what the traffic of an access log costs its origin, and how long its visitors wait: behind
+// Meridian, behind models of other caches, and without a CDN. Nothing leaves the process. The run fails if a request gets
+// anything but the origin's response.
 
 import { resolve } from "node:path";
-import { parseArgs } from "node:util";
-import Table from "cli-table3";
 import { KiB } from "../../config/runtime/units.ts";
 import { type AccessLog, readAccessLog } from "./log/access-log.node.ts";
-import { behindNginx, withoutCdn } from "./log/baselines.ts";
-import { type Load, LoggedSite, MOST_BODY_BYTES } from "./log/logged-site.ts";
-import { behindMeridian } from "./log/replay.node.ts";
+import type { Verdict } from "./log/deployment.node.ts";
+import { per100, reportLoad } from "./log/load-report.node.ts";
+import { MOST_BODY_BYTES } from "./log/logged-site.ts";
+import { HELP, type Options, optionsOf } from "./log/options.node.ts";
+import { reportWaits } from "./log/wait-report.node.ts";
 
-/** The default of `--first`. The requests and all caches are in memory, and 10,000 requests take about a minute. */
-const FIRST_REQUESTS = 100_000;
 const SHOWN_WRONG_ANSWERS = 5;
-
-const HELP = `Usage: npm run bench -- log FILE [options]
-
-  FILE            an access log in the common or combined format, plain or gzipped
-  --ttl SECONDS   the lifetime of every 200 and 301 (default 3600)
-  --idle SECONDS  a shard loses its isolate after such a pause, and keeps only its disk (default: never)
-  --first N       replay only the file's first N requests (default ${FIRST_REQUESTS})
-  --help          show this`;
-
-const OPTIONS = {
-  ttl: { type: "string", default: "3600" },
-  idle: { type: "string" },
-  first: { type: "string", default: `${FIRST_REQUESTS}` },
-  help: { type: "boolean", short: "h" },
-} as const;
 
 function refuse(problem: string): never {
   console.error(`${problem}\n${HELP}`);
   process.exit(2);
 }
-
-function commandLine() {
-  try {
-    return parseArgs({ options: OPTIONS, allowPositionals: true });
-  } catch (error) {
-    return refuse((error as Error).message);
-  }
-}
-
-const positive = (option: string, text: string): number =>
-  /^[1-9]\d{0,8}$/.test(text)
-    ? Number(text)
-    : refuse(`--${option} needs a whole number from 1 to 999999999, not "${text}".`);
-
-const per100 = (part: number, whole: number): string => (whole === 0 ? "-" : ((100 * part) / whole).toFixed(1));
 
 /** Says what is replayed, and how that differs from the file. */
 function describe({ requests, skipped, unordered, isCut }: AccessLog): void {
@@ -64,29 +33,7 @@ function describe({ requests, skipped, unordered, isCut }: AccessLog): void {
   console.log(`Replaying ${extent}. Of ${urls.length} URLs, ${once} % are requested once.`);
 }
 
-async function compare({ values, positionals }: ReturnType<typeof commandLine>): Promise<void> {
-  const [file] = positionals;
-  if (file === undefined || positionals.length > 1) refuse("Name one access log.");
-  const ttl = positive("ttl", values.ttl);
-  const idle = values.idle === undefined ? Number.POSITIVE_INFINITY : positive("idle", values.idle);
-  // npm runs scripts in the project's root.
-  const log = await readAccessLog(resolve(process.env.INIT_CWD ?? "", file), positive("first", values.first)).catch(
-    (error: Error) => refuse(`Cannot read ${file}: ${error.message}`),
-  );
-  describe(log);
-  const site = new LoggedSite(log.requests, ttl);
-  const direct = withoutCdn(site);
-  const { load, refused, wrong } = await behindMeridian(site, idle);
-  const table = new Table({
-    head: [`lifetime ${ttl} s`, "origin requests", "for 100", "origin bytes", "for 100"],
-    colAligns: ["left", "right", "right", "right", "right"],
-    style: { head: [], border: [] },
-  });
-  const rows: Record<string, Load> = { "no CDN": direct, "nginx (model)": behindNginx(site), Meridian: load };
-  for (const [title, { requests, bytes }] of Object.entries(rows)) {
-    table.push([title, requests, per100(requests, direct.requests), bytes, per100(bytes, direct.bytes)]);
-  }
-  console.log(table.toString());
+function conclude({ refused, wrong }: Verdict): void {
   if (refused > 0) console.log(`Requests that Meridian refused as invalid: ${refused}`);
   console.log(`Simulated, from an empty cache. Wrong answers: ${wrong.size}`);
   for (const [{ method, target }, got] of wrong.entries().take(SHOWN_WRONG_ANSWERS)) {
@@ -95,6 +42,19 @@ async function compare({ values, positionals }: ReturnType<typeof commandLine>):
   if (wrong.size > 0) process.exitCode = 1;
 }
 
-const given = commandLine();
-if (given.values.help) console.log(HELP);
-else await compare(given);
+async function compare({ file, first, load, wait }: Options): Promise<void> {
+  // npm runs scripts in the project's root.
+  const log = await readAccessLog(resolve(process.env.INIT_CWD ?? "", file), first).catch((error: Error) =>
+    refuse(`Cannot read ${file}: ${error.message}`),
+  );
+  describe(log);
+  if (load !== undefined) conclude(await reportLoad(log.requests, load));
+  if (wait === undefined) return;
+  console.log();
+  const verdict = await reportWaits(log.requests, wait);
+  if (verdict !== undefined) conclude(verdict);
+}
+
+const options = await optionsOf(process.argv.slice(2)).catch((error: Error) => refuse(error.message));
+if (options === "help") console.log(HELP);
+else await compare(options);

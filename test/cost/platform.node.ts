@@ -12,7 +12,7 @@ import type { Scope } from "../../control-plane/purge/event.ts";
 import type { DataCentreStore } from "../../edge/store/data-centre-store.ts";
 import { type BrowserFields, navigationFields } from "../fixtures/browser-fields.ts";
 import type { Chances } from "../sim/chance.ts";
-import type { VirtualTime } from "../sim/scheduler.ts";
+import type { Scheduler, VirtualTime } from "../sim/scheduler.ts";
 import { emulatedStore } from "./data-centre.ts";
 import { type Loaded, type ObjectClass, START, type StartIsolate } from "./isolate.node.ts";
 import type { Kind, Usage } from "./usage.ts";
@@ -390,7 +390,7 @@ class EmulatedStorage {
 
 const rowsOf = (rows: unknown[]) => ({ toArray: () => rows, [Symbol.iterator]: () => rows[Symbol.iterator]() });
 
-export const waited = (time: VirtualTime, delay: number): Promise<void> =>
+export const waited = (time: Scheduler, delay: number): Promise<void> =>
   new Promise((resolve) => void time.at(delay, resolve));
 
 export function unlessAborted<Result>(signal: AbortSignal, result: Promise<Result>): Promise<Result> {

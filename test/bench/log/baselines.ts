@@ -25,7 +25,8 @@ export function behindNginx(site: LoggedSite): Load {
     if (old !== undefined && second <= old.lastSecond) continue;
     const method = isRead(request) ? "GET" : request.method;
     const { headers } = load.count(site.answer({ method, target }, old?.etag ? { "if-none-match": old.etag } : {}));
-    if ("cache-control" in headers) stored.set(target, { lastSecond: second + site.ttlSeconds, etag: headers.etag });
+    const lifetime = site.lifetimeOf(request);
+    if (lifetime !== undefined) stored.set(target, { lastSecond: second + lifetime, etag: headers.etag });
   }
   return load;
 }

@@ -96,11 +96,14 @@ test("another URL's response of the same size is a wrong answer", async () => {
   ]);
 });
 
-test("the command counts a scout and a fill for ten views of a page", { timeout: 120_000 }, () => {
+test("the command counts a scout and a fill for ten views of a page, and compares their waits", {
+  timeout: 120_000,
+}, () => {
   const file = fileWith(Array.from({ length: 10 }, (_, view) => line(5 * view)).join(""));
   const { status, stdout, stderr } = spawnSync(process.execPath, [`${ROOT}test/bench/bench.node.ts`, "log", file]);
   expect(status, `${stderr}`).toBe(0);
   expect(`${stdout}`.replace(/[^!-~]+/g, " ")).toContain(
     "no CDN 10 100.0 10000 100.0 nginx (model) 1 10.0 1000 10.0 Meridian 2 20.0 2000 20.0",
   );
+  expect(`${stdout}`).toMatch(/mean page view takes \d+\.\d\d times the ordinary CDN's.*Wrong answers: 0/s);
 });

@@ -1,6 +1,6 @@
 // The visitors and the origin that an access log describes. A log has no headers, so the site is the best case for any
-// cache: nothing changes, nobody has a cookie, and every 200 and 301 has the same lifetime. A URL has the status that
-// the log shows most often, and its largest size. Files have validators, and pages only if the log has a 304 for them.
+// cache: nothing changes, nobody has a cookie, and every 200 and 301 has a lifetime. A URL has the status that the log
+// shows most often, and its largest size. Files have validators, and pages only if the log has a 304 for them.
 
 import { KiB } from "../../../config/runtime/units.ts";
 import { CAMPAIGN_PARAMETERS } from "../../../edge/advice/forecast.ts";
@@ -10,6 +10,9 @@ import type { Logged } from "./access-log.node.ts";
 
 /** Bodies are cut here, because the replay holds all caches in one process. */
 export const MOST_BODY_BYTES = 256 * KiB;
+
+/** No cache may store this page. A log does not show which of its own pages are private. */
+export const PRIVATE_PAGE = "/a-private-page";
 
 const VALIDATORS = { etag: '"1"', "last-modified": "Mon, 01 Jan 2024 00:00:00 GMT" } as const;
 const isCampaign = anyOf(CAMPAIGN_PARAMETERS);
@@ -29,26 +32,35 @@ function kindOf(target: string): keyof typeof MEDIA_TYPES {
   return ending === "css" ? "style" : /^m?js$/.test(ending) ? "script" : "download";
 }
 
+/** Whether a URL looks like a page's, and not like a file's. */
+export const isPage = ({ target }: Asked): boolean => kindOf(target) === "page";
+
+const isRobot = ({ agent }: Logged): boolean => /bot|crawl|spider|slurp/i.test(agent ?? "");
+
+/** Whether a person seems to have sent the request. In the common format, every request counts as a browser's. */
+export const isBrowser = (request: Logged): boolean =>
+  request.agent === undefined || (request.agent.startsWith("Mozilla/") && !isRobot(request));
+
 /** The headers of a logged request. A 304 had a condition, and a 206 a range, of which only the length is known. */
-export function fieldsOf({ target, agent, status, bytes }: Logged): BrowserFields {
+export function fieldsOf(request: Logged): BrowserFields {
+  const { target, agent, status, bytes } = request;
   const kind = kindOf(target);
-  const isRobot = /bot|crawl|spider|slurp/i.test(agent ?? "");
-  const isBrowser = agent === undefined || (agent.startsWith("Mozilla/") && !isRobot);
   const ofBrowser = kind === "page" || kind === "download" ? navigationFields() : subresourceFields(kind);
   return {
-    ...(isBrowser ? ofBrowser : { accept: "*/*", ...(isRobot && { "accept-encoding": "gzip" }) }),
+    ...(isBrowser(request) ? ofBrowser : { accept: "*/*", ...(isRobot(request) && { "accept-encoding": "gzip" }) }),
     ...(agent && agent !== "-" && { "user-agent": agent }),
     ...(status === 304 && { "if-none-match": VALIDATORS.etag, "if-modified-since": VALIDATORS["last-modified"] }),
     ...(status === 206 && bytes > 0 && { range: `bytes=0-${Math.min(bytes, MOST_BODY_BYTES) - 1}` }),
   };
 }
 
-type Asked = Pick<Logged, "method" | "target">;
+/** The part of a request that selects its response. */
+export type Asked = Pick<Logged, "method" | "target">;
 
 export const isRead = ({ method }: Asked): boolean => method === "GET" || method === "HEAD";
 
 /** Equal for requests that get the same response. Campaign parameters change none. */
-function resourceOf(asked: Asked): string {
+export function resourceOf(asked: Asked): string {
   const [path, query = ""] = asked.target.split(/\?(.*)/);
   const parameters = [...new URLSearchParams(query)].filter(([name]) => !isCampaign(name));
   return `${isRead(asked) ? "GET" : asked.method} ${path}?${new URLSearchParams(parameters)}`;
@@ -68,8 +80,7 @@ function describedBy(requests: readonly Logged[]): Resource {
   return {
     status,
     bytes: status === 204 || status === 205 ? 0 : usual.reduce((most, { bytes }) => Math.max(most, bytes), 0),
-    hasValidators:
-      status === 200 && usual.some((one) => isRead(one) && (one.status === 304 || kindOf(one.target) !== "page")),
+    hasValidators: status === 200 && usual.some((one) => isRead(one) && (one.status === 304 || !isPage(one))),
   };
 }
 
@@ -93,13 +104,22 @@ export class Load {
 
 export class LoggedSite {
   readonly requests: readonly Logged[];
-  readonly ttlSeconds: number;
+  readonly #ttlSeconds: number;
+  readonly #fileTtlSeconds: number;
   readonly #resources = new Map<string, Resource>();
 
-  constructor(requests: readonly Logged[], ttlSeconds: number) {
+  constructor(requests: readonly Logged[], ttlSeconds: number, fileTtlSeconds = ttlSeconds) {
     this.requests = requests;
-    this.ttlSeconds = ttlSeconds;
+    this.#ttlSeconds = ttlSeconds;
+    this.#fileTtlSeconds = fileTtlSeconds;
     for (const [name, its] of Map.groupBy(requests, resourceOf)) this.#resources.set(name, describedBy(its));
+  }
+
+  /** The seconds for which a cache may keep the response; undefined if it may not store it. */
+  lifetimeOf(asked: Asked): number | undefined {
+    const { status } = this.#resources.get(resourceOf(asked)) ?? MISSING;
+    if (!isRead(asked) || asked.target === PRIVATE_PAGE || (status !== 200 && status !== 301)) return undefined;
+    return status === 200 && !isPage(asked) ? this.#fileTtlSeconds : this.#ttlSeconds;
   }
 
   /** The origin's response. Its body repeats its URL, so that a response for another one is noticed. */
@@ -107,10 +127,12 @@ export class LoggedSite {
     const name = resourceOf(asked);
     const { status, bytes, hasValidators } = this.#resources.get(name) ?? MISSING;
     const kind = status === 200 ? kindOf(asked.target) : "page";
+    const lifetime = this.lifetimeOf(asked);
     const headers: Record<string, string> = {
       "content-type": MEDIA_TYPES[kind],
       ...(status >= 300 && status < 400 && { location: "/moved" }),
-      ...(isRead(asked) && (status === 200 || status === 301) && { "cache-control": `max-age=${this.ttlSeconds}` }),
+      ...(lifetime !== undefined && { "cache-control": `max-age=${lifetime}` }),
+      ...(asked.target === PRIVATE_PAGE && { "cache-control": "private, no-store" }),
       ...(hasValidators && { ...VALIDATORS, ...(kind !== "page" && { "accept-ranges": "bytes" }) }),
     };
     if (hasValidators && fields["if-none-match"]?.includes(VALIDATORS.etag)) return { status: 304, headers, body: "" };
