@@ -47,6 +47,7 @@ export default {
         ownCode: ownHandlers(),
         purgedUrls: (url) => purgedUrls(env, url),
         probe: async (region, urls) => (await import("./serve/probe.worker.ts")).probe(env, region, urls),
+        timeOrigins: async (host) => (await import("./serve/origin-times.worker.ts")).timeOrigins(env, host),
       });
     }
     return serve(request, env, (work) => ctx.waitUntil(work), countryOf);

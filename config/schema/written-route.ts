@@ -22,7 +22,8 @@ export function inline(value: unknown): string {
   return `{ ${members.join(", ")} }`;
 }
 
-const keyOf = (name: string): string => (/^(?:[a-z]\w*|\d+)$/i.test(name) ? name : JSON.stringify(name));
+/** A member's name, in quotes if it needs them. */
+export const keyOf = (name: string): string => (/^(?:[a-z]\w*|\d+)$/i.test(name) ? name : JSON.stringify(name));
 
 /** An object or an array with a line for each member. Its first line has no indent. */
 export function spread(value: object, indent: string): string {

@@ -276,6 +276,19 @@ export const EXAMPLES = {
     fetchMillis: [41, 42, 42, 43, 44, 44, 45, 47],
     urls: [{ replies: [{ status: 200, fields: { etag: '"7"' } }, { fault: "no response in time" }] }],
   },
+  originTimes: {
+    origins: [
+      {
+        origin: "shop",
+        shield: "enam",
+        decidedBy: "place",
+        regions: [
+          { region: "enam", status: 200, isCached: false, headMillis: [24, 22, 23, 22] },
+          { region: "weur", fault: "no response in time" },
+        ],
+      },
+    ],
+  },
   newVersion: {
     origins: { shop: { url: "https://origin.shop.example", shield: "enam" } },
     routes: [{ name: "pages", origin: "shop", ttl: { edgeSeconds: 300 } }],

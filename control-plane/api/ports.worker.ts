@@ -6,7 +6,7 @@ import type { LogDetails } from "../../config/runtime/log-line.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
 import type { NodeFacts } from "../../config/runtime/node/node-facts.ts";
 import type { Node } from "../../config/runtime/node/ports.worker.ts";
-import type { ProbedUrl, ProbeFacts } from "../../config/runtime/node/probe-facts.ts";
+import type { OriginTimes, ProbedUrl, ProbeFacts } from "../../config/runtime/node/probe-facts.ts";
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
 import type { Warmed, WarmQuery } from "../../config/runtime/warming.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
@@ -59,6 +59,8 @@ export interface ControlPorts {
   readonly purgedUrls: (url: string) => readonly string[];
   /** Probes the platform with objects of their own in a region. Never rejects. */
   probe(region: RegionId, urls: readonly ProbedUrl[]): Promise<ProbeFacts>;
+  /** Times the origins from the regions. `controlHost` is the one that was asked. Never rejects. */
+  timeOrigins(controlHost: string): Promise<OriginTimes[]>;
   now(): EpochMillis;
   /** Logs details that clients must not see: addresses, stacks. `message` is constant. */
   log(message: string, details: LogDetails): void;

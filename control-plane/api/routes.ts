@@ -6,7 +6,13 @@ import { LIMITS } from "../../config/limits.ts";
 import { REGION_IDS } from "../../config/runtime/world/regions.ts";
 import { parseCursor } from "../hub/receipts/purge-list.ts";
 import { ACCESS_ROUTES } from "./access/access-routes.ts";
-import { diagnosisSchema, edgeClockSchema, probesRequestSchema, probesSchema } from "./observe/diagnosis.ts";
+import {
+  diagnosisSchema,
+  edgeClockSchema,
+  originTimesSchema,
+  probesRequestSchema,
+  probesSchema,
+} from "./observe/diagnosis.ts";
 import { explanationSchema } from "./observe/explanation.ts";
 import { shardsBodySchema } from "./observe/ring-schemas.ts";
 import { tailLineSchema, tailQuerySchema } from "./observe/tail.ts";
@@ -348,6 +354,14 @@ export const ROUTES = {
     body: probesRequestSchema,
     responses: { 200: json(probesSchema, "The observations, which `meridian doctor` judges") },
     problems: ["malformed-body", "body-too-large", "unsupported-media-type", "invalid-body"],
+  },
+  originTimes: {
+    method: "post",
+    path: "/v1/diagnosis/origins",
+    summary: "Time the origins from every region that may be their shield, with HEADs for their checkPath",
+    access: ["admin"],
+    responses: { 200: json(originTimesSchema, "The times, which `meridian doctor` and `meridian deploy` judge") },
+    problems: [],
   },
   metrics: {
     method: "get",

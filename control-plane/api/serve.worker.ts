@@ -26,7 +26,7 @@ const checker = new TokenChecker();
 const apps = new WeakMap<Environment, ControlApp>();
 
 /** The edge's functions that the control API uses. */
-export type EdgePorts = Pick<ControlPorts, "explain" | "warm" | "purgedUrls" | "probe" | "ownCode">;
+export type EdgePorts = Pick<ControlPorts, "explain" | "warm" | "purgedUrls" | "probe" | "timeOrigins" | "ownCode">;
 
 /**
  * Answers a request to the control API. `edge` is kept for later requests of the same environment, so it must not refer

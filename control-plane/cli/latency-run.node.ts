@@ -12,8 +12,9 @@ import { completeness } from "../latency/notes.ts";
 import { HERE } from "../latency/places.ts";
 import { measureByGlobalping } from "../latency/probes/globalping.node.ts";
 import type { LatencyReport } from "../latency/report.ts";
-import { defaultPlaces, locate, notesOnOrigin } from "../latency/run-places.node.ts";
+import { defaultPlaces, locate, notesOnOrigin, notesOnPlaces } from "../latency/run-places.node.ts";
 import { inspectTarget } from "../latency/target.node.ts";
+import { DEFAULT_CONFIG } from "../local/prepare/configuration.node.ts";
 import type { ApiClient } from "../operations/client.node.ts";
 import { EXIT, type ExitCode } from "./exit-codes.ts";
 import { comparedPercentiles, type LatencyRequest, readGlobalping } from "./latency-request.node.ts";
@@ -32,10 +33,14 @@ export async function runLatency(request: LatencyRequest, client: ApiClient, ter
     terminal.err(detail);
     return exit;
   };
+  const noted = async (report: LatencyReport): Promise<LatencyReport> => {
+    const ofPlaces = await notesOnPlaces(run?.startedFrom?.file ?? DEFAULT_CONFIG, run);
+    return { ...report, notes: [...report.notes, ...notesOnOrigin(run), ...ofPlaces] };
+  };
   if (options.probes === "globalping") {
     const measured = await measureByGlobalping({ ...readGlobalping(request, terminal), clock: processClock() });
     if (measured.kind === "refused") return refuse("globalping", measured.detail, EXIT.failed);
-    return conclude(measured.report, request, terminal, refuse);
+    return conclude(await noted(measured.report), request, terminal, refuse);
   }
   const target = await inspectTarget(url.origin, path);
   if (target.kind === "unusable") {
@@ -63,7 +68,7 @@ export async function runLatency(request: LatencyRequest, client: ApiClient, ter
     },
     terminal,
   );
-  return conclude({ ...report, notes: [...report.notes, ...notesOnOrigin(run)] }, request, terminal, refuse);
+  return conclude(await noted(report), request, terminal, refuse);
 }
 
 /** Writes and prints a report, and compares it with the earlier run. */

@@ -2,7 +2,9 @@
 // Results go to `out`, messages to `err`, so that `--json` can always be piped. Tests pass their own.
 // All terminal output goes through here, and control characters that an attacker may have put into it are neutralized.
 
+import { createInterface } from "node:readline";
 import pc from "picocolors";
+import { isAttended } from "../input/attended.ts";
 import { EXIT, type ExitCode } from "./exit-codes.ts";
 import { type Colours, forTerminal, ownColours } from "./text/colours.node.ts";
 
@@ -21,6 +23,8 @@ export interface Terminal {
   readonly folder: string;
   /** The bytes of standard input. */
   readonly input: () => AsyncIterable<Uint8Array>;
+  /** Asks for a line, which is undefined at the end of the input. Absent unless a person can answer. */
+  readonly ask?: ((prompt: string) => Promise<string | undefined>) | undefined;
   /** Sets the exit code. */
   readonly exit: (code: number) => void;
   /** Calls back on the next Ctrl-C, SIGTERM or loss of the terminal, which then does not exit the process. */
@@ -39,6 +43,7 @@ export const processTerminal = (): Terminal => ({
   environment: process.env,
   folder: process.cwd(),
   input: () => process.stdin,
+  ask: isAttended(process) && process.stderr.isTTY === true ? askLine : undefined,
   exit: (code) => {
     process.exitCode = code;
   },
@@ -51,6 +56,16 @@ export const processTerminal = (): Terminal => ({
     for (const signal of signals) process.on(signal, once);
   },
 });
+
+/** The terminal itself edits the line, so Ctrl-C ends the process as it does at any other time. */
+async function askLine(prompt: string): Promise<string | undefined> {
+  process.stderr.write(forTerminal(prompt));
+  const lines = createInterface({ input: process.stdin, terminal: false });
+  const { value, done } = await lines[Symbol.asyncIterator]().next();
+  lines.close();
+  if (done) process.stderr.write("\n");
+  return value;
+}
 
 /** Reports why a command failed, and sets the exit code. */
 export function giveUp(terminal: Terminal, message: string, code: ExitCode = EXIT.failed): void {

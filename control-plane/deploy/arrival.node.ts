@@ -12,11 +12,16 @@ import type { ArrivalPorts, HostAnswer } from "./arrival.ts";
 /** Whether a URL names this machine. */
 export const isHere = (url: string | undefined): url is string => isLoopback(URL.parse(url ?? "")?.hostname ?? "");
 
-/** This machine's network and clock. */
-export function arrivalPorts(): ArrivalPorts {
+/** Makes connections to the deployment's hosts; undefined if no request may leave this machine. */
+export function hostConnector(): (() => Dispatcher) | undefined {
   const proxy = process.env.https_proxy || process.env.HTTPS_PROXY;
   const ofStandIn = isHere(proxy) ? () => new ProxyAgent(proxy) : undefined;
-  const connect = isHere(otherApi()) ? ofStandIn : proxiedAgent;
+  return isHere(otherApi()) ? ofStandIn : proxiedAgent;
+}
+
+/** This machine's network and clock. */
+export function arrivalPorts(): ArrivalPorts {
+  const connect = hostConnector();
   return { ask: connect && ((url, fields) => ask(connect(), url, fields)), now: Date.now, pause: setTimeout };
 }
 

@@ -16,6 +16,7 @@ import { originBinding } from "../../config/schema/origin-binding.ts";
 import type { Config, Origin } from "../../config/schema/schema.ts";
 import { REQUIRED_SECRETS } from "../../config/schema/secrets.ts";
 import { isExampleOrigin } from "../local/prepare/effective-config.ts";
+import { missingPlaces } from "./missing-place.ts";
 import {
   allRoutes,
   entrancesOf,
@@ -44,7 +45,7 @@ export interface Remedy {
 }
 
 /** A finding's remedy as it is printed. */
-export const remedyText = ({ remedy }: Finding): string[] =>
+export const remedyText = ({ remedy }: Pick<Finding, "remedy">): string[] =>
   remedy === undefined ? [] : [`${remedy.advice}:`, ...remedy.lines.map((line) => `  ${line}`)];
 
 /** A finding that stops a deployment. */
@@ -142,6 +143,7 @@ export function checkDeployment(config: Config, settings: PlatformSettings = {})
   const findings = Object.entries(config.origins).flatMap(([name, origin]) =>
     checkOrigin(name, origin, config, settings),
   );
+  findings.push(...missingPlaces(config, settings).map((missing): Finding => ({ severity: "warning", ...missing })));
   findings.push(...checkPlaces(config));
   const lonely = noMajorityWarning(regionsOf(config).length);
   if (lonely !== undefined) findings.push(warning("regions", lonely));

@@ -8,6 +8,7 @@ import * as z from "zod";
 import { whyNoCertificate } from "../../config/deployment/origin-reach.ts";
 import { type PublicRoute, ROUTES_VARIABLE, siteRoutes } from "../../config/deployment/public-routes.ts";
 import { REQUIRED_SECRETS, secretsNeeded } from "../../config/schema/secrets.ts";
+import { isAttended } from "../input/attended.ts";
 import { withDocumentPaths } from "../package/locations.node.ts";
 import { type Account, LOG_IN, openAccount, type PlatformAnswer } from "./account.node.ts";
 import { arrivalPorts } from "./arrival.node.ts";
@@ -19,7 +20,8 @@ import { describeMissingSecrets } from "./deploy-checks.ts";
 import { routesVariable } from "./host-checks.ts";
 import { makeToken } from "./new-token.node.ts";
 import { entrancesOf, namedHosts, originKind, type PlatformSettings, publicRoutes } from "./platform-settings.ts";
-import { isAttended, whyDomainsAreUnsafe, whyWorkersDevOpens } from "./side-effects.node.ts";
+import { whyDomainsAreUnsafe, whyWorkersDevOpens } from "./side-effects.node.ts";
+import { reportShields } from "./time-origins.node.ts";
 import { upload } from "./upload.node.ts";
 import { describeFailure, describeToken, type LiveWorker, wayBack } from "./what-is-live.ts";
 
@@ -73,7 +75,7 @@ export async function publish(wanted: Publication, output: Output): Promise<Depl
   if (obstacles.length > 0) return fail([...obstacles, "Nothing was deployed."]);
 
   const hooks = await compareHooks(account, { ...wanted, settings }, before);
-  const secrets = wanted.newSecrets ? createSecrets(before, output) : {};
+  const { secrets, newToken } = wanted.newSecrets ? createSecrets(before, output) : NO_SECRETS;
   const result = await upload(account.id, [...wranglerOptions(settings), ...hooks.options], secrets);
   if (result.kind === "failed") {
     const again = await liveWorker(account, name);
@@ -113,6 +115,9 @@ export async function publish(wanted: Publication, output: Output): Promise<Depl
       ...back,
     ]);
   }
+  // An environment without a site has no misses.
+  if (siteRoutes(routes, entrancesOf(settings, wanted.config).controlHost).length > 0)
+    await reportShields(wanted.config, { api: checked.api, newToken }, output);
   const doubt =
     checked.unverified === 0
       ? ""
@@ -154,16 +159,24 @@ function missingSecrets({ config, settings, newSecrets }: Publication, { secrets
   return missing.length === 0 ? [] : describeMissingSecrets(missing, settings.environment);
 }
 
+interface CreatedSecrets {
+  readonly secrets: Record<string, string>;
+  /** The admin token, if `API_TOKENS` is among them. */
+  readonly newToken?: string;
+}
+
+const NO_SECRETS: CreatedSecrets = { secrets: {} };
+
 /** Those of the deployment's own secrets that are not set. */
-function createSecrets({ secrets: present }: LiveWorker, output: Output): Record<string, string> {
+function createSecrets({ secrets: present }: LiveWorker, output: Output): CreatedSecrets {
   const secrets: Record<string, string> = {};
   const kept = REQUIRED_SECRETS.filter((name) => present.includes(name));
   if (kept.length > 0) output.err(`Already set, and kept: ${kept.join(", ")}.`);
   if (!kept.includes("CLUSTER_KEY")) secrets.CLUSTER_KEY = randomBytes(32).toString("base64url");
-  if (kept.includes("API_TOKENS")) return secrets;
+  if (kept.includes("API_TOKENS")) return { secrets };
   const { token, record } = makeToken({ name: "admin", scopes: ["admin"] });
   output.out(`The admin token of this deployment, shown only once: ${token}`);
-  return { ...secrets, API_TOKENS: JSON.stringify([record]) };
+  return { secrets: { ...secrets, API_TOKENS: JSON.stringify([record]) }, newToken: token };
 }
 
 const listsRoutes = ({ routes, route }: PlatformSettings): boolean => routes !== undefined || route !== undefined;
@@ -213,22 +226,24 @@ async function checkArrival(
   { config, settings }: Publication,
   sought: SoughtDeployment,
   output: Output,
-): Promise<{ readonly faults: readonly string[]; readonly unverified: number }> {
+): Promise<{ readonly faults: readonly string[]; readonly unverified: number; readonly api: string | undefined }> {
   const targets = targetsOf(routes, namedHosts(config), entrancesOf(settings, config).controlHost);
   const ports = arrivalPorts();
   if (targets.length > 0) output.err("Checking the hosts. A new route or certificate may take two minutes.");
   const faults: string[] = [];
   let unverified = 0;
+  let api: string | undefined;
   await Promise.all(
     targets.map(async (target) => {
       const verdict = await verdictOn(target, sought, ports);
+      if (verdict.kind === "reached" && target.role === "control") api = `https://${new URL(target.url ?? "").host}`;
       if (verdict.kind === "reached") return output.out(`${target.name} reaches this deployment.`);
       if (verdict.kind === "wrong") return void faults.push(`${target.name}: ${verdict.cause}.`);
       unverified += 1;
       output.err(`warning: ${target.name} is not verified: ${verdict.cause}.`);
     }),
   );
-  return { faults, unverified };
+  return { faults, unverified, api };
 }
 
 // What an account has of a Worker: its secrets' names, its last migration and the versions that serve. `deploy` reads

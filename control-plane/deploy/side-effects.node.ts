@@ -10,23 +10,6 @@ import { type AccountHosts, describeRecord, leftOver, uncheckedDomains } from ".
 import { WORKERS_DEV_CHOICE } from "./host-checks.ts";
 import { type PlatformSettings, publicRoutes, sectionOf } from "./platform-settings.ts";
 
-/** The variables by which wrangler recognizes most pipelines. There it answers its own questions with yes. */
-const PIPELINE_VARIABLE =
-  /^(?:CI(?:_APP_ID|_BUILD_ID|_BUILD_NUMBER|_NAME)?|BUILD_(?:ID|NUMBER)|CONTINUOUS_INTEGRATION|RUN_ID|GITHUB_ACTIONS|GITLAB_CI|TF_BUILD|TEAMCITY_VERSION|CODEBUILD_BUILD_ARN|CF_PAGES|WORKERS_CI)$/;
-
-/** The parts of a process that show whether a person runs it. */
-interface Surroundings {
-  readonly stdin: { readonly isTTY?: boolean };
-  readonly stdout: { readonly isTTY?: boolean };
-  readonly env: Readonly<Record<string, string | undefined>>;
-}
-
-/** Whether wrangler, as a child of this process, would put its questions to a person. */
-export function isAttended({ stdin, stdout, env }: Surroundings): boolean {
-  const isPipeline = env.CI !== "false" && Object.keys(env).some((name) => env[name] && PIPELINE_VARIABLE.test(name));
-  return stdin.isTTY === true && stdout.isTTY === true && !isPipeline;
-}
-
 const changesShape = z.object({
   updated: z.array(z.object({ hostname: z.string(), modified: z.boolean().optional() })),
   conflicting: z.array(z.object({ hostname: z.string() })),

@@ -3,6 +3,7 @@
 
 import type { Config } from "../../config/schema/schema.ts";
 import { checkDeployment, remedyText } from "../deploy/deploy-checks.ts";
+import { missingPlaces } from "../deploy/missing-place.ts";
 import { checkPlatform } from "../deploy/platform-checks.ts";
 import type { PlatformSettings } from "../deploy/platform-settings.ts";
 import type { CdnFacts } from "./cdn-checks.ts";
@@ -32,7 +33,13 @@ export function checkConfiguration(facts: ConfigurationFacts, runsOn: CdnFacts["
     ok("configuration", `valid (routes: ${size.routes}, origins: ${size.origins}, regions: ${size.regions})`),
     ...notices.map((notice) => warning("configuration", notice, "Correct it in the configuration file")),
   ];
-  if (runsOn === "machine") return [...valid, ok("deployment", "not checked; npx meridian deploy --dry-run does that")];
+  if (runsOn === "machine") {
+    // The local run hides this fault, because it emulates such an origin at its shield.
+    const places = missingPlaces(config, settings).map((missing) =>
+      warning("place", `${missing.path} ${missing.detail}`, remedyText(missing).join("\n")),
+    );
+    return [...valid, ...places, ok("deployment", "not checked; npx meridian deploy --dry-run does that")];
+  }
   const findings = [...checkDeployment(config, settings), ...checkPlatform(settings, config)];
   // The other checks of a deployment come after this one.
   if (findings.some(({ severity }) => severity === "example")) {

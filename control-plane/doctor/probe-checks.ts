@@ -16,7 +16,7 @@ import {
 import type { Origin } from "../../config/schema/schema.ts";
 import type { Probes } from "../api/observe/diagnosis.ts";
 import { type CommandFailure, describeFailure, OLDER_RELEASE } from "../operations/failure.ts";
-import { type CheckResult, ok, problem, warning } from "./check-result.ts";
+import { type CheckResult, ok, problem, unsettled, warning } from "./check-result.ts";
 import { type ClockReading, checkEdgeClocks } from "./edge-clocks.ts";
 
 /** The `Accept-Encoding` of the command line's requests (client.node.ts). The platform's own value differs. */
@@ -48,11 +48,7 @@ export type PlatformFacts =
 /** A URL with what an object of the CDN received for it. */
 type SeenUrl = AskedUrl & UrlProbe;
 
-const AGAIN = "Run this again";
 const ANOTHER_PAGE = "Name a page that works, and links to a static file: --url URL";
-
-const unsettled = (check: string, reason: string, advice: string = AGAIN): CheckResult =>
-  warning(check, `could not be settled, because ${reason}`, advice);
 
 /** One result for each question; those about origins once for each origin that was asked. */
 export function checkProbes(facts: PlatformFacts): CheckResult[] {

@@ -1,26 +1,29 @@
 // Advice as a TypeScript file, laid out as the project's formatter would. Comments quote the
 // site, so they are reduced to printable ASCII: a line separator in one would turn the rest into code.
 
-import { inline, member, spread } from "../../config/schema/written-route.ts";
+import { inline, keyOf, member, spread } from "../../config/schema/written-route.ts";
 import { DEFAULT_SHARDS, shardsForMonth, USUAL_HITS } from "../cost/needed-shards.ts";
 import type { Advice } from "./advice.ts";
+import { type PlaceChoice, placeNotes, regionsFor } from "./place.ts";
 
 const WIDTH = 120;
-const REGIONS: readonly string[] = ["wnam", "enam", "weur", "apac", "oc"];
 
 /** The text of the configuration, which imports `defineConfig` from `entry`, for so many `requests` a month. */
 export function configurationText(
   { origin, originNotes, warnings, routes }: Advice,
+  choice: PlaceChoice,
   entry = "meridian",
   requests = 0,
 ): string {
   const place =
-    "`place` is a region near the server: it selects the shield, through which all regions fetch, and the distances of " +
-    "the local run. Without it, Meridian assumes wnam (Los Angeles).";
+    "`place` says where the server runs. It selects the shield, through which all regions fetch, and the distances of " +
+    `the local run. ${choice.kind === "guessed" ? "" : "It is "}${placeNotes(choice).join(" ")}`;
+  const placeLine = choice.kind === "unknown" ? '      // place: "weur",\n' : member("place", choice.place, "      ");
+  const ids = regionsFor(choice);
   const members = Object.entries(origin).map(([name, value]) => member(name, value, "      "));
   const written = routes.map(({ route, notes }) => `${comments(notes)}    ${spread(route, "    ")},\n`);
-  const shards = shardsForMonth({ requests, regions: REGIONS.length, hits: USUAL_HITS / 100 });
-  const regions = REGIONS.map((id) => `    ${id}: ${shards === DEFAULT_SHARDS ? "{}" : inline({ shards })},\n`);
+  const shards = shardsForMonth({ requests, regions: ids.length, hits: USUAL_HITS / 100 });
+  const regions = ids.map((id) => `    ${keyOf(id)}: ${shards === DEFAULT_SHARDS ? "{}" : inline({ shards })},\n`);
   return `// The configuration for ${origin.url}, from a look at its responses.
 // docs/settings.md lists all settings.
 
@@ -29,8 +32,7 @@ import { defineConfig } from ${inline(entry)};
 export default defineConfig({
   origins: {
 ${comments([...warnings, ...originNotes, place])}    site: {
-${members.join("")}      // place: "weur",
-    },
+${members.join("")}${placeLine}    },
   },
   // npx meridian status says when a region needs more shards (docs/operating.md#shards).
   regions: {

@@ -16,6 +16,7 @@ import type { Advice } from "./advice.ts";
 import { routesInUse } from "./advice.ts";
 import { probesOf } from "./hit-advice.ts";
 import { isPrivate, lifetimeOn, ownSeconds } from "./lifetimes.ts";
+import { type PlaceChoice, placeNotes } from "./place.ts";
 import { listed, type Seen } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
 
@@ -37,7 +38,12 @@ export function summaryOf(survey: SiteSurvey, advice: Advice): readonly string[]
   ];
 }
 
-const row = (label: string, text: string): string => `${`${label}:`.padEnd(12)}${text}`;
+/** The lines about the origin's place. */
+export const placeSummary = (choice: PlaceChoice): readonly string[] =>
+  placeNotes(choice).map((note, index) => (index === 0 ? row("Place", note) : " ".repeat(LABEL_WIDTH) + note));
+
+const LABEL_WIDTH = 12;
+const row = (label: string, text: string): string => `${`${label}:`.padEnd(LABEL_WIDTH)}${text}`;
 
 function hostText({ url, host }: Advice["origin"]): string {
   if (host === "client") return "the site gets the name that the visitor used";

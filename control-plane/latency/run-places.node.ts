@@ -3,8 +3,11 @@
 import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
 import { isRegionId, REGION_IDS, REGIONS } from "../../config/runtime/world/regions.ts";
 import { ROUTES } from "../api/routes.ts";
+import { missingPlaces } from "../deploy/missing-place.ts";
+import { loadConfiguration } from "../local/prepare/configuration.node.ts";
 import type { RunRecord } from "../local/state/state-files.ts";
 import type { ApiClient } from "../operations/client.node.ts";
+import { shown } from "../package/locations.node.ts";
 import { PLACE_OF_REGION, type ProbePlace } from "./places.ts";
 
 export const defaultPlaces = (run: RunRecord | undefined): ProbePlace[] =>
@@ -38,12 +41,22 @@ export function notesOnOrigin(run: RunRecord | undefined): string[] {
         ? 'give the origin a place in the configuration, such as place: "weur", and start Meridian again'
         : 'put its url and a place, such as place: "weur", into the configuration, and start Meridian without --origin';
     notes.push(
-      `The origin has no place, so this run assumes it in ${REGIONS[assumedIn].city} (${assumedIn}), with its shield. ` +
-        `If it runs elsewhere, ${change}.`,
+      `The origin has no place, so these figures assume it in ${REGIONS[assumedIn].city} (${assumedIn}), next to its shield. ` +
+        `If it runs elsewhere, a deployment's misses take longer than shown: ${change}.`,
     );
   }
   if (hostname !== undefined && !isLoopback(hostname)) {
     notes.push(`Cold and direct times include this machine's real distance to ${hostname}, besides the emulated one.`);
   }
   return notes;
+}
+
+/** The places that a configuration file lacks, unless `notesOnOrigin` reports that. None if the file is unusable. */
+export async function notesOnPlaces(file: string, run: RunRecord | undefined): Promise<string[]> {
+  if (run?.distantOrigin?.assumedIn !== undefined) return [];
+  const loaded = await loadConfiguration(file);
+  return (loaded.kind === "loaded" ? missingPlaces(loaded.config) : []).map(
+    ({ path, detail, remedy }) =>
+      `In ${shown(file)}, ${path} ${detail}. ${remedy.advice} ${remedy.lines.join("").replace(/,$/, ".")}`,
+  );
 }

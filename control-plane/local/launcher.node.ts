@@ -6,7 +6,6 @@ import { hash } from "node:crypto";
 import { existsSync } from "node:fs";
 import type { Server } from "node:http";
 import { join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
 import { millis } from "../../config/runtime/units.ts";
 import type { Waits } from "../../config/runtime/waits.ts";
 import { countryPlace } from "../../config/runtime/world/country-places.ts";
@@ -30,7 +29,7 @@ import {
   type Surroundings,
 } from "./door/doors.node.ts";
 import { Gate } from "./door/gate.node.ts";
-import { openGeoDatabase } from "./door/geo-database.node.ts";
+import { GEO_DATABASE, openGeoDatabase } from "./door/geo-database.node.ts";
 import { purgeNotices } from "./door/refused-purges.node.ts";
 import type { LaunchEvent } from "./events.ts";
 import { ExampleOrigin } from "./example-origin.node.ts";
@@ -65,11 +64,6 @@ import { mendDatabases } from "./state/mend-databases.node.ts";
 import { shrinkShelves } from "./state/shrink-shelves.node.ts";
 import { DEFAULT_STATE_FOLDER, StateFolder } from "./state/state-folder.node.ts";
 import { lossNotices } from "./supervision/loss-notices.node.ts";
-
-/** The address database that comes with the dependencies: countries only, under a free licence. */
-const GEO_DATABASE = fileURLToPath(
-  import.meta.resolve("@ip-location-db/geo-whois-asn-country-mmdb/geo-whois-asn-country.mmdb"),
-);
 
 /** Origins that can be added or moved before the regions must restart. Each takes two ports for each region. */
 const SPARE_WAYS = 8;

@@ -5,7 +5,7 @@
 
 import { lookup } from "node:dns";
 import type { LookupFunction } from "node:net";
-import { Agent, request } from "undici";
+import { Agent, type Dispatcher, request } from "undici";
 import type { z } from "zod";
 import { upgradeAnswer } from "../../config/legacy/outputs.ts";
 import { parseJson } from "../../config/runtime/parse-json.ts";
@@ -57,19 +57,23 @@ export const ACCESS_VARIABLES: ServiceTokenNames = {
   clientSecret: "MERIDIAN_ACCESS_CLIENT_SECRET",
 };
 
-export class ApiClient {
-  readonly api: string;
-  readonly #endpoint: ApiEndpoint;
-  // The transport has the timeouts for answers.
-  readonly #dispatcher = new Agent({
+/** Direct connections. The transport has the timeouts for answers. */
+const directAgent = (): Dispatcher =>
+  new Agent({
     connect: { timeout: CLI_CONNECT_MILLIS, lookup: lookUp },
     keepAliveTimeout: 1000,
     headersTimeout: 0,
     bodyTimeout: 0,
   });
 
+export class ApiClient {
+  readonly api: string;
+  readonly #endpoint: ApiEndpoint;
+  readonly #dispatcher: Dispatcher;
+
   /** `api` is scheme, host and port. Without a token or a service token, only public routes answer. */
-  constructor(api: string, token: string | undefined, access?: ServiceToken) {
+  constructor(api: string, token: string | undefined, access?: ServiceToken, dispatcher: Dispatcher = directAgent()) {
+    this.#dispatcher = dispatcher;
     this.api = api;
     this.#endpoint = { api, token, access: { ...access, names: ACCESS_VARIABLES }, fetch: this.#fetch };
   }

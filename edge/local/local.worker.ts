@@ -39,6 +39,7 @@ export class Control extends WorkerEntrypoint<Environment> {
       ownCode: ownHandlers(),
       purgedUrls: (url) => purgedUrls(this.env, url),
       probe: async (region, urls) => (await import("../serve/probe.worker.ts")).probe(this.env, region, urls),
+      timeOrigins: async (host) => (await import("../serve/origin-times.worker.ts")).timeOrigins(this.env, host),
     });
   }
 }

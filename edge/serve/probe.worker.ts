@@ -10,6 +10,7 @@ import type { Environment } from "../../config/runtime/node/environment.worker.t
 import { parseObjectName, probeObject } from "../../config/runtime/node/nodes.worker.ts";
 import type { Node } from "../../config/runtime/node/ports.worker.ts";
 import {
+  type HeadTimes,
   PROBE_REQUESTS,
   PROBED_FIELDS,
   type ProbedCalls,
@@ -18,9 +19,11 @@ import {
   type ProbedUrl,
   type ProbeFacts,
   type ProbeFault,
+  type RegionTimes,
   type UrlProbe,
 } from "../../config/runtime/node/probe-facts.ts";
 import { after, now, timersOfObject } from "../../config/runtime/node/timers.worker.ts";
+import { signOfCache } from "../../config/runtime/sign-of-cache.ts";
 import type { After } from "../../config/runtime/timers.ts";
 import { millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
@@ -41,9 +44,11 @@ const PROBE_MILLIS = 15_000;
 const PROBE_ORIGIN_MILLIS = 5_000;
 /** A call of a probe that has not arrived this long after the one before is waiting for a connection. */
 const PROBE_QUIET_MILLIS = 2_000;
+/** The timed requests of one region's turn at an origin. One more opens the connection. */
+const TIMED_HEADS = 4;
 
 /** A URL with the settings of its origin. */
-type ProbeTarget = ProbedUrl & { readonly settings: Origin };
+export type ProbeTarget = ProbedUrl & { readonly settings: Origin };
 
 /** Sends a message to an object of one run, by its number. */
 type ProbeCall = <Answer>(index: number, path: string, message?: unknown) => Promise<Answer>;
@@ -69,6 +74,17 @@ export async function probe(env: Environment, region: RegionId, urls: readonly P
   const [calls, fetches] = await Promise.all([probeCalls(newRun()), probeFetches(env, newRun(), urls)]);
   return { clock, ...calls, ...fetches };
 }
+
+/** Times an origin from a new object in a region. Never rejects. */
+export const timeFrom = (env: Environment, region: RegionId, target: ProbeTarget): Promise<RegionTimes> =>
+  callsOf(
+    env,
+    region,
+    crypto.randomUUID(),
+    after,
+  )<HeadTimes | ProbeFault>(0, "/times", target)
+    .catch(faultOf)
+    .then((times) => ({ region, ...times }));
 
 /** Two invocations send half of a burst each, so that a limit for each invocation is not taken for the object's. */
 const inHalves = (call: ProbeCall, path: string, message?: unknown): Promise<number[]> =>
@@ -184,6 +200,8 @@ export class ProbeObject {
         return this.#half(() => this.#timeHead(message as ProbeTarget));
       case "/url":
         return this.#probeUrl(message as ProbeTarget);
+      case "/times":
+        return this.#timeHeads(message as ProbeTarget);
       default:
         throw new Error(`a probe has no path ${path}`);
     }
@@ -242,6 +260,26 @@ export class ProbeObject {
     return now() - sentAt;
   }
 
+  /** Sends one request after the other. An error, or a change of the status, ends the turn. */
+  async #timeHeads(target: ProbeTarget): Promise<HeadTimes | ProbeFault> {
+    const headMillis: number[] = [];
+    let status: number | undefined;
+    let isCached = false;
+    do {
+      const sentAt = now();
+      const reply = await this.#send(target, { method: "HEAD", fields: {} }, "all-fields");
+      if ("fault" in reply) return reply;
+      const { fields } = reply;
+      if (reply.status >= 500 || (status ?? reply.status) !== reply.status) return { fault: `status ${reply.status}` };
+      if ("meridian-request-id" in fields) return { fault: "Meridian answers, not the origin" };
+      if ("cf-mitigated" in fields) return { fault: "Cloudflare answers with a challenge" };
+      isCached ||= signOfCache({ get: (name) => fields[name] }) !== undefined;
+      if (status !== undefined) headMillis.push(now() - sentAt);
+      status = reply.status;
+    } while (headMillis.length < TIMED_HEADS);
+    return { status, isCached, headMillis };
+  }
+
   async #probeUrl(target: ProbeTarget): Promise<UrlProbe> {
     const replies: ProbedReply[] = [];
     for (const request of PROBE_REQUESTS) {
@@ -265,6 +303,7 @@ export class ProbeObject {
   async #send(
     { origin, settings, path, clientHost, fields }: ProbeTarget,
     request: { readonly method: string; readonly fields: ProbeTarget["fields"] },
+    wanted: "reported-fields" | "all-fields" = "reported-fields",
   ): Promise<ProbedReply> {
     const all = [...CHECK_FIELDS, ...Object.entries({ ...fields, ...request.fields })];
     const send = originSender(this.#env, origin, settings, this.#after);
@@ -276,7 +315,9 @@ export class ProbeObject {
       return { fault: `a redirect to the region ${reply.bucketRegion}` };
     if (reply.kind === "error") return { fault: reply.error === "cancelled" ? "no response in time" : reply.error };
     reply.body?.cancel();
-    const reported = reply.fields.filter(([name]) => PROBED_FIELDS.some((field) => field === name));
+    const reported = reply.fields.filter(
+      ([name]) => wanted === "all-fields" || PROBED_FIELDS.some((field) => field === name),
+    );
     return { status: reply.status, fields: Object.fromEntries(reported) };
   }
 }

@@ -81,7 +81,7 @@ async function expectHitUntilPurge(host: string, control: string, token = ""): P
 let adminToken: string | undefined;
 
 test("init describes a site that is already proxied, and a deployment needs a login", async () => {
-  await run(INIT);
+  expect(await run(INIT)).toMatch(/Place: +not set, because Cloudflare answers for the site/);
   const [, controlHost] = /`(controlHost: .*?)`/.exec(section("The first deployment")) ?? [];
   edit("meridian.config.ts", /^ {2}regions:/m, `${controlHost} regions:`);
   edit("wrangler.toml", /^# workers_dev = false\n[\s\S]*?^# \]\n/m, blocks("The first deployment", "toml").join());
@@ -123,8 +123,11 @@ test("after a refused route the code is said to be live, and its token to be val
 
 test("the same command then finishes, with a login that cannot read DNS, and the first token purges", async () => {
   account.forbidden = /dns_records/;
-  const said = await run(FIRST);
+  const said = await run(`MERIDIAN_TOKEN=${adminToken} ${FIRST}`);
   for (const host of [SITE, CONTROL]) expect(said).toContain(`https://${host} reaches this deployment.`);
+  expect(said).toContain("warning: origins.site.place is not set");
+  // The stand-in has no distances, so the times differ only by chance.
+  expect(said).toMatch(/shield of site: .*fastest responses: (?:\w+ \d+,? ){5}ms/);
   expect(tokenIn(said)).toBeUndefined();
   expect(await (await visit(SITE)).text()).toBe(PAGE);
   await expectHitUntilPurge(SITE, CONTROL, adminToken);
@@ -142,6 +145,7 @@ test("a second deployment asks for the origin's secret, sends it, asks for a pur
   expect(account.live(WORKER)?.metadata.bindings.map(({ name }) => name)).toContain("MERIDIAN_FETCH_ORIGIN");
   expect(said).toContain(`Deployed version ${liveVersion()}.\n`);
   expect(said).not.toContain("warning:");
+  expect(said).toContain("The origins were not timed from the regions");
   expect(network.lastKey).toBe(KEY);
 
   const rollback = ROLLBACK.replace("VERSION", before);
@@ -222,6 +226,7 @@ test("staging never takes production's hosts, and has a control API of its own",
   // New domains without a record need no permission for DNS once the Worker exists.
   account.forbidden = /dns_records/;
   const said = await run(deploy);
+  expect(said).toMatch(/shield of site: .*fastest responses/);
   const [site = "", control = ""] = hostsOf(STAGING);
   expect(said.match(/reaches this deployment/g)).toHaveLength(2);
   // The version before is the empty Worker that holds the secret.

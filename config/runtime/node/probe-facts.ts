@@ -1,5 +1,8 @@
 // The probes of `POST /v1/diagnosis/probes`: what they ask, and what they saw. They settle what the platform's
-// documentation leaves open. These are observations only; `meridian doctor` judges them.
+// documentation leaves open. These are observations only; `meridian doctor` judges them. `POST /v1/diagnosis/origins`
+// uses the same objects to time origins.
+
+import type { RegionId } from "../world/regions.ts";
 
 /** A resource at a configured origin. */
 export interface ProbedUrl {
@@ -89,4 +92,24 @@ export interface ProbeFacts {
   readonly fetchMillis: number[] | ProbeFault;
   /** In the order of the request. */
   readonly urls: (UrlProbe | ProbeFault)[];
+}
+
+/** How an origin answered consecutive HEADs. The first, which opens the connection, is not timed. */
+export interface HeadTimes {
+  readonly status: number;
+  /** Whether a cache gave one of the responses. It may run on the origin's own machine. */
+  readonly isCached: boolean;
+  readonly headMillis: number[];
+}
+
+export type RegionTimes = { readonly region: RegionId } & (HeadTimes | ProbeFault);
+
+/** An origin's times from each region that may be its shield. */
+export interface OriginTimes {
+  /** The origin's name in the configuration. */
+  readonly origin: string;
+  readonly shield: RegionId;
+  /** The setting that would select another shield. */
+  readonly decidedBy: "place" | "shield";
+  readonly regions: RegionTimes[];
 }

@@ -2,6 +2,7 @@
 // regions.
 
 import type { Config, Origin } from "../../schema/schema.ts";
+import { type Millis, millis } from "../units.ts";
 import { type Coordinates, REGION_IDS, REGIONS, type RegionId } from "./regions.ts";
 
 /** Every request needs the list, and a configuration never changes. */
@@ -29,6 +30,27 @@ export function originPlace(config: Pick<Config, "regions">, origin: Origin): Co
 /** The configured shield regions of an origin, in order; empty if the configuration names none. */
 export const configuredShields = (origin: Origin): readonly RegionId[] =>
   typeof origin.shield === "string" ? [origin.shield] : (origin.shield ?? []);
+
+/** The round trip that another shield must save to be worth a change: more than lies between Amsterdam and Warsaw. */
+export const CLEARLY_NEARER: Millis = millis(30);
+
+/** An origin, with the regions that the residency of its routes allows to fetch from it, in their fixed order. */
+export interface ShieldedOrigin {
+  readonly name: string;
+  readonly origin: Origin;
+  readonly regions: readonly [RegionId, RegionId, ...RegionId[]];
+}
+
+/** The origins for which several regions could be the shield. Backups are left out: they use their route's shield. */
+export function shieldedOrigins(config: Pick<Config, "regions" | "origins" | "routes">): ShieldedOrigin[] {
+  return Object.entries(config.origins).flatMap(([name, origin]) => {
+    const routes = config.routes.filter((route) => route.origin === name);
+    const isAllowed = (region: RegionId): boolean =>
+      routes.some(({ residency }) => residency?.includes(region) ?? true);
+    const [first, second, ...others] = regionsOf(config).filter(isAllowed);
+    return first === undefined || second === undefined ? [] : [{ name, origin, regions: [first, second, ...others] }];
+  });
+}
 
 /** The number of a region's shards. */
 export function shardCount({ regions }: Pick<Config, "regions">, region: RegionId): number {

@@ -1,5 +1,6 @@
 // The answer of `GET /v1/diagnosis`: each node's report about itself and its platform; and the request and the answer
-// of `POST /v1/diagnosis/probes` (config/runtime/node/probe-facts.ts). `meridian doctor` judges these facts.
+// of `POST /v1/diagnosis/probes` (config/runtime/node/probe-facts.ts) and `POST /v1/diagnosis/origins`.
+// `meridian doctor` judges these facts.
 
 import * as z from "zod";
 import { LIMITS } from "../../../config/limits.ts";
@@ -97,6 +98,27 @@ export const probesSchema = z
     }),
   })
   .meta({ id: "Probes", example: EXAMPLES.probes });
+
+const regionSchema = z.enum(REGION_IDS);
+const regionTimesSchema = z.union([
+  z.object({ region: regionSchema, status: z.int(), isCached: z.boolean(), headMillis: z.array(z.number()).min(1) }),
+  z.object({ region: regionSchema, fault: z.string() }),
+]);
+
+export const originTimesSchema = z
+  .strictObject({
+    origins: z.array(
+      z.object({
+        origin: z.string(),
+        shield: regionSchema,
+        decidedBy: z.enum(["place", "shield"]).meta({ description: "The setting that would select another shield" }),
+        regions: z.array(regionTimesSchema).meta({
+          description: "For each region that residency allows, the times of consecutive HEADs on an open connection",
+        }),
+      }),
+    ),
+  })
+  .meta({ id: "OriginTimes", example: EXAMPLES.originTimes });
 
 export type EdgeClock = z.output<typeof edgeClockSchema>;
 export type Probes = z.output<typeof probesSchema>;

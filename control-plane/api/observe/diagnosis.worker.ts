@@ -2,6 +2,7 @@
 // region one after another, because nodes in the same isolate would delay each other's computation.
 // GET /v1/diagnosis/clock: the time at the isolate that answers.
 // POST /v1/diagnosis/probes: has the edge probe the platform in the API's own region.
+// POST /v1/diagnosis/origins: has the edge time the origins from every region.
 
 import type { NodeFacts, NodeTime } from "../../../config/runtime/node/node-facts.ts";
 import type { Node } from "../../../config/runtime/node/ports.worker.ts";
@@ -17,6 +18,7 @@ import {
   type DiagnosedNode,
   diagnosisSchema,
   edgeClockSchema,
+  originTimesSchema,
   probesRequestSchema,
   probesSchema,
 } from "./diagnosis.ts";
@@ -53,6 +55,9 @@ export function mountDiagnosis(on: Mount): void {
     const acceptEncoding = { field: req.header("accept-encoding"), client };
     return jsonResponse(probesSchema, { acceptEncoding, ...(await ports.probe(ports.ownRegion, body.value.urls)) });
   });
+  mount(on, ROUTES.originTimes, async ({ context: { req } }) =>
+    jsonResponse(originTimesSchema, { origins: await ports.timeOrigins(new URL(req.url).hostname) }),
+  );
 }
 
 async function diagnoseRegion(ports: ControlPorts, region: RegionId): Promise<DiagnosedNode[]> {

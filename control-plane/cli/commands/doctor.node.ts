@@ -16,11 +16,13 @@ import { checkMachine } from "../../doctor/machine-checks.ts";
 import { checkOrigins } from "../../doctor/origin-checks.ts";
 import { checkProbes } from "../../doctor/probe-checks.ts";
 import { checkProtection } from "../../doctor/protection-check.node.ts";
+import { checkShields } from "../../doctor/shield-checks.ts";
 import { loginCookiesIn } from "../../doctor/site/login-cookie.ts";
 import { adviceOnSite, checkSite, type SiteFacts, whatWasNotCompared } from "../../doctor/site/site-checks.ts";
 import { readRun } from "../../local/installation.node.ts";
 import type { RunRecord } from "../../local/state/state-files.ts";
 import { isAlive } from "../../local/supervision/processes.node.ts";
+import type { ApiClient } from "../../operations/client.node.ts";
 import { OPERATION_LIMITS } from "../../operations/limits.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
 import { addCommonOptions, type CommonOptions, connect } from "../common-options.node.ts";
@@ -113,6 +115,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const isProbed = answer.kind === "answer" && isDeployment(client.api, answer.value);
   if (isProbed) begin("the platform");
   const platform = isProbed ? checkProbes(await platformFacts(client, visited)) : [];
+  const shields = isProbed ? await shieldResults(client, answer.value, begin) : [];
   const protection = answer.kind === "answer" ? await checkProtection(client, ownRun ? "local-run" : "deployment") : [];
   await client.close();
 
@@ -130,7 +133,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     ),
     ...checkOrigins(origins, configuration.kind === "loaded" ? allRoutes(configuration.settings) : []),
     ...(answer.kind === "answer"
-      ? [...checkCdn({ diagnosis: answer.value, runsOn }), ...protection, ...purges, ...platform, ...site]
+      ? [...checkCdn({ diagnosis: answer.value, runsOn }), ...protection, ...purges, ...platform, ...shields, ...site]
       : [...site, checkReach(answer.failure, isNamed)]),
   ];
   const diagnosis = answer.kind === "answer" ? { diagnosis: answer.value } : {};
@@ -141,6 +144,17 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     terminal.err(`${missing === "page" ? (page ?? "The first page") : "The login"} was not compared${reason}.`);
   if (results.some(({ severity }) => severity === "problem")) return terminal.exit(EXIT.failed);
   terminal.exit(missing === undefined ? EXIT.done : EXIT.partial);
+}
+
+/** Has a deployment time its origins, unless it has only one region. */
+async function shieldResults(
+  client: ApiClient,
+  { nodes }: Diagnosis,
+  begin: (what: string) => void,
+): Promise<CheckResult[]> {
+  if (new Set(nodes.map(({ region }) => region)).size < 2) return [];
+  begin("the way from each region to the origins");
+  return checkShields(await client.ask(ROUTES.originTimes, {}, { timeoutMillis: OPERATION_LIMITS.diagnosisMillis }));
 }
 
 /** The pairs of `--cookie` or its variable. The usage error does not repeat the text, which may be a secret. */

@@ -7,14 +7,18 @@ import { isDeepStrictEqual } from "node:util";
 import { type Command, InvalidArgumentError } from "commander";
 import { lossText, lostFields } from "../../../config/runtime/lost-fields.ts";
 import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
+import { addressesOf } from "../../init/addresses.node.ts";
 import { adviceOn } from "../../init/advice.ts";
 import { configurationText } from "../../init/configuration-text.ts";
 import { isFixedHost } from "../../init/find-host.ts";
 import { servedState } from "../../init/folder-warnings.node.ts";
 import { hitAdvice } from "../../init/hit-advice.ts";
 import { askerOf } from "../../init/look.node.ts";
-import { summaryOf } from "../../init/summary.ts";
-import { survey } from "../../init/survey.ts";
+import { type OriginPlace, PLACE_FORMS, type PlaceChoice, parsePlace } from "../../init/place.ts";
+import { proposePlace } from "../../init/place-proposal.ts";
+import { askForPlace } from "../../init/place-question.ts";
+import { placeSummary, summaryOf } from "../../init/summary.ts";
+import { type SiteSurvey, survey } from "../../init/survey.ts";
 import { DEFAULT_CONFIG, EXAMPLE_CONFIG, loadConfiguration } from "../../local/prepare/configuration.node.ts";
 import { DEFAULT_FRONT_DOOR, portPlan } from "../../local/prepare/ports.ts";
 import {
@@ -39,6 +43,7 @@ const OTHER_FRONT_DOOR = 9787;
 
 interface InitOptions {
   readonly host?: string;
+  readonly place?: OriginPlace;
   readonly requests?: number;
   readonly print?: boolean;
   readonly force?: boolean;
@@ -52,6 +57,11 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .argument("<url>", "the site's address, without the CDN")
     .option("--host <name>", "the site's name, if its server has several sites (default: found by trying)", parseHost)
     .option(
+      "--place <place>",
+      "where the server runs: a region such as weur, or latitude,longitude (default: asked, or guessed from its address)",
+      placeOption,
+    )
+    .option(
       "--requests <number>",
       "client requests a month, such as 2G, to choose the shards (default: four shards a region)",
       monthlyRequests,
@@ -63,7 +73,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       `
 Examples:
   npx meridian init https://www.my-site.example
-  npx meridian init localhost:3000 --print
+  npx meridian init localhost:3000 --place weur --print
   npx meridian init http://192.0.2.7 --host www.my-site.example
 
 It requests the page and some of what it links to.`,
@@ -73,7 +83,7 @@ It requests the page and some of what it links to.`,
 
 async function init(
   text: string,
-  { host, requests, print, force }: InitOptions,
+  { host, place, requests, print, force }: InitOptions,
   command: Command,
   terminal: Terminal,
 ): Promise<void> {
@@ -87,20 +97,23 @@ async function init(
   if (print !== true && force !== true && !(await mayReplace(DEFAULT_CONFIG))) {
     return giveUp(terminal, `${CONFIG_NAME} is no longer the example's: use --force to replace it, or --print`);
   }
-  const ask = askerOf(url.origin, AbortSignal.timeout(WHOLE_LOOK_MILLIS));
+  // A person may take any time to answer, so the requests after the question have a time limit of their own.
+  const asker = () => askerOf(url.origin, AbortSignal.timeout(WHOLE_LOOK_MILLIS));
   const port = frontDoorBeside(url);
-  const found = await survey(ask, url, `127.0.0.1:${port}`, host);
+  const found = await survey(asker(), url, `127.0.0.1:${port}`, host);
   if (found.kind === "failed") return giveUp(terminal, found.reason);
   if (isLoopback(url.hostname) && /\bmeridian/i.test(found.seen[0]?.fields["cache-status"] ?? "")) {
     return giveUp(terminal, `${url.origin} is a local run of Meridian: give the address of the server behind it`);
   }
   const advice = adviceOn(found);
-  const configuration = withDocumentPaths(
-    configurationText(advice, IS_CLONE ? "./schema/schema.ts" : "meridian", requests),
-  );
   // With --print, the output is the configuration alone.
   const say = print === true ? terminal.err : terminal.out;
   for (const line of summaryOf(found, advice)) say(line);
+  const choice: PlaceChoice = place === undefined ? await findPlace(found, terminal) : { kind: "given", place };
+  for (const line of placeSummary(choice)) say(line);
+  const configuration = withDocumentPaths(
+    configurationText(advice, choice, IS_CLONE ? "./schema/schema.ts" : "meridian", requests),
+  );
   if (print === true) terminal.out(configuration.trimEnd());
   else {
     await writeFile(DEFAULT_CONFIG, configuration);
@@ -115,10 +128,22 @@ async function init(
     .map(lossText)
     .map(({ finding, advice }) => `The site ${finding}. ${advice}.`);
   const { folder } = PROJECT;
-  const ofFolder = IS_CLONE ? [] : await servedState(ask, found, folder);
+  const ofFolder = IS_CLONE ? [] : await servedState(asker(), found, folder);
   for (const warning of [...advice.warnings, ...losses, ...ofFolder])
     terminal.err(withDocumentPaths(`warning: ${warning}`));
   terminal.exit(EXIT.done);
+}
+
+/** The proposal from the site's address, or what a person at the terminal answers to it. */
+async function findPlace({ origin, seen }: SiteSurvey, { ask, err }: Terminal): Promise<PlaceChoice> {
+  const proposal = proposePlace(seen, await addressesOf(new URL(origin).hostname));
+  return ask === undefined ? proposal : askForPlace(proposal, { ask, say: err });
+}
+
+function placeOption(text: string): OriginPlace {
+  const place = parsePlace(text);
+  if (place === undefined) throw new InvalidArgumentError(`Give ${PLACE_FORMS}.`);
+  return place;
 }
 
 /** The port for a local run in front of the site at `url`. */

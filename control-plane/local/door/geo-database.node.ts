@@ -3,8 +3,14 @@
 // a request. An IPv6 address in a database of IPv4 would silently find a wrong record, so it is not looked up there.
 
 import { readFile } from "node:fs/promises";
+import { fileURLToPath } from "node:url";
 import { Reader, type Response } from "maxmind";
 import { type AddressRecord, readAddressRecord } from "../../../config/runtime/world/address-record.ts";
+
+/** The address database that comes with the dependencies: countries only, under a free licence. */
+export const GEO_DATABASE = fileURLToPath(
+  import.meta.resolve("@ip-location-db/geo-whois-asn-country-mmdb/geo-whois-asn-country.mmdb"),
+);
 
 /** Opens a database file. Throws if it cannot be read or is not a database. */
 export async function openGeoDatabase(file: string): Promise<(address: string) => AddressRecord> {

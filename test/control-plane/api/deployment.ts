@@ -275,6 +275,7 @@ export class Deployment {
         const calls = { clock: fault, chain: fault, roundTrips: fault, callsAtOnce: fault };
         return Promise.resolve({ ...calls, fetchMillis: fault, urls: urls.map(() => fault) });
       },
+      timeOrigins: () => Promise.resolve([]),
       now: () => this.time,
       pause: (time) => this.#pause(time),
       log: (message, { fault, requestId: _any, ...details }) =>

@@ -48,6 +48,7 @@ const purge = { method: "post", path: "/v1/purges", ask: "/v1/purges", as: "purg
 const prefetch = { method: "post", path: "/v1/prefetch", ask: "/v1/prefetch", as: "prefetch" } as const;
 const refill = { method: "post", path: "/v1/refills", ask: "/v1/refills", as: "purge" } as const;
 const probes = { method: "post", path: "/v1/diagnosis/probes", ask: "/v1/diagnosis/probes" } as const;
+const originTimes = { method: "post", path: "/v1/diagnosis/origins", ask: "/v1/diagnosis/origins" } as const;
 const shards = {
   method: "post",
   path: "/v1/regions/{id}/shards",
@@ -211,6 +212,8 @@ const CASES: readonly Case[] = [
   },
   { method: "get", path: "/v1/diagnosis", ask: "/v1/diagnosis", as: "read", status: 403 },
   { method: "get", path: "/v1/diagnosis/clock", ask: "/v1/diagnosis/clock", as: "admin", status: 200 },
+  { ...originTimes, as: "admin", status: 200 },
+  { ...originTimes, as: "read", status: 403 },
   { ...probes, as: "admin", body: { urls: [] }, status: 200 },
   { ...probes, as: "read", body: { urls: [] }, status: 403 },
   {
@@ -327,6 +330,7 @@ describe("the document", () => {
       "POST /v1/config/preview",
       "POST /v1/config/rollback",
       "POST /v1/config/versions",
+      "POST /v1/diagnosis/origins",
       "POST /v1/diagnosis/probes",
       "POST /v1/prefetch",
       "POST /v1/purges",
@@ -368,6 +372,7 @@ describe("the document", () => {
       "KeySet",
       "NewToken",
       "NewVersion",
+      "OriginTimes",
       "PrefetchLine",
       "PrefetchRequest",
       "PrefetchResult",

@@ -16,6 +16,8 @@ export interface Surroundings {
   readonly environment?: Record<string, string>;
   readonly folder?: string;
   readonly input?: string | Uint8Array;
+  /** The lines that a person enters, after which the input ends. Without them, nobody is at the terminal. */
+  readonly answers?: readonly string[];
   /** Called with the terminal's interrupt, for commands that run until Ctrl-C. */
   readonly interrupt?: (interrupt: () => void) => void;
   /** Called after each line of the result. */
@@ -33,6 +35,7 @@ export async function runCommand(
   const out: string[] = [];
   const err: string[] = [];
   let exit: number | undefined;
+  const answers = surroundings.answers?.values();
   const terminal: Terminal = {
     out: (line) => {
       out.push(line);
@@ -45,6 +48,12 @@ export async function runCommand(
     environment: surroundings.environment ?? {},
     folder: surroundings.folder ?? NOWHERE,
     input: () => Readable.from([Buffer.from(surroundings.input ?? "")]),
+    ask:
+      answers &&
+      (async (prompt) => {
+        err.push(prompt);
+        return answers.next().value;
+      }),
     exit: (code) => {
       exit = code;
     },

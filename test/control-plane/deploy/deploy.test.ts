@@ -156,7 +156,7 @@ describe("the checks before a deployment", () => {
   });
 
   test("have nothing to say of the regions of the project's own configuration", () => {
-    expect(findings({}, { regions: projectConfig.regions })).toEqual([]);
+    expect(findings({ place: "enam" }, { regions: projectConfig.regions })).toEqual([]);
   });
 
   test.each([

@@ -4,11 +4,8 @@ import { expect, test } from "vitest";
 import type { Account } from "../../../control-plane/deploy/account.node.ts";
 import type { AccountHosts } from "../../../control-plane/deploy/attachments.ts";
 import type { PlatformSettings } from "../../../control-plane/deploy/platform-settings.ts";
-import {
-  isAttended,
-  whyDomainsAreUnsafe,
-  whyWorkersDevOpens,
-} from "../../../control-plane/deploy/side-effects.node.ts";
+import { whyDomainsAreUnsafe, whyWorkersDevOpens } from "../../../control-plane/deploy/side-effects.node.ts";
+import { isAttended } from "../../../control-plane/input/attended.ts";
 
 const hostname = "www.example.com";
 const NOTHING: AccountHosts = { attachments: [], zones: [], records: [], lookedUp: [], gaps: [] };

@@ -43,6 +43,7 @@ function evaluated(text: string): unknown {
   return new Function(code)();
 }
 
+const NO_PLACE = { kind: "unknown", reason: "no place was given" } as const;
 const DOOR = "127.0.0.1:8787";
 type Site = (fields: Readonly<Record<string, string>>, path: string) => Seen;
 
@@ -62,7 +63,7 @@ async function surveyed(site: Site, host?: string, url = SITE): Promise<SiteSurv
 async function advised(site: Site, host?: string, url = SITE): Promise<Advice> {
   const found = await surveyed(site, host, url);
   const advice = adviceOn(found);
-  const written = evaluated(configurationText(advice));
+  const written = evaluated(configurationText(advice, NO_PLACE));
   const checked = validate(written);
   expect(checked.kind === "valid" ? settingWarnings(checked.config) : checked.errors).toEqual([]);
   expect(written).toMatchObject({ origins: { site: advice.origin }, routes: advice.routes.map(({ route }) => route) });
@@ -497,7 +498,7 @@ describe("a look at a site", () => {
   });
 
   test("is written as the formatter would, so that the project's own checks accept it", async () => {
-    const text = configurationText(await advised(() => wordPress("site.test")));
+    const text = configurationText(await advised(() => wordPress("site.test")), NO_PLACE);
     expect(text).toContain('match: { paths: ["/wp-json/*", "/wp-cron.php"] },');
     expect(text).toContain('\n        paths: [\n          "*.css",\n');
     expect(Math.max(...text.split("\n").map(({ length }) => length))).toBeLessThanOrEqual(120);
@@ -508,13 +509,13 @@ describe("a look at a site", () => {
     [100e6, {}],
     [2e9, { shards: 10 }],
   ])("writes shards only if %s requests a month need more than the default: %j", async (requests, region) => {
-    const written = evaluated(configurationText(await advised(() => seen("")), "meridian", requests));
+    const written = evaluated(configurationText(await advised(() => seen("")), NO_PLACE, "meridian", requests));
     expect(written).toHaveProperty("regions", { wnam: region, enam: region, weur: region, apac: region, oc: region });
   });
 
   test("keeps the site's text inside comments", async () => {
     const advice = await advised(() => seen(""));
-    expect(configurationText({ ...advice, warnings: ["private\u2028oops()"] })).toContain("private?oops()");
+    expect(configurationText({ ...advice, warnings: ["private\u2028oops()"] }, NO_PLACE)).toContain("private?oops()");
   });
 
   test("advises no lifetime for a translated page without keeping its languages apart", async () => {

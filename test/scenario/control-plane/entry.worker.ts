@@ -36,6 +36,7 @@ export default {
       purgedUrls: (url) => [url],
       warm: async () => ({ kind: "failed", detail: "there is no edge here" }),
       probe: () => Promise.reject(new Error("there is no edge here")),
+      timeOrigins: () => Promise.reject(new Error("there is no edge here")),
     });
   },
 } satisfies ExportedHandler<Environment>;

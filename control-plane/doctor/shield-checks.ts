@@ -1,0 +1,80 @@
+// Judges whether another region is clearly nearer to an origin than its shield, from the times that a deployment has
+// measured (edge/serve/origin-times.worker.ts). Every time includes the origin's own, so only differences count. The
+// result is `ok` only if every region was timed, and never worse than a warning.
+
+import type { OriginTimes, RegionTimes } from "../../config/runtime/node/probe-facts.ts";
+import { roundTrip } from "../../config/runtime/world/distance.ts";
+import { CLEARLY_NEARER } from "../../config/runtime/world/places.ts";
+import { REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
+import { type CommandFailure, describeFailure, OLDER_RELEASE } from "../operations/failure.ts";
+import { type CheckResult, ok, unsettled, warning } from "./check-result.ts";
+
+/** The answer of the control API, or why there is none. */
+export type ShieldFacts =
+  | { readonly kind: "failed"; readonly failure: CommandFailure }
+  | { readonly kind: "answer"; readonly value: { readonly origins: readonly OriginTimes[] } };
+
+type Timed = Extract<RegionTimes, { readonly status: number }>;
+
+/** Regions with this round trip between them are on different continents, wherever the platform starts their objects. */
+const FAR_APART_MILLIS = 100;
+
+const AGAIN = "Run npx meridian doctor later. It requests the origin's checkPath, which should be a fast page";
+
+/** One result for each origin that could have another shield. */
+export function checkShields(facts: ShieldFacts): CheckResult[] {
+  if (facts.kind === "answer") return facts.value.origins.map(checkShield);
+  const { failure } = facts;
+  if (failure.kind === "problem" && failure.problem.code === "not-found")
+    return [unsettled("shields", "the CDN cannot time its origins", OLDER_RELEASE)];
+  const reason = `the origins were not timed: ${describeFailure(failure)[0]?.replace(/\.$/, "")}`;
+  return [unsettled("shields", reason, "Run npx meridian doctor with --api and an admin token")];
+}
+
+const answerOf = ({ status, isCached }: Timed): string => `status ${status}${isCached ? " from a cache" : ""}`;
+const sorted = ({ headMillis }: Timed): number[] => headMillis.toSorted((a, b) => a - b);
+const least = (times: Timed): number => Math.min(...times.headMillis);
+const median = (times: Timed): number => sorted(times)[(times.headMillis.length - 1) >> 1] ?? Number.NaN;
+/** The slowest time but one: a single slow response is noise. */
+const nearlyMost = (times: Timed): number => sorted(times).at(-2) ?? Number.NaN;
+
+function checkShield({ origin, shield, decidedBy, regions }: OriginTimes): CheckResult {
+  const check = `shield of ${origin}`;
+  const own = regions.find(({ region }) => region === shield) ?? { fault: "no result" };
+  if ("fault" in own) return unsettled(check, `${shield} could not time the origin: ${own.fault}`, AGAIN);
+  // A firewall that refuses one region, or a cache that serves one, answers sooner than the origin would.
+  const timed = regions.filter((times): times is Timed => "status" in times && answerOf(times) === answerOf(own));
+  const ranked = timed.toSorted((a, b) => least(a) - least(b));
+  const listed = ranked.map((times) => `${times.region} ${Math.round(least(times))}`).join(", ");
+  const took = `fastest responses: ${listed} ms`;
+  if (timed.some((a) => timed.some((b) => isTooFast(a, b)))) {
+    const reason = `something near each region answers for the origin (${took})`;
+    return unsettled(check, reason, "If that is a CDN, set place by where its server runs. Otherwise nothing to do");
+  }
+  const others = ranked.filter((times) => times !== own);
+  const nearer = others.find((times) => least(own) - nearlyMost(times) >= CLEARLY_NEARER);
+  if (nearer !== undefined) {
+    return warning(
+      check,
+      `${nearer.region} is ${Math.round(least(own) - least(nearer))} ms nearer to the origin than its shield ${shield} (${took})`,
+      `Write this into origins.${origin}, and deploy:  ${decidedBy}: "${nearer.region}",`,
+    );
+  }
+  const lacking = regions.find((times) => !timed.some(({ region }) => region === times.region));
+  if (lacking !== undefined) {
+    const cause =
+      "fault" in lacking ? lacking.fault : `it gets ${answerOf(lacking)}, and ${shield} gets ${answerOf(own)}`;
+    return unsettled(check, `${lacking.region} could not time the origin: ${cause}`, AGAIN);
+  }
+  if (others.some((times) => median(own) - least(times) >= CLEARLY_NEARER))
+    return unsettled(check, `the origin's times vary too much (${took})`, AGAIN);
+  return ok(check, `no region is clearly nearer to the origin than ${shield} (${took})`);
+}
+
+const placeOf = (region: RegionId) => REGIONS[REGIONS[region].runsIn ?? region].place;
+
+/** The ways from two regions to one server are together no shorter than the way between them. A quarter is generous. */
+function isTooFast(a: Timed, b: Timed): boolean {
+  const between = roundTrip(placeOf(a.region), placeOf(b.region));
+  return between >= FAR_APART_MILLIS && least(a) + least(b) < between / 4;
+}

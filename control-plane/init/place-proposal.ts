@@ -1,0 +1,86 @@
+// Proposes the origin's place from the countries of its addresses. A database knows where an address is registered,
+// not where its server runs, so a proposal is never more than a guess. There is none for a proxy's address, for a
+// private one, or for a country with two regions.
+
+import { signOfCache } from "../../config/runtime/sign-of-cache.ts";
+import { countryPlace } from "../../config/runtime/world/country-places.ts";
+import { greatCircle } from "../../config/runtime/world/distance.ts";
+import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
+import { type Coordinates, REGION_IDS, REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
+import { type OriginPlace, type PlaceChoice, regionNearest, regionText, shieldFor } from "./place.ts";
+import type { Seen } from "./seen.ts";
+
+/** What can be said about the place without a person. */
+export type PlaceProposal = Exclude<PlaceChoice, { readonly kind: "given" }>;
+
+/** An address of the origin, with the country in the address database. */
+export interface RegisteredAddress {
+  readonly address: string;
+  readonly country: string | undefined;
+}
+
+/** Fields by which a CDN, or a host with the same address in many places, shows itself. */
+const NETWORKS: readonly (readonly [name: string, field: string, value?: RegExp])[] = [
+  ["Vercel", "x-vercel-id"],
+  ["Netlify", "x-nf-request-id"],
+  ["Cloudflare", "cf-ray"],
+  ["Cloudflare", "server", /^cloudflare/i],
+  ["CloudFront", "x-amz-cf-id"],
+  ["Fastly", "x-fastly-request-id"],
+  ["Fastly", "x-served-by", /\bcache-/],
+  ["Akamai", "akamai-grn"],
+  ["Akamai", "x-akamai-transformed"],
+  ["Azure Front Door", "x-azure-ref"],
+  ["Fly.io", "fly-request-id"],
+  ["Google's network", "server", /^(?:Google Frontend|UploadServer)/],
+  ["Imperva", "x-iinfo"],
+  ["Sucuri", "x-sucuri-id"],
+  ["Meridian", "meridian-request-id"],
+  ["a CDN", "server", /cdn|akamai|ddos-guard|netlify|vercel|cloudfront/i],
+  ["a CDN", "x-cdn"],
+  // These may run on the server's own machine, but nothing shows that.
+  ["a proxy", "via"],
+  ["a cache", "x-cache"],
+  ["a cache", "cache-status"],
+];
+
+/** Countries with servers on two coasts. One point for the country would be wrong for half of them. */
+const TWO_REGIONS: Readonly<Record<string, readonly RegionId[]>> = { US: ["wnam", "enam"], CA: ["wnam", "enam"] };
+
+/** Up to this distance from a region's city, the region's name is as good as coordinates, and easier to check. */
+const NAMED_KILOMETRES = 1_500;
+
+/** The proposal for a site with these responses and addresses. */
+export function proposePlace(seen: readonly Pick<Seen, "fields">[], all: readonly RegisteredAddress[]): PlaceProposal {
+  const unknown = (reason: string): PlaceProposal => ({ kind: "unknown", reason });
+  const proxy = proxyIn(seen);
+  if (proxy !== undefined)
+    return unknown(`${proxy} answers for the site, and its address says nothing about the server`);
+  if (all.length === 0) return unknown("the site's address could not be looked up");
+  const addresses = all.filter(({ address }) => parseIpAddress(address)?.lookup !== undefined);
+  if (addresses.length === 0) return unknown("a local or private address says nothing about the server's place");
+  const countries = [...new Set(addresses.flatMap(({ country }) => country ?? []))];
+  if (countries.length > 1) return unknown(`the site has addresses in several countries (${countries.join(", ")})`);
+  const { address, country = "" } = addresses.find((one) => one.country !== undefined) ?? {};
+  const point = countryPlace(country)?.coordinates;
+  if (point === undefined) return unknown("the country of the site's address is unknown");
+  const basis = `the address ${address} is registered in the country ${country}`;
+  const both = TWO_REGIONS[country]?.map(regionText).join(" and ");
+  return both === undefined
+    ? { kind: "guessed", place: placeAt(point), basis }
+    : unknown(`${basis}, which has two regions: ${both}`);
+}
+
+function proxyIn(seen: readonly Pick<Seen, "fields">[]): string | undefined {
+  for (const [name, field, value = /^/] of NETWORKS) {
+    if (seen.some(({ fields }) => fields[field] !== undefined && value.test(fields[field]))) return name;
+  }
+  return seen.some(({ fields }) => signOfCache({ get: (name) => fields[name] }) !== undefined) ? "a cache" : undefined;
+}
+
+/** A region's name only if it selects the same shield as the point. */
+function placeAt(point: Coordinates): OriginPlace {
+  const region = regionNearest(point, REGION_IDS);
+  const isNear = greatCircle(point, REGIONS[region].place) <= NAMED_KILOMETRES;
+  return isNear && shieldFor(region) === shieldFor(point) ? region : point;
+}

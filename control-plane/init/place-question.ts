@@ -1,0 +1,36 @@
+// Asks a person where the origin runs. Only an answer confirms a proposal: at the end of the input, the place stays
+// unknown.
+
+import { REGION_IDS, REGIONS } from "../../config/runtime/world/regions.ts";
+import { type PlaceChoice, parsePlace, placeText } from "./place.ts";
+import type { PlaceProposal } from "./place-proposal.ts";
+
+/** The person at the terminal. */
+export interface Dialogue {
+  readonly say: (line: string) => void;
+  /** Resolves with the next line, or with undefined at the end of the input. */
+  readonly ask: (prompt: string) => Promise<string | undefined>;
+}
+
+const DOES_NOT_KNOW = /^(?:\?|unknown|(?:i )?don'?t know)$/i;
+
+/** Asks until the answer is a place, or says that the person knows none. */
+export async function askForPlace(proposal: PlaceProposal, { say, ask }: Dialogue): Promise<PlaceChoice> {
+  const isProposed = proposal.kind === "guessed";
+  say("\nWhere does the site's server run in production? Every miss goes through the region nearest to it.");
+  for (const id of REGION_IDS) say(`  ${id.padEnd(9)}${REGIONS[id].name} (${REGIONS[id].city})`);
+  say(
+    isProposed
+      ? `${placeText(proposal.place)} is a guess: ${proposal.basis}.`
+      : `There is no proposal, because ${proposal.reason}.`,
+  );
+  const prompt = `A region, latitude,longitude, or ? if you do not know [${isProposed ? placeText(proposal.place) : "?"}]: `;
+  for (;;) {
+    const answer = (await ask(prompt))?.trim();
+    if (answer === "" && isProposed) return { kind: "given", place: proposal.place };
+    if (!answer || DOES_NOT_KNOW.test(answer)) return { kind: "unknown", reason: "no place was given" };
+    const place = parsePlace(answer);
+    if (place !== undefined) return { kind: "given", place };
+    say(`"${answer}" is neither a region of the list, nor coordinates such as 50.1,8.7.`);
+  }
+}

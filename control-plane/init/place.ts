@@ -1,0 +1,84 @@
+// The origin's `place` in a first configuration: how a person writes one, which regions it needs, and what `init` says
+// about it. Only a place that a person has given or confirmed is written without the word "guess".
+
+import { roundTrip } from "../../config/runtime/world/distance.ts";
+import { parseMeridianFrom } from "../../config/runtime/world/meridian-from.ts";
+import { CLEARLY_NEARER } from "../../config/runtime/world/places.ts";
+import {
+  type Coordinates,
+  isRegionId,
+  REGION_IDS,
+  REGIONS,
+  type RegionId,
+} from "../../config/runtime/world/regions.ts";
+import { inline } from "../../config/schema/written-route.ts";
+
+/** A value of an origin's `place`. */
+export type OriginPlace = RegionId | Coordinates;
+
+/** What is known about the origin's place. `basis` and `reason` are clauses. */
+export type PlaceChoice =
+  | { readonly kind: "given"; readonly place: OriginPlace }
+  | { readonly kind: "guessed"; readonly place: OriginPlace; readonly basis: string }
+  | { readonly kind: "unknown"; readonly reason: string };
+
+/** The regions of every first configuration. The first is the shield of an origin without a place. */
+const USUAL_REGIONS = ["wnam", "enam", "weur", "apac", "oc"] as const satisfies readonly RegionId[];
+
+/** The regions in which the platform runs objects. Any other would be a second copy in one of these. */
+const REAL_REGIONS: readonly RegionId[] = REGION_IDS.filter((id) => REGIONS[id].runsIn === undefined);
+
+/** Reads a region or `latitude,longitude`; undefined for all else. */
+export function parsePlace(text: string): OriginPlace | undefined {
+  const word = text.trim().toLowerCase();
+  if (isRegionId(word)) return word;
+  const parsed = parseMeridianFrom(word);
+  return parsed.kind === "coordinates" ? parsed.coordinates : undefined;
+}
+
+/** A region with its city: `weur (Amsterdam)`. */
+export const regionText = (id: RegionId): string => `${id} (${REGIONS[id].city})`;
+
+/** A place as a person would enter it, with a region's city. */
+export const placeText = (place: OriginPlace): string =>
+  typeof place === "string" ? regionText(place) : `${place.latitude},${place.longitude}`;
+
+/** What `parsePlace` accepts, as the object of a sentence. */
+export const PLACE_FORMS = `latitude,longitude such as 50.1,8.7, or a region: ${REGION_IDS.map(regionText).join(", ")}`;
+
+const pointOf = (place: OriginPlace): Coordinates => (typeof place === "string" ? REGIONS[place].place : place);
+const tripTo = (place: OriginPlace, region: RegionId): number => roundTrip(pointOf(place), REGIONS[region].place);
+
+/** The one of `regions` that is nearest to a place. */
+export const regionNearest = (place: OriginPlace, regions: readonly RegionId[]): RegionId =>
+  regions.reduce((nearest, region) => (tripTo(place, region) < tripTo(place, nearest) ? region : nearest));
+
+/** The shield for a place: one of the usual regions, unless another is clearly nearer, as Singapore is to Mumbai. */
+export function shieldFor(place: OriginPlace): RegionId {
+  const [usual, best] = [regionNearest(place, USUAL_REGIONS), regionNearest(place, REAL_REGIONS)];
+  return tripTo(place, usual) - tripTo(place, best) >= CLEARLY_NEARER ? best : usual;
+}
+
+/** The regions of the configuration: the usual ones, and the shield. */
+export function regionsFor(choice: PlaceChoice): readonly RegionId[] {
+  return choice.kind === "unknown" ? USUAL_REGIONS : [...new Set([...USUAL_REGIONS, shieldFor(choice.place)])];
+}
+
+/** Sentences about the choice, for the terminal and for the configuration's comment. */
+export function placeNotes(choice: PlaceChoice): readonly string[] {
+  if (choice.kind === "unknown") {
+    return [
+      `not set, because ${choice.reason}.`,
+      `Every miss goes through ${regionText(USUAL_REGIONS[0])}. From Europe to a server in Europe, that adds about 300 ms.`,
+      'Give the origin the region nearest to its server, such as place: "weur", or use init --place.',
+    ];
+  }
+  const shield = shieldFor(choice.place);
+  const isAdded = regionsFor(choice).length > USUAL_REGIONS.length;
+  const way = `Misses go through ${regionText(shield)}${isAdded ? ", which was added to the regions for that" : ""}.`;
+  if (choice.kind === "given") return [`${inline(choice.place)}. ${way}`];
+  return [
+    `${inline(choice.place)} is a guess: ${choice.basis}.`,
+    `${way} Correct the place if the server runs elsewhere.`,
+  ];
+}

@@ -1,0 +1,82 @@
+// Times each origin from every region that may be its shield, with the objects of the probes (probe.worker.ts).
+// `meridian doctor` and `meridian deploy` judge the times. Regions take turns, because concurrent requests would wait
+// for each other at a small origin. The caller chooses no URL and no region: both follow from the configuration.
+
+import { deployedAs } from "../../config/deployment/own-environment.worker.ts";
+import { coversHost, hostPattern, siteRoutes } from "../../config/deployment/public-routes.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { ownRegion } from "../../config/runtime/node/nodes.worker.ts";
+import type { OriginTimes, RegionTimes } from "../../config/runtime/node/probe-facts.ts";
+import { now } from "../../config/runtime/node/timers.worker.ts";
+import { shieldedOrigins } from "../../config/runtime/world/places.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { originBinding } from "../../config/schema/origin-binding.ts";
+import type { Config } from "../../config/schema/schema.ts";
+import { shieldRegions } from "../route/shields.ts";
+import { WorkerPorts } from "./ports.worker.ts";
+import { type ProbeTarget, timeFrom } from "./probe.worker.ts";
+
+/** No turn begins after this time. The last one then ends before the command line gives up, after a minute. */
+const ORIGIN_TIMES_MILLIS = 40_000;
+/** The origins that one run times. */
+const TIMED_ORIGINS = 4;
+
+/** The times of the origins that could have another shield. `controlHost` identifies the deployment. Never rejects. */
+export async function timeOrigins(env: Environment, controlHost: string): Promise<OriginTimes[]> {
+  const ports = new WorkerPorts(env);
+  await ports.edge.version.renew(ports);
+  const config = ports.config();
+  const { routes, bindings } = deployedAs(env, controlHost);
+  const sites = siteRoutes(routes, controlHost).map(hostPattern);
+  // A Worker runs where it is called.
+  const origins = shieldedOrigins(config).filter(({ name }) => bindings[originBinding(name)] !== "worker");
+  const until = now() + ORIGIN_TIMES_MILLIS;
+  const timed: OriginTimes[] = [];
+  for (const { name, origin, regions } of origins) {
+    const clientHost = siteOf(name, config, sites) ?? new URL(origin.url).host;
+    const target: ProbeTarget = { origin: name, settings: origin, path: origin.checkPath, clientHost, fields: {} };
+    const turn = async (region: RegionId): Promise<RegionTimes> => {
+      if (ownRegion(env) !== undefined) return { region, fault: "a local run only emulates distances" };
+      if (timed.length >= TIMED_ORIGINS) return { region, fault: `only ${TIMED_ORIGINS} origins are timed` };
+      return now() < until ? timeFrom(env, region, target) : { region, fault: "the time ran out" };
+    };
+    const inOrder = shieldRegions(origin, config, regions);
+    timed.push({
+      origin: name,
+      shield: inOrder[0] ?? regions[0],
+      decidedBy: origin.shield === undefined ? "place" : "shield",
+      regions: await takeTurns(inOrder, turn),
+    });
+  }
+  return timed;
+}
+
+/**
+ * Each region has a turn, the shield first. If another was faster, both have a second one, so that a busy moment at the
+ * origin does not decide.
+ */
+async function takeTurns(
+  regions: readonly RegionId[],
+  turn: (region: RegionId) => Promise<RegionTimes>,
+): Promise<RegionTimes[]> {
+  const all: RegionTimes[] = [];
+  for (const region of regions) all.push(await turn(region));
+  const least = all.map((times) => ("fault" in times ? Number.POSITIVE_INFINITY : Math.min(...times.headMillis)));
+  const fastest = least.indexOf(Math.min(...least));
+  for (const index of fastest === 0 ? [] : [0, fastest]) {
+    const first = all[index];
+    if (first === undefined || "fault" in first) break;
+    const second = await turn(first.region);
+    const isAlike = "status" in second && second.status === first.status && second.isCached === first.isCached;
+    all[index] = isAlike ? { ...first, headMillis: [...first.headMillis, ...second.headMillis] } : second;
+  }
+  return all;
+}
+
+/** A host of the deployment whose visitors reach this origin. Another origin's host must not get this one's secret. */
+function siteOf(name: string, { routes }: Config, sites: readonly string[]): string | undefined {
+  const originOf = (site: string): string | undefined =>
+    routes.findLast(({ match }) => match.hosts?.some((host) => coversHost({ pattern: host }, site)))?.origin ??
+    routes.findLast(({ match }) => match.hosts === undefined)?.origin;
+  return sites.find((site) => !site.startsWith("*") && originOf(site) === name);
+}

@@ -1,0 +1,129 @@
+// What `deploy`, `doctor` and `latency` say about an origin's shield: from the configuration, and from measured times.
+
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, onTestFinished, test } from "vitest";
+import type { RegionTimes } from "../../../config/runtime/node/probe-facts.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { Config } from "../../../config/schema/schema.ts";
+import { validate } from "../../../config/schema/validate.ts";
+import { problem } from "../../../control-plane/api/problems.ts";
+import { checkDeployment } from "../../../control-plane/deploy/deploy-checks.ts";
+import { tokenFor } from "../../../control-plane/deploy/time-origins.node.ts";
+import { checkConfiguration } from "../../../control-plane/doctor/configuration-checks.ts";
+import { checkShields } from "../../../control-plane/doctor/shield-checks.ts";
+import { notesOnPlaces } from "../../../control-plane/latency/run-places.node.ts";
+
+describe("a missing place", () => {
+  const written = (origin: object = {}, route: object = {}, more: object = {}) => ({
+    origins: {
+      site: { url: "https://a.example.com", backups: ["spare"], ...origin },
+      spare: { url: "https://b.example.com" },
+    },
+    regions: { wnam: {}, enam: {}, weur: {} },
+    routes: [{ name: "all", origin: "site", ...route }],
+    ...more,
+  });
+  function valid(...changes: Parameters<typeof written>): Config {
+    const checked = validate(written(...changes));
+    return checked.kind === "valid" ? checked.config : expect.unreachable(JSON.stringify(checked.errors));
+  }
+  const found = (...given: Parameters<typeof checkDeployment>): string[] =>
+    checkDeployment(...given)
+      .filter(({ path }) => path.endsWith(".place"))
+      .map(({ severity, path, detail }) => `${severity} ${path} ${detail}`);
+
+  test("is a warning that names the shield, within the routes' residency", () => {
+    expect(found(valid())).toEqual([expect.stringMatching(/^warning origins.site.place .* wnam \(Los Angeles\)/)]);
+    expect(found(valid({}, { residency: ["weur", "enam"] }))).toEqual([expect.stringContaining("through enam")]);
+  });
+
+  test("is not reported if something else decides the shield", () => {
+    expect([
+      ...found(valid({ place: "weur" })),
+      ...found(valid({ shield: "weur" })),
+      ...found(valid({}, { residency: ["weur"] })),
+      ...found(valid({}, {}, { regions: { weur: {} } })),
+      ...found(valid(), { services: [{ binding: "ORIGIN_SITE" }] }),
+    ]).toEqual([]);
+  });
+
+  test.each(["machine", "platform"] as const)("is one warning of doctor for a CDN on the %s", (runsOn) => {
+    const results = checkConfiguration({ kind: "loaded", config: valid(), settings: {} }, runsOn);
+    expect(results.filter(({ detail }) => detail.includes("origins.site.place"))).toMatchObject([
+      { severity: "warning", advice: expect.stringContaining('place: "weur",') },
+    ]);
+  });
+
+  test("is a note of latency for a deployment, too", async () => {
+    const folder = mkdtempSync(join(tmpdir(), "meridian-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const file = join(folder, "meridian.config.ts");
+    expect(await notesOnPlaces(file, undefined)).toEqual([]);
+    writeFileSync(file, `export default ${JSON.stringify(written())};`);
+    expect(await notesOnPlaces(file, undefined)).toEqual([expect.stringContaining("origins.site.place is not set")]);
+  });
+});
+
+describe("the times from the regions", () => {
+  const from = (region: RegionId, ...headMillis: number[]) => ({ region, status: 200, isCached: false, headMillis });
+  const steady = (region: RegionId, time: number) => from(region, time, time, time, time);
+  const lost = (region: RegionId): RegionTimes => ({ region, fault: "no response in time" });
+  const judged = (regions: RegionTimes[], decidedBy: "place" | "shield" = "place"): string =>
+    checkShields({ kind: "answer", value: { origins: [{ origin: "site", shield: "wnam", decidedBy, regions }] } })
+      .map(({ severity, detail, advice }) => `${severity}: ${detail} -> ${advice}`)
+      .join();
+  const UNSETTLED = /^warning: could not be settled/;
+  const WEUR = /^warning: weur is \d+ ms nearer .* place: "weur",$/;
+
+  test.each<[string, RegionTimes[], RegExp]>([
+    ["name the nearest region", [steady("wnam", 160), steady("enam", 110), steady("weur", 25)], WEUR],
+    ["name it for a slow origin, too", [steady("wnam", 2160), steady("weur", 2025)], WEUR],
+    ["name it despite one slow response", [steady("wnam", 160), from("weur", 25, 900, 26, 25)], WEUR],
+    ["name it despite a lost region", [steady("wnam", 160), lost("enam"), steady("weur", 25)], WEUR],
+    ["name a region that saves 30 ms", [steady("wnam", 130), steady("weur", 100)], WEUR],
+    ["accept a shield that loses 29 ms", [steady("wnam", 129), steady("weur", 100)], /^ok/],
+    [
+      "accept the nearest shield despite one slow response",
+      [from("wnam", 900, 20, 21, 20), steady("weur", 160)],
+      /^ok/,
+    ],
+    ["settle nothing by one fast response", [steady("wnam", 400), from("weur", 90, 520, 530, 525)], UNSETTLED],
+    ["settle nothing without the shield", [lost("wnam"), steady("weur", 25)], UNSETTLED],
+    ["settle nothing while a region is missing", [steady("wnam", 25), lost("weur")], UNSETTLED],
+    ["settle nothing by a refusal", [steady("wnam", 160), { ...steady("weur", 3), status: 403 }], UNSETTLED],
+    [
+      "settle nothing by one region's cache",
+      [steady("wnam", 160), { ...steady("weur", 3), isCached: true }],
+      UNSETTLED,
+    ],
+    ["settle nothing if two continents are both next door", [steady("wnam", 4), steady("weur", 5)], UNSETTLED],
+  ])("%s", (_, regions, expected) => {
+    expect(judged(regions)).toMatch(expected);
+  });
+
+  test("give the line for shield if that overrides the place", () => {
+    expect(judged([steady("wnam", 160), steady("weur", 25)], "shield")).toMatch(/ shield: "weur",$/);
+  });
+
+  test.each([
+    ["not-found", "older release"],
+    ["scope-missing", "admin token"],
+  ] as const)("are only a warning if the API answers %s", (code, advice) => {
+    const failure = { kind: "problem", problem: problem(code, "no"), tokenGiven: true } as const;
+    expect(checkShields({ kind: "failed", failure })).toMatchObject([
+      { severity: "warning", advice: expect.stringContaining(advice) },
+    ]);
+  });
+});
+
+test.each([
+  [{ MERIDIAN_TOKEN: "mrd_1" }, "mrd_1"],
+  [{ MERIDIAN_TOKEN: "mrd_1", MERIDIAN_API: "https://control.example.com/" }, "mrd_1"],
+  [{ MERIDIAN_TOKEN: "mrd_1", MERIDIAN_API: "https://staging.example.com" }, undefined],
+  [{ MERIDIAN_TOKEN: "" }, undefined],
+  [{ MERIDIAN_TOKEN: "two words" }, undefined],
+])("with %j, deploy sends the token %s", (variables, token) => {
+  expect(tokenFor("https://control.example.com", variables)).toBe(token);
+});
