@@ -1,5 +1,6 @@
 // Probes the platform for `meridian doctor`: how deep calls may go, how many connections an object has, what its clock
 // shows, and what it receives from an origin (config/runtime/node/probe-facts.ts). It observes, and judges nothing.
+// The same objects time origins for origin-times.worker.ts.
 // **Decided: each run has Durable Objects of its own.** An object's calls are charged to its newest request, so a shard
 // that took part would fail its clients' requests. They store nothing, and so cease to exist once they are idle. They
 // belong to the meters' class, because another class would need a migration in every wrangler.toml.

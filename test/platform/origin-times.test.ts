@@ -15,6 +15,7 @@ import { regionOf } from "./fixture/wire.ts";
 
 /** The origin's time from each region. The shield's is long, so that a busy machine changes no result. */
 const MILLIS: Readonly<Record<string, number>> = { wnam: 300, enam: 150, weur: 0 };
+const ROUTES = ["eu.example.com/*", "www.example.com/*"].map((pattern) => ({ pattern, kind: "route" }));
 
 let site: Listener;
 let platform: Platform;
@@ -26,12 +27,12 @@ beforeAll(async () => {
   const url = `http://127.0.0.1:${site.port}`;
   const config: ConfigInput = {
     origins: {
-      site: { url, checkPath: "/site", secretHeader: { name: "x-key", secret: "ORIGIN_KEY" } },
+      site: { url, host: "client", checkPath: "/site", secretHeader: { name: "x-key", secret: "ORIGIN_KEY" } },
       resident: { url, checkPath: "/resident", place: "weur" },
     },
     regions: { wnam: { shards: 1 }, enam: { shards: 1 }, weur: { shards: 1 } },
     routes: [
-      { name: "resident", match: { paths: ["/resident"] }, origin: "resident", residency: ["enam", "weur"] },
+      { name: "resident", match: { hosts: ["eu.example.com"] }, origin: "resident", residency: ["enam", "weur"] },
       { name: "all", origin: "site" },
     ],
   };
@@ -39,7 +40,7 @@ beforeAll(async () => {
     entry: PATIENT,
     config,
     rules: { connections: false },
-    bindings: { VERSION: { id: "one" }, ORIGIN_KEY: "the-key" },
+    bindings: { VERSION: { id: "one" }, ORIGIN_KEY: "the-key", MERIDIAN_ROUTES: JSON.stringify(ROUTES) },
     intercept({ url, from, method }, answer) {
       if (method !== "HEAD" || !from.startsWith("probe:")) return false;
       if (url.endsWith("/resident")) answer.writeHead(503).end();
@@ -74,6 +75,11 @@ test("every region has a turn of five HEADs with the secret, and the shield and 
   const turns = ["wnam", "enam", "weur", "wnam", "weur"].flatMap((region) => Array(5).fill(`${region} the-key`));
   const sent = sentTo("/site").filter(({ from }) => from.startsWith("probe:"));
   expect(sent.map(({ from, headers }) => `${regionOf(from)} ${headers["x-key"]}`)).toEqual(turns);
+});
+
+test("an origin that wants the client's Host gets that of its own site, not another origin's", () => {
+  const sent = sentTo("/site").filter(({ from }) => from.startsWith("probe:"));
+  expect([...new Set(sent.map(({ url }) => new URL(url).hostname))]).toEqual(["www.example.com"]);
 });
 
 test("an origin that fails gets one request from each region of its residency, and settles nothing", () => {
