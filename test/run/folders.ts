@@ -32,7 +32,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/cost/": ["cost/current"],
   "control-plane/dashboard/": DASHBOARD,
   "control-plane/deploy/": ["package/guide"],
-  "control-plane/doctor/": [...scenarios("local/doctor local/doctor-site"), "platform/doctor"],
+  "control-plane/doctor/": [...scenarios("local/doctor local/doctor-site"), ...platform("doctor origin-times")],
   "control-plane/hub/": [...scenarios("hub complete durability idle"), "platform/gossip", "sim/gossip-scale"],
   "control-plane/hub/rollout/": scenarios("rollout long-lease"),
   "control-plane/init/": ["package/tutorial", ...sites("better-auth django express nginx")],
