@@ -2,6 +2,7 @@
 // (traffic, the Cache API) or small (storage of hubs and meters), and what purges cost: three requests for each region and shard.
 
 import { MiB } from "../../config/runtime/units.ts";
+import { HEARTBEAT_MILLIS, hubsPerBeat } from "../hub/peers/heartbeat.ts";
 import { OBJECT_GIGABYTES, PLAN_DOLLARS, PRICES, UNITS } from "./prices.ts";
 import { type Measured, type Ratios, ratiosAt } from "./ratios.ts";
 
@@ -16,6 +17,9 @@ const EDGE_MILLIS = 2;
 
 /** The average size of a response: an assumption, as in `test/cost/`. */
 const RESPONSE_BYTES = 45_000;
+
+/** What one beat of a hub causes besides its requests, in `test/cost/`: the alarm and the hearing are a row each. */
+export const BEAT = { rowsWritten: 2, activeSeconds: 0.15 } as const;
 
 export interface Traffic {
   /** Client requests a month. */
@@ -48,12 +52,23 @@ export interface TierUsage {
   readonly answered: Readonly<Record<"edge" | "shard" | "miss", number>>;
   /** Requests to Durable Objects by their purpose. */
   readonly objectRequests: Readonly<
-    Record<"responses" | "confirmations" | "renewals" | "shields" | "hubs" | "counts", number>
+    Record<"responses" | "confirmations" | "renewals" | "shields" | "hubs" | "heartbeats" | "counts", number>
   >;
 }
 
 const ratiosOf = ({ requests, regions, shards, hits }: Traffic, measured: readonly Measured[]): Ratios =>
   ratiosAt(measured, { regions, shards, perRegion: requests / MONTH_SECONDS / regions, hits });
+
+/** The hubs' heartbeats in a month. It is an upper limit: a hub skips beats while its region has visitors. */
+function heartbeatsOf({ requests, regions }: Traffic): Record<"requests" | keyof typeof BEAT, number> {
+  const asked = hubsPerBeat(regions);
+  const beats = asked === 0 || requests === 0 ? 0 : Math.round((regions * MONTH_SECONDS * 1000) / HEARTBEAT_MILLIS);
+  return {
+    requests: beats * (1 + asked),
+    rowsWritten: beats * BEAT.rowsWritten,
+    activeSeconds: beats * BEAT.activeSeconds,
+  };
+}
 
 /** What the tiers do in a month of `traffic`, by what was `measured`. */
 export function tierUsageOf(traffic: Traffic, measured: readonly Measured[]): TierUsage {
@@ -69,6 +84,7 @@ export function tierUsageOf(traffic: Traffic, measured: readonly Measured[]): Ti
       renewals: monthly(lease),
       shields: monthly(shield),
       hubs: monthly(hub),
+      heartbeats: heartbeatsOf(traffic).requests,
       counts: monthly(meter + alarm),
     },
   };
@@ -86,14 +102,18 @@ function billBy(traffic: Traffic, ratios: Ratios): Bill {
   const { requests, regions, shards, shelfMiB } = traffic;
   const thousands = requests / 1000;
   const { shard, lease, shield, hub, meter, alarm } = ratios;
+  const beats = heartbeatsOf(traffic);
   // Each region has its shards, a hub and a meter, and none is billed for more than all the time.
-  const activeSeconds = Math.min(thousands * ratios.activeSeconds, regions * (shards + 2) * MONTH_SECONDS);
+  const activeSeconds = Math.min(
+    thousands * ratios.activeSeconds + beats.activeSeconds,
+    regions * (shards + 2) * MONTH_SECONDS,
+  );
   return priced({
     workerRequests: requests,
     workerMillis: requests * EDGE_MILLIS,
-    objectRequests: thousands * (shard + lease + shield + hub + meter + alarm),
+    objectRequests: thousands * (shard + lease + shield + hub + meter + alarm) + beats.requests,
     objectDuration: activeSeconds * OBJECT_GIGABYTES,
-    rowsWritten: thousands * ratios.rowsWritten,
+    rowsWritten: thousands * ratios.rowsWritten + beats.rowsWritten,
     rowsRead: thousands * ratios.rowsRead,
     // At most: a site that is smaller than the shards' disks stores less.
     storedBytes: Math.min(regions * shards * shelfMiB * MiB, requests * RESPONSE_BYTES),

@@ -1,6 +1,6 @@
 // A region's hub: it accepts purges, receives all others', and notifies its shards. This file handles each command;
 // ledger.ts has the hub's state, peers.ts the exchange with other hubs, receipts/lease-holders.ts that with shards.
-// There is no master: every hub answers every command. An idle hub does nothing.
+// There is no master: every hub answers every command. A day after its last visitor, a hub does nothing.
 
 import { LIMITS } from "../../config/limits.ts";
 import {
@@ -47,6 +47,7 @@ import { describe, RingKeeper } from "./region-ring.ts";
 import type { KnownVersion } from "./rollout/messages.ts";
 import { Rollout } from "./rollout/rollout.ts";
 import { TokenRegistry } from "./token-registry.ts";
+import { UnshieldedUrls } from "./unshielded-urls.ts";
 import { Condition } from "./wait-until.ts";
 
 /** The result of a purge, or of a query for one. */
@@ -76,7 +77,9 @@ export class HubCore {
   readonly #ring: RingKeeper;
   /** Changes by unsafe methods. */
   readonly changeLog: ChangeLog;
-  /** Those of them that become purges. */
+  /** Those of them that the region's shields may lack. */
+  readonly unshielded: UnshieldedUrls;
+  /** Those that become purges. */
   readonly owedChanges: OwedChanges;
   /** Tokens and the audit log. */
   readonly tokens: TokenRegistry;
@@ -118,6 +121,7 @@ export class HubCore {
       acknowledged: () => this.#applied.mark(),
     });
     this.changeLog = new ChangeLog(ports, this.#holders, () => this.#ledger.hub, setup.listedChanges);
+    this.unshielded = new UnshieldedUrls(setup, ports, this.#holders, () => this.#ledger.hub);
     this.#applied = new AppliedPurges({
       log: ports.log,
       holders: this.#holders,
@@ -230,6 +234,7 @@ export class HubCore {
     // Only the region's current hub may grant a lease, and this one may have been replaced while it waited.
     this.#ports.log.touch();
     this.#holders.hold(request);
+    this.#peers.visited();
     const { state } = this.#ring;
     const news = this.#ledger.purges.newsSince(request.vector);
     return {
@@ -237,6 +242,7 @@ export class HubCore {
       ...this.#regionState,
       ring: state && describe(state),
       changes: this.changeLog.changes,
+      unshielded: this.unshielded.described,
       leaseMillis,
       pending,
       longLeaseMillis: leaseMillis && this.#permitLongLeases(),
@@ -302,9 +308,9 @@ export class HubCore {
     return this.state();
   }
 
-  /** The alarm fires: repairs hubs that lack events, and logs changes that are due. */
+  /** The alarm fires: repairs hubs that lack events, renews a quiet hub's hearing, and logs changes that are due. */
   async alarm(): Promise<void> {
-    await Promise.all([this.#peers.repair(), this.owedChanges.alarm()]);
+    await Promise.all([this.#peers.alarm(), this.owedChanges.alarm()]);
   }
 
   async #decided(...events: readonly ControlEvent[]): Promise<HubState> {

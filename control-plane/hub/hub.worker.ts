@@ -137,6 +137,10 @@ export class Hub extends NodeObject {
           return answer(messages.sync, body, (message) => this.#core.sync(message));
         case "changed":
           return answer(messages.changed, body, (message) => this.#core.changeLog.record(message));
+        case "unshield":
+          return answer(messages.unshield, body, (message) => this.#core.unshielded.add(message));
+        case "reshield":
+          return answer(messages.reshield, body, async (message) => this.#core.unshielded.remove(message));
         case "exchange":
           return answer(messages.exchange, body, async (message) => this.#core.exchange(message));
         case "await":

@@ -13,7 +13,9 @@ import type {
   DryRunRequest,
   ExchangeRequest,
   OwedChange,
+  ReshieldRequest,
   SyncRequest,
+  UnshieldRequest,
 } from "../purge/wire.ts";
 import { AUDIT_LIMITS } from "./audit/limits.ts";
 import type {
@@ -169,6 +171,8 @@ export const messages = {
     atOnce: z.literal(true).optional(),
   }),
   changed: z.object({ v: v1, scopes: z.array(counter).optional() }),
+  unshield: z.object({ v: v1, scopes: z.array(counter) }),
+  reshield: z.object({ v: v1, mark: z.object({ hub: hubId, count: counter }) }),
   exchange: z.object({ v: v1, from: hubId, ...exchanged, news: z.literal(true).optional() }),
   await: z.object({
     v: v1,
@@ -239,6 +243,8 @@ export const messages = {
 } satisfies {
   sync: z.ZodType<SyncRequest>;
   changed: z.ZodType<ChangedRequest>;
+  unshield: z.ZodType<UnshieldRequest>;
+  reshield: z.ZodType<ReshieldRequest>;
   exchange: z.ZodType<ExchangeRequest>;
   await: z.ZodType<AwaitRequest>;
   purges: z.ZodType<PurgeCommand>;

@@ -126,6 +126,8 @@ export interface HubSetup {
    * That takes a route of the compiled configuration, since another hub may lack a version.
    */
   readonly allWaitForServing?: boolean;
+  /** How long the heartbeat outlasts the last visitor; shorter than usual in tests. */
+  readonly heartbeatFor?: Millis | undefined;
   /** The lease that the compiled routes need (`permittedLeaseOf`); absent if none has a long one. */
   readonly longLease?: Millis | undefined;
   /** Which versions of the configuration its release can use; absent where there are none. */

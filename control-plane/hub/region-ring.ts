@@ -77,12 +77,16 @@ const isSame = (one: readonly number[], other: readonly number[]): boolean => on
  * and any other deploy does not.
  */
 export function aimOf(setup: RingSetup, decision: ShardsEvent | undefined): RingAim {
-  const { shards, maxRetentionSeconds = 7 * 86_400, ringOverlap = millis(RING_OVERLAP_MILLIS) } = setup;
+  const { shards, ringOverlap = millis(RING_OVERLAP_MILLIS) } = setup;
   const configured = weightsOf(shards);
   const isLater = decision !== undefined && isSame(decision.configured, configured);
   const weights = isLater ? decision.weights : configured;
-  return { weights, overlap: ringOverlap, storedFor: toMillis(seconds(maxRetentionSeconds)) };
+  return { weights, overlap: ringOverlap, storedFor: retentionOf(setup) };
 }
+
+/** How long a shard may use a stored response. */
+export const retentionOf = ({ maxRetentionSeconds = 7 * 86_400 }: RingSetup): Millis =>
+  toMillis(seconds(maxRetentionSeconds));
 
 type RingSetup = Pick<HubSetup, "shards" | "maxRetentionSeconds" | "ringOverlap">;
 

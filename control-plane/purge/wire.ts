@@ -7,7 +7,7 @@ import type { Bytes, EpochMillis, Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { ActiveVersions } from "../../config/version/version.ts";
 import type { RegionSet } from "../membership/majority.ts";
-import type { RegionChanges } from "./changes.ts";
+import type { ChangeCount, RegionChanges } from "./changes.ts";
 import type { ControlEvent, MembershipEvent, Scope } from "./event.ts";
 import type { Settles } from "./settle.ts";
 import type { Dot, HubId, Vector } from "./vector.ts";
@@ -82,6 +82,8 @@ export interface SyncResponse extends PurgeNews {
   readonly versions?: ActiveVersions;
   /** The changes that edges must know. A hub of an earlier release omits them, and edges then get no leases. */
   readonly changes?: RegionChanges;
+  /** The URLs that the region fetches without its shields (hub/unshielded-urls.ts); absent if there never were any. */
+  readonly unshielded?: RegionChanges | undefined;
   /**
    * A lease: the shard may release responses for this long, counted from before its request, once it has applied this
    * answer. Absent while the hub has not heard enough other hubs recently (hub/peers/lease-permission.ts).
@@ -116,6 +118,7 @@ export interface ApplyRequest extends PurgeNews {
   /** Only from a hub, as in its answer to `/sync`. */
   readonly versions?: ActiveVersions;
   readonly changes?: RegionChanges;
+  readonly unshielded?: RegionChanges | undefined;
   /** Asks for the number of entries that this invalidates in each shard of the isolate. */
   readonly count?: true;
 }
@@ -146,6 +149,31 @@ export interface ChangedResponse {
   readonly v: 1;
   /** How long edges may still answer from those copies. */
   readonly appliesIn: Millis;
+}
+
+/** Shard -> its hub, `POST /unshield`: the region is notified of a change before its shields. */
+export interface UnshieldRequest {
+  readonly v: 1;
+  /** The changed URLs, by `scopeHash`. */
+  readonly scopes: readonly number[];
+}
+export interface UnshieldResponse {
+  readonly v: 1;
+  /** Identifies the change in the hub's list. Absent if the hub has not listed it. */
+  readonly mark?: ChangeCount | undefined;
+  /** Whether every isolate with a lease has the list. */
+  readonly isInForce: boolean;
+}
+
+/** Shard -> its hub, `POST /reshield`: the shields have confirmed that change. */
+export interface ReshieldRequest {
+  readonly v: 1;
+  readonly mark: ChangeCount;
+}
+export interface ReshieldResponse {
+  readonly v: 1;
+  /** False if the hub has lost its log in between. */
+  readonly wasListed: boolean;
 }
 
 /** Shard -> its hub, `POST /purges` with `missed`: changes by unsafe methods must become a purge. */

@@ -1,7 +1,8 @@
 // Of which URLs and groups edges may have copies, as far as the region's shards in this isolate have permitted them.
 // Only a change to one of these has to be recalled from the edges (copy-recall.ts), so most unsafe requests wait for
-// nothing. An isolate that cannot know, because a shard has come from another one or the list was too long, recalls
-// everything at its next change, once.
+// nothing. An isolate may be unable to know, because a shard has come from another one or the list was too long. It
+// then recalls by name whatever changes, each URL once. A quiet shard's isolate ends after a few changes. A busy one
+// soon recalls everything instead, and knows its copies from then on.
 
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { groupsIn } from "../../config/runtime/tag-fields.ts";
@@ -14,6 +15,9 @@ import type { Change } from "../tier/wire.ts";
 
 /** URLs that are remembered as recently changed, and therefore not copied. */
 const CHANGED_URLS = 1_024;
+
+/** URLs and groups that are recalled by name while copies are unlisted. Each may make its request wait for edges. */
+export const NAMED_RECALLS = 16;
 
 /** What has changed while it may have had copies, up to a moment of this isolate. */
 export interface Recall {
@@ -37,6 +41,8 @@ export class CopyPermits {
   readonly #permitted = new Map<number, number>();
   /** The same for changes whose copies have not been recalled yet. */
   readonly #owed = new Map<number, number>();
+  /** While copies are unlisted: the URLs and groups that have changed since. Their copies are listed. */
+  readonly #named = new Set<number>();
   /** When URLs have last changed. */
   readonly #changedAt = new Map<number, EpochMillis>();
 
@@ -66,18 +72,30 @@ export class CopyPermits {
   assumeCopies(): void {
     this.#moment += 1;
     this.#permitted.clear();
+    this.#named.clear();
     this.#permitted.set(UNLISTED, this.#moment);
   }
 
   /** A change by an unsafe method. Returns whether edges may have copies of what it invalidates. */
   change(change: Pick<Change, "urls" | "groups">, now: EpochMillis): boolean {
     for (const url of change.urls) setLatest(this.#changedAt, scopeHash("url", url), now, this.#limits.changedUrls);
-    // mutant: only-own-permits, with false
-    const isUnlisted = this.#permitted.has(UNLISTED);
-    const copied = isUnlisted ? [UNLISTED] : scopesOf(change).filter((scope) => this.#permitted.has(scope));
     this.#moment += 1;
+    const copied = this.#copiedOf(scopesOf(change));
     for (const scope of copied) this.#owed.set(scope, this.#moment);
     return copied.length > 0;
+  }
+
+  /** What must be recalled if these change. */
+  #copiedOf(scopes: readonly number[]): readonly number[] {
+    // mutant: only-own-permits, with false
+    const isUnlisted = this.#permitted.has(UNLISTED);
+    const unknown = isUnlisted ? scopes.filter((scope) => !this.#named.has(scope)) : [];
+    if (this.#named.size + unknown.length > NAMED_RECALLS) return [UNLISTED];
+    for (const scope of unknown) {
+      this.#named.add(scope);
+      this.#permitted.set(scope, this.#moment);
+    }
+    return scopes.filter((scope) => this.#permitted.has(scope));
   }
 
   /** What the hub has yet to hear of; undefined if nothing. */

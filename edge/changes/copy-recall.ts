@@ -5,7 +5,7 @@
 import type { After } from "../../config/runtime/timers.ts";
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { ChangedRequest, ChangedResponse } from "../../control-plane/purge/wire.ts";
-import type { Change, EdgesBefore } from "../tier/wire.ts";
+import type { EdgesBefore, ShardChange } from "../tier/wire.ts";
 import type { CopyPermits } from "./copy-permits.ts";
 
 export interface RecallPorts {
@@ -32,7 +32,7 @@ export class CopyRecall {
    * Applies a change: `forget` deletes the shard's own entries, under each version of the configuration. Returns what
    * edges may still do with responses from before. Rejects if `forget` throws, or if the hub does not answer.
    */
-  async change(change: Change, forget: () => readonly { readonly isRead: boolean }[]): Promise<EdgesBefore> {
+  async change(change: ShardChange, forget: () => readonly { readonly isRead: boolean }[]): Promise<EdgesBefore> {
     const { permits, now } = this.#ports;
     const copied = permits.change(change, now());
     // Before the store, which may throw: the edges must learn of the change in any case.
@@ -40,7 +40,7 @@ export class CopyRecall {
     const isRead = forget().some((answer) => answer.isRead) || undefined;
     const leasedFor = await sent;
     if (leasedFor === undefined) throw new Error("the hub did not confirm that edges' copies are recalled");
-    return { copied, leasedFor, isRead };
+    return { copied, leasedFor, isRead, isUnshielded: change.isUnshielded };
   }
 
   /** Repeats recalls that have failed. Call it under a lease, which shows that the hub answers. */

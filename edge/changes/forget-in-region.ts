@@ -7,7 +7,7 @@ import { LIMITS } from "../../config/limits.ts";
 import type { After } from "../../config/runtime/timers.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { OwnRing } from "../ring/own-ring.ts";
-import type { Change, EdgesBefore } from "../tier/wire.ts";
+import type { EdgesBefore, ShardChange } from "../tier/wire.ts";
 
 /** Whether all shards have confirmed a change, and what edges may still do with responses from before. */
 export interface Notified {
@@ -21,14 +21,17 @@ export interface RegionShards {
   readonly knowledge: { refresh(): Promise<unknown>; readonly newsAge: Millis };
   readonly after: After;
   /** Notifies shards by index, the own one included. Never rejects. */
-  readonly notify: (shards: readonly number[], change: Change) => Promise<Notified>;
+  readonly notify: (shards: readonly number[], change: ShardChange) => Promise<Notified>;
 }
+
+/** `still-shielded`: done, but a shard of an earlier release would fetch the unshielded URLs through the shields. */
+export type Forgotten = Notified["outcome"] | "still-shielded";
 
 /** Returns when no shard of the region, and no edge, answers from before the change any more. Never rejects. */
 export async function forgetInRegion(
   { ring, knowledge, after, notify }: RegionShards,
-  change: Change,
-): Promise<"done" | "failed"> {
+  change: ShardChange,
+): Promise<Forgotten> {
   let notified = 0;
   const notifyAll = (): Promise<Notified> => {
     notified = ring.shards;
@@ -40,9 +43,11 @@ export async function forgetInRegion(
   if (ring.isChanging || rounds.some(wasRead)) rounds.push(await notifyAll());
   // mutant: changes-without-a-hub
   const isDone = rounds.every(({ outcome }) => outcome === "done") && knowledge.newsAge <= LIMITS.leaseMillis;
-  const wait = waitForEdges(rounds.flatMap(({ edges }) => edges));
+  const answers = rounds.flatMap(({ edges }) => edges);
+  const wait = waitForEdges(answers);
   if (wait > 0) await new Promise<void>((resolve) => after(wait, resolve));
-  return isDone && notified >= ring.shards ? "done" : "failed";
+  if (!isDone || notified < ring.shards) return "failed";
+  return change.isUnshielded && !answers.every(({ isUnshielded }) => isUnshielded) ? "still-shielded" : "done";
 }
 
 /** How long a change must wait until no edge answers from before it. */

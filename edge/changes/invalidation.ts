@@ -7,11 +7,12 @@ import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
 import { groupsIn } from "../../config/runtime/tag-fields.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Route } from "../../config/schema/schema.ts";
+import type { ChangeCount } from "../../control-plane/purge/changes.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import { textOf } from "../../control-plane/purge/scope.ts";
 import { widened } from "../../control-plane/purge/widen.ts";
-import type { OwedChange, OwedResponse } from "../../control-plane/purge/wire.ts";
+import type { OwedChange, OwedResponse, UnshieldResponse } from "../../control-plane/purge/wire.ts";
 import { Fields } from "../http/fields.ts";
 import { destinationUrls, invalidatedGroups, invalidatedUrls } from "../http/invalidate.ts";
 import { canonicalUrls, earlierUrls, mayBeStored, readingRoutes } from "../request/cache-key.ts";
@@ -19,7 +20,9 @@ import { endpointOfPost } from "../request/graphql-url.ts";
 import { twinsOfForm } from "../request/twins.ts";
 import type { Entry } from "../store/entry.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
-import type { Change, EdgesBefore } from "../tier/wire.ts";
+import type { Change, EdgesBefore, ShardChange } from "../tier/wire.ts";
+import type { Forgotten } from "./forget-in-region.ts";
+import type { Unshielding } from "./unshielding.ts";
 
 /**
  * What an answer to a request for `url` (normalised, absolute) invalidates; undefined if nothing that may be stored.
@@ -67,7 +70,9 @@ export interface ChangePorts {
    * Invalidates what this region's shards store of a changed resource. "failed": not all of them answered. Never
    * rejects.
    */
-  readonly invalidate: (change: Change) => Promise<"done" | "failed">;
+  readonly invalidate: (change: ShardChange) => Promise<Forgotten>;
+  /** Absent if the shields are always notified first. */
+  readonly unshielding?: Pick<Unshielding, "begin" | "end">;
   /** Hands changes to the region's hub. Never rejects. */
   readonly purgeEverywhere: (owed: OwedChange) => Promise<HandedOver>;
 }
@@ -92,6 +97,10 @@ export interface ChangeReport extends Change {
   readonly extent: ChangeExtent;
   /** The shard only hands the change to its hub. The edge has notified the regions that it could reach. */
   readonly owed?: OwedReport | undefined;
+  /** The region's shields do not have the change yet. A shard of an earlier release ignores that, and the next member. */
+  readonly unshield?: true | undefined;
+  /** The shields have confirmed the change with this mark, which the region has had before. */
+  readonly reshield?: ChangeCount | undefined;
 }
 
 /** What a shard tells its hub about a change. */
@@ -106,6 +115,8 @@ export interface ChangeReply {
   readonly failure?: string | undefined;
   /** Regions that accept no clients. The region that serves them instead needs the change, too. */
   readonly drained?: readonly RegionId[] | undefined;
+  /** For `unshield`. Unless it is in force, the region needs the change again after its shields. */
+  readonly unshielded?: Omit<UnshieldResponse, "v"> | undefined;
   /** From a shard that was only notified. */
   readonly edges?: EdgesBefore;
 }
@@ -129,6 +140,19 @@ export class Changes {
   constructor(ports: ChangePorts, routes: readonly Route[]) {
     this.#ports = ports;
     this.#routes = routes;
+  }
+
+  /** Applies an edge's report, which may come before or after those to the shields. Never rejects. */
+  async take({ unshield, reshield, ...report }: Omit<ChangeReport, "v">): Promise<Omit<ChangeReply, "v">> {
+    const { unshielding } = this.#ports;
+    // If the hub has lost its list, a shard may have fetched the old response again.
+    if (reshield !== undefined && (await unshielding?.end(reshield))) return {};
+    if (unshield === undefined || unshielding === undefined) return { failure: await this.apply(report) };
+    const { mark, isInForce } = await unshielding.begin(report.urls);
+    if (!isInForce) return { unshielded: { mark, isInForce } };
+    const { urls, site, groups } = report;
+    const forgotten = await this.#ports.invalidate({ urls, site, groups, isUnshielded: true });
+    return { unshielded: { mark, isInForce: forgotten === "done" } };
   }
 
   /**

@@ -1,7 +1,9 @@
 // Reports what an unsafe request has changed to every region from which its client could get the old response: its home
 // region, the one that serves it meanwhile, and in the background the one that would take over next. The routes that
-// read the changed URLs decide which these are. A region is notified after all shields from which it may fill. In the
-// other order, it could fetch the old response again between the two.
+// read the changed URLs decide which these are. A region must not fetch the old response again from a shield:
+// - Usually the client waits only for its home region, which then fetches these URLs from the origin (unshielding.ts).
+//   The shields are notified after the response, and then the region returns to them.
+// - Any other region is notified after all shields from which it may fill. So is the home region if the first way fails.
 // Invariant: each of these regions has confirmed the change, or a hub owes it a purge
 // (control-plane/hub/owed-changes.ts), or the result is `invalidation-failed`. The client gets its response in any case,
 // because the origin has carried out the request. **Decided**: a write does not wait for a region that is avoided.
@@ -9,6 +11,7 @@
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
+import type { ChangeCount } from "../../control-plane/purge/changes.ts";
 import type { AnnouncedPurge } from "../http/announced-purge.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { readingRoutes } from "../request/cache-key.ts";
@@ -54,9 +57,11 @@ export interface Reported {
 /** Reports a change. Never rejects. */
 export async function reportChange(made: MadeChange, edge: ReportingEdge): Promise<Reported> {
   const reports = partsOf(made).map((part) => new RouteReport({ ...made, ...part }, edge));
+  // A URL may be in several parts, and would return to all their shields as soon as those of one have the change.
+  if (reports.length === 1) await reports[0]?.toHomeAlone();
   const failures = await Promise.all(reports.map((report) => report.toServingRegions()));
   const failure = failures.includes("invalidation-failed") ? "invalidation-failed" : failures.find(Boolean);
-  return { failure, rest: Promise.all(reports.map((report) => report.toNextRegion())) };
+  return { failure, rest: Promise.all(reports.map((report) => report.toOtherRegions())) };
 }
 
 /** Has a hub log the purge that the response to a request on `route` has announced. Never rejects. */
@@ -104,17 +109,37 @@ class RouteReport {
   /** The regions that have been tried. `delayed`: the region's own hub owes it a purge. */
   readonly #outcomes = new Map<RegionId, "confirmed" | "delayed" | "missed">();
   #serving: RegionId | undefined;
+  /** The home region, if its hub has listed the URLs as unshielded. */
+  #unshielded: { readonly region: RegionId; readonly mark: ChangeCount } | undefined;
 
   constructor(made: MadeChange & Part, edge: ReportingEdge) {
     this.#made = made;
     this.#edge = edge;
   }
 
+  /** Notifies the home region before its shields, if it has any and all of them are expected to answer. */
+  async toHomeAlone(): Promise<void> {
+    const { change, kept, reader } = this.#made;
+    const { homeOf, choicesFor, health, now } = this.#edge;
+    const region = homeOf(reader);
+    // Any URL may be in a group. A request that has passed shards has already been at a shield.
+    if (region === undefined || region !== choicesFor(reader)[0] || change.groups.length > 0 || kept) return;
+    const shields = this.#shieldsOf(region);
+    const avoided = health.unhealthy(now());
+    if (shields.length === 0 || [region, ...shields].some((one) => avoided.has(one))) return;
+    const reply = await this.#ask(region, { ...this.#reportOf(change.urls), unshield: true });
+    if (typeof reply === "string") return void this.#outcomes.set(region, "missed");
+    const { mark, isInForce } = reply.unshielded ?? {};
+    this.#unshielded = mark && { region, mark };
+    // mutant: unshielded-unconfirmed, with true
+    if (isInForce) this.#outcomes.set(region, "confirmed");
+  }
+
   async toServingRegions(): Promise<ChangeFailure | undefined> {
     const { reader, extent } = this.#made;
     const home = this.#edge.homeOf(reader);
     // mutant: changes-skip-home
-    if (home !== undefined) await this.#afterShields(home);
+    if (home !== undefined && !this.#outcomes.has(home)) await this.#afterShields(home);
     for (let attempt = 0; attempt < EDGE_LIMITS.regionAttempts; attempt += 1) {
       // Each reply may name drained regions, and so change the choice.
       const best = this.#best;
@@ -127,14 +152,24 @@ class RouteReport {
     return failure ?? (isConfirmed ? undefined : "invalidation-delayed");
   }
 
-  /** Without this, the old response would return when the client's region is lost or drained later. */
-  async toNextRegion(): Promise<void> {
+  /** The reports after the response. */
+  async toOtherRegions(): Promise<void> {
     const handedOver = this.#missed;
+    if (this.#unshielded !== undefined) await this.#reshield(this.#unshielded.region, this.#unshielded.mark);
+    // Without this, the old response would return when the client's region is lost or drained later.
     const next = this.#edge.choicesFor(this.#made.reader).find((region) => region !== this.#serving);
     // mutant: changes-skip-next-region
     if (next !== undefined) await this.#afterShields(next);
     const missed = this.#missed.filter((region) => !handedOver.includes(region));
     if (this.#made.extent === "region") await this.toHub({ extent: "region", missed });
+  }
+
+  /** Notifies a region's shields. If one misses the change, the URLs stay unshielded until their next change. */
+  async #reshield(region: RegionId, mark: ChangeCount): Promise<void> {
+    await this.#afterShields(region);
+    // mutant: reshielded-despite-a-miss, with true
+    const areConfirmed = this.#shieldsOf(region).every((shield) => this.#outcomes.get(shield) === "confirmed");
+    if (areConfirmed) await this.#ask(region, { ...this.#reportOf(this.#made.change.urls), reshield: mark });
   }
 
   /** The region that the client's next request would reach. */
@@ -146,19 +181,22 @@ class RouteReport {
     return [...this.#outcomes].flatMap(([region, outcome]) => (outcome === "missed" ? [region] : []));
   }
 
-  async #afterShields(region: RegionId): Promise<void> {
+  #shieldsOf(region: RegionId): readonly RegionId[] {
     const { config, reader } = this.#made;
     const origin = config.origins[reader.origin];
     // mutant: changes-first-shield-only, with origin === undefined ? [] : shieldsBefore(region, origin, config, reader.residency).slice(0, 1)
-    const shields = origin === undefined ? [] : shieldsBefore(region, origin, config, reader.residency);
+    return origin === undefined ? [] : shieldsBefore(region, origin, config, reader.residency);
+  }
+
+  async #afterShields(region: RegionId): Promise<void> {
     // mutant: changes-skip-shields
-    for (const shield of shields) await this.#notify(shield);
+    for (const shield of this.#shieldsOf(region)) await this.#notify(shield);
     await this.#notify(region);
   }
 
   async #notify(region: RegionId): Promise<void> {
     if (this.#outcomes.has(region)) return;
-    const { change, kept, route, reader } = this.#made;
+    const { change, kept, reader } = this.#made;
     const { health, now, choicesFor } = this.#edge;
     // If all regions are avoided, the first one still serves the client.
     if (health.unhealthy(now()).has(region) && choicesFor(reader)[0] !== region) {
@@ -168,8 +206,11 @@ class RouteReport {
     }
     const urls = kept?.regions.includes(region) ? change.urls.filter((url) => url !== kept.url) : change.urls;
     const isEmpty = urls.length === 0 && change.groups.length === 0;
-    const report = { v: 1, ...change, urls, route: route.name, extent: "region" } as const;
-    this.#outcomes.set(region, isEmpty ? "confirmed" : await this.#send(region, report));
+    this.#outcomes.set(region, isEmpty ? "confirmed" : await this.#send(region, this.#reportOf(urls)));
+  }
+
+  #reportOf(urls: readonly string[]): ChangeReport {
+    return { v: 1, ...this.#made.change, urls, route: this.#made.route.name, extent: "region" };
   }
 
   /** Has a hub purge the change, if that is needed. The client's region is best: its fills then demand the purge. */
@@ -194,13 +235,18 @@ class RouteReport {
   }
 
   async #send(region: RegionId, report: ChangeReport): Promise<"confirmed" | "delayed" | "missed"> {
+    const reply = await this.#ask(region, report);
+    if (typeof reply === "string") return "missed";
+    if (reply.failure === undefined) return "confirmed";
+    return reply.failure === "invalidation-delayed" ? "delayed" : "missed";
+  }
+
+  async #ask(region: RegionId, report: ChangeReport): Promise<ReportOutcome> {
     const { health, now, send } = this.#edge;
     const sentAt = now();
     const reply = await send(region, report, health.notified(region, sentAt));
     if (reply === "lost") health.failed(region, now());
     else health.answered(region, { sentAt, at: now() });
-    if (typeof reply === "string") return "missed";
-    if (reply.failure === undefined) return "confirmed";
-    return reply.failure === "invalidation-delayed" ? "delayed" : "missed";
+    return reply;
   }
 }

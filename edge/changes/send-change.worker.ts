@@ -8,7 +8,7 @@ import type { After } from "../../config/runtime/timers.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { OwedChange, OwedResponse } from "../../control-plane/purge/wire.ts";
 import { SHARD_LIMITS } from "../limits.ts";
-import type { Change, EdgesBefore } from "../tier/wire.ts";
+import type { EdgesBefore, ShardChange } from "../tier/wire.ts";
 import type { ChangeReply, HandedOver } from "./invalidation.ts";
 
 /** The shard that reports a change. */
@@ -25,7 +25,7 @@ interface ShardSender {
 export async function notifyShards(
   { env, region, after }: ShardSender,
   shards: readonly number[],
-  change: Change,
+  change: ShardChange,
 ): Promise<{ readonly outcome: "done" | "failed"; readonly edges: readonly EdgesBefore[] }> {
   const asked = {
     path: "/forget",

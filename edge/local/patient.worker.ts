@@ -1,9 +1,10 @@
-// The local run's script for tests. It has endless patience, and tells how many fills are under way: the one that follows
-// a scout runs in the background, so no response shows when it has ended. Its clock can be advanced
+// The local run's script for tests. It has endless patience, and tells how many fills and reports of changes are under
+// way. Some run in the background, so no response shows when they have ended. Its clock can be advanced
 // (advanced-clock.worker.ts). Deployed code carries nothing for either.
 
 import { ADVANCE_PATH, FILLS_PATH } from "../../config/runtime/test-run.ts";
 import { EDGE_LIMITS } from "../limits.ts";
+import { WorkerPorts } from "../serve/ports.worker.ts";
 import { Flights } from "../shard/fetch/flights.ts";
 import { allowance } from "../shard/isolate.worker.ts";
 import { advanceClock } from "./advanced-clock.worker.ts";
@@ -26,7 +27,16 @@ Flights.prototype.joinOrBegin = function (this: Flights, ...asked) {
   return joinOrBegin.apply(this, asked);
 };
 
-const fills = (): number => [...used].reduce((sum, { size }) => sum + size, 0);
+let reports = 0;
+const { sendReport } = WorkerPorts.prototype;
+WorkerPorts.prototype.sendReport = function (this: WorkerPorts, ...asked) {
+  reports += 1;
+  return sendReport.apply(this, asked).finally(() => {
+    reports -= 1;
+  });
+};
+
+const fills = (): number => [...used].reduce((sum, { size }) => sum + size, reports);
 
 export class Control extends LocalControl {
   override async fetch(request: Request): Promise<Response> {

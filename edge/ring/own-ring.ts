@@ -44,6 +44,11 @@ export class OwnRing {
     return this.#unlessOwn(this.current.owner(key));
   }
 
+  /** The other shards of the ring in force. */
+  get otherShards(): readonly number[] {
+    return [...new Array(this.current.shards).keys()].filter((shard) => shard !== this.#setup.shard);
+  }
+
   /**
    * The shard that may have what this one lacks: the owner before the last change. Without a change, that is the owner
    * itself, which another shard may see in this one if it is a step ahead.

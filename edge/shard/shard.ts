@@ -12,8 +12,8 @@ import type { CancelSignal } from "../../origin/ports.ts";
 import { bodyFrom } from "../body/body-buffer.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import {
-  type ChangeExtent,
   type ChangePorts,
+  type ChangeReply,
   type ChangeReport,
   Changes,
   matchesGroup,
@@ -22,11 +22,12 @@ import type { Outcome } from "../http/cache-status.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { canonicalUrls, keyOf, routeOfRequest } from "../request/cache-key.ts";
 import { withBodies } from "../segments/head.ts";
+import { presentOf } from "../sharing/predictor.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 import { factsOf } from "../store/release.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { KeyedRequest, TierRequest, TierResponse, UpstreamAnswer } from "../tier/tier.ts";
-import type { BehindResponse, Change, LeaseAsked, LeaseGrant, ResponseOutline, ShardChange } from "../tier/wire.ts";
+import type { BehindResponse, LeaseAsked, LeaseGrant, ResponseOutline, ShardChange } from "../tier/wire.ts";
 import { normaliseAnswers } from "../upstream/origin-answer.ts";
 import { pass } from "../upstream/passed-request.ts";
 import type { CopyPorts } from "./answer/copy-grant.ts";
@@ -35,6 +36,7 @@ import { Releaser } from "./answer/releaser.ts";
 import { CachedRequest } from "./cached-request.ts";
 import { Flights } from "./fetch/flights.ts";
 import type { FetchPorts } from "./fetch/keep.ts";
+import { LongPollNews } from "./fetch/long-polls.ts";
 import { termsOfPost } from "./fetch/store-post.ts";
 import { type Inspection, inspect } from "./inspect.ts";
 import { Judge } from "./judge.ts";
@@ -55,7 +57,7 @@ export const REQUEST_BYTES = 32 * KiB;
 export const JUST_READ_MILLIS = 2_000;
 
 export interface ShardPorts
-  extends Omit<FetchPorts, "finished" | "learned" | "large" | "wholeUpTo">,
+  extends Omit<FetchPorts, "finished" | "learned" | "large" | "wholeUpTo" | "longPolls">,
     CopyPorts,
     ChangePorts {
   readonly config: Config;
@@ -91,7 +93,9 @@ export class ShardCore {
       askHead: (request: KeyedRequest) => this.#askHead(request),
     };
     this.#large = new LargeObjects({ ...this.#ports, ...ways }, this.#judge);
-    this.#flights = new Flights({ ...this.#ports, large: this.#large, wholeUpTo: this.#large.wholeUpTo }, this.#judge);
+    const longPolls = others && new LongPollNews(others, ports.now);
+    const large = { large: this.#large, wholeUpTo: this.#large.wholeUpTo };
+    this.#flights = new Flights({ ...this.#ports, ...large, longPolls }, this.#judge);
     this.#changes = new Changes(ports, ports.config.routes);
     this.#releaser = new Releaser(ports, this.#judge, this.#large);
   }
@@ -147,6 +151,7 @@ export class ShardCore {
       );
     }
     if (context.passes) return this.#pass(shardRequest, signal);
+    if (context.longPoll !== undefined) return this.#expectLongPolls(shardRequest, context.longPoll);
     const isAsked = context.askedAs !== undefined;
     const forwarded = isAsked || others === undefined ? undefined : await askOwner(others, shardRequest, signal);
     if (forwarded === "overloaded") return this.#releaser.failed(shardRequest, FAILURES.overloaded);
@@ -194,6 +199,12 @@ export class ShardCore {
     return this.#releaser.referral(shardRequest, "scout");
   }
 
+  /** Another shard reports that a URL with this request's path was a cacheable long poll. */
+  #expectLongPolls(shardRequest: ShardRequest, outline: ResponseOutline): TierResponse {
+    this.#ports.predictor.expectLongPolls(shardRequest, outline, presentOf(this.#ports));
+    return this.#releaser.referral(shardRequest, "scout");
+  }
+
   /** Adds over how many other shards an edge should spread the requests for this key. */
   #spread({ request, key }: ShardRequest, answer: TierResponse): TierResponse {
     const { askedAs, tier } = request.context;
@@ -215,7 +226,8 @@ export class ShardCore {
 
   /** Invalidates entries and flights, as after a POST. `isRead`: see `JUST_READ_MILLIS`. Throws if the disk fails. */
   forget(change: ShardChange): { readonly isRead: boolean } {
-    const { store, now } = this.#ports;
+    const { store, knowledge, now } = this.#ports;
+    if (change.isUnshielded) knowledge.noteUnshieldedChange();
     this.#flights.invalidate(change);
     if (change.replaced) for (const url of change.urls) this.#large.unsteady.noteReplaced(url, change.replaced);
     store.forget(change, (entry) => matchesGroup(change, entry));
@@ -241,14 +253,11 @@ export class ShardCore {
     return this.#reloads.inRound(shardRequest, reload, signal, answer);
   }
 
-  /** Applies a change that an edge reports. Returns undefined, or the failure as a word for `Cache-Status`. */
-  change(
-    change: Change,
-    route: string,
-    extent: ChangeExtent,
-    owed?: ChangeReport["owed"],
-  ): Promise<string | undefined> {
-    return this.#changes.apply({ ...change, route, extent, owed });
+  /** Applies a change that an edge reports. Never rejects. */
+  async change(report: Omit<ChangeReport, "v">): Promise<ChangeReply> {
+    const reply = await this.#changes.take(report);
+    // With `owed`, the shard has not synchronized with its hub, so its list of drained regions may be old.
+    return { v: 1, ...reply, drained: report.owed === undefined ? this.#ports.knowledge.isolate.drained : undefined };
   }
 
   /** Forwards a request in which no cache takes part, and invalidates what it changes (passed-request.ts). */

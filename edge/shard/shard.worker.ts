@@ -34,6 +34,7 @@ import { CopyRecall } from "../changes/copy-recall.ts";
 import { forgetInRegion, type Notified, type RegionShards } from "../changes/forget-in-region.ts";
 import type { ChangeReply, ChangeReport } from "../changes/invalidation.ts";
 import { notifyShards, submitOwed } from "../changes/send-change.worker.ts";
+import { Unshielding } from "../changes/unshielding.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import type { CookieComparison } from "../observe/comparison.ts";
 import { learnWatch } from "../observe/tail.worker.ts";
@@ -46,7 +47,7 @@ import { releaseFailure } from "../store/release.ts";
 import { FAILURES } from "../tier/failures.ts";
 import { ofOtherRelease, readTierRequest, toNodeResponse } from "../tier/message.worker.ts";
 import type { ShardReply, TierRequest } from "../tier/tier.ts";
-import type { Change, EdgeLeaseRequest, EdgeLeaseResponse, EdgesBefore, ShardChange } from "../tier/wire.ts";
+import type { EdgeLeaseRequest, EdgeLeaseResponse, EdgesBefore, ShardChange } from "../tier/wire.ts";
 import { askShard } from "../upstream/ask-shard.worker.ts";
 import { factsForSender } from "../upstream/exactness.ts";
 import { fetchVersion } from "../version/fetch-version.worker.ts";
@@ -116,7 +117,12 @@ export class Shard extends NodeObject {
       now,
       knowledge,
     );
-    this.#recall = new CopyRecall({ permits, now, after, tellHub: (message) => tellHub(this.#sender, message) });
+    this.#recall = new CopyRecall({
+      permits,
+      now,
+      after,
+      tellHub: (message) => tellHub(this.#sender, "/changed", message),
+    });
     const ring = new OwnRing({ config, region, shard: index }, () => knowledge.ring);
     const { hold, holdCoder } = instances.begin(this.#name);
     this.#shelf =
@@ -138,6 +144,12 @@ export class Shard extends NodeObject {
       connections: this.#connections,
       ask: (...asked) => this.#askOther(...asked),
       notify: (...to) => this.#notify(...to),
+      unshielding: new Unshielding({
+        now,
+        otherUrls: known.otherUrls,
+        unshield: (message) => tellHub(this.#sender, "/unshield", message),
+        reshield: (message) => tellHub(this.#sender, "/reshield", message),
+      }),
       touchStorage: () => void ctx.storage.kv.get("any"),
       countComparison: (comparison) => {
         countComparison(region, comparison);
@@ -279,13 +291,11 @@ export class Shard extends NodeObject {
   }
 
   /** A message with a route is an edge's report, and is passed on. One without comes from a shard, and ends here. */
-  async #takeChange(message: Pick<ShardChange, "urls" | "replaced"> & Partial<ChangeReport>): Promise<ChangeReply> {
-    const { urls, site = "", groups = [], route, extent = "region", owed, replaced } = message;
-    const change = { urls, site, groups };
-    if (route === undefined) return { v: 1, edges: await this.#forget({ ...change, replaced }) };
-    const failure = await this.#versions.any.core.change(change, route, extent, owed);
-    // With `owed`, the shard has not synchronized with its hub, so its list of drained regions may be old.
-    return { v: 1, failure, drained: owed === undefined ? this.#knowledge.isolate.drained : undefined };
+  async #takeChange(message: Pick<ShardChange, "urls"> & Partial<ShardChange & ChangeReport>): Promise<ChangeReply> {
+    const { site = "", groups = [], route, extent = "region" } = message;
+    const change = { ...message, site, groups };
+    if (route === undefined) return { v: 1, edges: await this.#forget(change) };
+    return this.#versions.any.core.change({ ...change, route, extent });
   }
 
   /** Asks another shard of the region. An earlier owner only looks into its store, so its timeout is short. */
@@ -315,13 +325,13 @@ export class Shard extends NodeObject {
   }
 
   /** Notifies shards of the region by index, this one directly. */
-  async #notify(shards: readonly number[], change: Change): Promise<Notified> {
+  async #notify(shards: readonly number[], change: ShardChange): Promise<Notified> {
     const others = shards.filter((index) => index !== this.#index);
     const [here, there] = await Promise.all([this.#tryToForget(change), notifyShards(this.#sender, others, change)]);
     return here === undefined ? { ...there, outcome: "failed" } : { ...there, edges: [here, ...there.edges] };
   }
 
-  async #tryToForget(change: Change): Promise<EdgesBefore | undefined> {
+  async #tryToForget(change: ShardChange): Promise<EdgesBefore | undefined> {
     try {
       return await this.#forget(change);
     } catch (fault) {
@@ -390,6 +400,7 @@ interface CommonParts extends Omit<ShardParts, "config" | "tally" | "isReported"
   readonly ring: OwnRing;
   readonly ask: OtherShards["ask"];
   readonly notify: RegionShards["notify"];
+  readonly unshielding: Unshielding;
   readonly touchStorage: () => void;
   readonly countComparison: (comparison: CookieComparison) => void;
 }
@@ -420,6 +431,7 @@ function partsFor(common: CommonParts, config: Config, rules: VersionRules): Ver
     after,
     others: { ring, ask },
     invalidate: (change) => forgetInRegion({ ring, knowledge, after, notify }, change),
+    unshielding: common.unshielding,
     region,
     purgeEverywhere: (owed) => submitOwed({ env, region, after }, owed),
   });

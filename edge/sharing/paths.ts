@@ -51,7 +51,7 @@ export function learnOfPath(
       return path?.kind === "private" ? { ...path, at: now } : known;
     case "shared":
       if (!observation.isLongPoll) return path?.kind === "held" ? known : { kind: "cacheable", at: now };
-      return { kind: "held", names: namesOf(url), outline: withoutContent(observation.outline), at: now };
+      return longPollPath(url, observation.outline, now);
     case "cacheable":
       return path?.kind === "held" ? known : { kind: "cacheable", at: now };
     case "fill-differs":
@@ -60,5 +60,13 @@ export function learnOfPath(
       return known;
   }
 }
+
+/** What a cacheable long poll at `url` shows about its path. */
+export const longPollPath = (url: string, outline: ResponseOutline, at: EpochMillis): KnownPath => ({
+  kind: "held",
+  names: namesOf(url),
+  outline: withoutContent(outline),
+  at,
+});
 
 const namesOf = (url: string): string => url.slice(url.indexOf("?")).replace(/=[^&]*/g, "");

@@ -19,7 +19,7 @@ import { visitorGroupOf } from "./hit-for-pass.ts";
 import { expectedOf, type Known, NOTHING_KNOWN } from "./known.ts";
 import { learn, type Observation } from "./learn.ts";
 import { withoutContent } from "./outline.ts";
-import { guessFrom, type KnownPath, learnOfPath } from "./paths.ts";
+import { guessFrom, type KnownPath, learnOfPath, longPollPath } from "./paths.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
 /** Enough for two to five thousand URLs. It is taken from the memory for entries. */
@@ -121,6 +121,14 @@ export class Predictor {
     if (pathId && value !== path)
       this.#write(pathId, withVary(undefined, request.route), 0, { value, seen, tags, at: now });
     return known;
+  }
+
+  /** Records that another shard has had a cacheable long poll with this request's path. */
+  expectLongPolls(request: Predicted, outline: ResponseOutline, present: Present): void {
+    const pathId = pathIdOf(request, present);
+    const { now, purges } = present;
+    const kept = { value: longPollPath(request.url, outline, now), seen: purges.vector, tags: [], at: now };
+    if (pathId !== undefined) this.#write(pathId, withVary(undefined, request.route), 0, kept);
   }
 
   /** Whether any variant of this key was observed within `KNOWN_MILLIS`. */

@@ -126,6 +126,8 @@ export interface RequestContext {
   readonly takesStale?: true;
   /** The edge needs no response. It reports that the origin's response to this referred request was cacheable. */
   readonly cacheable?: ResponseOutline;
+  /** Another shard needs no response. It reports that this request was a long poll (edge/shard/fetch/long-polls.ts). */
+  readonly longPoll?: ResponseOutline;
   /**
    * Version of the ring with which the sender chose the owner. If the receiver has another one, its answer brings that.
    */
@@ -344,16 +346,20 @@ export interface Change {
 /** A version of a large object. */
 export type ObjectVersion = Pick<SegmentSet, "etag" | "total">;
 
-/** A change that a shard sends to the others of its region. Shards of earlier releases ignore `replaced`. */
+/** A change that a shard sends to the others of its region. Shards of earlier releases ignore these members. */
 export interface ShardChange extends Change {
   /** No request has made the change: the origin has sent another version in place of a segment of this one. */
   readonly replaced?: ObjectVersion | undefined;
+  /** The shields may lack the change, and the hub has listed its URLs (edge/changes/unshielding.ts). */
+  readonly isUnshielded?: true | undefined;
 }
 
 /** What edges may still do with responses from before a change. */
 export interface EdgesBefore {
   /** Another shard may have received a response from this one just before the change. */
   readonly isRead?: true;
+  /** Repeats that of the change. A shard of an earlier release omits it, and would fetch through the shields. */
+  readonly isUnshielded?: true | undefined;
   /** Whether this isolate may have permitted copies of what changed. */
   readonly copied: boolean;
   /** How long edges may still use them. */

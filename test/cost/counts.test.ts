@@ -29,13 +29,18 @@ test.each([
   ["often", 40],
   ["rarely", 0.2],
 ])(
-  "every request is counted once when clients ask %s, and then no object is billed or wakes by itself",
+  "every request is counted once when clients ask %s, and then no object is billed, and only hubs wake by themselves",
   async (_, rate) => {
     const run = new Run(newWorld(start, 10), { regions: REGIONS, shards: 2, rate, hits: 0.5 });
     await run.clients(150);
     await run.pass(60_000);
     expect(run.failed).toBe(0);
-    expect(run.platform.awake).toEqual([]);
+    expect(run.platform.awake.filter((name) => !name.startsWith("hub:"))).toEqual([]);
+    run.forget();
+    await run.pass(600_000);
+    const { shard, hub, meter } = run.usage.activeMillis;
+    expect([shard, meter]).toEqual([0, 0]);
+    expect(hub).toBeLessThan(0.01 * 600_000);
     expect(await counted(run)).toBe(150);
   },
 );

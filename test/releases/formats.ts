@@ -34,8 +34,12 @@ import type {
   OwedChange,
   OwedResponse,
   PurgeRecord,
+  ReshieldRequest,
+  ReshieldResponse,
   SyncRequest,
   SyncResponse,
+  UnshieldRequest,
+  UnshieldResponse,
 } from "../../control-plane/purge/wire.ts";
 import type { ChangeReply, ChangeReport } from "../../edge/changes/invalidation.ts";
 import type { Inspection } from "../../edge/shard/inspect.ts";
@@ -78,6 +82,10 @@ interface Messages extends AccessMessages, rollout.RolloutMessages {
   "/sync answer": SyncResponse;
   "/changed": ChangedRequest;
   "/changed answer": ChangedResponse;
+  "/unshield": UnshieldRequest;
+  "/unshield answer": UnshieldResponse;
+  "/reshield": ReshieldRequest;
+  "/reshield answer": ReshieldResponse;
   "/purges owed": OwedChange;
   "/purges owed answer": OwedResponse;
   "/apply": ApplyRequest;
@@ -135,6 +143,7 @@ const extent = { region: "", everywhere: "" } as const;
 const owed = { extent, missed: ["region"], "isAnnounced?": true } as const;
 const changeCount = { hub: text, count: "number" } as const;
 const regionChanges = { ...changeCount, scopes: ["number"] } as const;
+const unshielded = { "mark?": changeCount, isInForce: "boolean" } as const;
 const outline = {
   status: "number",
   "type?": text,
@@ -284,6 +293,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "takesStale?": true,
     "takesOver?": { from: { shard: "", shield: "" }, visitors: "number", takesSlot: "boolean" },
     "cacheable?": outline,
+    "longPoll?": outline,
     ring: text,
     vector: numbers,
     client: { "address?": text, "country?": text, scheme: { http: "", https: "" }, host: text },
@@ -370,12 +380,21 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "keptIn?": ["region"],
   },
   "/request answer 409": { v: 1, vector: numbers },
-  "/forget": { v: 1, ...change, route: text, extent, "owed?": { ...owed, "prefixes?": [text] } },
+  "/forget": {
+    v: 1,
+    ...change,
+    route: text,
+    extent,
+    "owed?": { ...owed, "prefixes?": [text] },
+    "unshield?": true,
+    "reshield?": changeCount,
+  },
   "/forget answer": {
     v: 1,
     "failure?": text,
     "drained?": ["region"],
-    "edges?": { copied: "boolean", leasedFor: "milliseconds", "isRead?": true },
+    "unshielded?": unshielded,
+    "edges?": { copied: "boolean", leasedFor: "milliseconds", "isRead?": true, "isUnshielded?": true },
   },
   "/slot": { v: 1, id: text, state: { waiting: "", ended: "" }, "header?": { status: "number", fields: [[text]] } },
   "/lease": { v: 1, "known?": copyStamp, "handledUnder?": rollout.handledUnder },
@@ -432,12 +451,17 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "ring?": ring,
     "versions?": rollout.versions,
     "changes?": regionChanges,
+    "unshielded?": regionChanges,
     "leaseMillis?": "milliseconds",
     "pending?": { "provisionalMillis?": "milliseconds" },
     "longLeaseMillis?": "milliseconds",
   },
   "/changed": { v: 1, "scopes?": ["number"] },
   "/changed answer": { v: 1, appliesIn: "milliseconds" },
+  "/unshield": { v: 1, scopes: ["number"] },
+  "/unshield answer": { v: 1, ...unshielded },
+  "/reshield": { v: 1, mark: changeCount },
+  "/reshield answer": { v: 1, wasListed: "boolean" },
   "/purges owed": { v: 1, scopes: ["scope"], by: text, ...owed },
   "/purges owed answer": { v: 1, state: { accepted: "", deferred: "" } },
   "/apply": {
@@ -445,6 +469,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "drained?": ["region"],
     "versions?": rollout.versions,
     "changes?": regionChanges,
+    "unshielded?": regionChanges,
     "count?": true,
   },
   "/apply answer": {

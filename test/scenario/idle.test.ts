@@ -1,6 +1,7 @@
 // An idle node costs nothing on the real platform: after traffic and purges in three regions no object of the deployed
 // script has an alarm, a pending timer or a request in progress, so nothing can happen by itself. A hub with a needless
-// alarm and a shard with a needless timer show that the check can fail.
+// alarm and a shard with a needless timer show that the check can fail. The route needs no heartbeat, which would last
+// a day (test/sim/idle.test.ts).
 
 import type { Miniflare } from "miniflare";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
@@ -27,7 +28,7 @@ beforeAll(async () => {
   const config = {
     origins: { shop: { url: origin.url, shield: "enam" as const } },
     regions: Object.fromEntries(REGIONS.map((region) => [region, {}])),
-    routes: [{ name: "all", origin: "shop" }],
+    routes: [{ name: "all", origin: "shop", whenCutOff: "revalidate" as const }],
   };
   miniflare = await launchScript(new URL("./idle/counted.worker.ts", import.meta.url), config);
   door = await miniflare.ready;

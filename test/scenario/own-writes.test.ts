@@ -114,6 +114,8 @@ test("many writes while the shield is stopped take few purges, and none is undon
   const stoppedAt = performance.now();
   // The fallback shield had the old page, too.
   expect((await read("/before")).text).toBe("new");
+  // The edge finds the shield lost only after a response.
+  await expect.poll(() => write("/any"), PATIENTLY).toContain("detail=invalidation-delayed");
   for (const page of pages) expect(await write(page)).toContain("detail=invalidation-delayed");
   expect((await read("/many/29")).text).toBe("new");
   const { length } = await purges();

@@ -429,6 +429,8 @@ export class EdgeNode {
     const rest: Promise<unknown>[] = [];
     const failures: (string | undefined)[] = [];
     const written = { object, version: 0 };
+    const sentAt = this.site.around.scheduler.now;
+    let isAhead = false;
     const ports = this.#ports(isolate, {
       waitUntil: (work) => void rest.push(work),
       askOrigin: async ({ context }) => {
@@ -438,7 +440,9 @@ export class EdgeNode {
         return { kind: "answer", ...answer, body: { kind: "none" }, requestAt: at, responseAt: at, timings: {} };
       },
       sendReport: async (to, report, patience) => {
+        if (report.reshield !== undefined && !changes.hasLostLog(home, sentAt)) isAhead = false;
         const reply = await this.#report(to.region === dataCentre ? { ...to, shard } : to, report, patience);
+        if (typeof reply !== "string" && reply.unshielded?.isInForce) isAhead = true;
         const failure = typeof reply === "string" ? reply : reply.failure;
         const isHandedOver = report.owed !== undefined;
         failures.push(isHandedOver ? "handed over" : failure);
@@ -457,7 +461,7 @@ export class EdgeNode {
     const isDelayed = isUnreported || /invalidation-/.test(`${served.answer.facts?.cacheStatus}`);
     this.site.around.findings.trace(() => `the write of v${written.version} ends${isDelayed ? " with a delay" : ""}`);
     if (isDelayed) return;
-    changes.confirmed({ region: home }, written);
+    if (!isAhead || !changes.hasLostLog(home, sentAt)) changes.confirmed({ region: home }, written, () => isAhead);
     await Promise.all(rest);
     if (keepsWrites && failures.every((failure) => failure === undefined)) changes.confirmed({ dataCentre }, written);
   }

@@ -26,7 +26,7 @@ import { apart, asks, BEGINS, FAR, inOrder, NEAR, NOTHING_HERE, purges, regionOf
 import { changedCopies, lateLeases, slowLeases, storedCopies, unstoredCopies } from "./stored-copies.ts";
 import { customers, withCodings } from "./variants.ts";
 import { firstAfterVersion, versionChanges } from "./version-changes.ts";
-import { awayWrites, replacedShards } from "./writes.ts";
+import { awayWrites, earlyWrites, replacedShards } from "./writes.ts";
 
 export const FAMILIES = [
   "mixed",
@@ -67,6 +67,7 @@ export const FAMILIES = [
   "customers",
   "held-clocks",
   "away-writes",
+  "early-writes",
   "replaced-shards",
   "first-after-version",
   "evidence",
@@ -111,6 +112,7 @@ export const FAMILIES = [
  * `customers`: the origin tells clients apart by a field, and their codings differ (variants.ts).
  * `held-clocks`: late timers hold back the clock of a hub, a shard or an edge during a purge (busy-machines.ts).
  * `away-writes`, `replaced-shards`: a client writes while a region is away, or a shard runs twice (writes.ts).
+ * `early-writes`: a client reads its write while the shields lack it (writes.ts).
  * `first-after-version`: edges learn of a version from the answers to their clients' requests (version-changes.ts).
  * `evidence`: members have a cookie that no list knows, or the origin refuses fills (evidence.ts).
  * `deployments`: the origin drops an immutable file, and purges spare it or not (deployments.ts).
@@ -126,6 +128,7 @@ export type Family = (typeof FAMILIES)[number];
 const AMONG_MIXED: Readonly<Record<number, Family>> = {
   0: "deployments",
   4: "lost-regions",
+  8: "early-writes",
   12: "comparisons",
   18: "closed-paths",
   24: "shared-leases",
@@ -191,6 +194,7 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed" | "scarce-mixed">, Sit
   deployments,
   "first-after-version": firstAfterVersion,
   "away-writes": awayWrites,
+  "early-writes": earlyWrites,
   "replaced-shards": (chance) => replacedShards(chance, common(0, chance).links),
   "held-clocks": (chance) => heldClocks(chance, common(0, chance).links),
   evidence: (chance) => evidence(chance, common(0, chance).links),

@@ -20,8 +20,12 @@ import type {
   ChangedResponse,
   OwedChange,
   OwedResponse,
+  ReshieldRequest,
+  ReshieldResponse,
   SyncRequest,
   SyncResponse,
+  UnshieldRequest,
+  UnshieldResponse,
 } from "../../control-plane/purge/wire.ts";
 import { MemoryLog } from "../control-plane/hub/memory-log.ts";
 import { Life, type Target } from "./links.ts";
@@ -100,6 +104,8 @@ export interface HubSurroundings {
   /** The deployed `edgeLeaseSeconds`. */
   readonly edgeLease?: number | undefined;
   readonly ringOverlap?: Millis | undefined;
+  /** A day, if absent. */
+  readonly heartbeatFor?: Millis | undefined;
   /** Events that its log keeps at most. */
   readonly logEvents: number;
   readonly listedChanges?: number | undefined;
@@ -172,13 +178,13 @@ export class HubNode {
     if (!this.isConfigured) return;
     const life = new Life(region, `hub:${region}`);
     this.#life = life;
-    const { logEvents, listedChanges, servesWhenCutOff, ringOverlap } = this.#around;
+    const { logEvents, listedChanges, servesWhenCutOff, ringOverlap, heartbeatFor } = this.#around;
     const common = { region, regions: this.regions, shards: this.#shards, servesWhenCutOff };
     const place = ringOverlap === undefined ? common : { ...common, ringOverlap };
     const longLease = permittedLeaseOf([{ edgeLeaseSeconds: this.#leases.seconds }]);
     const logLimits = { events: logEvents, bytes: HUB_LIMITS.logBytes };
     try {
-      this.#core = new HubCore({ ...place, logLimits, listedChanges, longLease }, this.#ports(life));
+      this.#core = new HubCore({ ...place, logLimits, listedChanges, longLease, heartbeatFor }, this.#ports(life));
     } catch (cause) {
       // A hub without a log cannot begin one while its disk is full. `fillDisk` starts it again.
       if (this.log.refused === undefined) throw cause;
@@ -248,6 +254,16 @@ export class HubNode {
   owed(request: OwedChange): Target<OwedResponse> {
     const message = messages.owed.parse(copy(request));
     return this.target(async (hub) => copy(await hub.owedChanges.take(message)), `${this.site.region} hub`);
+  }
+
+  unshield(request: UnshieldRequest): Target<UnshieldResponse> {
+    const message = messages.unshield.parse(copy(request));
+    return this.target(async (hub) => copy(await hub.unshielded.add(message)), `${this.site.region} hub`);
+  }
+
+  reshield(request: ReshieldRequest): Target<ReshieldResponse> {
+    const message = messages.reshield.parse(copy(request));
+    return this.target(async (hub) => copy(hub.unshielded.remove(message)), `${this.site.region} hub`);
   }
 
   #ports(life: Life): HubPorts {

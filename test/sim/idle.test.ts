@@ -1,4 +1,4 @@
-// An idle node costs nothing. After traffic and purges, no hub, shard, shield or edge sends a message, sets a timer or
+// An idle node costs nothing. A day after traffic and purges, no hub, shard, shield or edge sends a message, sets a timer or
 // an alarm, or writes, for a year of virtual time with the production cores. On the real platform:
 // test/scenario/idle.test.ts.
 
@@ -8,6 +8,7 @@ import { validate } from "../../config/schema/validate.ts";
 import { GOSSIP_REPAIR_MOST_MILLIS } from "../../control-plane/hub/gossip/fan-out.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import { messages } from "../../control-plane/hub/messages.ts";
+import { HEARTBEAT_FOR, HEARTBEAT_MILLIS } from "../../control-plane/hub/peers/heartbeat.ts";
 import { Chances } from "./chance.ts";
 import { AnswerChecks } from "./checks/answers.ts";
 import { ChangeChecks } from "./checks/changes.ts";
@@ -99,6 +100,8 @@ class World {
         owed: (of: RegionId, request: Parameters<HubNode["owed"]>[0]) => (this.hubs.get(of) as HubNode).owed(request),
         changed: (of: RegionId, request: Parameters<HubNode["changed"]>[0]) =>
           (this.hubs.get(of) as HubNode).changed(request),
+        unshield: (of, request) => this.hubs.get(of).unshield(request),
+        reshield: (of, request) => this.hubs.get(of).reshield(request),
       };
       this.hubs.set(region, hub);
       this.shards.set(
@@ -164,6 +167,7 @@ test("no node sends, waits or writes without requests, however long, and the nex
   expect([memory, store, confirmed]).not.toContain(0);
   expect(world.origin.fetches.length).toBeGreaterThan(2 * KINDS.length);
 
+  await world.pass(HEARTBEAT_FOR);
   // No timer, alarm or message is left, so nothing can happen without a new request.
   expect(world.time.isIdle).toBe(true);
   const before = world.done;
@@ -172,20 +176,21 @@ test("no node sends, waits or writes without requests, however long, and the nex
 
   const edge = world.edges.get("apac") as EdgeNode;
   const client = edge.ask({ object: 0, language: "en", minPurge: undefined, leavesAfter: undefined });
-  await world.pass(SETTLING);
+  await world.pass(SETTLING + HEARTBEAT_FOR);
   expect(client.outcome).toBe("answered");
   expect(world.time.isIdle).toBe(true);
 });
 
-test("one request causes one lease and the hearings that it needs, and no renewal", async () => {
+test("one request causes one lease and the hearings that it needs, and no renewal before the heartbeat", async () => {
   const world = new World();
   await world.traffic();
-  await world.pass(SETTLING);
+  await world.pass(SETTLING + HEARTBEAT_FOR);
   const edge = world.edges.get("weur") as EdgeNode;
   const events = world.time.delivered;
   edge.ask({ object: 0, language: "en", minPurge: undefined, leavesAfter: undefined });
-  await world.pass(SETTLING);
+  await world.pass(HEARTBEAT_MILLIS - 1);
   // To the shard and back, to the hub and back, to two other hubs and back, to the shield, its hub and the others.
   expect(world.time.delivered - events).toBeLessThan(40);
+  await world.pass(SETTLING + HEARTBEAT_FOR);
   expect(world.time.isIdle).toBe(true);
 });

@@ -17,8 +17,12 @@ import type {
   ChangedResponse,
   OwedChange,
   OwedResponse,
+  ReshieldRequest,
+  ReshieldResponse,
   SyncRequest,
   SyncResponse,
+  UnshieldRequest,
+  UnshieldResponse,
 } from "../../control-plane/purge/wire.ts";
 import { ObjectMemory } from "../../edge/body/flight-memory.ts";
 import type { Body } from "../../edge/body/source.ts";
@@ -26,6 +30,7 @@ import { CopyPermits } from "../../edge/changes/copy-permits.ts";
 import { CopyRecall } from "../../edge/changes/copy-recall.ts";
 import { forgetInRegion, type Notified } from "../../edge/changes/forget-in-region.ts";
 import type { ChangeReply, ChangeReport } from "../../edge/changes/invalidation.ts";
+import { Unshielding } from "../../edge/changes/unshielding.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import { SHARD_LIMITS } from "../../edge/limits.ts";
 import type { ShardId } from "../../edge/ring/known-rings.ts";
@@ -44,11 +49,11 @@ import { Predictor } from "../../edge/sharing/predictor.ts";
 import { EntryStore } from "../../edge/store/entries.ts";
 import type { ShardReply, TierRequest, UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
 import type {
-  Change,
   EdgeLeaseRequest,
   EdgeLeaseResponse,
   EdgesBefore,
   ResponseFacts,
+  ShardChange,
   VersionAsked,
   VersionTold,
 } from "../../edge/tier/wire.ts";
@@ -127,6 +132,8 @@ export interface ShardSurroundings {
   sync(region: RegionId, request: SyncRequest): Target<SyncResponse>;
   changed(region: RegionId, request: ChangedRequest): Target<ChangedResponse>;
   owed(region: RegionId, request: OwedChange): Target<OwedResponse>;
+  unshield(region: RegionId, request: UnshieldRequest): Target<UnshieldResponse>;
+  reshield(region: RegionId, request: ReshieldRequest): Target<ReshieldResponse>;
 }
 
 export class ShardNode {
@@ -234,15 +241,12 @@ export class ShardNode {
 
   /** An edge reports a change. */
   change(report: ChangeReport): Target<ChangeReply> {
-    const { urls, site, groups, route, extent, owed } = copy(report);
-    return this.#target(async ({ core, knowledge }) => {
-      const failure = await core.change({ urls, site, groups }, route, extent, owed);
-      return copy({ v: 1, failure, drained: owed === undefined ? knowledge.isolate.drained : undefined });
-    });
+    const message = copy(report);
+    return this.#target(({ core }) => core.change(message).then(copy));
   }
 
   /** Another shard passes on a change. Undefined stands for the error with which the shell answers if its hub does not. */
-  forget(change: Change): Target<EdgesBefore | undefined> {
+  forget(change: ShardChange): Target<EdgesBefore | undefined> {
     const message = copy(change);
     return this.#target((instance) => instance.forget(message).then(copy, () => undefined));
   }
@@ -273,6 +277,7 @@ export class Instance {
   readonly #around: ShardSurroundings;
   readonly #isolate: Isolate;
   readonly #recall: CopyRecall;
+  readonly #unshielding: Unshielding;
   readonly #disk: Disk;
   /** How responses were answered that came from the owners of their keys. */
   readonly #forwarded = new WeakSet<ResponseFacts["answered"]>();
@@ -323,6 +328,13 @@ export class Instance {
       after,
       tellHub: (request) =>
         site.within(this.life, "changed", around.changed(region, request), SHARD_LIMITS.forgetTimeoutMillis),
+    });
+    const patience = SHARD_LIMITS.forgetTimeoutMillis;
+    this.#unshielding = new Unshielding({
+      now,
+      otherUrls: isolate.versions.otherUrls,
+      unshield: (request) => site.within(this.life, "unshield", around.unshield(region, request), patience),
+      reshield: (request) => site.within(this.life, "reshield", around.reshield(region, request), patience),
     });
     disk.isFaithful = around.hasFaithfulDisk === true;
     const capacity = bytes(disk.isFaithful ? Number.MAX_SAFE_INTEGER : SHELF_BYTES);
@@ -378,6 +390,7 @@ export class Instance {
       connections: this.gated?.connections,
       now,
       newsSince: (vector) => this.knowledge.purges.newsSince(vector),
+      isUnshielded: (url) => this.knowledge.isUnshielded(url),
       isAlive: (to, patience) => this.#site.isAlive(this.life, around.shard(to.region, to.shard).probe(), patience),
       request: (to, request, patience) => this.#askShield(to, request, patience),
       apply: (to, news) => this.#tell(to, news),
@@ -411,6 +424,7 @@ export class Instance {
           },
           change,
         ),
+      unshielding: this.#unshielding,
       region,
       purgeEverywhere: (owed) =>
         this.#site.within(this.life, "owed", around.owed(region, owed), SHARD_LIMITS.invalidationTimeoutMillis).then(
@@ -471,7 +485,7 @@ export class Instance {
   }
 
   /** Like the shell. */
-  forget(change: Change): Promise<EdgesBefore> {
+  forget(change: ShardChange): Promise<EdgesBefore> {
     const { versions } = this;
     for (const url of change.urls) this.#around.fetches.changed(this, objectAt(new URL(url).pathname));
     const urls = [...new Set(change.urls.flatMap((url) => [url, ...(this.#isolate.versions?.otherUrls(url) ?? [])]))];
@@ -494,7 +508,7 @@ export class Instance {
   }
 
   /** Imitates `send-change.worker.ts`. */
-  async #notify(own: number, shards: readonly number[], change: Change): Promise<Notified> {
+  async #notify(own: number, shards: readonly number[], change: ShardChange): Promise<Notified> {
     const notified = await Promise.allSettled(
       [...new Set([own, ...shards])].map((shard) => {
         if (shard === own) return this.forget(change);

@@ -14,6 +14,7 @@ import type { VersionId } from "../../config/version/version.ts";
 import { GOSSIP_REPAIR_MOST_MILLIS } from "../../control-plane/hub/gossip/fan-out.ts";
 import type { HubCore, PurgeOutcome } from "../../control-plane/hub/hub.ts";
 import { messages } from "../../control-plane/hub/messages.ts";
+import { HEARTBEAT_MILLIS } from "../../control-plane/hub/peers/heartbeat.ts";
 import { covers, type Dot, parseDot } from "../../control-plane/purge/vector.ts";
 import { flightMemory } from "../../edge/body/flight-memory.ts";
 import { Chances } from "./chance.ts";
@@ -53,6 +54,8 @@ export interface Result {
 
 /** Time for everything to become idle: twice the longest pause before a repair. */
 const SETTLING_MILLIS = 2 * GOSSIP_REPAIR_MOST_MILLIS + 10_000;
+/** Stands for a day. Two beats fit into it. */
+const HEARTBEAT_FOR = millis(2 * HEARTBEAT_MILLIS + 5_000);
 /** Time for the last requests. */
 const LAST_MILLIS = LIMITS.requestBudgetMillis + 10_000;
 
@@ -155,8 +158,8 @@ class World {
     this.#lastRequests();
     await this.#time.run(this.#time.now + LAST_MILLIS, between);
     for (const region of this.#configured()) this.#list(region);
-    // Let the effects of the last requests (a planned repair, a renewal) end too.
-    await this.#time.run(this.#time.now + SETTLING_MILLIS, between);
+    // Let the effects of the last requests (a planned repair, a renewal, the heartbeat) end too.
+    await this.#time.run(this.#time.now + SETTLING_MILLIS + HEARTBEAT_MILLIS, between);
     this.#checkRest();
     return {
       findings: this.#findings.found,
@@ -193,6 +196,8 @@ class World {
         listedChanges: this.#plan.lists?.listedChanges,
         servesWhenCutOff: this.#plan.whenCutOff === "serve",
         edgeLease: this.#plan.edgeCache ? this.#plan.edgeLease : undefined,
+        // Without a heartbeat, hubs behave as after a day without visitors.
+        heartbeatFor: this.#plan.seed % 3 !== 0 ? HEARTBEAT_FOR : millis(0),
         ringOverlap: this.#plan.ringOverlap === undefined ? undefined : millis(this.#plan.ringOverlap),
       },
     );
@@ -222,6 +227,8 @@ class World {
       shard,
       sync: (of: RegionId, request: Parameters<HubNode["sync"]>[0]) => this.#region(of).hub.sync(request),
       owed: (of: RegionId, request: Parameters<HubNode["owed"]>[0]) => this.#region(of).hub.owed(request),
+      unshield: (of: RegionId, request: Parameters<HubNode["unshield"]>[0]) => this.#region(of).hub.unshield(request),
+      reshield: (of: RegionId, request: Parameters<HubNode["reshield"]>[0]) => this.#region(of).hub.reshield(request),
       changed: (of: RegionId, request: Parameters<HubNode["changed"]>[0]) => this.#region(of).hub.changed(request),
     };
     const edge = new EdgeNode(site(clocks.edge), {
@@ -342,6 +349,7 @@ class World {
         else {
           hub.loseDisk();
           this.#hubs.lost(step.region);
+          this.#changes.lostLog(step.region);
         }
         this.#time.at(step.for, () => {
           if (hub.life === undefined) hub.start();

@@ -112,3 +112,51 @@ export function replacedShards(chance: Chance, links: LinkPlan): Partial<Plan> {
     steps: inOrder(steps),
   };
 }
+
+/** What goes wrong in the writer's region around a write at `at`. */
+function atHome(chance: Chance, at: number): Step[] {
+  const after = at + chance.between(100, 1_200);
+  const loses = { at: after, kind: "lose-isolate", region: HOME } as const;
+  return chance.pick<Step[]>([
+    [],
+    [{ at: at - chance.between(20, 200), kind: "crash-hub", region: HOME, for: 5 }],
+    [{ at: after, kind: "crash-hub", region: HOME, for: 5 }, loses],
+    [{ at: after, kind: "deafen", region: HOME, for: 4_000 }, loses],
+    [{ at: after, kind: "lose-disk", region: HOME, for: 5 }],
+    [{ at: at + chance.between(-200, 600), kind: "move-shard", region: HOME, shard: chance.between(0, 1), to: 2 }],
+    [writes(after + 400, 1)],
+    [{ at, kind: "stop", region: NEXT, for: 12_000 }],
+  ]);
+}
+
+/**
+ * The family `early-writes`. A write is answered while its shields lack the change, often for seconds, because their
+ * report is lost. Its region keeps reading the page meanwhile.
+ */
+export function earlyWrites(chance: Chance): Partial<Plan> {
+  // The first read stores the new page, which answers the later ones.
+  const readFrom = BEGINS + chance.pick([0, 1_500, chance.between(2_000, 9_000)]);
+  const lost: Step = {
+    at: BEGINS,
+    kind: "cut",
+    from: HOME,
+    to: chance.pick([FAR, NEAR]),
+    for: chance.between(100, 500),
+  };
+  return {
+    regions: REGIONS.map((region) => regionOf(region, region === HOME ? 2 : 1, chance)),
+    shields: [FAR, NEAR],
+    objects: ["tagged", "tagged"],
+    shardsApart: true,
+    edgeCache: chance.is(0.2),
+    lasts: 20_000,
+    steps: inOrder([
+      ...REGIONS.flatMap((region) => several(4, chance, 2_500, 6_000, region)),
+      ...several(2, chance, BEGINS - 700, BEGINS - 250, HOME),
+      ...(chance.is(0.7) ? [lost] : []),
+      { ...writes(BEGINS), shard: chance.between(0, 1) },
+      ...atHome(chance, BEGINS),
+      ...several(chance.pick([4, 30]), chance, readFrom, readFrom + 3_000, HOME),
+    ]),
+  };
+}

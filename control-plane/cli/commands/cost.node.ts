@@ -165,11 +165,11 @@ function neededLines({ shards, total }: AdvisedShards, billed: number): string[]
 
 function tierLines({ answered, objectRequests }: TierUsage): string[] {
   const millions = (amount: number): string => formatAmount({ amount, unit: "M" });
-  const { responses, confirmations, renewals, shields, hubs, counts } = objectRequests;
+  const { responses, confirmations, renewals, shields, hubs, heartbeats, counts } = objectRequests;
   return [
     `Client requests: ${millions(answered.edge)} hits at the edge, ${millions(answered.shard)} hits at shards, ${millions(answered.miss)} misses.`,
     `Durable Object requests of edges: ${millions(responses)} for responses, ${millions(confirmations)} to confirm copies, ${millions(renewals)} to renew leases.`,
-    `Other Durable Object requests: ${millions(shields)} to shields, ${millions(hubs)} to hubs, ${millions(counts)} for metrics and alarms.`,
+    `Other Durable Object requests: ${millions(shields)} to shields, ${millions(hubs)} to hubs, ${millions(heartbeats)} for their heartbeat, ${millions(counts)} for metrics and alarms.`,
   ];
 }
 

@@ -45,10 +45,12 @@ export interface Checkpoint extends Pick<LogBase, "standing" | "records"> {
  * Small facts that survive a restart:
  * - `joined`: the set of regions with which the hub has joined
  * - `heard`: when this hub last heard enough others to grant leases (peers/lease-permission.ts)
+ * - `visited`: about when a shard last requested a lease (peers/heartbeat.ts)
  * - `repairs`: how many repairs in a row left some hub behind
  * - `leasesUntil`: an instant by this hub's clock after which none of its leases is valid
  * - `earlierLeasesUntil`: the same for leases that were granted by the majority of an earlier set of regions
  * - `changes`: the latest changes by unsafe methods (change-log.ts)
+ * - `unshielded`: the URLs of such changes that the region's shields may lack (unshielded-urls.ts)
  * - `owed`: such changes that wait to become a purge (owed-changes.ts)
  * - `longLeases`: until when edges may have long leases (receipts/long-leases.ts)
  * - `claims`, `claimed`: the hubs that may permit such leases, and this hub's claim that all have
@@ -59,10 +61,12 @@ export interface Checkpoint extends Pick<LogBase, "standing" | "records"> {
 export type Remembered =
   | "joined"
   | "heard"
+  | "visited"
   | "repairs"
   | "leasesUntil"
   | "earlierLeasesUntil"
   | "changes"
+  | "unshielded"
   | "owed"
   | "longLeases"
   | "claims"

@@ -1,9 +1,9 @@
 // Decides whether this hub may grant leases: only if it has joined, and has recently heard so many hubs, itself
 // included, that one of them belongs to every majority (membership/majority.ts). A purge is complete only once a
 // majority has it, so this hub has it too, or its leases from before have expired. Hearings are renewed in the
-// background after half their time, by traffic: without lease requests and monitoring there are no queries.
+// background after half their time, by traffic.
 // After a pause, older hearings still permit provisional leases, for routes that serve while cut off: receipts wait
-// `cutOffServeMillis` longer for such routes anyway (receipts/lease-times.ts).
+// `cutOffServeMillis` longer for such routes anyway (receipts/lease-times.ts). heartbeat.ts keeps them that recent.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { between, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
@@ -59,7 +59,7 @@ export class LeasePermission {
     if (response.joining !== undefined) return;
     // mutant: hearing-from-the-answer, with this.#hearing.heard(response.region, this.#exchange.now());
     this.#hearing.heard(response.region, askedAt);
-    const since = this.#hearing.since(quorumOf(this.#others.length + 1) - 1);
+    const since = this.#hearing.since(this.#needed);
     // Until enough answers to this round of queries have arrived, the instant is that of an earlier round.
     if (since !== undefined && askedAt - since < HEARING / 2) this.#logged.note(since);
   }
@@ -120,6 +120,23 @@ export class LeasePermission {
     return isMajority();
   }
 
+  /** When this hub last heard enough others, by its log. */
+  get loggedAt(): EpochMillis | undefined {
+    return this.#logged.at;
+  }
+
+  /** Renews the logged hearing with the fewest queries: the first of `regions`, and the next for each that fails. */
+  async hearFrom(regions: readonly RegionId[]): Promise<void> {
+    const askedAt = this.#exchange.now();
+    const isHeard = (region: RegionId): boolean => this.#isHeard(region, between(askedAt, this.#exchange.now()));
+    const unasked = [...regions];
+    this.#logged.want();
+    for (let lacking = this.#needed; lacking > 0 && unasked.length > 0; ) {
+      await Promise.all(unasked.splice(0, lacking).map((region) => this.#exchange.exchangeWith(region)));
+      lacking = this.#needed - regions.filter(isHeard).length;
+    }
+  }
+
   /** Queries all hubs, except those that are being queried or have just failed to answer. */
   query(): void {
     const now = this.#exchange.now();
@@ -153,6 +170,11 @@ export class LeasePermission {
   #hasHeardEnough(within: Millis): boolean {
     const isLogged = isWithin(this.#logged.earlierAt, this.#exchange.now(), within);
     return isLogged || this.#isQuorum((region) => this.#isHeard(region, within));
+  }
+
+  /** How many other hubs this one must hear. */
+  get #needed(): number {
+    return quorumOf(this.#others.length + 1) - 1;
   }
 
   /** Whether this hub and those others of which `counts` is true belong to every majority. */
@@ -208,13 +230,14 @@ function isWithin(askedAt: EpochMillis | undefined, now: EpochMillis, within: Mi
 
 // The platform evicts a hub after ten idle seconds, so the log keeps when enough hubs were last heard. A hearing is a
 // statement about the log: it is written after the events that it stands for, and is lost with them. So it holds for
-// every later instance, in any isolate. It costs a row in half a hearing at most, and only while leases are requested.
+// every later instance, in any isolate. It costs a row in half a hearing at most, and only while leases are requested,
+// or for a heartbeat.
 
 class LoggedHearing {
   readonly #log: Facts;
   readonly #regions: RegionSet;
-  #loggedAt: EpochMillis | undefined;
   #isWanted = false;
+  at: EpochMillis | undefined;
   /** When an earlier instance heard enough hubs, at the earliest: it may have had another clock. */
   earlierAt: EpochMillis | undefined;
 
@@ -224,27 +247,27 @@ class LoggedHearing {
     const logged = JSON.parse(log.recall("heard") ?? "{}") as { regions?: RegionSet; at: EpochMillis };
     // Enough hubs of other regions may be too few of these.
     if (logged.regions !== regions) return;
-    this.#loggedAt = logged.at;
+    this.at = logged.at;
     // mutant: logged-hearing-is-new, with epochMillis(logged.at + HEARING)
     this.earlierAt = epochMillis(logged.at - HUB_LIMITS.restartSkewMillis);
   }
 
-  /** A lease is requested, so the next hearing is worth a row. */
+  /** The next hearing is worth a row. */
   want(): void {
     this.#isWanted = true;
   }
 
   /** Enough hubs have been heard by queries sent at `at` or later. */
   note(at: EpochMillis): void {
-    if (!this.#isWanted || (this.#loggedAt !== undefined && Math.abs(at - this.#loggedAt) < HEARING / 2)) return;
+    if (!this.#isWanted || (this.at !== undefined && Math.abs(at - this.at) < HEARING / 2)) return;
     this.#log.remember("heard", JSON.stringify({ regions: this.#regions, at }));
-    this.#loggedAt = at;
+    this.at = at;
     this.#isWanted = false;
   }
 
   /** The log was abandoned. */
   forget(): void {
-    this.#loggedAt = undefined;
+    this.at = undefined;
     this.earlierAt = undefined;
   }
 }

@@ -1,9 +1,9 @@
 // Replicates events with the other regions' hubs: pushes new ones at once, answers pushes, and repairs losses by
-// comparing vectors. Work is pending while a hub may lack events of this one; only then is an alarm set, with growing
-// pauses. An idle hub sends nothing. The ledger stores events; `gossip/` chooses targets and content.
+// comparing vectors. Work is pending while a hub may lack events of this one; then an alarm is set, with growing
+// pauses. An idle hub sends only its heartbeat. The ledger stores events; `gossip/` chooses targets and content.
 
 import { remembered } from "../../../config/runtime/memoized.ts";
-import { addMillis, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import { isRegionId, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { type RegionSet, regionSet } from "../../membership/majority.ts";
 import type { ControlEvent } from "../../purge/event.ts";
@@ -24,6 +24,7 @@ import { type HeldBy, type OwnReport, PeerVectors, reportedVectors } from "../go
 import type { Ledger, ReceivedEvents } from "../log/ledger.ts";
 import type { HubPorts, HubSetup } from "../ports.ts";
 import type { Condition } from "../wait-until.ts";
+import { Heartbeat } from "./heartbeat.ts";
 import { Joining } from "./joining.ts";
 import { LeaseClaims, type OwnLongLeases } from "./lease-claims.ts";
 import { LeasePermission } from "./lease-permission.ts";
@@ -60,6 +61,7 @@ export class Peers {
   readonly #held: PeerVectors;
   readonly #links = new Map<RegionId, PeerLink>();
   readonly #alarm: RepairAlarm;
+  readonly #heartbeat: Heartbeat;
   readonly quorum: Quorum;
   readonly claims: LeaseClaims;
   readonly joining: Joining;
@@ -74,7 +76,7 @@ export class Peers {
     this.others = setup.regions.filter((region) => region !== setup.region);
     const now = (): EpochMillis => ports.now();
     this.#held = new PeerVectors(rememberedPeers(ports.log, now()));
-    this.#alarm = new RepairAlarm(ports);
+    this.#alarm = new RepairAlarm(ports, () => this.#heartbeat.nextAt);
     this.quorum = new Quorum(ledger, this.#held, setup, now);
     this.claims = new LeaseClaims({ setup, ports, ledger, quorum: this.quorum, own: longLeases });
     this.joining = new Joining(ledger, ports.log, setup, now, this.claims);
@@ -83,6 +85,7 @@ export class Peers {
       link: (region) => this.#link(region),
       exchangeWith: (region) => this.exchangeWith(region),
     });
+    this.#heartbeat = new Heartbeat(setup, ports, this.leasePermission);
   }
 
   heldBy(region: RegionId): HeldBy | undefined {
@@ -195,9 +198,26 @@ export class Peers {
     this.#alarm.by(at);
   }
 
-  /** The alarm fired: joins, sends hubs the events that they lack, and plans a retry if that did not succeed. */
-  async repair(): Promise<void> {
+  /** A shard requests a lease, which starts or prolongs the heartbeat. */
+  visited(): void {
+    this.#heartbeat.visited();
+    this.#planBeat();
+  }
+
+  /** The alarm fired. */
+  async alarm(): Promise<void> {
     this.#alarm.fired();
+    await Promise.all([this.#repair(), this.#heartbeat.beat()]);
+    this.#planBeat();
+  }
+
+  #planBeat(): void {
+    const { nextAt } = this.#heartbeat;
+    if (nextAt !== undefined) this.#alarm.by(nextAt);
+  }
+
+  /** Joins, sends hubs the events that they lack, and plans a retry if that did not succeed. */
+  async #repair(): Promise<void> {
     if (this.joining.isPending) await this.consult(this.others);
     if (this.#isPending()) {
       await this.#askUpToDateHub();
@@ -354,16 +374,22 @@ const regionsOf = (hubs: readonly HubId[]): readonly RegionId[] => [...new Set(h
 
 export class RepairAlarm {
   readonly #ports: HubPorts;
+  readonly #beatAt: () => EpochMillis | undefined;
   /** When the alarm will fire; undefined if this instance has set none. */
   #at: EpochMillis | undefined;
+  /** False if it is set only for other work, which may be due much later. */
+  #isRepairPlanned = false;
 
-  constructor(ports: HubPorts) {
+  /** `beatAt`: when the heartbeat needs the alarm, which an earlier instance may have set for it. */
+  constructor(ports: HubPorts, beatAt: () => EpochMillis | undefined = () => undefined) {
     this.#ports = ports;
+    this.#beatAt = beatAt;
   }
 
   /** Sets the alarm. `soon`: there are new events, so earlier failures do not delay it. An earlier alarm stays. */
   set(when: "soon" | "as-before"): void {
-    if (when === "as-before" && this.#at !== undefined) return;
+    if (when === "as-before" && this.#isRepairPlanned) return;
+    this.#isRepairPlanned = true;
     const delay = repairDelay(when === "soon" ? 0 : this.#failures(), this.#ports.random());
     this.by(addMillis(this.#ports.now(), delay));
   }
@@ -371,13 +397,14 @@ export class RepairAlarm {
   /** Sets the alarm, unless an earlier one is set. */
   by(at: EpochMillis): void {
     if (this.#at !== undefined && this.#at <= at) return;
-    this.#at = at;
-    this.#ports.setAlarm(at);
+    this.#at = epochMillis(Math.min(at, this.#beatAt() ?? at));
+    this.#ports.setAlarm(this.#at);
   }
 
   /** The alarm has fired. */
   fired(): void {
     this.#at = undefined;
+    this.#isRepairPlanned = false;
   }
 
   /** A repair has ended. */

@@ -37,6 +37,7 @@ import type { LargeObjects } from "../segments/large-objects.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 import { readErrorBody } from "./error-body.ts";
 import type { FetchResult, Flight, Kept } from "./flight.ts";
+import type { LongPollNews } from "./long-polls.ts";
 import { isErrorOfOrigin, isFromOrigin } from "./observations.ts";
 import type { PartWanted } from "./part-wanted.ts";
 import { errorMadeFor, type SentFor, selection } from "./selection.ts";
@@ -85,6 +86,8 @@ export interface FetchPorts {
   readonly digester: BeginDigest;
   /** Counts a request that its unknown cookies have sent to the origin, for `meridian top`. */
   readonly countComparison?: (comparison: CookieComparison) => void;
+  /** Absent if the shard has no others. */
+  readonly longPolls?: LongPollNews | undefined;
   readonly now: () => EpochMillis;
   readonly after: After;
   readonly hold: Hold;

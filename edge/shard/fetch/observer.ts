@@ -14,6 +14,7 @@ import { awaitsContent, verdictOf } from "../../sharing/agreement.ts";
 import { hashedTrait, type Sample, type UnclearedTrait } from "../../sharing/comparisons.ts";
 import { digestOf } from "../../sharing/content.ts";
 import { type SharingDecision, uncleared } from "../../sharing/decide.ts";
+import { isSlowPage } from "../../sharing/fill-allowance.ts";
 import type { Known } from "../../sharing/known.ts";
 import type { Observation } from "../../sharing/learn.ts";
 import { type ContentVerdict, hasContent, isTaggedFile, outlineOf, withContent } from "../../sharing/outline.ts";
@@ -21,7 +22,7 @@ import { type Evidence, presentOf } from "../../sharing/predictor.ts";
 import { doubtedTraits, headOf, isForBrowsers } from "../../sharing/suitability.ts";
 import { isCookie } from "../../sharing/traits.ts";
 import type { Entry } from "../../store/entry.ts";
-import type { ResponseOutline } from "../../tier/wire.ts";
+import type { ResponseOutline, Timings } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import { noteHead, noteScout } from "./first-visits.ts";
 import { type FetchResult, type Flight, handoverOf, type Kept } from "./flight.ts";
@@ -32,7 +33,7 @@ import { isTransientError } from "./stored-errors.ts";
 
 type ObserverPorts = Pick<
   FetchPorts,
-  "predictor" | "allowance" | "store" | "knowledge" | "now" | "after" | "digester" | "countComparison"
+  "predictor" | "allowance" | "store" | "knowledge" | "now" | "after" | "digester" | "countComparison" | "longPolls"
 >;
 type Sent = Pick<Flight, "isWhole"> & { readonly sentAt: EpochMillis };
 
@@ -187,8 +188,9 @@ export class Observer {
   }
 
   /** Takes a fill from the allowance. A shield never does: the shard that sent the scout sends the fill. */
-  #mayFillEarly({ request, key }: ShardRequest): boolean {
-    return request.context.tier === "shard" && this.#ports.allowance.take(key);
+  #mayFillEarly({ request, key }: ShardRequest, timings: Timings = {}): boolean {
+    const urgency = isSlowPage(request.fields, timings) ? "slow-page" : "any";
+    return request.context.tier === "shard" && this.#ports.allowance.take(key, urgency);
   }
 
   /** All that the header shows is observed before the first `await`, and so before any request that waited continues. */
@@ -213,7 +215,7 @@ export class Observer {
     const isTooEarly = answer.status === 206 && !isTaggedFile(answer) && traits.some(isCookie);
     // The next deployment may delete an immutable file at the origin, so that is always filled.
     const needsAllowance = isNew(before) && this.#known(request).isFillDue && !isImmutable(answer);
-    const isPutOff = needsAllowance && !this.#mayFillEarly(request);
+    const isPutOff = needsAllowance && !this.#mayFillEarly(request, answer.timings);
     const fillIfDue = (): void => {
       if (isPutOff) return;
       // A fill with credentials (`storePersonal`) needs no second fill after it.
@@ -255,6 +257,7 @@ export class Observer {
     if (!isForBrowsers(response, request.visitor, request.policy)) {
       return this.observe(request, { kind: "fill-differs" }, evidence);
     }
+    if (isLongPoll(answer)) this.#ports.longPolls?.send(request, outlineOf(response));
     const shared = (outline: ResponseOutline, isArriving?: true): Known =>
       this.observe(
         request,

@@ -1,4 +1,4 @@
-// A shard's messages to its hub: it asks for the purges that it lacks and for a lease, and recalls edges' copies.
+// A shard's messages to its hub: it asks for the purges that it lacks and for a lease, and reports changes.
 
 import { askNode } from "../../../config/runtime/node/ask-node.worker.ts";
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
@@ -9,7 +9,16 @@ import type { After } from "../../../config/runtime/timers.ts";
 import type { Millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
-import type { ChangedRequest, ChangedResponse, SyncRequest, SyncResponse } from "../../../control-plane/purge/wire.ts";
+import type {
+  ChangedRequest,
+  ChangedResponse,
+  ReshieldRequest,
+  ReshieldResponse,
+  SyncRequest,
+  SyncResponse,
+  UnshieldRequest,
+  UnshieldResponse,
+} from "../../../control-plane/purge/wire.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import { shardTally } from "../../observe/tally.worker.ts";
 
@@ -21,17 +30,20 @@ interface AskingOfHub {
   readonly appliesIn: Millis;
 }
 
+/** The messages about changes by unsafe methods, and their answers, by path. */
+interface ChangeCalls {
+  "/changed": [ChangedRequest, ChangedResponse];
+  "/unshield": [UnshieldRequest, UnshieldResponse];
+  "/reshield": [ReshieldRequest, ReshieldResponse];
+}
+
 /** Rejects if the hub does not answer in time. */
-export const tellHub = (
+export const tellHub = <Path extends keyof ChangeCalls>(
   { env, region, after }: Pick<AskingOfHub, "env" | "region" | "after">,
-  message: ChangedRequest,
-): Promise<ChangedResponse> =>
-  askNode(nodesOf(env).hub(region), {
-    path: "/changed",
-    message,
-    timeoutMillis: SHARD_LIMITS.forgetTimeoutMillis,
-    after,
-  });
+  path: Path,
+  message: ChangeCalls[Path][0],
+): Promise<ChangeCalls[Path][1]> =>
+  askNode(nodesOf(env).hub(region), { path, message, timeoutMillis: SHARD_LIMITS.forgetTimeoutMillis, after });
 
 /** Rejects if the hub does not answer in time. */
 export async function askHub(

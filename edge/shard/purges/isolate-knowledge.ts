@@ -34,6 +34,8 @@ export class IsolateKnowledge {
   /** The latest changes by hub id, and the id in the hub's last answer. */
   readonly #changes = new Map<HubId, RegionChanges>();
   #hub: HubId | undefined;
+  /** Likewise, the latest list of unshielded URLs. */
+  readonly #unshielded = new Map<HubId, RegionChanges>();
   /** A purged URL has other spellings under each version of the configuration. */
   readonly #writers = new WeakMap<Config["routes"], RecentPurgesWriter>();
   readonly #recentScopes: number | undefined;
@@ -121,6 +123,17 @@ export class IsolateKnowledge {
     setLatest(this.#changes, changes.hub, changes, HUB_LOGS);
     // mutant: changes-before-the-edges
     this.#olderUntil = this.#sentUntil;
+  }
+
+  /** The URLs that the region fetches without its shields, by `scopeHash`. */
+  get unshielded(): readonly number[] {
+    return (this.#hub === undefined ? undefined : this.#unshielded.get(this.#hub)?.scopes) ?? [];
+  }
+
+  /** Takes over the hub's list, unless a later one is known. */
+  mergeUnshielded(list: RegionChanges): void {
+    if (list.count > (this.#unshielded.get(list.hub)?.count ?? 0))
+      setLatest(this.#unshielded, list.hub, list, HUB_LOGS);
   }
 
   /** The recent purges, in the form for edges with this configuration. */

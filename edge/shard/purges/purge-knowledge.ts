@@ -14,6 +14,7 @@ import { addMillis, between, type EpochMillis, type Millis, millis } from "../..
 import type { Route } from "../../../config/schema/schema.ts";
 import type { ActiveVersions } from "../../../config/version/version.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
+import { scopeHash } from "../../../control-plane/purge/recent-purges.ts";
 import { coversAll, EMPTY_VECTOR, join, type Vector } from "../../../control-plane/purge/vector.ts";
 import type { ApplyRequest, SyncRequest, SyncResponse } from "../../../control-plane/purge/wire.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
@@ -59,12 +60,15 @@ export class Knowledge {
   #pending: Promise<void> | undefined;
   /** The purges that the next request to the hub asks for. */
   #wanted: Vector = EMPTY_VECTOR;
+  /** When this shard last confirmed a change before its shields. An earlier instance may have, just before this one. */
+  #changedAt: EpochMillis;
   readonly #ask: AskHub;
   readonly #now: () => EpochMillis;
 
   constructor(ask: AskHub, now: () => EpochMillis, isolate: IsolateKnowledge) {
     this.#ask = ask;
     this.#now = now;
+    this.#changedAt = now();
     this.isolate = isolate;
   }
 
@@ -124,6 +128,22 @@ export class Knowledge {
     return millis(newsAt === undefined ? Number.POSITIVE_INFINITY : this.#now() - newsAt);
   }
 
+  /** The shard confirms a change whose URLs the hub has listed as unshielded. */
+  noteUnshieldedChange(): void {
+    this.#changedAt = this.#now();
+  }
+
+  /**
+   * Whether the shields may have a response for this canonical URL from before a change that the region has confirmed.
+   * The hub sends its list only to isolates that have synced within a lease. So without a later sync, any URL may be on it.
+   */
+  isUnshielded(url: string): boolean {
+    const { newsAt, unshielded } = this.isolate;
+    // mutant: unshielded-without-a-hub, with true
+    const isCurrent = newsAt !== undefined && this.#changedAt - newsAt <= LIMITS.leaseMillis;
+    return !isCurrent || (unshielded.length > 0 && unshielded.includes(scopeHash("url", url)));
+  }
+
   /**
    * Makes sure that purges up to `vector` are known, and requests a lease if there is none. Costs nothing under a live
    * lease; waits for the hub at most `syncTimeoutMillis` (then the shell's call rejects). A hub that refused a moment
@@ -173,6 +193,7 @@ export class Knowledge {
     const isCurrent = coversAll(news.vector, this.vector);
     const { gap } = this.isolate.merge(news, this.#now());
     if (news.changes !== undefined) this.isolate.mergeChanges(news.changes);
+    if (news.unshielded !== undefined) this.isolate.mergeUnshielded(news.unshielded);
     if (news.drained !== undefined) this.isolate.drained = news.drained;
     if (news.versions !== undefined && isCurrent) this.isolate.useVersions(news.versions);
     return gap ? "gap" : "whole";

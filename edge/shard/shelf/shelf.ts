@@ -218,14 +218,13 @@ export class Shelf {
 
   /**
    * Deletes the row that a new entry replaces. The entry is written if its key has missed before, or if it is large.
-   * The tier that contacts the origin also writes a few at their first request, so that a quiet site survives a
-   * restart. It always writes an immutable file, because the next deployment may delete that at the origin.
+   * A few others are written too, because a quiet shard forgets its misses between two visits. The tier that contacts
+   * the origin always writes an immutable file, because the next deployment may delete that there.
    */
   stored(rowKey: RowKey, entry: Entry, { policy, tier, isFromOrigin, followsScout }: FetchedFor): void {
     this.#notes.withdraw(rowKey.key);
-    const isLastTier = tier === "shield" || isFromOrigin;
     if (entry.isShelved) {
-      if (isLastTier) this.#renew(rowKey, entry, policy);
+      this.#renew(rowKey, entry, policy);
       return;
     }
     this.outdate(rowKey);
@@ -234,10 +233,10 @@ export class Shelf {
     const wasLacked = !isWrittenBelow && this.#ports.frequencies.of(keyHash(rowKey)) > 1;
     const isOnlyCopy = isFromOrigin && entry.target.isImmutable;
     const isNeeded = wasLacked || isLarge(entry) || isOnlyCopy;
-    if (isNeeded || (isLastTier && this.#mayWriteFirst())) this.#offer(rowKey, entry, policy);
+    if (isNeeded || this.#mayWriteFirst()) this.#offer(rowKey, entry, policy);
   }
 
-  /** After a 304, the row still has the old age. Each new isolate would find it expired, and ask the origin again. */
+  /** After a 304, the row still has the old age. Each new isolate would find it expired, and revalidate it again. */
   #renew(rowKey: RowKey, entry: Entry, policy: Policy): void {
     const { freshFor, alwaysRevalidate } = entry.response.terms;
     if (alwaysRevalidate || freshFor <= SHELF_LIFE_MILLIS || !this.#mayWriteFirst()) return;

@@ -39,6 +39,8 @@ export interface ShieldPorts {
   readonly now: () => EpochMillis;
   /** The purges that a node at `vector` lacks. */
   readonly newsSince: (vector: Vector) => PurgeNews;
+  /** Whether the shields may lack a change of this canonical URL. Absent if they are always notified first. */
+  readonly isUnshielded?: (url: string) => boolean;
   /** Whether a shard answers at all, within `patience`. Never rejects. */
   readonly isAlive: (shardId: ShardId, patience: Millis) => Promise<boolean>;
   /** Sends a request. `patience`: see `RegionQuestion`. Never rejects. */
@@ -71,6 +73,9 @@ export class ShieldAsker {
     if (request.context.tier === "shield") return this.#askOrigin(request, route);
     const allowed = request.context.residency ?? route.residency;
     const inOrder = shieldsByHealth(region, ours, config, this.#health.unhealthy(now()), allowed);
+    // mutant: unshielded-through-shields
+    const isUnshielded = !request.context.passes && this.#ports.isUnshielded?.(request.keyed.url) === true;
+    if (isUnshielded && inOrder.includes(region)) return this.#askOrigin(request, route);
     const until = addMillis(now(), request.context.budgetMillis);
     const inTime = () => withBudget(request, millis(Math.max(0, between(now(), until))));
     const outcome = await askInOrder<UpstreamResult>(

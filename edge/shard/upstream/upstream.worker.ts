@@ -91,6 +91,7 @@ export class UpstreamShell {
         connections: parts.connections,
         now,
         newsSince: (vector) => knowledge.purges.newsSince(vector),
+        isUnshielded: (url) => knowledge.isUnshielded(url),
         isAlive: ({ region, shard }, patience) => isAlive(nodesOf(env).shard(region, shard), after, patience),
         request: (to, request, patience) => this.#askShield(to, request, patience),
         apply: (to, news) => this.#sendPurges(to, news),

@@ -324,7 +324,7 @@ describe("a hub", () => {
     expect(receiptOf(await network.purge("weur")).state).toBe("accepted");
   });
 
-  test("sends nothing, writes nothing and sets no alarm while idle", async () => {
+  test("sends nothing, writes nothing and sets no alarm while idle, once its heartbeat has ended", async () => {
     const network = await met(NINE);
     for (const region of NINE) await network.sync(region, 0);
     receiptOf(await network.purge("oc", { wait: "applied" }));

@@ -78,8 +78,8 @@ export class Network {
   counts: CountsByRegion = {};
   /** Why the hubs' release cannot use a version of the configuration; undefined if it can. */
   faultOfVersions: string | undefined;
-  /** What the deployed routes of hubs that start from now on say, by region. */
-  readonly deployed = new Map<RegionId, Pick<HubSetup, "longLease" | "servesWhenCutOff" | "allWaitForServing">>();
+  /** What the deployed routes of hubs that start from now on say, by region. Hubs have no heartbeat unless it is given here. */
+  readonly deployed = new Map<RegionId, Partial<HubSetup>>();
   /** Regions whose hubs are of a release without long leases, which drops claims. */
   readonly withoutClaims = new Set<RegionId>();
   /** Links that are cut, as "from>to". */
@@ -124,7 +124,10 @@ export class Network {
     const { logLimits } = this;
     const usable = { compiled: "compiled", faultOf: () => this.faultOfVersions };
     const setup = { region, regions, shards: 2, usable, ...(logLimits === undefined ? {} : { logLimits }) };
-    site.hub = new HubCore({ ...setup, ...this.deployed.get(region) }, this.#ports(region, site));
+    site.hub = new HubCore(
+      { ...setup, heartbeatFor: millis(0), ...this.deployed.get(region) },
+      this.#ports(region, site),
+    );
   }
 
   /** The platform evicts an idle hub, and starts it again in the same isolate. */

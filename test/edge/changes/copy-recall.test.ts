@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { LISTED_CHANGES } from "../../../control-plane/purge/changes.ts";
+import { NAMED_RECALLS } from "../../../edge/changes/copy-permits.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { EdgeWorld, FRESH } from "../../fixtures/edge-world.ts";
 
@@ -125,10 +126,24 @@ describe("a change by an unsafe method", () => {
     expect(await world.fetched()).toBe("origin 200 new");
   });
 
-  test("has all copies confirmed, once, if another isolate may have permitted some", async () => {
+  test("recalls only what it names, and that once, if another isolate may have permitted copies", async () => {
     const world = await withCopy();
     world.permits.assumeCopies();
     expect(await world.change(OTHER)).toMatchObject({ copied: true });
+    await elsewhere(world);
+    expect(await world.visit()).toBe("edge 200 old");
+    expect(await world.change(OTHER)).toMatchObject({ copied: false });
+    expect(await world.change()).toMatchObject({ copied: true });
+    await elsewhere(world);
+    expect(await world.fetched()).toBe("origin 200 new");
+  });
+
+  test("has all copies confirmed, once, after many such changes", async () => {
+    const world = await withCopy();
+    world.permits.assumeCopies();
+    for (let index = 0; index <= NAMED_RECALLS; index += 1) {
+      expect(await world.change({ urls: [`http://site.test/form/${index}`] })).toMatchObject({ copied: true });
+    }
     await elsewhere(world);
     expect(await world.visit()).toBe("shard 200 old");
     expect(await world.change(OTHER)).toMatchObject({ copied: false });

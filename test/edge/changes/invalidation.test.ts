@@ -206,7 +206,7 @@ describe("everywhere", () => {
     const prefixes = [`${SITE}/tag/`, `${SITE}/account/alice/`];
     const change = { ...changeTo(`${SITE}/a`), urls: [`${SITE}/a`, `${SITE}/account/bob`, ...prefixes] };
     const owed = { extent: "everywhere", missed: [], isAnnounced: true, prefixes } as const;
-    expect(await world.shard.change(change, "pages", "everywhere", owed)).toBeUndefined();
+    expect(await world.shard.change({ ...change, route: "pages", extent: "everywhere", owed })).toEqual({ v: 1 });
     const scopes = [{ prefix: `${SITE}/tag/` }, { prefix: `${SITE}/account/` }, { url: `${SITE}/a` }];
     expect(world.told).toMatchObject([{ scopes, isAnnounced: true }]);
   });

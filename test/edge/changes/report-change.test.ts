@@ -37,6 +37,8 @@ class Edge {
   drained: RegionId[] = [];
   /** The word with which a region's shard answers. */
   failures: Partial<Record<RegionId, string>> = {};
+  /** Whether regions can unshield URLs. Those of earlier releases cannot. */
+  unshields = true;
   readonly reports: { readonly region: RegionId; readonly report: ChangeReport }[] = [];
   readonly #edge = new EdgeIsolate(() => this.now, { health: this.health });
   readonly #home: RegionId;
@@ -48,7 +50,11 @@ class Edge {
     sendReport: async ({ region }, report) => {
       await new Promise((resolve) => setImmediate(resolve));
       this.reports.push({ region, report });
-      return this.lost.includes(region) ? "lost" : { v: 1, failure: this.failures[region], drained: this.drained };
+      if (this.lost.includes(region)) return "lost";
+      const failure = this.failures[region];
+      const isListed = report.unshield && this.unshields && failure === undefined;
+      const unshielded = isListed ? { mark: { hub: `${region}.abcd`, count: 1 }, isInForce: true } : undefined;
+      return { v: 1, failure, drained: this.drained, unshielded };
     },
     waitUntil: (work) => {
       this.#rest = work;
@@ -96,9 +102,10 @@ class Edge {
 
   /** The reports of the last request; those after its response are behind a bar. */
   get sent(): string {
-    const names = this.reports.map(({ region, report: { owed } }) =>
-      owed === undefined ? region : `${region}(purge for ${owed.extent === "region" ? owed.missed.join() : "all"})`,
-    );
+    const names = this.reports.map(({ region, report: { owed, unshield, reshield } }) => {
+      if (owed !== undefined) return `${region}(purge for ${owed.extent === "region" ? owed.missed.join() : "all"})`;
+      return unshield ? `${region}(first)` : reshield ? `${region}(back)` : region;
+    });
     return names.toSpliced(this.#answered, 0, "|").join(" ");
   }
 
@@ -125,21 +132,26 @@ class Edge {
 
 describe("a change", () => {
   test.each([
-    ["apac", "enam wnam apac | oc"],
-    ["wnam", "enam wnam |"],
+    ["apac", "apac(first) | enam wnam apac(back) oc"],
+    ["wnam", "wnam(first) | enam wnam(back)"],
     ["enam", "enam | wnam"],
-  ] as const)("of a client in %s reaches the shields first, and its next region last", async (home, expected) => {
+  ] as const)("of a client in %s waits only for that region, and reaches its next one last", async (home, expected) => {
     const edge = new Edge(home);
     expect([await edge.post("/a"), edge.sent]).toEqual([undefined, expected]);
+  });
+
+  test("reaches the region again after its shields, if the region cannot do without them", async () => {
+    const edge = new Edge();
+    edge.unshields = false;
+    expect([await edge.post("/a"), edge.sent]).toEqual([undefined, "apac(first) enam wnam apac | oc"]);
   });
 
   test("reaches a drained region and the one that serves instead, without a purge", async () => {
     const edge = new Edge();
     edge.drained = ["apac"];
     // The first request learns of the drain from the replies.
-    for (const _ of ["unknown", "known"]) {
-      expect(await edge.post("/a")).toBeUndefined();
-      expect(edge.sent).toMatch(/^enam wnam apac oc \|[^(]*$/);
+    for (const expected of ["apac(first) enam wnam oc | apac(back)", "enam wnam apac oc |"]) {
+      expect([await edge.post("/a"), edge.sent]).toEqual([undefined, expected]);
     }
   });
 
@@ -163,22 +175,32 @@ describe("a change", () => {
   test("becomes one purge if its route says everywhere", async () => {
     const edge = new Edge();
     expect(await edge.post("/a", {}, "everywhere")).toBeUndefined();
-    expect(edge.sent).toBe("enam wnam apac apac(purge for all) | oc");
+    expect(edge.sent).toBe("apac(first) apac(purge for all) | enam wnam apac(back) oc");
   });
 });
 
 describe("a lost region", () => {
   test.each([
-    ["the shield", ["enam"], "enam wnam apac apac(purge for enam) | oc"],
-    ["the fallback shield", ["wnam"], "enam wnam apac apac(purge for wnam) | oc"],
-    ["the client's region", ["apac"], "enam wnam apac oc oc(purge for apac) |"],
-    ["both", ["enam", "apac"], "enam wnam apac oc oc(purge for enam,apac) |"],
+    ["the client's region", ["apac"], "apac(first) enam wnam oc oc(purge for apac) |"],
+    ["that and the shield", ["enam", "apac"], "apac(first) enam wnam oc oc(purge for apac,enam) |"],
   ] as const)("is owed a purge, and the response says so: %s", async (_case, lost, expected) => {
     const edge = new Edge();
     edge.lost = [...lost];
     expect(await edge.post("/a")).toBe("invalidation-delayed");
     expect(edge.sent.slice(0, expected.length)).toBe(expected);
   });
+
+  test.each(["enam", "wnam"] as const)(
+    "that is a shield is owed a purge, and the URL stays unshielded: %s",
+    async (shield) => {
+      const edge = new Edge();
+      edge.lost = [shield];
+      expect([await edge.post("/a"), edge.sent]).toEqual([
+        undefined,
+        `apac(first) | enam wnam oc apac(purge for ${shield})`,
+      ]);
+    },
+  );
 
   test("is not waited for again, but still owed each change, until it answers after its pause", async () => {
     const edge = new Edge();
@@ -187,13 +209,16 @@ describe("a lost region", () => {
     edge.lost = [];
     expect([await edge.post("/b"), edge.sent]).toEqual(["invalidation-delayed", "wnam apac apac(purge for enam) | oc"]);
     edge.now = addMillis(edge.now, millis(EDGE_LIMITS.regionAvoidedMillis));
-    expect([await edge.post("/c"), edge.sent]).toEqual([undefined, "enam wnam apac | oc"]);
+    expect([await edge.post("/c"), edge.sent]).toEqual([undefined, "apac(first) | enam wnam apac(back) oc"]);
   });
 
   test("that would only take over next delays no response, and is owed a purge", async () => {
     const edge = new Edge();
     edge.lost = ["oc"];
-    expect([await edge.post("/a"), edge.sent]).toEqual([undefined, "enam wnam apac | oc apac(purge for oc)"]);
+    expect([await edge.post("/a"), edge.sent]).toEqual([
+      undefined,
+      "apac(first) | enam wnam apac(back) oc apac(purge for oc)",
+    ]);
   });
 
   test("is still tried if it is the only one", async () => {

@@ -2,6 +2,7 @@
 // - once a region and its shields have confirmed a change, the region answers no later request with an older version.
 //   Under a long lease an edge may, until that ends, but no new isolate of the writer's data centre;
 // - unless the response names a delay, that holds for the client's home region, whether or not it was asked;
+//   Until the shields have the change, it depends on the log of that region's hub;
 // - once all reports are confirmed, it holds for the region that takes over, too;
 // - a delayed change holds in every region when the faults have ended and the hubs are idle.
 
@@ -30,14 +31,17 @@ export interface Reader {
 interface Assurance extends Written {
   readonly to: Partial<Reader>;
   readonly since: number;
+  /** Whether the shields may still lack the write. */
+  readonly isAhead?: (() => boolean) | undefined;
 }
 
 export class ChangeChecks {
   readonly #findings: Findings;
   readonly #scheduler: Scheduler;
   readonly #origin: Origin;
-  readonly #assured: Assurance[] = [];
+  #assured: Assurance[] = [];
   #delayed: Written[] = [];
+  readonly #lostAt = new Map<RegionId, number>();
 
   constructor(findings: Findings, scheduler: Scheduler, origin: Origin) {
     this.#findings = findings;
@@ -46,8 +50,19 @@ export class ChangeChecks {
   }
 
   /** From now on, these readers must get nothing older. */
-  confirmed(to: Partial<Reader>, written: Written): void {
-    this.#assured.push({ ...written, to, since: this.#scheduler.now });
+  confirmed(to: Partial<Reader>, written: Written, isAhead?: Assurance["isAhead"]): void {
+    this.#assured.push({ ...written, to, since: this.#scheduler.now, isAhead });
+  }
+
+  /** A region's hub has lost its log, and with it the unshielded URLs. */
+  lostLog(region: RegionId): void {
+    this.#lostAt.set(region, this.#scheduler.now);
+    this.#assured = this.#assured.filter(({ to, isAhead }) => to.region !== region || isAhead?.() !== true);
+  }
+
+  /** Whether that has happened at `at` or later. */
+  hasLostLog(region: RegionId, at: number): boolean {
+    return (this.#lostAt.get(region) ?? -1) >= at;
   }
 
   /** A hub has taken a change that some region has missed. */

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { register } from "../../../../control-plane/cli/commands/cost.node.ts";
-import { billOf, platformCacheBill, tierUsageOf } from "../../../../control-plane/cost/bill.ts";
+import { alwaysAwakeBill, billOf, platformCacheBill, tierUsageOf } from "../../../../control-plane/cost/bill.ts";
 import { MEASURED } from "../../../../control-plane/cost/measured.generated.ts";
 import { type Measured, ratiosAt } from "../../../../control-plane/cost/ratios.ts";
 import { runCommand } from "../run-command.ts";
@@ -65,6 +65,15 @@ describe("ratios between measured loads", () => {
 describe("a bill", () => {
   test("without requests is the plan's price", () => {
     expect(billOf({ requests: 0, regions: 9, shards: 64, hits: 0, shelfMiB: 8_192 }, MEASURED).total).toBe(5);
+  });
+
+  test("has the heartbeat of three regions or more, also if no object ever sleeps", () => {
+    const free = [at(1, 1, 1, 0)];
+    const objectRequests = (bill, regions) =>
+      bill({ requests: 1, regions, shards: 1, hits: 1, shelfMiB: 0 }, free).items[2].amount;
+    const minutes = 43_830;
+    expect([2, 3, 5].map((regions) => objectRequests(billOf, regions))).toEqual([1, 1 + 6 * minutes, 1 + 15 * minutes]);
+    expect(objectRequests(alwaysAwakeBill, 5)).toBe(1 + 15 * minutes);
   });
 
   test("has the list price of what goes beyond the plan", () => {

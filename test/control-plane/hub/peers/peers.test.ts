@@ -188,7 +188,7 @@ describe("a push", () => {
       events: [],
       more: false,
     });
-    await world.peers.repair();
+    await world.peers.alarm();
     expect(world.peers.holds("enam", dot) && world.peers.holds("apac", dot)).toBe(true);
     expect(world.peers.isSilent("enam")).toBe(false);
   });

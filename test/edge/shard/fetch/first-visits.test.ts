@@ -6,8 +6,14 @@ import { coldPath } from "../../../../config/runtime/spelling/cold-path.ts";
 import { HEAD_FILL_BYTES } from "../../../../edge/shard/fetch/head-as-get.ts";
 import { NOTE_MILLIS, NOTE_RATE } from "../../../../edge/shard/shelf/scout-notes.ts";
 import { SHELF_FIRST_WRITE_BURST } from "../../../../edge/shard/shelf/shelf.ts";
-import { FillAllowance, HITS_PER_EARLY_FILL, MOST_EARLY_FILLS } from "../../../../edge/sharing/fill-allowance.ts";
-import { navigationFields, withCookie } from "../../../fixtures/browser-fields.ts";
+import {
+  FillAllowance,
+  HITS_PER_EARLY_FILL,
+  HITS_PER_SLOW_PAGE,
+  MOST_EARLY_FILLS,
+  SLOW_PAGE_MILLIS,
+} from "../../../../edge/sharing/fill-allowance.ts";
+import { navigationFields, subresourceFields, withCookie } from "../../../fixtures/browser-fields.ts";
 import { TwoTiers } from "../../../fixtures/two-tiers.ts";
 
 const HOUR = 3_600_000;
@@ -107,6 +113,44 @@ describe("a new URL", () => {
     await site.get("/a", withCookie(BROWSER, "theme=dark"));
     await inTurn(3, () => site.get("/a", next));
     expect(sentTo(site)).toEqual(["GET", "fill"]);
+  });
+});
+
+describe("a new page of a site with a few hits", () => {
+  async function siteWithHits(tookMillis, hits = HITS_PER_SLOW_PAGE) {
+    const site = siteOf(() => {
+      for (const tier of [site.shard, site.shield]) tier.now += tookMillis;
+      return { ...page(), tookMillis };
+    });
+    await inTurn(2 + hits, () => site.get("/", BROWSER));
+    site.seen.length = 0;
+    return site;
+  }
+
+  test.each([
+    ["is slow", SLOW_PAGE_MILLIS, BROWSER, HITS_PER_SLOW_PAGE, ["GET", "fill"]],
+    ["is fast", SLOW_PAGE_MILLIS - 1, BROWSER, HITS_PER_SLOW_PAGE, ["GET"]],
+    ["is slow, but the hits are too few", SLOW_PAGE_MILLIS, BROWSER, HITS_PER_SLOW_PAGE - 1, ["GET"]],
+    ["is slow for a crawler", SLOW_PAGE_MILLIS, { ...MONITOR, accept: "text/html" }, HITS_PER_SLOW_PAGE, ["GET"]],
+    ["is slow for a script", SLOW_PAGE_MILLIS, subresourceFields("script", 1), HITS_PER_SLOW_PAGE, ["GET"]],
+  ])("is filled early only if a browser has waited for it: it %s", async (_, tookMillis, fields, hits, expected) => {
+    const site = await siteWithHits(tookMillis, hits);
+    await site.get("/a", fields);
+    expect(sentTo(site)).toEqual(expected);
+  });
+
+  test("is a hit for its second visitor if it is slow, which pays for the next page", async () => {
+    const site = await siteWithHits(SLOW_PAGE_MILLIS);
+    for (const path of ["/a", "/b", "/c"]) {
+      await site.get(path, BROWSER);
+      expect((await site.get(path, BROWSER)).cache).toContain(";hit");
+    }
+  });
+
+  test("costs the origin no more fills than the hits have paid for", async () => {
+    const site = await siteWithHits(SLOW_PAGE_MILLIS, 3 * HITS_PER_SLOW_PAGE);
+    await inTurn(20, (index) => site.get(`/${index}`, BROWSER));
+    expect(site.seen).toHaveLength(23);
   });
 });
 

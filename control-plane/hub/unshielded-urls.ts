@@ -1,0 +1,103 @@
+// The URLs that the region fetches from the origin itself, because its shields may lack a change by an unsafe method.
+// With them a POST waits only for its client's region, and the shields are notified after the response
+// (edge/changes/report-change.ts). Every answer to a sync has the list, and lease holders get additions at once.
+// Invariant: a URL stays until the shields have confirmed its latest change, or can have no response from before it.
+
+import { type EpochMillis, millis } from "../../config/runtime/units.ts";
+import type { ChangeCount, RegionChanges } from "../purge/changes.ts";
+import { EMPTY_VECTOR, type HubId } from "../purge/vector.ts";
+import type { ReshieldRequest, ReshieldResponse, UnshieldRequest, UnshieldResponse } from "../purge/wire.ts";
+import { TELL_CHANGES_MILLIS } from "./change-log.ts";
+import type { HubPorts, HubSetup } from "./ports.ts";
+import type { HeldLease, LeaseHolders } from "./receipts/lease-holders.ts";
+import { retentionOf } from "./region-ring.ts";
+
+/** A URL is usually listed for less than a second. While the list is full, a POST waits for the shields. */
+export const MOST_UNSHIELDED = 256;
+/** A shield may store a response this long after its fetch began. */
+const LONGEST_FETCH_MILLIS = 3_600_000;
+
+interface Listed {
+  /** By `scopeHash`. */
+  readonly scope: number;
+  /** The list's count at the URL's latest change. */
+  readonly count: number;
+  readonly at: EpochMillis;
+}
+
+/** What the hub stores. Each edit raises the count, so a shard can tell the later of two lists. */
+interface List extends ChangeCount {
+  readonly urls: readonly Listed[];
+}
+
+export class UnshieldedUrls {
+  readonly #setup: HubSetup;
+  readonly #ports: HubPorts;
+  readonly #holders: LeaseHolders;
+  readonly #hub: () => HubId;
+  #stored: List | undefined;
+
+  /** `hub`: the name of the hub's present log. */
+  constructor(setup: HubSetup, ports: HubPorts, holders: LeaseHolders, hub: () => HubId) {
+    this.#setup = setup;
+    this.#ports = ports;
+    this.#holders = holders;
+    this.#hub = hub;
+    const stored = ports.log.recall("unshielded");
+    this.#stored = stored === undefined ? undefined : (JSON.parse(stored) as List);
+  }
+
+  /** The list for shards; undefined if this log has never had a URL. */
+  get described(): RegionChanges | undefined {
+    const { hub, count, urls } = this.#list;
+    return count === 0 ? undefined : { hub, count, scopes: urls.map(({ scope }) => scope) };
+  }
+
+  /** Adds URLs, and sends the list to the lease holders. Changes nothing if the list is full. */
+  async add({ scopes }: UnshieldRequest): Promise<UnshieldResponse> {
+    const at = this.#ports.now();
+    const keptFor = retentionOf(this.#setup) + LONGEST_FETCH_MILLIS;
+    const others = this.#list.urls.filter((url) => !scopes.includes(url.scope) && at - url.at < keptFor);
+    // A hub that has just started does not know who has its predecessor's leases.
+    // mutant: unshielded-after-a-restart, with true
+    const knowsHolders = this.#holders.areLeasesOver();
+    if (!knowsHolders || others.length + scopes.length > MOST_UNSHIELDED) return { v: 1, isInForce: false };
+    const mark = { hub: this.#hub(), count: this.#list.count + 1 };
+    this.#save([...others, ...scopes.map((scope) => ({ scope, count: mark.count, at }))]);
+    const patience = this.#ports.timer(millis(TELL_CHANGES_MILLIS));
+    // mutant: unshielded-untold, with []
+    const told = this.#holders.leases.map((lease) => this.#tell(lease));
+    const answers = await Promise.race([Promise.all(told), patience.done.then(() => [false])]);
+    patience.cancel();
+    return { v: 1, mark, isInForce: !answers.includes(false) };
+  }
+
+  /** Removes the URLs of a change that the shields have confirmed, except those that have changed again. */
+  remove({ mark }: ReshieldRequest): ReshieldResponse {
+    const { hub, urls } = this.#list;
+    if (mark.hub !== hub) return { v: 1, wasListed: false };
+    // mutant: reshielded-by-any-change, with []
+    const rest = urls.filter(({ count }) => count !== mark.count);
+    if (rest.length < urls.length) this.#save(rest);
+    return { v: 1, wasListed: true };
+  }
+
+  get #list(): List {
+    const hub = this.#hub();
+    return this.#stored?.hub === hub ? this.#stored : { hub, count: 0, urls: [] };
+  }
+
+  #save(urls: readonly Listed[]): void {
+    const list = { hub: this.#hub(), count: this.#list.count + 1, urls };
+    // mutant: unshielded-in-memory
+    this.#ports.log.remember("unshielded", JSON.stringify(list));
+    this.#stored = list;
+  }
+
+  /** Whether the holder has the list now. Its shard may have moved to another isolate. */
+  async #tell({ isolate, shard }: HeldLease): Promise<boolean> {
+    const message = { v: 1, vector: EMPTY_VECTOR, records: [], unshielded: this.described } as const;
+    const answer = await this.#ports.shards.apply(shard, message).catch(() => undefined);
+    return answer?.isolate === isolate;
+  }
+}

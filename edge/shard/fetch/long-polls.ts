@@ -1,0 +1,39 @@
+// Tells the region's other shards that a path has cacheable long polls. /changes?cursor=1 and ?cursor=2 have different
+// owners, and each would otherwise send a scout of its own, which doubles a round's wait (sharing/paths.ts).
+// It is repeated in every round, because an idle shard forgets. A lost message costs one scout.
+
+import { type Bucket, takeFrom } from "../../../config/runtime/token-bucket.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
+import { discard } from "../../body/source.ts";
+import { withoutContent } from "../../sharing/outline.ts";
+import type { ResponseOutline } from "../../tier/wire.ts";
+import type { ShardRequest } from "../request/shard-request.ts";
+import type { OtherShards } from "../upstream/moved-keys.ts";
+
+/** Slow searches look like long polls, and there may be many. */
+const LONG_POLL_NEWS_RATE = { burst: 10, perSecond: 1 } as const;
+
+export class LongPollNews {
+  readonly #others: OtherShards;
+  readonly #now: () => EpochMillis;
+  #budget: Bucket | undefined;
+
+  constructor(others: OtherShards, now: () => EpochMillis) {
+    this.#others = others;
+    this.#now = now;
+  }
+
+  /** The origin has held a request, and then sent a shared response with this outline. */
+  send({ whole, url }: ShardRequest, outline: ResponseOutline): void {
+    const { ring, ask } = this.#others;
+    if (whole.context.tier !== "shard" || !url.includes("?")) return;
+    const { kind, bucket } = takeFrom(this.#budget, LONG_POLL_NEWS_RATE, this.#now());
+    this.#budget = bucket;
+    if (kind === "refused") return;
+    // In this role, a shard of an earlier release only looks into its store.
+    const context = { ...whole.context, askedAs: "earlier-owner", longPoll: withoutContent(outline) } as const;
+    for (const shard of ring.otherShards) {
+      void ask(shard, { ...whole, context }).then((reply) => reply.kind === "answer" && discard(reply.answer.body));
+    }
+  }
+}
