@@ -1,6 +1,6 @@
 // `npm run bench -- idle`: the first hit and the first miss after a pause of all nine regions, at emulated distances,
 // beside a warm hit of a shard, a warm miss and the distance to the origin. The objects have been evicted by then. After
-// the longest pause the hub must hear half of all hubs before it grants a lease. Also measures the processor time of
+// the longest pause only the heartbeat spares the hub a wait for half of all hubs. Also measures the processor time of
 // idle processes. It reports and never fails because of a time.
 
 import { setTimeout as sleep } from "node:timers/promises";

@@ -56,6 +56,7 @@ import { RELAY_BACKLOG_PURGES, RELAY_REFUSED_PURGES } from "../../control-plane/
 import { RELAY_HEAD_BYTES } from "../../control-plane/relay/request-head.ts";
 import { LONGEST_TURN_MILLIS } from "../../edge/action/turns.ts";
 import { STALLED_READER_MILLIS } from "../../edge/body/pump.ts";
+import { UNSHIELD_RATE } from "../../edge/changes/unshielding.ts";
 import { FOLLOWER_BYTES } from "../../edge/coalescing/crowds.ts";
 import { COMPRESS_TO_BYTES } from "../../edge/http/compression.ts";
 import { INVALIDATED_GROUPS } from "../../edge/http/invalidate.ts";
@@ -182,6 +183,11 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       "The longest idle client is forgotten.",
     ],
     ["Queue of a waiting room", duration(LONGEST_TURN_MILLIS), "New visitors get no turn yet."],
+    [
+      "POST, PUT and DELETE that wait only for their region, per shard",
+      rate(UNSHIELD_RATE.burst, UNSHIELD_RATE.perSecond),
+      "Further ones also wait for the shields.",
+    ],
     [
       "Purges caused by POST, PUT and DELETE, per region",
       rate(OWED_BURST, OWED_PER_SECOND),
