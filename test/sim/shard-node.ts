@@ -33,8 +33,9 @@ import type { ChangeReply, ChangeReport } from "../../edge/changes/invalidation.
 import { Unshielding } from "../../edge/changes/unshielding.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import { SHARD_LIMITS } from "../../edge/limits.ts";
-import type { ShardId } from "../../edge/ring/known-rings.ts";
+import { KnownRings, type ShardId } from "../../edge/ring/known-rings.ts";
 import { OwnRing } from "../../edge/ring/own-ring.ts";
+import { RegionHealth } from "../../edge/route/region-health.ts";
 import { Negotiation } from "../../edge/shard/coding/negotiation.ts";
 import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
@@ -43,7 +44,7 @@ import { ShardVersions, type VersionRules } from "../../edge/shard/shard-version
 import { Frequencies } from "../../edge/shard/shelf/frequencies.ts";
 import { Shelf } from "../../edge/shard/shelf/shelf.ts";
 import { ShardStore } from "../../edge/shard/store/shard-store.ts";
-import { ShieldAsker } from "../../edge/shard/upstream/ask-shield.ts";
+import { ShieldAsker, type ShieldPorts } from "../../edge/shard/upstream/ask-shield.ts";
 import { FillAllowance } from "../../edge/sharing/fill-allowance.ts";
 import { Predictor } from "../../edge/sharing/predictor.ts";
 import { EntryStore } from "../../edge/store/entries.ts";
@@ -381,10 +382,7 @@ export class Instance {
       hold: this.memory.hold,
       isReported,
     });
-    const asker = new ShieldAsker({
-      get config() {
-        return around.version === undefined ? around.config() : config;
-      },
+    const shieldPorts: Omit<ShieldPorts, "config"> = {
       region,
       shard: index,
       connections: this.gated?.connections,
@@ -395,7 +393,15 @@ export class Instance {
       request: (to, request, patience) => this.#askShield(to, request, patience),
       apply: (to, news) => this.#tell(to, news),
       origin: (request, route) => negotiation.ask(request, route),
-    });
+    };
+    const [health, rings] = [new RegionHealth(), new KnownRings()];
+    // A deploy restarts no simulated shard. A fetch keeps the configuration with which it began, as in an instance.
+    const asker = (): ShieldAsker =>
+      new ShieldAsker(
+        { ...shieldPorts, config: around.version === undefined ? around.config() : config },
+        health,
+        rings,
+      );
     const ring = new OwnRing({ config, region, shard: index }, () => this.knowledge.isolate.ring);
     const core = new ShardCore({
       predictor: this.#isolate.predictor,
@@ -409,7 +415,7 @@ export class Instance {
       others: { ring, ask: (shard, request) => this.#askOther(shard, request) },
       config,
       knowledge: this.knowledge,
-      upstream: (request) => asker.ask(request),
+      upstream: (request) => asker().ask(request),
       decode: CODERS.decode,
       digester,
       now,
