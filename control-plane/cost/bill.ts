@@ -59,10 +59,18 @@ export interface TierUsage {
 const ratiosOf = ({ requests, regions, shards, hits }: Traffic, measured: readonly Measured[]): Ratios =>
   ratiosAt(measured, { regions, shards, perRegion: requests / MONTH_SECONDS / regions, hits });
 
-/** The hubs' heartbeats in a month. It is an upper limit: a hub skips beats while its region has visitors. */
-function heartbeatsOf({ requests, regions }: Traffic): Record<"requests" | keyof typeof BEAT, number> {
+/**
+ * The hubs' heartbeats in a month. Below the lowest measured rate, regions count as quiet for the rest of the time. The
+ * ratios include what busy hubs do.
+ */
+function heartbeatsOf(
+  { requests, regions }: Traffic,
+  measured: readonly Measured[],
+): Record<"requests" | keyof typeof BEAT, number> {
   const asked = hubsPerBeat(regions);
-  const beats = asked === 0 || requests === 0 ? 0 : Math.round((regions * MONTH_SECONDS * 1000) / HEARTBEAT_MILLIS);
+  const busySeconds = requests / Math.min(...measured.map(({ load }) => load.perRegion));
+  const quietSeconds = Math.max(0, regions * MONTH_SECONDS - busySeconds);
+  const beats = asked === 0 || requests === 0 ? 0 : Math.round((quietSeconds * 1000) / HEARTBEAT_MILLIS);
   return {
     requests: beats * (1 + asked),
     rowsWritten: beats * BEAT.rowsWritten,
@@ -84,7 +92,7 @@ export function tierUsageOf(traffic: Traffic, measured: readonly Measured[]): Ti
       renewals: monthly(lease),
       shields: monthly(shield),
       hubs: monthly(hub),
-      heartbeats: heartbeatsOf(traffic).requests,
+      heartbeats: heartbeatsOf(traffic, measured).requests,
       counts: monthly(meter + alarm),
     },
   };
@@ -92,17 +100,17 @@ export function tierUsageOf(traffic: Traffic, measured: readonly Measured[]): Ti
 
 /** The bill for a month of `traffic`, by what was `measured`. */
 export const billOf = (traffic: Traffic, measured: readonly Measured[]): Bill =>
-  billBy(traffic, ratiosOf(traffic, measured));
+  billBy(traffic, measured, ratiosOf(traffic, measured));
 
 /** The same if no Durable Object ever sleeps. Slow clients and downloads keep objects awake, and were not measured. */
 export const alwaysAwakeBill = (traffic: Traffic, measured: readonly Measured[]): Bill =>
-  billBy(traffic, { ...ratiosOf(traffic, measured), activeSeconds: Number.MAX_VALUE });
+  billBy(traffic, measured, { ...ratiosOf(traffic, measured), activeSeconds: Number.MAX_VALUE });
 
-function billBy(traffic: Traffic, ratios: Ratios): Bill {
+function billBy(traffic: Traffic, measured: readonly Measured[], ratios: Ratios): Bill {
   const { requests, regions, shards, shelfMiB } = traffic;
   const thousands = requests / 1000;
   const { shard, lease, shield, hub, meter, alarm } = ratios;
-  const beats = heartbeatsOf(traffic);
+  const beats = heartbeatsOf(traffic, measured);
   // Each region has its shards, a hub and a meter, and none is billed for more than all the time.
   const activeSeconds = Math.min(
     thousands * ratios.activeSeconds + beats.activeSeconds,

@@ -140,7 +140,7 @@ export class Hub extends NodeObject {
         case "unshield":
           return answer(messages.unshield, body, (message) => this.#core.unshielded.add(message));
         case "reshield":
-          return answer(messages.reshield, body, async (message) => this.#core.unshielded.remove(message));
+          return answer(messages.reshield, body, (message) => this.#core.unshielded.remove(message));
         case "exchange":
           return answer(messages.exchange, body, async (message) => this.#core.exchange(message));
         case "await":

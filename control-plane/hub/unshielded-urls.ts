@@ -1,6 +1,6 @@
 // The URLs that the region fetches from the origin itself, because its shields may lack a change by an unsafe method.
 // With them a POST waits only for its client's region, and the shields are notified after the response
-// (edge/changes/report-change.ts). Every answer to a sync has the list, and lease holders get additions at once.
+// (edge/changes/report-change.ts). Every answer to a sync has the list, and lease holders get each edit at once.
 // Invariant: a URL stays until the shields have confirmed its latest change, or can have no response from before it.
 
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
@@ -64,21 +64,21 @@ export class UnshieldedUrls {
     if (!knowsHolders || others.length + scopes.length > MOST_UNSHIELDED) return { v: 1, isInForce: false };
     const mark = { hub: this.#hub(), count: this.#list.count + 1 };
     this.#save([...others, ...scopes.map((scope) => ({ scope, count: mark.count, at }))]);
-    const patience = this.#ports.timer(millis(TELL_CHANGES_MILLIS));
-    // mutant: unshielded-untold, with []
-    const told = this.#holders.leases.map((lease) => this.#tell(lease));
-    const answers = await Promise.race([Promise.all(told), patience.done.then(() => [false])]);
-    patience.cancel();
-    return { v: 1, mark, isInForce: !answers.includes(false) };
+    // mutant: unshielded-untold, with true
+    const isInForce = await this.#tellHolders();
+    return { v: 1, mark, isInForce };
   }
 
   /** Removes the URLs of a change that the shields have confirmed, except those that have changed again. */
-  remove({ mark }: ReshieldRequest): ReshieldResponse {
+  async remove({ mark }: ReshieldRequest): Promise<ReshieldResponse> {
     const { hub, urls } = this.#list;
     if (mark.hub !== hub) return { v: 1, wasListed: false };
     // mutant: reshielded-by-any-change, with []
     const rest = urls.filter(({ count }) => count !== mark.count);
-    if (rest.length < urls.length) this.#save(rest);
+    if (rest.length < urls.length) {
+      this.#save(rest);
+      await this.#tellHolders();
+    }
     return { v: 1, wasListed: true };
   }
 
@@ -92,6 +92,15 @@ export class UnshieldedUrls {
     // mutant: unshielded-in-memory
     this.#ports.log.remember("unshielded", JSON.stringify(list));
     this.#stored = list;
+  }
+
+  /** Whether all lease holders have the list within a short time. */
+  async #tellHolders(): Promise<boolean> {
+    const patience = this.#ports.timer(millis(TELL_CHANGES_MILLIS));
+    const told = Promise.all(this.#holders.leases.map((lease) => this.#tell(lease)));
+    const answers = await Promise.race([told, patience.done.then(() => [false])]);
+    patience.cancel();
+    return !answers.includes(false);
   }
 
   /** Whether the holder has the list now. Its shard may have moved to another isolate. */

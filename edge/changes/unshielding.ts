@@ -13,7 +13,7 @@ import type {
   UnshieldResponse,
 } from "../../control-plane/purge/wire.ts";
 
-/** Each change costs the hub two rows and a message to each lease holder. Further POSTs wait for the shields. */
+/** Each change costs the hub two rows, and two messages to each lease holder. Further POSTs wait for the shields. */
 export const UNSHIELD_RATE = { burst: 20, perSecond: 10 } as const;
 
 export interface UnshieldingPorts {

@@ -139,6 +139,13 @@ test("each visitor keeps its own cookies, and redirects are not followed", async
   expect(await cdn.originRequests("/login")).toMatchObject([{ method: "POST" }]);
 });
 
+test("the request after a POST from Japan finds the shield notified, and goes through it", async () => {
+  await cdn.cached("/commented");
+  await cdn.fetch("/commented", { method: "POST", body: "user=ada", from: "JP" });
+  expect((await cdn.fetch("/commented")).cache).toMatchObject({ outcome: "miss", region: "weur" });
+  expect((await cdn.fetch("/commented", { from: "JP" })).cache).toMatchObject({ tier: "shield", region: "apac" });
+});
+
 test("a URL selects the route of its host, and a purge of that URL finds it", async () => {
   const url = "https://api.shop.example/prices";
   expect((await cdn.cached(url)).cache.ttlSeconds).toBeLessThanOrEqual(60);

@@ -263,7 +263,7 @@ export class HubNode {
 
   reshield(request: ReshieldRequest): Target<ReshieldResponse> {
     const message = messages.reshield.parse(copy(request));
-    return this.target(async (hub) => copy(hub.unshielded.remove(message)), `${this.site.region} hub`);
+    return this.target(async (hub) => copy(await hub.unshielded.remove(message)), `${this.site.region} hub`);
   }
 
   #ports(life: Life): HubPorts {

@@ -6,14 +6,15 @@ import { met, shard, THREE } from "./hub-world.ts";
 
 const DAY = 86_400_000;
 const add = (network, ...scopes) => network.finish(network.hub("weur").unshielded.add({ v: 1, scopes }));
-const remove = (network, { mark }) => network.hub("weur").unshielded.remove({ v: 1, mark }).wasListed;
+const remove = async (network, { mark }) =>
+  (await network.finish(network.hub("weur").unshielded.remove({ v: 1, mark }))).wasListed;
 const listed = async (network) => (await network.sync("weur", 0)).unshielded?.scopes;
 
 test("a URL stays until the shields have its latest change", async () => {
   const network = await met(THREE);
   const [first, second] = [await add(network, 1, 2), await add(network, 2, 3)];
-  expect([remove(network, first), await listed(network)]).toEqual([true, [2, 3]]);
-  expect([remove(network, second), await listed(network)]).toEqual([true, []]);
+  expect([await remove(network, first), await listed(network)]).toEqual([true, [2, 3]]);
+  expect([await remove(network, second), await listed(network)]).toEqual([true, []]);
 });
 
 test("a lease holder that does not answer keeps the list from being in force, but not from being emptied", async () => {
@@ -22,7 +23,7 @@ test("a lease holder that does not answer keeps the list from being in force, bu
   shard(network, "weur", 1).answering = false;
   const answer = await add(network, 1);
   expect(answer.isInForce).toBe(false);
-  expect([remove(network, answer), await listed(network)]).toEqual([true, []]);
+  expect([await remove(network, answer), await listed(network)]).toEqual([true, []]);
 });
 
 test("a full list refuses further URLs, until the shields can have no older responses", async () => {
@@ -40,5 +41,5 @@ test("a hub says if it has lost the list", async () => {
   const answer = await add(network, 1);
   network.site("weur").log.wipe();
   network.start("weur");
-  expect(remove(network, answer)).toBe(false);
+  expect(await remove(network, answer)).toBe(false);
 });

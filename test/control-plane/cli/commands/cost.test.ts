@@ -76,6 +76,11 @@ describe("a bill", () => {
     expect(objectRequests(alwaysAwakeBill, 5)).toBe(1 + 15 * minutes);
   });
 
+  test("has no heartbeat beyond the measured ratios if regions are busy", () => {
+    const traffic = { requests: 100e6, regions: 5, shards: 4, hits: 0.8, shelfMiB: 0 };
+    expect(tierUsageOf(traffic, MEASURED).objectRequests.heartbeats).toBe(0);
+  });
+
   test("has the list price of what goes beyond the plan", () => {
     const free = [at(1, 1, 1, 0)];
     const { items, total } = billOf({ requests: 11e6, regions: 1, shards: 1, hits: 1, shelfMiB: 0 }, free);
