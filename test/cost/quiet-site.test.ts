@@ -113,7 +113,7 @@ test("the heartbeat causes what `meridian cost` counts for it", async () => {
 
 describe("a POST from Sydney", () => {
   async function written() {
-    const site = await quietSite();
+    const site = await quietSite(PAUSE / 1_000);
     for (const colo of ["IAD", "IAD", "LAX", "SYD"]) await site.visit(colo, "page");
     site.fetched.length = 0;
     const edge = site.edgeIn("SYD");
@@ -132,7 +132,7 @@ describe("a POST from Sydney", () => {
     const { site } = await written();
     for (const colo of ["IAD", "LAX"]) expect((await site.visit(colo, "page")).text).toBe('"1"');
     expect(site.fetched[0]).toBe("oc /page");
-    await site.pass(2 * 86_400_000);
+    await site.pass(PAUSE);
     expect((await site.visit("SYD", "page")).cache).toContain("meridian-shield");
   });
 });

@@ -22,6 +22,7 @@ const origin = createServer(async (request, response) => {
   if (request.url === "/none") return void response.writeHead(404, rudeFields()).end();
   version += 1;
   if (request.url === "/held") held.push(response);
+  else if (request.url === "/group") response.writeHead(204, { "cache-group-invalidation": '"pages"' }).end();
   else response.writeHead(200).end(`took ${length}`);
 });
 
@@ -50,9 +51,9 @@ afterAll(async () => {
 });
 
 const order = async (path: string): Promise<Response> => fetch(new URL(path, door));
-/** Requests to shards and purges since the last call. Hubs gossip and grant leases at times of their own. */
+/** Requests to shards, purges and returns to the shield since the last call. Hubs gossip and grant leases at times of their own. */
 const recorded = async (): Promise<string[]> =>
-  ((await (await order("/recorded")).json()) as string[]).filter((one) => /^shard|\/purges$/.test(one));
+  ((await (await order("/recorded")).json()) as string[]).filter((one) => /^shard|\/(purges|reshield)$/.test(one));
 
 /** A client in Amsterdam, so in weur. */
 async function visit(path: string, body?: string, method = body === undefined ? "GET" : "POST") {
@@ -84,24 +85,26 @@ describe("no object is asked", () => {
 });
 
 describe("a client that writes", () => {
-  test("gets the new response right after, from every shard of its region and through the shield", async () => {
+  test("gets the new response right after, from every shard of its region, while the shield lacks the change", async () => {
     const before = await visit("/page");
     expect((await visit("/page")).cache).toMatch(/^meridian-shard;hit/);
+    await order("/hold/shard:enam:0");
     await recorded();
     expect((await visit("/page", "x".repeat(100_000))).text).toBe("took 100000");
-    const notified = await recorded();
-    expect(notified[0]).toBe("shard:enam:0 /forget");
-    // Shards that have just started may be notified twice (edge/changes/forget-in-region.ts).
-    expect([...new Set(notified.slice(1))].sort()).toEqual(["shard:weur:0 /forget", "shard:weur:1 /forget"]);
+    expect(await recorded()).toEqual(expect.arrayContaining(["shard:weur:0 /forget", "shard:weur:1 /forget"]));
     const after = await visit("/page");
     expect(after.text).toBe(`version ${version}`);
     expect(after.text).not.toBe(before.text);
+    expect(after.cache).not.toContain("meridian-shield");
+    expect(await recorded()).not.toContain("hub:weur /reshield");
+    await order("/relieve/shard:enam:0");
+    await expect.poll(recorded).toContain("hub:weur /reshield");
   });
 
-  test("gets no response before the shield has invalidated what changed", async () => {
+  test("gets no response before the shield has invalidated a changed group", async () => {
     await order("/hold/shard:enam:0");
     let isAnswered = false;
-    const writing = visit("/page", "x").then(() => {
+    const writing = visit("/group", "x").then(() => {
       isAnswered = true;
     });
     await expect.poll(recorded).toContain("shard:enam:0 /forget");
