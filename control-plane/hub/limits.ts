@@ -53,6 +53,8 @@ export const HUB_LIMITS = {
   wantTimeoutMillis: 700,
   /** Timeout for a shard to apply a purge. A shard that misses it must sync before it uses stored responses again. */
   applyTimeoutMillis: 1_000,
+  /** How long lease holders may take to acknowledge unshielded URLs. Then the POST waits for the shields instead. */
+  unshieldTimeoutMillis: 250,
   /** How far the clocks of two machines may differ on which a hub runs one after the other: both are synchronised. */
   restartSkewMillis: 5_000,
   /** Added when a hub waits for responses that shards have sent: two clocks over a second, and a pause on the way. */

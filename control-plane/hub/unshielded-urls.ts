@@ -7,7 +7,7 @@ import { type EpochMillis, millis } from "../../config/runtime/units.ts";
 import type { ChangeCount, RegionChanges } from "../purge/changes.ts";
 import { EMPTY_VECTOR, type HubId } from "../purge/vector.ts";
 import type { ReshieldRequest, ReshieldResponse, UnshieldRequest, UnshieldResponse } from "../purge/wire.ts";
-import { TELL_CHANGES_MILLIS } from "./change-log.ts";
+import { HUB_LIMITS } from "./limits.ts";
 import type { HubPorts, HubSetup } from "./ports.ts";
 import type { HeldLease, LeaseHolders } from "./receipts/lease-holders.ts";
 import { retentionOf } from "./region-ring.ts";
@@ -96,7 +96,7 @@ export class UnshieldedUrls {
 
   /** Whether all lease holders have the list within a short time. */
   async #tellHolders(): Promise<boolean> {
-    const patience = this.#ports.timer(millis(TELL_CHANGES_MILLIS));
+    const patience = this.#ports.timer(millis(HUB_LIMITS.unshieldTimeoutMillis));
     const told = Promise.all(this.#holders.leases.map((lease) => this.#tell(lease)));
     const answers = await Promise.race([told, patience.done.then(() => [false])]);
     patience.cancel();

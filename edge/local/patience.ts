@@ -41,6 +41,7 @@ const LIFTED: readonly Lifted[] = [
     "peerTimeoutMillis",
     "hearTimeoutMillis",
     "applyTimeoutMillis",
+    "unshieldTimeoutMillis",
     "durableTimeoutMillis",
     "consultTimeoutMillis",
     "wantTimeoutMillis",

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Miniflare } from "miniflare";
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
 import { rudeFields } from "../fixtures/rude-errors.ts";
 import { launchScript } from "../fixtures/whole-script.node.ts";
 
@@ -85,6 +85,19 @@ describe("no object is asked", () => {
 });
 
 describe("a client that writes", () => {
+  beforeAll(async () => {
+    // A hub unshields no URL in its first seconds. Once it does, both shards have a change before the shield.
+    let calls: string[] = [];
+    const write = async (): Promise<void> => {
+      await visit("/first", "x");
+      calls = await recorded();
+      const early = calls.slice(0, [...calls, "shard:enam:0 /forget"].indexOf("shard:enam:0 /forget"));
+      expect(early).toEqual(expect.arrayContaining(["shard:weur:0 /forget", "shard:weur:1 /forget"]));
+    };
+    await vi.waitFor(write, { interval: 300, timeout: 60_000 });
+    await vi.waitUntil(async () => [...calls, ...(await recorded())].includes("hub:weur /reshield"), 60_000);
+  });
+
   test("gets the new response right after, from every shard of its region, while the shield lacks the change", async () => {
     const before = await visit("/page");
     expect((await visit("/page")).cache).toMatch(/^meridian-shard;hit/);
