@@ -137,7 +137,7 @@ describe("a POST from Sydney", () => {
   });
 });
 
-test.each(["IAD", "AMS"])("a long poll from %s waits twice only in its first round, at any shard", async (colo) => {
+test.each(["IAD", "NRT"])("a long poll from %s waits twice only in its first round, at any shard", async (colo) => {
   const site = await quietSite();
   const rounds = [];
   for (let cursor = 0; cursor < 12; cursor += 1) {
