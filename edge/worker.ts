@@ -8,6 +8,7 @@ import type { Environment } from "../config/runtime/node/environment.worker.ts";
 import { isProbeName, isWarmerName, useBundled } from "../config/runtime/node/nodes.worker.ts";
 import { controlFetch, loadedWhenCreated, loadMeter } from "../control-plane/worker.ts";
 import { ownHandlers } from "../origin/own-code.worker.ts";
+import type { Meridian } from "./own-code/public-types.worker.ts";
 import { isForControlHost } from "./serve/control-host.worker.ts";
 import { explain } from "./serve/explain/explain.worker.ts";
 import { answerOwnRequest, isOwnRequest } from "./serve/own-requests.worker.ts";
@@ -15,9 +16,8 @@ import { serve } from "./serve/serve.worker.ts";
 import { purgedUrls, warm } from "./serve/warm.worker.ts";
 import { answerPeer } from "./upstream/internal.worker.ts";
 
-export type { Environment } from "../config/runtime/node/environment.worker.ts";
 export { Hub } from "../control-plane/worker.ts";
-export type { FetchOrigin, FetchOriginContext } from "../origin/own-code.worker.ts";
+export type { Environment, FetchOrigin, FetchOriginContext, MeridianHandler } from "./own-code/public-types.worker.ts";
 export { Shard } from "./shard/shard.worker.ts";
 
 /** Meters, the doctor's probes, and the warmers of refills. */
@@ -37,7 +37,7 @@ export class Internal extends WorkerEntrypoint<Environment> {
   }
 }
 
-export default {
+const handler = {
   fetch(request: Request, env: Environment, ctx: ExecutionContext): Promise<Response> {
     if (isOwnRequest(request)) return answerOwnRequest(request, env);
     if (isForControlHost(request, env)) {
@@ -53,3 +53,6 @@ export default {
     return serve(request, env, (work) => ctx.waitUntil(work), countryOf);
   },
 } satisfies ExportedHandler<Environment>;
+
+// The team's code gets it through `forOwnCode`, which also takes a URL.
+export default handler as Meridian;

@@ -6,7 +6,7 @@
 
 import { bucketRedirect } from "../config/runtime/bucket-redirect.ts";
 import { isEventStream } from "../config/runtime/event-stream.ts";
-import { type Environment, secretNamed } from "../config/runtime/node/environment.worker.ts";
+import { boundAs, type Environment, secretNamed } from "../config/runtime/node/environment.worker.ts";
 import { configOf, ownRegion } from "../config/runtime/node/nodes.worker.ts";
 import { linkedBinding } from "../config/runtime/node/reload.ts";
 import { now } from "../config/runtime/node/timers.worker.ts";
@@ -153,15 +153,18 @@ export async function sendOnward(request: Request, target: Target): Promise<Resp
 const hasMoved = (environment: Environment, name: string, { url }: Origin): boolean =>
   environment.MERIDIAN_CONFIG !== undefined && configOf(environment).origins[name]?.url !== url;
 
+const originBound = (environment: Environment, name: `ORIGIN_${string}`): Fetcher | R2Bucket | undefined =>
+  boundAs(environment, name) as Fetcher | R2Bucket | undefined;
+
 function bindingFor(environment: Environment, name: string, origin: Origin): ReturnType<typeof bindingOf> {
   const linked = linkedBinding(environment.MERIDIAN_LINKED_ORIGINS, name, origin);
-  if (linked !== undefined) return bindingOf(environment[linked]);
-  return hasMoved(environment, name, origin) ? undefined : bindingOf(environment[originBinding(name)]);
+  if (linked !== undefined) return bindingOf(originBound(environment, linked));
+  return hasMoved(environment, name, origin) ? undefined : bindingOf(originBound(environment, originBinding(name)));
 }
 
 /** Whether the origin's binding is an R2 bucket. */
 export function isBoundBucket(environment: Environment, name: string): boolean {
-  const binding = environment[originBinding(name)];
+  const binding = originBound(environment, originBinding(name));
   return binding !== undefined && !("fetch" in binding);
 }
 

@@ -11,12 +11,11 @@ export interface FetchOriginContext<Env = Environment> {
   /** The public host of the request, such as `www.example.com`. */
   readonly host: string;
   readonly env: Env;
+  /** As in a `fetch` handler, for libraries that need one. `passThroughOnException` does nothing. */
+  readonly ctx: ExecutionContext;
 }
 
-/**
- * Runs around every attempt at an origin. The cache treats its result as the origin's response. `next` sends a request
- * to any path of that origin, and rejects if the origin cannot be reached.
- */
+/** The team's hook (edge/own-code/public-types.worker.ts). */
 export type FetchOrigin<Env = Environment> = (
   request: Request,
   next: (request: Request) => Promise<Response>,
@@ -26,7 +25,7 @@ export type FetchOrigin<Env = Environment> = (
 /** One attempt at an origin, before secrets and signatures are added. */
 export interface HookedAttempt extends Pick<OriginRequest<never>, "stored" | "isPassed"> {
   readonly request: Request;
-  readonly context: FetchOriginContext;
+  readonly context: Omit<FetchOriginContext, "ctx">;
   readonly after: After;
   /** Throws at once if the request cannot go to this origin. Rejects if the origin fails. */
   send(request: Request): Promise<Response>;

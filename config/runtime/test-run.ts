@@ -8,3 +8,20 @@ export const ADVANCE_PATH = "/advance";
 
 /** The binding that tells a starting region how many milliseconds a test has let pass. Absent if it never has. */
 export const ADVANCED_BINDING = "MERIDIAN_ADVANCED_MILLIS";
+
+/** The request header with a JSON object whose members replace those of `request.cf`. `up` reads it too. */
+export const CF_FIELD = "meridian-cf";
+
+/** The header of each request to the store of a team's bindings: the cluster key, and which object it is meant for. */
+export const STORE_FIELD = "meridian-internal-store";
+
+/** A value on its way between a test and the runtime (test-values.web.ts). */
+export type Packed = null | boolean | number | string | readonly [kind: string, ...parts: unknown[]];
+
+/** A binding's name, and the methods that are called on it in turn, as in `DB.prepare(sql).bind(1).first()`. */
+export interface Chain {
+  readonly binding: string;
+  readonly calls: readonly (readonly [method: string, args: Packed])[];
+}
+
+export type Outcome = { readonly value: Packed } | { readonly error: string };

@@ -3,9 +3,18 @@
 // If a file is invalid, it exits without a message.
 
 import { join } from "node:path";
-import { unstable_convertConfigBindingsToStartWorkerBindings, unstable_getVarsForDev } from "wrangler";
-import type { DeclaredBindings } from "../local/own-code/given-bindings.ts";
+import { getRegistryPath } from "@cloudflare/workers-utils";
+import {
+  type Unstable_Config,
+  unstable_convertConfigBindingsToStartWorkerBindings,
+  unstable_getDurableObjectClassNameToUseSQLiteMap,
+  unstable_getMiniflareWorkerOptions,
+  unstable_getVarsForDev,
+} from "wrangler";
+import type { DeclaredBindings, Emulated } from "../local/own-code/given-bindings.ts";
+import { hasOnlyOwnSecrets } from "../local/prepare/dev-vars.node.ts";
 import { readSettings } from "./read-settings.node.ts";
+import { dotenvFiles } from "./wrangler-variables.node.ts";
 
 /** `file` is empty if there is no wrangler file. `.dev.vars` and `.env` are in `folder`. */
 function read(file = "", folder = ""): DeclaredBindings {
@@ -15,7 +24,7 @@ function read(file = "", folder = ""): DeclaredBindings {
   const readWith = (list?: { required: string[] }) =>
     unstable_getVarsForDev(
       join(folder, "wrangler.toml"),
-      undefined,
+      hasOnlyOwnSecrets(folder) ? dotenvFiles() : undefined,
       vars as Record<string, string>,
       undefined,
       true,
@@ -31,6 +40,30 @@ function read(file = "", folder = ""): DeclaredBindings {
     required,
     types: Object.fromEntries(bindings.map(([name, { type }]) => [name, type])),
     flags,
+    ownBuild: settings.ownBuild,
+    emulated: file === "" ? undefined : emulatedBindings(settings as Unstable_Config, folder),
+  };
+}
+
+/** Miniflare's options for the bindings that need no account, no other program and no place before the Worker. */
+const EMULATED = [
+  ...["kvNamespaces", "r2Buckets", "d1Databases", "ratelimits", "analyticsEngineDatasets", "durableObjects"],
+  ...["serviceBindings", "queueProducers", "queueConsumers", "secretsStoreSecrets"],
+];
+
+/** As `wrangler dev` makes them, so that both find the same data. */
+function emulatedBindings(settings: Unstable_Config, folder: string): Emulated {
+  // A mistake in one of these would reject all bindings.
+  const without = { hyperdrive: [], workflows: [], containers: undefined, assets: undefined, site: undefined };
+  const { workerOptions } = unstable_getMiniflareWorkerOptions({ ...settings, ...without });
+  return {
+    name: settings.name ?? "worker",
+    folder: join(folder, ".wrangler", "state", "v3"),
+    registry: getRegistryPath(),
+    options: Object.fromEntries(EMULATED.map((option) => [option, { ...Reflect.get(workerOptions, option) }])),
+    classes: Object.fromEntries(
+      unstable_getDurableObjectClassNameToUseSQLiteMap(settings.migrations, settings.exports),
+    ),
   };
 }
 

@@ -8,7 +8,7 @@ import { printable } from "../../config/runtime/printable.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { checkOrigins, type OriginFacts } from "../doctor/origin-checks.ts";
 import { originFacts } from "../doctor/origin-facts.node.ts";
-import { hookDigest, withVariables } from "../local/own-code/hook-digest.node.ts";
+import { hookDigest, withVariables } from "../local/own-code/own-build.node.ts";
 import { ownWorkerOf } from "../local/prepare/bundle.node.ts";
 import { CONFIG_NAME, PROJECT } from "../package/locations.node.ts";
 import { otherApi } from "./account.node.ts";
@@ -133,7 +133,10 @@ async function checkAndDeploy(
     if (severity === "warning") machine.err(`warning: ${check}: ${detail}. ${advice}.`);
   }
 
-  const hook = withVariables(await hookDigest(ownWorkerOf(PROJECT.configuration)), settings.vars ?? {});
+  const hook = withVariables(
+    await hookDigest(ownWorkerOf(PROJECT.configuration), settings.ownBuild),
+    settings.vars ?? {},
+  );
   const wanted = { config, settings, hook };
   const localSecrets = await machine.localSecrets(settings);
   const audience = machine.chooseHosts === undefined ? "pipeline" : "person";

@@ -18,7 +18,7 @@ export async function localSecrets(
   ownFile: string = ownWorkerOf(PROJECT.configuration),
   folders: readonly string[] = [dirname(wranglerFile()), PROJECT.folder],
 ): Promise<LocalSecret[]> {
-  const mentioned = await mentionedNames(ownFile);
+  const mentioned = await mentionedNames(ownFile, settings.ownBuild);
   const environments = [settings, ...(settings.others ?? [])].map(({ environment }) => environment);
   const names = environments.flatMap((name) => [name ? `.dev.vars.${name}` : ".dev.vars", ...dotenvFiles(name)]);
   const files = new Set(folders.flatMap((folder) => names.map((name) => join(folder, name))).filter(existsSync));

@@ -15,6 +15,20 @@ type WrittenRoute =
   | string
   | { readonly pattern: string; readonly custom_domain?: boolean | undefined; readonly zone_name?: string | undefined };
 
+/** The settings of wrangler.toml that change how a team's own code is built. */
+export interface BuildSettings {
+  /** Where that file is. */
+  readonly folder?: string;
+  readonly rules?: readonly { readonly type: string; readonly globs: readonly string[] }[];
+  readonly alias?: Readonly<Record<string, string>> | undefined;
+  readonly define?: Readonly<Record<string, string>>;
+  readonly tsconfig?: string | undefined;
+  readonly jsxFactory?: string;
+  readonly jsxFragment?: string;
+  /** Whether `vars` has NODE_ENV. */
+  readonly setsNodeEnv?: boolean;
+}
+
 /** The settings read from wrangler.toml for one environment. */
 export interface PlatformSettings {
   /** The Worker's name. */
@@ -55,6 +69,8 @@ export interface PlatformSettings {
   readonly keep_vars?: boolean | undefined;
   /** The file's other environments. */
   readonly others?: readonly PlatformSettings[] | undefined;
+  /** Absent if the file has none of them. */
+  readonly ownBuild?: BuildSettings | undefined;
   /** Whether the team's own code is in front of the cache. It may answer hosts that no route of Meridian has. */
   readonly hasOwnWorker?: boolean | undefined;
 }

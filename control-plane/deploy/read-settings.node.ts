@@ -3,10 +3,14 @@
 
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { unstable_convertConfigBindingsToStartWorkerBindings, unstable_readConfig } from "wrangler";
+import {
+  type Unstable_Config,
+  unstable_convertConfigBindingsToStartWorkerBindings,
+  unstable_readConfig,
+} from "wrangler";
 import { PROJECT, shown } from "../package/locations.node.ts";
 import { whyWranglerMisreads, wranglerFile } from "../package/wrangler-file.node.ts";
-import type { PlatformSettings } from "./platform-settings.ts";
+import type { BuildSettings, PlatformSettings } from "./platform-settings.ts";
 import { selectionFor } from "./wrangler-variables.node.ts";
 
 /**
@@ -52,6 +56,19 @@ export function readSettings(environment: string | undefined, config: string = w
     ...own,
     others,
     bound,
+    ownBuild: buildSettings(
+      own,
+      dirname(config),
+      [own, ...others].some(({ vars }) => "NODE_ENV" in vars),
+    ),
     hasOwnWorker: existsSync(join(dirname(PROJECT.configuration), "meridian.worker.ts")),
   };
+}
+
+function buildSettings(read: Unstable_Config, folder: string, setsNodeEnv: boolean): BuildSettings | undefined {
+  const { rules, alias, define, tsconfig, jsx_factory: jsxFactory, jsx_fragment: jsxFragment } = read;
+  const isUsualJsx = jsxFactory === "React.createElement" && jsxFragment === "React.Fragment";
+  const isUsual =
+    isUsualJsx && !tsconfig && !setsNodeEnv && Object.keys({ ...rules, ...alias, ...define }).length === 0;
+  return isUsual ? undefined : { folder, rules, alias, define, tsconfig, jsxFactory, jsxFragment, setsNodeEnv };
 }

@@ -6,6 +6,7 @@ import { existsSync, readdirSync, rmdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
+import { parseArgs } from "node:util";
 import { makeStateFolder, PROJECT } from "../package/locations.node.ts";
 import { wranglerFile } from "../package/wrangler-file.node.ts";
 
@@ -19,6 +20,16 @@ export interface Ran {
 /** wrangler's caches. By default, they are in node_modules. */
 export const WRANGLER_CACHE: string = join(PROJECT.state, "wrangler");
 
+/** wrangler's command, and the value of its `--env`. */
+export function readWords(words: readonly string[]): Readonly<Record<"command" | "environment", string | undefined>> {
+  const { positionals, values } = parseArgs({
+    args: words,
+    options: { env: { type: "string", short: "e" } },
+    strict: false,
+  });
+  return { command: positionals[0], environment: typeof values.env === "string" ? values.env : undefined };
+}
+
 /** Runs wrangler in the project's folder; `show` lets it use the terminal, `keep` collects its output. */
 export async function runWrangler(
   words: readonly string[],
@@ -31,10 +42,12 @@ export async function runWrangler(
   const stream = output === "show" ? "inherit" : "pipe";
   makeStateFolder();
   const caches = { WRANGLER_CACHE_DIR: WRANGLER_CACHE, MINIFLARE_CACHE_DIR: WRANGLER_CACHE };
+  // wrangler does not tell its build command which environment it builds.
+  const forBuild = { MERIDIAN_BUILD_ENVIRONMENT: readWords(words).environment };
   const child = spawn(process.execPath, ["--no-warnings", script, "--config", file, ...words], {
     cwd: PROJECT.folder,
     stdio: ["inherit", stream, stream],
-    env: { WRANGLER_SEND_METRICS: "false", ...caches, ...process.env, ...variables },
+    env: { WRANGLER_SEND_METRICS: "false", ...caches, ...process.env, ...forBuild, ...variables },
   });
   const forward = (signal: NodeJS.Signals): void => void child.kill(signal);
   process.on("SIGINT", forward).on("SIGTERM", forward);

@@ -19,6 +19,7 @@ import type { ExampleOrigin } from "./example-origin.node.ts";
 import type { Link } from "./link/link.node.ts";
 import { Cables, type LinkEnd, linkName } from "./link/links.node.ts";
 import type { OriginWay } from "./link/origin-ways.node.ts";
+import type { Store } from "./own-code/store.node.ts";
 import type { StartedFrom } from "./prepare/effective-config.ts";
 import type { LocalRegion } from "./region.node.ts";
 import type { RegionRecord, RunRecord } from "./state/state-files.ts";
@@ -74,6 +75,7 @@ export class Cluster implements Controls {
   receivers: Server[] = [];
   startedFrom: StartedFrom | undefined;
   origin: ExampleOrigin | undefined;
+  #store: Store | undefined;
   distantOrigin: RunRecord["distantOrigin"];
   addresses: Addresses = { frontDoor: "", control: "", direct: "", admin: "" };
 
@@ -127,6 +129,16 @@ export class Cluster implements Controls {
     this.#regions.set(process.id, { place, process, supervised, faults: new Set() });
   }
 
+  /** The process with the data of the team's own bindings, if it has any. It starts and stops with the regions. */
+  get store(): Store | undefined {
+    return this.#store;
+  }
+
+  addStore(store: Store): void {
+    this.#store = store;
+    this.supervise(store);
+  }
+
   /**
    * Supervises a process: restarts it whenever it exits by itself, until the run stops. The caller still calls `start`.
    */
@@ -142,6 +154,8 @@ export class Cluster implements Controls {
   }
 
   async startRegions(): Promise<void> {
+    // First, because the oldest runtime owns the data.
+    if (this.#store !== undefined) await this.#supervised.get(this.#store)?.start();
     await Promise.all([...this.#regions.values()].map(({ supervised }) => supervised.start()));
   }
 
@@ -151,6 +165,11 @@ export class Cluster implements Controls {
     await Promise.all(members.map(({ supervised }) => supervised.stop()));
     for (const { process } of members) this.#supervised.delete(process);
     this.#regions.clear();
+    if (this.#store !== undefined) {
+      await this.#supervised.get(this.#store)?.stop();
+      this.#supervised.delete(this.#store);
+      this.#store = undefined;
+    }
     await this.#disconnect();
   }
 
@@ -304,7 +323,7 @@ export class Cluster implements Controls {
   }
 
   async #record(): Promise<void> {
-    const { origin, addresses, distantOrigin, startedFrom } = this;
+    const { origin, store, addresses, distantOrigin, startedFrom } = this;
     const regions = this.regions().map(({ region, edge, pid }): [RegionId, RegionRecord] => {
       const control = `http://127.0.0.1:${this.region(region).options.ports.control}`;
       const { sign } = this.region(region);
@@ -321,6 +340,7 @@ export class Cluster implements Controls {
       ...(distantOrigin && { distantOrigin }),
       ...(startedFrom && { startedFrom }),
       ...(origin?.pid === undefined ? {} : { exampleOrigin: { url: origin.url, pid: origin.pid } }),
+      ...(store && { store: { sign: store.sign, ...(store.pid === undefined ? {} : { pid: store.pid }) } }),
       regions: Object.fromEntries(regions),
     });
   }
@@ -365,7 +385,7 @@ export class Cluster implements Controls {
 
   async #end(): Promise<void> {
     const processes = [...this.#regions.values()].map(({ process }) => process);
-    const pids = processes.flatMap(({ pid }) => (pid === undefined ? [] : [pid]));
+    const pids = [...processes, this.#store].flatMap((runtime) => runtime?.pid ?? []);
     const all = Promise.all([
       ...this.servers.map(closeDoor),
       ...[...this.#supervised.values()].map((supervised) => supervised.stop()),

@@ -6,6 +6,7 @@ import { hash } from "node:crypto";
 import { existsSync } from "node:fs";
 import type { Server } from "node:http";
 import { join, resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { millis } from "../../config/runtime/units.ts";
 import type { Waits } from "../../config/runtime/waits.ts";
 import { countryPlace } from "../../config/runtime/world/country-places.ts";
@@ -37,10 +38,19 @@ import { Cables, layLinks } from "./link/links.node.ts";
 import { EMPTIED, prepareCacheFor } from "./own-code/cached-by-hook.node.ts";
 import { NO_BINDINGS, type ReadBindings, readBindings } from "./own-code/declared-bindings.node.ts";
 import { type GivenBindings, givenBindings, type Variables } from "./own-code/given-bindings.ts";
-import { hookDigest, withVariables } from "./own-code/hook-digest.node.ts";
+import { withVariables } from "./own-code/own-build.node.ts";
 import { OwnLines } from "./own-code/own-lines.node.ts";
+import { Store } from "./own-code/store.node.ts";
+import { type Stubs, wire } from "./own-code/wiring.node.ts";
 import { cannotLaunch, clearLeftovers, holdPorts } from "./prepare/before-start.node.ts";
-import { bundleProject, COMPATIBILITY, LOCAL_ENTRY, ownWorkerOf, splitScript } from "./prepare/bundle.node.ts";
+import {
+  type BundleOptions,
+  bundleProject,
+  COMPATIBILITY,
+  LOCAL_ENTRY,
+  ownWorkerOf,
+  type Script,
+} from "./prepare/bundle.node.ts";
 import { CannotLaunch } from "./prepare/cannot-launch.ts";
 import { checkOrigins, recheckOrigins } from "./prepare/check-origins.node.ts";
 import {
@@ -91,13 +101,15 @@ export interface LaunchOptions {
   /** The waits that this script has for good. Without them, the launcher sets them by the run's faults. */
   readonly waits?: Waits;
   /** Replaces `bundleProject`. Tests share one bundle among many runs. */
-  readonly bundle?: (entry: string, configFile: string | undefined) => Promise<string>;
+  readonly bundle?: typeof bundleProject;
   /** Whether the run is prepared for reload.node.ts. */
   readonly reloads?: boolean;
   /** Secrets by name, in addition to those of this process's environment. */
   readonly secrets?: Readonly<Record<string, string | undefined>>;
   /** A test's variables and secrets, which replace all others of their names. */
   readonly env?: Variables | undefined;
+  /** In a run for tests: the bindings that the test has replaced. The others' data is in the state folder. */
+  readonly stubs?: Stubs;
   /** Called when the regions have joined, before the doors open. */
   readonly beforeOpening?: (cluster: Cluster) => Promise<void>;
   readonly onEvent?: (event: LaunchEvent) => void;
@@ -116,8 +128,8 @@ export interface Plan {
   readonly wantsExample: boolean;
   readonly folder: StateFolder;
   readonly held: HeldPorts;
-  /** The bindings of the team's own code, and the digest of its `fetchOrigin`. */
-  readonly own: { readonly declared: ReadBindings; readonly hook?: string | undefined };
+  /** What wrangler's files declare for the team's own code. */
+  readonly declared: ReadBindings;
   readonly onEvent: (event: LaunchEvent) => void;
 }
 
@@ -127,7 +139,7 @@ export interface Launched {
   readonly gates: NonNullable<Surroundings["gates"]>;
   /** Change it with `usePlan`. */
   plan: Plan;
-  script: string;
+  script: Script;
   readonly ownLines: OwnLines;
   /** Called with the outcome of each request at the front door. */
   recheck?: ReturnType<typeof recheckOrigins>;
@@ -170,13 +182,11 @@ async function start(plan: Plan): Promise<Launched> {
   try {
     const originStarted = plan.wantsExample ? addExampleOrigin(cluster, plan) : undefined;
     const { bundle = bundleProject, workerEntry = LOCAL_ENTRY, configFile } = plan.options;
-    const bundled = withCode(plan, () => bundle(workerEntry, configFile));
+    const bundled = withCode(plan, (options) => bundle(workerEntry, configFile, options));
     // If one fails, the other must have ended before the run is stopped.
     await Promise.allSettled([originStarted, bundled]);
     const [next] = await Promise.all([bundled, originStarted]);
-    step(
-      `bundled the Worker (${Math.round(splitScript(next.script).code.length / 1024)} KiB) and read the address database`,
-    );
+    step(`bundled the Worker (${Math.round(next.script.code.length / 1024)} KiB) and read the address database`);
     if (cluster.origin !== undefined) step(`started the example origin on ${cluster.origin.url}`);
     const notice = (text: string): void => plan.onEvent({ kind: "notice", text });
     const gates = { front: new Gate(), control: new Gate() };
@@ -207,25 +217,27 @@ async function start(plan: Plan): Promise<Launched> {
 export type Startable = Pick<Launched, "plan" | "script">;
 
 /** Bundles the script, and adds to the plan what belongs to the team's own code. Rejects like `bundle`. */
-export async function withCode(plan: Plan, bundle: () => Promise<string>): Promise<Startable> {
+export async function withCode(plan: Plan, bundle: (options: BundleOptions) => Promise<Script>): Promise<Startable> {
   const file = plan.options.configFile && ownWorkerOf(plan.options.configFile);
-  if (!file || !existsSync(file)) return { plan: { ...plan, own: { declared: NO_BINDINGS } }, script: await bundle() };
-  // In turn, because `bundle` may stop the bundler.
-  const building = hookDigest(file).then(async (hook) => ({ hook, script: await bundle() }));
-  const [declared, { hook, script }] = await Promise.all([readBindings(file, plan.own.declared), building]);
-  return { plan: { ...plan, own: { declared, hook } }, script };
+  if (!file || !existsSync(file)) return { plan: { ...plan, declared: NO_BINDINGS }, script: await bundle({}) };
+  // Reading takes longer than bundling, and few projects have settings for the bundler. So both begin at once.
+  const early = bundle({ settings: plan.declared.ownBuild });
+  const [declared] = await Promise.all([readBindings(file, plan.declared), Promise.allSettled([early])]);
+  const isRight = isDeepStrictEqual(declared.ownBuild, plan.declared.ownBuild);
+  return { plan: { ...plan, declared }, script: await (isRight ? early : bundle({ settings: declared.ownBuild })) };
 }
 
 /** Starts the regions, of which none may be running, and waits until they are ready. Returns what became of their caches. */
 export async function startRegions(run: Launched, next: Startable): Promise<"kept" | "emptied"> {
   const { cluster, ownLines } = run;
-  const { own, regions, folder, onEvent, held } = next.plan;
-  const { fault, unread } = own.declared;
+  const { declared, regions, folder, onEvent, held } = next.plan;
+  const { fault, unread } = declared;
+  const { hook, warning } = next.script;
   const { variables, notices } = bindingsOf(next.plan);
-  for (const text of [fault && `your code gets no variables: ${fault}`, unread, ...notices]) {
+  for (const text of [fault && `your code gets no variables: ${fault}`, unread, warning, ...notices]) {
     if (text !== undefined) onEvent({ kind: "notice", text });
   }
-  const caches = regions.map((id) => prepareCacheFor(withVariables(own.hook, variables), folder.regionState(id)));
+  const caches = regions.map((id) => prepareCacheFor(withVariables(hook, variables), folder.regionState(id)));
   ownLines.use(next.script);
   const startWith = async (flags: readonly string[]): Promise<void> => {
     if (!cluster.isStopping) await addRegions(run, next, flags).finally(() => held.release());
@@ -236,7 +248,7 @@ export async function startRegions(run: Launched, next: Startable): Promise<"kep
       throw Object.assign(error, { message: ownLines.withSourcePlaces(error.message) });
     });
   };
-  const flags = own.declared.flags.filter((flag) => !COMPATIBILITY.flags.some((usual) => usual === flag));
+  const flags = declared.flags.filter((flag) => !COMPATIBILITY.flags.some((usual) => usual === flag));
   await startWith(flags).catch(async (error: Error) => {
     if (flags.length === 0 || error instanceof PortInUse) throw error;
     // The platform may know a flag that this runtime does not.
@@ -285,7 +297,7 @@ export function settle(options: LaunchOptions): Plan {
     wantsExample: options.originUrls === undefined && Object.values(options.config.origins).some(isExampleOrigin),
     folder: new StateFolder(options.stateFolder ?? DEFAULT_STATE_FOLDER, (text) => onEvent({ kind: "notice", text })),
     held: new HeldPorts(),
-    own: { declared: NO_BINDINGS },
+    declared: NO_BINDINGS,
     onEvent,
   };
 }
@@ -326,9 +338,9 @@ async function addRegions(
   flags: readonly string[],
 ): Promise<void> {
   const taken = new Set<number>();
+  const free = (): Promise<number> => holdFreePort(plan.held, taken, plan.ports.frontDoor);
   const ports = new Map<RegionId, LocalRegionPorts>();
   for (const id of plan.regions) {
-    const free = (): Promise<number> => holdFreePort(plan.held, taken, plan.ports.frontDoor);
     ports.set(id, { edge: plan.ports.edges[id], internal: await free(), control: await free(), unused: await free() });
   }
   const internalPorts = Object.fromEntries([...ports].map(([id, { internal }]) => [id, internal]));
@@ -348,15 +360,34 @@ async function addRegions(
     CLUSTER_KEY: await plan.folder.clusterKey(),
     API_TOKENS: JSON.stringify([await plan.folder.adminRecord()]),
   };
-  const noticeLoss = lossNotices((text) => plan.onEvent({ kind: "notice", text }));
+  const notice = (text: string): void => plan.onEvent({ kind: "notice", text });
+  const noticeLoss = lossNotices(notice);
+  const given = bindingsOf(plan);
+  const common = { script, flags, variables: given.variables };
+  const hasOwnCode = plan.declared !== NO_BINDINGS;
+  const storePorts = hasOwnCode && given.emulated ? { store: await free(), unused: await free() } : undefined;
+  const surroundings = { stateFolder: plan.folder.path, storePort: storePorts?.store, stubs: plan.options.stubs };
+  if (storePorts !== undefined) {
+    const wiring = wire("store", given, surroundings);
+    const store: Store = new Store({
+      ...common,
+      ports: { ...storePorts, frontDoor: plan.ports.frontDoor },
+      wiring,
+      key: bindings.CLUSTER_KEY,
+      stateFolder: wiring.shared?.folder as string,
+      logFile: join(plan.folder.path, "logs", "store.log"),
+      onLost: () => cluster.lost(store, "its process exited"),
+      onLine: (line) => ownLines.take(line),
+      onError: notice,
+    });
+    cluster.addStore(store);
+  }
   for (const [id, regionPorts] of ports) {
     const process = new LocalRegion({
+      ...common,
       region: id,
       ports: regionPorts,
-      script: splitScript(script).code,
-      variables: bindingsOf(plan).variables,
-      flags,
-      hasOwnCode: plan.own.declared !== NO_BINDINGS,
+      wiring: hasOwnCode ? wire("region", given, surroundings) : undefined,
       geoFolder,
       bindings: { ...bindings, MERIDIAN_REGION: id, MERIDIAN_DESTINATIONS: JSON.stringify(cabling.destinations[id]) },
       peers: cabling.bindings[id] ?? {},
@@ -368,12 +399,11 @@ async function addRegions(
         noticeLoss(line);
         return ownLines.take(line);
       },
-      onError: (region, text) =>
-        plan.onEvent({ kind: "notice", text: `region ${region}: ${text} (more in ${plan.folder.regionLog(region)})` }),
+      onError: (region, text) => notice(`region ${region}: ${text} (more in ${plan.folder.regionLog(region)})`),
     });
     cluster.add(regionPlace(plan.config, id), process);
   }
-  await plan.held.release(...[...ports.values()].flatMap(Object.values));
+  await plan.held.release(...[...ports.values(), storePorts ?? {}].flatMap(Object.values));
 }
 
 /** The routes and origins of version 0. A rollback to it stores them, so they must have no defaults either. */
@@ -457,5 +487,5 @@ function stepTimer(onEvent: (event: LaunchEvent) => void): (step: string) => voi
 }
 
 /** The user's variables and secrets in a plan. */
-export const bindingsOf = ({ config, own, options }: Plan): GivenBindings =>
-  givenBindings(config, own.declared, { ...process.env, ...options.secrets }, options.env);
+export const bindingsOf = ({ config, declared, options }: Plan): GivenBindings =>
+  givenBindings(config, declared, { ...process.env, ...options.secrets }, options.env, options.stubs?.methods);

@@ -67,7 +67,9 @@ export function optionsOf<Options extends object>(
     const others = known.length > common.length ? ", and the other options of fetch" : "";
     console.warn(`meridian/test: ${method} ignores the option ${name}. It takes ${common.join(", ")}${others}.`);
   }
-  const { from } = given;
+  const { from, cf } = given;
+  if (known.includes("cf") && cf && !isOptions(cf))
+    throw wrongArgument(method, 'an object such as { city: "Kyoto" } in cf', cf);
   // Coordinates in an array become the right text.
   if (known.includes("from") && from !== undefined && typeof from !== "string" && !Array.isArray(from))
     throw wrongArgument(method, 'a country such as "JP", an IP address or "latitude,longitude" in from', from);
@@ -89,5 +91,6 @@ const isJson = (value: unknown): boolean =>
 export function checkEnv(env: unknown = {}): void {
   if (!isOptions(env)) throw new TypeError('startCdn takes an object such as { API_KEY: "secret" } in env.');
   const wrong = Object.keys(env).find((name) => !isJson(env[name]));
-  if (wrong !== undefined) throw new TypeError(`startCdn takes a text or a JSON value in env.${wrong}.`);
+  if (wrong !== undefined)
+    throw new TypeError(`startCdn takes a text, a JSON value, or an object with methods in env.${wrong}.`);
 }

@@ -3,7 +3,9 @@
 
 import { type Advice, adviceLines } from "../../config/runtime/advice.ts";
 import { explainCause, generalRemedyOf } from "../../config/runtime/causes.ts";
+import { CF_FIELD } from "../../config/runtime/test-run.ts";
 import { epochMillis, millis } from "../../config/runtime/units.ts";
+import { countryPlace } from "../../config/runtime/world/country-places.ts";
 import { MeridianClient } from "../client/client.web.ts";
 import type { Receipt } from "../client/messages.ts";
 import { CookieJar } from "../site/cookie-jar.ts";
@@ -17,9 +19,10 @@ import {
   urlOf,
   wrongArgument,
 } from "./arguments.node.ts";
+import { bindingsOf, TestStubs } from "./bindings.node.ts";
 import { type CacheReport, cacheReportOf } from "./cache-report.ts";
 import { LauncherProcess } from "./launcher-process.node.ts";
-import type { CdnOptions, Control, OriginRequest, RunAddresses, RunOptions } from "./messages.ts";
+import type { CdnOptions, Control, OriginRequest, RunOptions, Started } from "./messages.ts";
 import { BROWSER_HEADERS, send } from "./send.node.ts";
 import { requestOf, type TestPurge } from "./test-purge.ts";
 
@@ -35,9 +38,11 @@ const REQUESTS_UNTIL_HIT = 6;
 export interface VisitorOptions {
   /** Where the visitor is: a country such as "JP", an IP address, or "latitude,longitude". By default at the first region. */
   readonly from?: string | undefined;
+  /** Replaces members of `request.cf` for your own code, as in `{ city: "Kyoto" }`. Its `country` also stands for `from`. */
+  readonly cf?: object | undefined;
 }
 
-export interface VisitInit extends RequestInit, VisitorOptions {}
+export interface VisitInit extends Omit<RequestInit, "cf">, VisitorOptions {}
 
 export interface CachedInit extends VisitInit {
   /** The status that the cached response must have. Without it, a cached error such as 404 passes with a warning. */
@@ -74,12 +79,26 @@ export interface OriginRequestsOptions {
   readonly since?: Mark | undefined;
 }
 
+export interface ScheduledOptions {
+  /** The controller's `cron`, such as "0 3 * * *". */
+  readonly cron?: string | undefined;
+  /** By default the CDN's present time. */
+  readonly scheduledTime?: Date | number | undefined;
+}
+
+// biome-ignore lint/suspicious/noExplicitAny: without the project's own `Env`, any binding may have any method
+type AnyBindings = Readonly<Record<string, any>>;
+
 /** A running CDN. Its own requests keep no cookies. */
-export interface Cdn extends Visitor, AsyncDisposable {
+export interface Cdn<Env = AnyBindings> extends Visitor, AsyncDisposable {
   /** Its address, for a browser or another client. */
   readonly url: string;
   /** The control API, as `MeridianClient` takes it. */
   readonly control: Control;
+  /** The bindings of wrangler.toml, with the data that your code sees. They start empty. */
+  readonly env: Env;
+  /** Runs your `scheduled` handler, and waits for its `waitUntil`. Rejects if it throws. */
+  scheduled(options?: ScheduledOptions): Promise<void>;
   /** A new visitor, who keeps its cookies. */
   visitor(options?: VisitorOptions): Visitor;
   /**
@@ -101,12 +120,14 @@ export interface Cdn extends Visitor, AsyncDisposable {
 }
 
 /** Starts a CDN on free ports, with an empty cache. Rejects with the reason if an option or the configuration is invalid. */
-export async function startCdn(options: CdnOptions = {}): Promise<Cdn> {
+export async function startCdn<Env = AnyBindings>(options: CdnOptions = {}): Promise<Cdn<Env>> {
   if (!isOptions(options as unknown))
     throw wrongArgument("startCdn", 'an object such as { origin: "http://127.0.0.1:3000" }', options);
-  const launcher = await LauncherProcess.start();
+  const stubs = new TestStubs(options.env);
+  const launcher = await LauncherProcess.start(stubs.call);
   try {
-    return new RunningCdn(launcher, await launcher.ask({ kind: "start", options: await withSite(launcher, options) }));
+    const run = await withSite(launcher, { ...options, env: stubs.variables as CdnOptions["env"] });
+    return new RunningCdn<Env>(launcher, await launcher.ask({ kind: "start", options: run, stubs: stubs.methods }));
   } catch (error) {
     await launcher.stop();
     throw error;
@@ -148,6 +169,13 @@ async function withStatus(url: string | URL, hit: CdnResponse, expected: number 
 const initIn = <Init>([init, ...others]: readonly [init?: Init, ...others: unknown[]]): Init | undefined =>
   typeof init === "number" && others.length > 0 ? undefined : init;
 
+/** A header's value has no other characters. */
+const asciiJson = (value: object): string =>
+  JSON.stringify(value).replaceAll(
+    /[^ -~]/g,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+
 /** What a visitor keeps between its requests. */
 interface Person extends VisitorOptions {
   readonly jar: CookieJar;
@@ -155,9 +183,10 @@ interface Person extends VisitorOptions {
   advancedMillis: number;
 }
 
-class RunningCdn implements Cdn {
+class RunningCdn<Env> implements Cdn<Env> {
   readonly url: string;
   readonly control: Cdn["control"];
+  readonly env: Env;
   readonly #launcher: LauncherProcess;
   /** Requests that wait for their response's head. */
   #open = 0;
@@ -166,11 +195,12 @@ class RunningCdn implements Cdn {
   readonly #sites: Set<string>;
   readonly #marks = new WeakSet<Mark>();
 
-  constructor(launcher: LauncherProcess, { url, ...control }: RunAddresses) {
+  constructor(launcher: LauncherProcess, { url, bindings, ...control }: Started) {
     this.url = url;
     this.#sites = new Set([url]);
     this.control = control;
     this.#launcher = launcher;
+    this.env = bindingsOf(bindings, (chain) => launcher.ask({ kind: "binding", chain })) as Env;
   }
 
   readonly fetch: Cdn["fetch"] = (url, ...more) => this.#fetch("cdn.fetch", url, initIn(more));
@@ -182,8 +212,8 @@ class RunningCdn implements Cdn {
   }
 
   visitor(options?: VisitorOptions): Visitor {
-    const { from } = optionsOf("cdn.visitor", options, ["from"]);
-    const person: Person = { from, jar: new CookieJar(), advancedMillis: this.#advancedMillis };
+    const { from, cf } = optionsOf("cdn.visitor", options, ["from", "cf"]);
+    const person: Person = { from, cf, jar: new CookieJar(), advancedMillis: this.#advancedMillis };
     return {
       fetch: (url, ...more) => this.#fetch("visitor.fetch", url, initIn(more), person),
       cached: (url, ...more) => this.#cached("visitor.cached", url, initIn(more), person),
@@ -228,6 +258,15 @@ class RunningCdn implements Cdn {
     this.#advancedMillis += Math.round(1_000 * seconds);
   }
 
+  async scheduled(options?: ScheduledOptions): Promise<void> {
+    const { cron = "", scheduledTime } = optionsOf("cdn.scheduled", options, ["cron", "scheduledTime"]);
+    const time = Number(scheduledTime ?? Date.now() + this.#advancedMillis);
+    if (typeof cron !== "string") throw wrongArgument("cdn.scheduled", 'a text such as "0 3 * * *" in cron', cron);
+    if (!Number.isFinite(time)) throw wrongArgument("cdn.scheduled", "a Date in scheduledTime", scheduledTime);
+    await this.#awaitEarlier();
+    await this.#launcher.ask({ kind: "scheduled", cron, time });
+  }
+
   async chaos(fault: string): Promise<Outage> {
     if (typeof fault !== "string")
       throw wrongArgument("cdn.chaos", 'a fault such as "origin-down" or "kill:weur"', fault);
@@ -250,7 +289,9 @@ class RunningCdn implements Cdn {
   }
 
   #requestOf(method: string, given: unknown, visit: VisitInit, person: Person | undefined): Request {
-    const { from, ...init } = { from: person?.from, ...visit };
+    const { from: place, cf: own, ...init } = { from: person?.from, ...visit };
+    const cf: { readonly country?: unknown } = { ...person?.cf, ...own };
+    const from = place ?? (typeof cf.country === "string" && countryPlace(cf.country) ? cf.country : undefined);
     const url = urlOf(method, given, this.url);
     try {
       const request = new Request(url, init);
@@ -263,6 +304,7 @@ class RunningCdn implements Cdn {
       ].flat();
       if (cookies.length > 0) request.headers.set("cookie", cookies.join("; "));
       if (from !== undefined) request.headers.set("meridian-from", from);
+      if (Object.keys(cf).length > 0) request.headers.set(CF_FIELD, asciiJson(cf));
       return request;
     } catch (cause) {
       throw new TypeError(`${method} cannot request ${given}: ${(cause as Error).message}`, { cause });

@@ -5,10 +5,12 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { pathToFileURL } from "node:url";
 import { moduleFile, packageFile } from "../package/locations.node.ts";
-import type { Answered, Asked, Question, Results } from "./messages.ts";
+import type { Answered, Asked, Question, Results, StubCall, StubReply } from "./messages.ts";
 
 /** The options without which Yarn's Plug'n'Play finds no package, such as `--require "/my site/.pnp.cjs"`. */
 const OF_YARN = /--[\w-]+ (?:"[^"]*\.pnp\.[^"]*"|\S*\.pnp\.\S*)/g;
+
+type CallStub = (chain: StubCall["chain"]) => Promise<StubReply["outcome"]>;
 
 export class LauncherProcess {
   readonly #child: ChildProcess;
@@ -18,12 +20,16 @@ export class LauncherProcess {
   #gone: string | undefined;
   #asked = 0;
 
-  private constructor(execPath: string) {
+  private constructor(execPath: string, callStub: CallStub) {
     // The test's own options, such as a loader or a debugger's port, are not for this process.
     const env = { ...process.env, NODE_OPTIONS: process.env.NODE_OPTIONS?.match(OF_YARN)?.join(" ") };
     const main = moduleFile("control-plane/testing/main.node.ts");
     this.#child = fork(main, { execPath, execArgv: [], env, stdio: ["ignore", "ignore", "inherit", "ipc"] });
-    this.#child.on("message", (answered: Answered) => this.#waiting.get(answered.id)?.(answered));
+    this.#child.on("message", async (message: Answered | StubCall) => {
+      if ("id" in message) return this.#waiting.get(message.id)?.(message);
+      const reply: StubReply = { call: message.call, outcome: await callStub(message.chain) };
+      if (this.#child.connected) this.#child.send(reply);
+    });
     this.#ended = new Promise((resolve) => {
       const end = (why: string): void => {
         this.#gone ??= `The CDN has ended unexpectedly (${why}).`;
@@ -36,10 +42,10 @@ export class LauncherProcess {
   }
 
   /** Starts the process on a Node that is new enough. */
-  static async start(): Promise<LauncherProcess> {
+  static async start(callStub: CallStub): Promise<LauncherProcess> {
     const ownNode = pathToFileURL(packageFile("control-plane/package/own-node.mjs")).href;
     const { suitableNode }: { suitableNode(): string } = await import(/* @vite-ignore */ ownNode);
-    return new LauncherProcess(suitableNode());
+    return new LauncherProcess(suitableNode(), callStub);
   }
 
   /** Rejects with the launcher's error, or if it has ended. */

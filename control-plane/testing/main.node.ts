@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { COMPILE_CACHE } from "../package/locations.node.ts";
 import { advance } from "./advance.node.ts";
 import { settle } from "./fills.node.ts";
-import type { Answered, Asked, OriginRequest, Question, Results } from "./messages.ts";
+import type { Answered, Asked, OriginRequest, Question, Results, StubCall, StubReply } from "./messages.ts";
 import { purgeWithout } from "./missed-purges.node.ts";
 import { recordOriginRequests } from "./origin-log.node.ts";
 import { Outages } from "./outages.node.ts";
@@ -24,17 +24,41 @@ interface Run extends TestRun {
 }
 let run: Run | undefined;
 
+/** The calls of the test's stubs that it has not answered yet. */
+const stubCalls = new Map<number, (outcome: StubReply["outcome"]) => void>();
+let lastCall = 0;
+
+const callStub = (chain: StubCall["chain"]): Promise<StubReply["outcome"]> =>
+  new Promise((resolve) => {
+    stubCalls.set(++lastCall, resolve);
+    if (process.connected) process.send?.({ call: lastCall, chain } satisfies StubCall);
+  });
+
+async function runScheduled(cluster: TestRun["cluster"], cron: string, time: number): Promise<void> {
+  const [region] = cluster.listening();
+  if (region === undefined) throw new Error("cdn.scheduled needs a region that is running.");
+  if (region.options.wiring === undefined)
+    throw new Error("cdn.scheduled needs a meridian.worker.ts beside the configuration.");
+  if (!(await region.runScheduled(cron, time)))
+    throw new Error("The scheduled handler of meridian.worker.ts has thrown, or is missing. See Meridian's output.");
+}
+
 async function answer(question: Question): Promise<Results[Question["kind"]]> {
   const { reserveControl, startForTests } = await import("./start.node.ts");
   if (question.kind === "reserve") return reserveControl(question.options, stateFolder);
   if (question.kind === "start") {
-    const { cluster, routes } = await startForTests(question.options, stateFolder);
-    run = { cluster, routes, originRequests: recordOriginRequests(cluster), outages: new Outages(cluster) };
-    return { url: cluster.frontDoor, api: cluster.control, token: cluster.token };
+    const started = await startForTests(question.options, stateFolder, { methods: question.stubs, call: callStub });
+    const { cluster, bindings } = started;
+    run = { ...started, originRequests: recordOriginRequests(cluster), outages: new Outages(cluster) };
+    return { url: cluster.frontDoor, api: cluster.control, token: cluster.token, bindings };
   }
   if (run === undefined) throw new Error("The CDN has not started.");
   const { cluster, routes, outages } = run;
   switch (question.kind) {
+    case "binding":
+      return cluster.store?.follow(question.chain);
+    case "scheduled":
+      return runScheduled(cluster, question.cron, question.time);
     case "settle":
       return settle(cluster, question.patienceMillis);
     case "origin-requests":
@@ -60,7 +84,12 @@ async function end(): Promise<never> {
   return process.exit();
 }
 
-process.on("message", async ({ id, question }: Asked) => {
+process.on("message", async (message: Asked | StubReply) => {
+  if ("call" in message) {
+    stubCalls.get(message.call)?.(message.outcome);
+    return void stubCalls.delete(message.call);
+  }
+  const { id, question } = message;
   const answered: Answered = await answer(question).then(
     (result) => ({ id, result }),
     ({ message }: Error) => ({ id, error: message }),

@@ -1,10 +1,12 @@
 // The messages between a test's process and the launcher that it has started (launcher-process.node.ts, main.node.ts).
 
 import type { Advice } from "../../config/runtime/advice.ts";
+import type { Chain, Outcome } from "../../config/runtime/test-run.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { ConfigInput } from "../../config/schema/schema.ts";
 import type { Probe } from "../../edge/advice/probes.ts";
 import type { PurgeRequest, Receipt } from "../client/messages.ts";
+import type { StubMethods } from "../local/own-code/given-bindings.ts";
 
 /** The control API, as `MeridianClient` takes it. */
 export interface Control {
@@ -23,13 +25,22 @@ export interface CdnOptions {
   readonly origin?: string | URL | Readonly<Record<string, string | URL>> | StartSite | undefined;
   /** By default all of the configuration. Each is a process, so fewer start faster. */
   readonly regions?: readonly RegionId[] | undefined;
-  /** Variables and secrets, as texts or JSON values. They replace those of wrangler's files and of the environment. */
+  /**
+   * Variables and secrets, as texts or JSON values. They replace those of wrangler's files and of the environment. An
+   * object with methods replaces a binding, such as a service, and runs in the test. A function is that object's `fetch`.
+   */
   readonly env?: Readonly<Record<string, unknown>> | undefined;
 }
 
 /** The options as the launcher gets them. */
 export interface RunOptions extends CdnOptions {
   readonly origin?: string | Readonly<Record<string, string>> | undefined;
+}
+
+/** What a run tells its test when it has started. */
+export interface Started extends RunAddresses {
+  /** The types of the store's bindings, by name. */
+  readonly bindings: Readonly<Record<string, string>>;
 }
 
 /** A request that Meridian has sent to an origin. */
@@ -51,7 +62,9 @@ export interface RunAddresses extends Control {
 export type Question =
   /** Fixes the control API's address and token, before the start. */
   | { readonly kind: "reserve"; readonly options: RunOptions }
-  | { readonly kind: "start"; readonly options: RunOptions }
+  | { readonly kind: "start"; readonly options: RunOptions; readonly stubs: StubMethods }
+  | { readonly kind: "binding"; readonly chain: Chain }
+  | { readonly kind: "scheduled"; readonly cron: string; readonly time: number }
   /** Waits for the fills under way, for at most `patienceMillis`. */
   | { readonly kind: "settle"; readonly patienceMillis: number }
   | { readonly kind: "origin-requests" }
@@ -65,7 +78,9 @@ export type Question =
 /** The result of each question. */
 export interface Results {
   readonly reserve: Control;
-  readonly start: RunAddresses;
+  readonly start: Started;
+  readonly binding: Outcome;
+  readonly scheduled: unknown;
   readonly settle: "settled" | "busy";
   readonly "origin-requests": readonly OriginRequest[];
   readonly advice: readonly Advice[];
@@ -81,3 +96,13 @@ export interface Asked {
 }
 
 export type Answered = { readonly id: number } & ({ readonly result: unknown } | { readonly error: string });
+
+/** The launcher's call of one of the test's stubs, and the test's reply. */
+export interface StubCall {
+  readonly call: number;
+  readonly chain: Chain;
+}
+export interface StubReply {
+  readonly call: number;
+  readonly outcome: Outcome;
+}

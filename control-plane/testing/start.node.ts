@@ -9,14 +9,15 @@ import type { Config, ConfigInput, Route } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
 import type { Cluster } from "../local/cluster.node.ts";
 import type { LaunchEvent } from "../local/events.ts";
-import { type LaunchOptions, launch } from "../local/launcher.node.ts";
+import { bindingsOf, type LaunchOptions, launchRun } from "../local/launcher.node.ts";
+import type { Stubs } from "../local/own-code/wiring.node.ts";
 import { bundleAndStop } from "../local/prepare/bundle.node.ts";
 import { DEFAULT_CONFIG, invalidFile, loadConfiguration, ownOrExample } from "../local/prepare/configuration.node.ts";
 import { PortInUse } from "../local/prepare/free-ports.node.ts";
 import type { PortPlan } from "../local/prepare/ports.ts";
 import { StateFolder } from "../local/state/state-folder.node.ts";
 import { moduleFile } from "../package/locations.node.ts";
-import type { Control, RunOptions } from "./messages.ts";
+import type { Control, RunOptions, Started } from "./messages.ts";
 import { claimPorts } from "./port-block.node.ts";
 
 const OPTIONS = ["config", "origin", "regions", "env"] as const satisfies readonly (keyof RunOptions)[];
@@ -24,6 +25,7 @@ const OPTIONS = ["config", "origin", "regions", "env"] as const satisfies readon
 export interface TestRun {
   readonly cluster: Cluster;
   readonly routes: readonly Route[];
+  readonly bindings: Started["bindings"];
 }
 
 /** The ports that a site has been told. */
@@ -38,7 +40,7 @@ export async function reserveControl(options: RunOptions, stateFolder: string): 
 }
 
 /** Rejects with a message for the test's author. */
-export async function startForTests(options: RunOptions, stateFolder: string): Promise<TestRun> {
+export async function startForTests(options: RunOptions, stateFolder: string, stubs: Stubs): Promise<TestRun> {
   const fault = faultOf(options);
   if (fault !== undefined) throw new Error(fault);
   const { origin, regions } = options;
@@ -49,6 +51,7 @@ export async function startForTests(options: RunOptions, stateFolder: string): P
     ...(typeof origin === "string" && { originUrls: [new URL(origin).origin] }),
     ...(regions !== undefined && { regions: [...new Set(regions)] }),
     env: options.env,
+    stubs,
     stateFolder,
     distances: "none",
     schemes: "claimed",
@@ -60,7 +63,10 @@ export async function startForTests(options: RunOptions, stateFolder: string): P
   for (;;) {
     const { frontDoor } = reserved ?? (await claimPorts());
     try {
-      return { cluster: await launch({ ...run, frontDoor }), routes: run.config.routes };
+      const { cluster, plan } = await launchRun({ ...run, frontDoor });
+      const names = Object.values(bindingsOf(plan).emulated?.options ?? {}).flatMap(Object.keys);
+      const bindings = Object.entries(plan.declared.types).filter(([name]) => names.includes(name));
+      return { cluster, routes: run.config.routes, bindings: Object.fromEntries(bindings) };
     } catch (error) {
       if (!((error as Error).cause instanceof PortInUse)) throw error;
       if (reserved === undefined) continue;

@@ -18,6 +18,7 @@ import { MOST_EARLY_FILLS } from "../sharing/fill-allowance.ts";
 import { addressReader, countriesFor } from "./addresses.worker.ts";
 import { edgeFor } from "./data-centres.worker.ts";
 import { setClock } from "./local-clock.worker.ts";
+import { fromOwnObject, throughDoor } from "./own-objects.worker.ts";
 import { setWaits } from "./patience.ts";
 import { asOnPlatform } from "./platform-request.worker.ts";
 import { takeReload } from "./reload.worker.ts";
@@ -46,11 +47,13 @@ export class Control extends WorkerEntrypoint<Environment> {
 
 export default {
   async fetch(request: Request, env: Environment, ctx: ExecutionContext): Promise<Response> {
+    if (env.MERIDIAN_DOOR !== undefined) return throughDoor(request, env.MERIDIAN_DOOR, env);
     if (isOwnRequest(request)) return answerOwnRequest(request, env);
     const countryOf = await countriesFor(request.headers, env);
     return serve(request, edgeFor(request, env), (work) => ctx.waitUntil(work), countryOf);
   },
   asOnPlatform,
+  fromOwnObject,
 };
 
 /** Answers `POST /waits?waits=WAITS&mac=MAC` from the launcher. Undefined for any other request. */

@@ -5,6 +5,8 @@ import { DATA_CENTRE_FIELD } from "../../config/runtime/node/emulated-edges.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { ownRegion } from "../../config/runtime/node/nodes.worker.ts";
 import { now } from "../../config/runtime/node/timers.worker.ts";
+import { parseJson } from "../../config/runtime/parse-json.ts";
+import { CF_FIELD } from "../../config/runtime/test-run.ts";
 import { dataCentre, nearestDataCentre } from "../../config/runtime/world/data-centres.ts";
 import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
 import { locate } from "../route/geo/locate.ts";
@@ -12,6 +14,21 @@ import { vouchedFacts } from "../serve/serve.worker.ts";
 import { countriesFor } from "./addresses.worker.ts";
 
 const EUROPEAN_UNION = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK".split(" ");
+
+/** What no place decides. The network's number is reserved for documentation (RFC 5398). */
+const CONNECTION = {
+  asn: 64_496,
+  asOrganization: "Emulated Network",
+  httpProtocol: "HTTP/1.1",
+  clientTcpRtt: 0,
+  edgeRequestKeepAliveStatus: 1,
+  requestPriority: "",
+  verifiedBotCategory: "",
+  tlsClientAuth: { certPresented: "0", certVerified: "NONE", certRevoked: "0" },
+  botManagement: { score: 99, verifiedBot: false, corporateProxy: false, staticResource: false, detectionIds: [] },
+};
+const WITH_TLS = { tlsVersion: "TLSv1.3", tlsCipher: "AEAD-AES128-GCM-SHA256" };
+const WITHOUT_TLS = { tlsVersion: "", tlsCipher: "" };
 
 export async function asOnPlatform(sent: Request, env: Environment): Promise<Request> {
   const { headers } = sent;
@@ -29,24 +46,47 @@ export async function asOnPlatform(sent: Request, env: Environment): Promise<Req
     country = "XX",
     continent,
   } = "kind" in place ? { coordinates: { latitude: 0, longitude: 0 } } : place;
+  // `up` has no TLS, so a client or a proxy before it names the scheme.
+  const scheme = assertedScheme ?? (headers.get("x-forwarded-proto") === "https" ? "https" : "http");
+  const colo = (dataCentre(headers.get(DATA_CENTRE_FIELD) ?? "") ?? nearestDataCentre(coordinates)).code;
+  const timezone = timeZoneOf(country);
+  const city = timezone.replace(/.*\//, "").replaceAll("_", " ");
   const cf = {
+    ...CONNECTION,
+    // The front door's own address stands for a site with https, as in `wrangler dev`.
+    ...(assertedScheme === "http" ? WITHOUT_TLS : WITH_TLS),
     country,
     continent,
     ...(EUROPEAN_UNION.includes(country) && { isEUCountry: "1" }),
     latitude: coordinates.latitude.toFixed(5),
     longitude: coordinates.longitude.toFixed(5),
-    colo: (dataCentre(headers.get(DATA_CENTRE_FIELD) ?? "") ?? nearestDataCentre(coordinates)).code,
-    httpProtocol: "HTTP/1.1",
+    ...{ timezone, city, region: city, regionCode: "00", postalCode: "00000" },
+    colo,
     clientAcceptEncoding: headers.get("accept-encoding") ?? undefined,
+    ...chosenMembers(headers),
   };
-  // `up` has no TLS, so a client or a proxy before it names the scheme.
-  const scheme = assertedScheme ?? (headers.get("x-forwarded-proto") === "https" ? "https" : "http");
   const request = new Request(scheme === "https" ? new Request(sent.url.replace(/^http:/, "https:"), sent) : sent, {
     cf,
   });
   const address = parseIpAddress(from ?? "") ?? parseIpAddress(assertedAddress ?? "");
   request.headers.set("cf-connecting-ip", address?.text ?? "127.0.0.1");
-  request.headers.set("cf-ipcountry", country);
+  request.headers.set("cf-ipcountry", cf.country);
+  request.headers.set("cf-ray", `${crypto.randomUUID().replaceAll("-", "").slice(-16)}-${cf.colo}`);
   request.headers.set("x-forwarded-proto", scheme);
+  request.headers.delete(CF_FIELD);
   return request;
+}
+
+function chosenMembers(headers: Headers): object | undefined {
+  const members = parseJson(headers.get(CF_FIELD) ?? "");
+  return typeof members === "object" && members !== null ? members : undefined;
+}
+
+/** The zones of the largest cities, for countries that have several. */
+const MAIN_ZONE =
+  /\/(?:New_York|Toronto|Mexico_City|Sao_Paulo|Buenos_Aires|Santiago|Guayaquil|Madrid|Lisbon|Moscow|Kiev|Kyiv|Almaty|Tashkent|Ulaanbaatar|Jakarta|Kuala_Lumpur|Nicosia|Sydney|Auckland)$/;
+
+function timeZoneOf(region: string): string {
+  const zones = (new Intl.Locale("und", { region }) as { getTimeZones?(): string[] | undefined }).getTimeZones?.();
+  return zones?.find((zone) => MAIN_ZONE.test(zone)) ?? zones?.[0] ?? "UTC";
 }

@@ -3,6 +3,7 @@
 // compressed body goes on. If it needs a body that the origin has not sent, it runs again without conditions and range.
 // Invariants: only a failure of `next` counts against the origin, and every unused response is cancelled.
 
+import { exports, waitUntil } from "cloudflare:workers";
 import { failureOfStatus } from "../../origin/failure.ts";
 import { type FetchOrigin, type HookedAttempt, HookFailed } from "../../origin/own-code.worker.ts";
 import type { Fields } from "../http/fields.ts";
@@ -26,6 +27,15 @@ export async function throughHook(hook: FetchOrigin, attempt: HookedAttempt): Pr
   // Without conditions and range no response is partial, so the hook runs twice at most.
   return throughHook(hook, { ...attempt, request: without([...CONDITIONS, ...RANGE], request) });
 }
+
+/** The hook usually runs in a Durable Object, which has no such context. Each run gets its own, since libraries change it. */
+const hookContext = (): ExecutionContext =>
+  ({
+    waitUntil: (work) => waitUntil(work),
+    passThroughOnException: () => undefined,
+    props: {},
+    exports,
+  }) as ExecutionContext;
 
 const isRead = ({ method }: Request): boolean => method === "GET" || method === "HEAD";
 
@@ -61,7 +71,8 @@ class HookRun {
 
   async run(hook: FetchOrigin): Promise<Response | "needs-whole"> {
     try {
-      const result = await hook(new Request(this.#request), (changed) => this.#next(changed), this.#attempt.context);
+      const context = { ...this.#attempt.context, ctx: hookContext() };
+      const result = await hook(new Request(this.#request), (changed) => this.#next(changed), context);
       assertResponse(result);
       if (!this.#needsWhole(result)) return this.#withOwnTags(await this.#conclude(result));
       discard(result);

@@ -7,7 +7,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { askNode, NODE_URL } from "../../config/runtime/node/ask-node.worker.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { boundAs, type Environment } from "../../config/runtime/node/environment.worker.ts";
 import { parseObjectName, probeObject } from "../../config/runtime/node/nodes.worker.ts";
 import type { Node } from "../../config/runtime/node/ports.worker.ts";
 import {
@@ -288,7 +288,7 @@ export class ProbeObject {
       replies.push(reply);
       if ("fault" in reply) break;
     }
-    const isBound = this.#env[originBinding(target.origin)] !== undefined;
+    const isBound = boundAs(this.#env, originBinding(target.origin)) !== undefined;
     const named = withKnownHost(this.#env, target.settings, target.clientHost);
     const resolved = resolveOrigin(named, "/", isBound ? "binding" : "global-fetch");
     if (resolved.kind === "refused" || resolved.resolveOverride === undefined) return { replies };

@@ -119,7 +119,7 @@ export async function startSubject(
               type: "ESModule",
               path: "worker.js",
               contents: ownWorker
-                ? await bundleProject(SCRIPT, ownWorker)
+                ? (await bundleProject(SCRIPT, ownWorker)).code
                 : await bundleWorker(SCRIPT, [
                     productOf(checkout),
                     ...(recording === "nothing" ? [withoutRecording] : []),

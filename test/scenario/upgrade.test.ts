@@ -58,7 +58,7 @@ async function start(stateFolder: string, { stoppedAt }: Recorded): Promise<Run>
     stateFolder,
     workerEntry: join(import.meta.dirname, "upgrade/earlier.worker.ts"),
     waits: "endless",
-    bundle: async (entry) => (await bundleOnce(entry)).replace("MILLIS_AHEAD", `${ahead}`),
+    bundle: async (entry) => ({ code: (await bundleOnce(entry)).replace("MILLIS_AHEAD", `${ahead}`) }),
     onEvent: (event) => event.kind === "notice" && notices.push(event.text),
   });
   return { cluster, site: new Site(frontDoor), notices };

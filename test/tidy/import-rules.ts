@@ -120,7 +120,7 @@ export const commandLineOnTop: Rule = (files) =>
 const MAY_IMPORT: Readonly<Record<Runtime, readonly Runtime[]>> = {
   pure: ["pure"],
   web: ["pure", "web"],
-  worker: ["pure", "worker"],
+  worker: ["pure", "web", "worker"],
   node: ["pure", "web", "node"],
   browser: ["pure", "web", "browser"],
   test: ["pure", "web", "worker", "node", "browser", "test"],
@@ -162,6 +162,8 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   esbuild: ["control-plane/client/", "control-plane/local/", "control-plane/dashboard/"],
   commander: ["control-plane/cli/"],
   wrangler: ["control-plane/deploy/"],
+  "@cloudflare/workers-utils": ["control-plane/deploy/"],
+  unenv: ["control-plane/local/own-code/"],
   picocolors: ["control-plane/cli/"],
   "cli-table3": ["control-plane/cli/"],
   "playwright-core": ["control-plane/doctor/"],

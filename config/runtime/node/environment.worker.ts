@@ -38,16 +38,17 @@ export interface Environment {
   readonly MERIDIAN_DATA_CENTRE?: string;
   /** Local: a folder on disk with the address database, `addresses.mmdb`. */
   readonly GEO?: Fetcher;
-  /** Local: one HTTP service binding for each other region, PEER_WEUR and so on. */
-  readonly [peer: `PEER_${string}`]: Fetcher | undefined;
-  /**
-   * How to reach an origin, ORIGIN_SHOP and so on (upper case, `_` for `-`): another Worker, a client certificate, a
-   * Workers VPC or an R2 bucket. Local: a link, which leads there regardless of the URL's host.
-   */
-  readonly [origin: `ORIGIN_${string}`]: Fetcher | R2Bucket | undefined;
+  /** Local, and only in the process with a team's own Durable Objects: the front door. */
+  readonly MERIDIAN_DOOR?: Fetcher;
 }
 
-/** What the configuration refers to by this name: a bucket, for example. Undefined if the environment lacks it. */
+/**
+ * A binding whose name is computed. Undefined if the environment lacks it.
+ * - ORIGIN_SHOP and so on (upper case, `_` for `-`) lead to an origin: another Worker, a client certificate, a Workers VPC
+ *   or an R2 bucket. Local: a link, which leads there regardless of the URL's host.
+ * - PEER_WEUR and so on are local, and lead to the other regions.
+ * - The configuration names others, such as a bucket for logs.
+ */
 export const boundAs = (env: Environment, name: string): unknown =>
   (env as unknown as Readonly<Record<string, unknown>>)[name];
 

@@ -8,7 +8,7 @@ import type { CompiledConfig } from "../../version/compiled.ts";
 import { sendAgain } from "../object-fault.ts";
 import { isRegionId, type RegionId } from "../world/regions.ts";
 import { type CallDepth, withDepth } from "./call-depth.ts";
-import type { Environment } from "./environment.worker.ts";
+import { boundAs, type Environment } from "./environment.worker.ts";
 import { signPeer } from "./peer-signature.worker.ts";
 import type { Node, Nodes } from "./ports.worker.ts";
 
@@ -146,7 +146,7 @@ function within(namespace: DurableObjectNamespace, jurisdiction: DurableObjectJu
 
 /** A node in another local process: every request is signed, and addressed to one node. */
 function peer(env: Environment, kind: Kind | typeof WARMER, region: RegionId, index?: number): Node {
-  const binding = env[`PEER_${region.toUpperCase()}`];
+  const binding = boundAs(env, `PEER_${region.toUpperCase()}`) as Fetcher | undefined;
   return {
     async fetch(url, init = {}) {
       if (binding === undefined) throw new Error(`region ${region} is not in this run`);

@@ -1,9 +1,10 @@
 // `meridian build`, which is wrangler's build command: writes the script that wrangler deploys, with the configuration
 // and the routes in it. An invalid configuration stops the build.
 
-import { mkdir, writeFile } from "node:fs/promises";
+import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Command } from "commander";
+import { printable } from "../../../config/runtime/printable.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { secretNames } from "../../../config/schema/secrets.ts";
 import { deployedText } from "../../../config/version/compiled.ts";
@@ -31,26 +32,33 @@ async function build(command: Command): Promise<void> {
     const misread = whyWranglerMisreads(file);
     if (misread !== undefined) command.showHelpAfterError(false).error(`error: ${misread}`, { exitCode: EXIT.usage });
   }
+  const { readSettings, selectedSettings } = await import("../../deploy/read-settings.node.ts");
+  const settings = selectedSettings(process.env.MERIDIAN_BUILD_ENVIRONMENT);
   // `wrangler dev` cannot send a route's host to an origin.
-  const text = deployedText(input, isForDev ? [] : environmentsOf(await mainSettings()));
-  const script = await bundleProject(moduleFile("edge/worker.ts"), PROJECT.configuration, text);
+  const configuration = deployedText(input, isForDev ? [] : environmentsOf(readSettings(undefined)));
+  const options = { configuration, settings: settings.ownBuild };
+  const {
+    code,
+    wasm = {},
+    warning,
+  } = await bundleProject(moduleFile("edge/worker.ts"), PROJECT.configuration, options);
+  if (warning !== undefined) console.error(`warning: ${printable(warning)}`);
   makeStateFolder();
   // wrangler uploads everything in this folder that looks like a module, so it has nothing else.
   const folder = join(PROJECT.output, "script");
   await mkdir(folder, { recursive: true });
-  await writeFile(join(folder, "worker.js"), script);
+  for (const [name, bytes] of Object.entries(wasm)) await writeFile(join(folder, name), bytes);
+  await writeFile(join(folder, "worker.js"), code);
+  for (const name of await readdir(folder)) if (name.endsWith(".wasm") && !(name in wasm)) await rm(join(folder, name));
   if (!isForDev) return;
   await prepareWranglerDev(config);
-  await noteIgnoredSecrets(config);
+  await noteIgnoredSecrets(config, settings);
 }
 
-const mainSettings = async (): Promise<PlatformSettings> =>
-  (await import("../../deploy/read-settings.node.ts")).readSettings(undefined);
-
 /** `wrangler dev` reads only the secrets in `secrets.required`. A deployment needs no such list. */
-async function noteIgnoredSecrets(config: Config): Promise<void> {
-  if (secretNames(config).length === 0) return;
-  const required = (await mainSettings()).secrets?.required;
-  const ignored = secretNames(config).filter((name) => required?.includes(name) === false);
+async function noteIgnoredSecrets(config: Config, settings: PlatformSettings): Promise<void> {
+  const { localSecrets } = await import("../../deploy/local-secrets.node.ts");
+  const used = new Set([...secretNames(config), ...(await localSecrets(settings)).map(({ name }) => name)]);
+  const ignored = [...used].filter((name) => settings.secrets?.required?.includes(name) === false);
   if (ignored.length > 0) console.log(`wrangler dev ignores ${ignored.join(", ")}: add that to secrets.required`);
 }

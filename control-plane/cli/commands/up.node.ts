@@ -99,7 +99,7 @@ async function up(options: UpOptions): Promise<void> {
   try {
     const starting = launchRun({
       ...first,
-      bundle: () => bundleSource(configFile, worker),
+      bundle: (_entry, _file, options) => bundleSource(configFile, worker, options),
       beforeOpening: async (cluster) => {
         const file = { settings: settingsOf(settle(first)), savedAt: lastSaved(loaded.stamps) };
         for (const text of await settleAtStart(cluster, file, start)) display.event({ kind: "notice", text });

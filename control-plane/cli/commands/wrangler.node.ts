@@ -1,7 +1,7 @@
 // `meridian wrangler`: any command of wrangler, for Meridian's Worker.
 
 import type { Command } from "commander";
-import { runWrangler } from "../../deploy/wrangler.node.ts";
+import { readWords, runWrangler } from "../../deploy/wrangler.node.ts";
 import { shown } from "../../package/locations.node.ts";
 import { addWranglerFile } from "../../package/wrangler-file.node.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -25,7 +25,16 @@ Examples:
     .action(async (words: readonly string[]) => {
       const written = addWranglerFile();
       if (written !== undefined) terminal.err(`Wrote ${shown(written)}.`);
-      const { code } = await runWrangler(words, "show");
+      const { code } = await runWrangler([...words, ...(await optionsForDev(words, terminal))], "show");
       terminal.exit(code === 0 ? EXIT.done : EXIT.failed);
     });
+}
+
+async function optionsForDev(words: readonly string[], terminal: Terminal): Promise<string[]> {
+  const { command, environment } = readWords(words);
+  if (command !== "dev") return [];
+  // Imported here, because it loads wrangler.
+  const { secretsForDev } = await import("../../deploy/secrets-for-dev.node.ts");
+  // wrangler itself reports a mistake in its files.
+  return secretsForDev(environment, (text) => terminal.err(text)).catch(() => []);
 }

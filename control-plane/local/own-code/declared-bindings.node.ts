@@ -7,6 +7,7 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { moduleFile, PROJECT, shown } from "../../package/locations.node.ts";
 import { WRANGLER_NAMES, whyWranglerMisreads, wranglerFile } from "../../package/wrangler-file.node.ts";
+import { hasOnlyOwnSecrets } from "../prepare/dev-vars.node.ts";
 import { ENVIRONMENT, LOAD_MILLIS } from "../sources/config-source.node.ts";
 import { type Stamps, stamp } from "../sources/stamps.node.ts";
 import type { DeclaredBindings } from "./given-bindings.ts";
@@ -47,10 +48,12 @@ export async function readBindings(ownFile: string, before: ReadBindings): Promi
     unread = `${shown(anyWranglerFile)} does not deploy Meridian, so your code gets nothing from it. npx meridian deploy --dry-run writes ${shown(file)}`;
   if (folder !== project && anyWranglerFile === undefined && existsSync(join(project, ".dev.vars")))
     unread = `your code gets nothing from ${shown(join(project, ".dev.vars"))}: wrangler looks for it beside ${shown(file)}`;
+  // wrangler reads no `.env` if there is a `.dev.vars`. One that only Meridian has written does not count.
+  const last = hasOnlyOwnSecrets(folder) ? -1 : files.indexOf(join(folder, ".dev.vars"));
+  const [used, [hidden]] = last < 0 ? [files, []] : [files.slice(0, last + 1), files.slice(last + 1)];
+  if (hidden !== undefined) unread = `your code gets nothing from ${shown(hidden)}, because .dev.vars takes its place`;
   const nothing = { ...NO_BINDINGS, stamps, unread };
   if (files.length === 0) return nothing;
-  // wrangler reads no `.env` if there is a `.dev.vars`.
-  const used = files.slice(0, files.indexOf(join(folder, ".dev.vars")) + 1 || undefined);
   const [misread] = used.flatMap((each) => whyWranglerMisreads(each) ?? []);
   const declared = misread === undefined ? await askWrangler(hasFile ? file : "", folder) : undefined;
   const fault = misread ?? `wrangler cannot read ${shown(files[0] as string)} (npx meridian deploy --dry-run says why)`;

@@ -1,13 +1,17 @@
-// Decides which variables and secrets the regions get from the user, and names what the user's code will lack.
+// Decides which variables, secrets and bindings the regions get from the user, and names what the user's code will lack.
 // A test's `env` comes first, then the environment for secrets that the configuration names, then wrangler's files.
 // Invariants: none replaces a binding of the local run itself, and no notice contains a value.
 
 import { originBinding } from "../../../config/schema/origin-binding.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { secretNames } from "../../../config/schema/secrets.ts";
+import type { BuildSettings } from "../../deploy/platform-settings.ts";
 
 /** Texts or JSON values, by name. */
 export type Variables = Readonly<Record<string, unknown>>;
+
+/** By the binding's name. */
+export type StubMethods = Readonly<Record<string, readonly string[]>>;
 
 /** What wrangler's files declare. */
 export interface DeclaredBindings {
@@ -19,10 +23,29 @@ export interface DeclaredBindings {
   readonly types: Readonly<Record<string, string>>;
   /** Compatibility flags. */
   readonly flags: readonly string[];
+  readonly ownBuild?: BuildSettings | undefined;
+  readonly emulated?: Emulated | undefined;
+}
+
+/** The bindings that Miniflare emulates for the local run. */
+export interface Emulated {
+  /** The Worker's name, from which the ids and the folders of its Durable Objects are made. */
+  readonly name: string;
+  /** Where `wrangler dev` keeps the same bindings' data, and where it announces the Workers that it runs. */
+  readonly folder: string;
+  readonly registry: string;
+  /** Miniflare's options, such as `kvNamespaces`, each with its bindings by name. */
+  readonly options: Readonly<Record<string, Variables>>;
+  /** The classes of Durable Objects that have a migration, and whether each has SQLite. */
+  readonly classes: Readonly<Record<string, boolean>>;
 }
 
 export interface GivenBindings {
   readonly variables: Variables;
+  /** Absent if the code has none of these. */
+  readonly emulated?: Emulated | undefined;
+  /** The methods of the bindings that a test has replaced. */
+  readonly stubs?: StubMethods | undefined;
   /** Secrets of the configuration that are not set. The run starts, and the feature that needs one fails. */
   readonly missing: readonly string[];
   readonly notices: readonly string[];
@@ -38,23 +61,30 @@ export function givenBindings(
   declared: DeclaredBindings,
   environment: Variables,
   ofTest: Variables = {},
+  stubs: StubMethods = {},
 ): GivenBindings {
   const secrets = secretNames(config);
   const set = secrets.filter((name) => environment[name]).map((name) => [name, environment[name]]);
-  const all: Variables = { ...declared.variables, ...Object.fromEntries(set), ...ofTest };
+  const all: Variables = { ...declared.variables, ...Object.fromEntries(set), ...ofTest, ...stubs };
   const deployed = [...DEPLOYED, ...Object.keys(config.origins).map(originBinding)];
   const isReserved = (name: string): boolean =>
     deployed.includes(name) || (LOCAL.test(name) && !secrets.includes(name));
   const isLacking = (name: string): boolean => !(name in all || deployed.includes(name) || secrets.includes(name));
   const missing = secrets.filter((name) => !all[name]);
-  const ignored = Object.keys(all).filter((name) => isReserved(name) && (name in ofTest || !DEPLOYED.includes(name)));
+  const ignored = Object.keys(all).filter(
+    (name) => isReserved(name) && (name in ofTest || name in stubs || !DEPLOYED.includes(name)),
+  );
+  const emulated = declared.emulated && only(declared.emulated, (name) => isLacking(name) && !isReserved(name));
+  const isEmulated = (name: string): boolean => Object.values(emulated?.options ?? {}).some((named) => name in named);
   const unprovided = Object.entries(declared.types).flatMap(([name, type]) =>
-    isLacking(name) ? `${name} (${type})` : [],
+    isLacking(name) && !isEmulated(name) ? `${name} (${type})` : [],
   );
   const listing = (text: string, names: readonly string[]): string[] =>
     names.length === 0 ? [] : [`${text}: ${names.join(", ")}`];
   return {
-    variables: Object.fromEntries(Object.entries(all).filter(([name]) => !isReserved(name))),
+    variables: picked(all, (name) => !isReserved(name) && !(name in stubs)),
+    emulated,
+    ...(Object.keys(stubs).length > 0 && { stubs: picked(stubs, (name) => !isReserved(name)) }),
     missing,
     notices: [
       ...missing.map((name) => `the configuration refers to a secret that is not set in the environment: ${name}`),
@@ -63,4 +93,17 @@ export function givenBindings(
       ...listing("your code lacks these bindings in the local run; npx meridian wrangler dev has them", unprovided),
     ],
   };
+}
+
+const picked = <Value>(
+  all: Readonly<Record<string, Value>>,
+  isKept: (name: string) => boolean,
+): Record<string, Value> => Object.fromEntries(Object.entries(all).filter(([name]) => isKept(name)));
+
+/** The emulated bindings with these names, and the team's own classes. Undefined if none is left. */
+function only(emulated: Emulated, isKept: (name: string) => boolean): Emulated | undefined {
+  const options = Object.entries(emulated.options).map(([option, named]) => [option, picked(named, isKept)] as const);
+  const classes = picked(emulated.classes, (name) => !["Shard", "Hub", "Meter"].includes(name));
+  const isEmpty = [classes, ...options.map(([, named]) => named)].every((named) => Object.keys(named).length === 0);
+  return isEmpty ? undefined : { ...emulated, options: Object.fromEntries(options), classes };
 }

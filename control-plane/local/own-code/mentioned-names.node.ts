@@ -3,16 +3,15 @@
 // name, so every property and every whole string counts. A name that the code computes is not found.
 
 import { existsSync } from "node:fs";
-import { bundleAlone } from "./hook-digest.node.ts";
+import type { BuildSettings } from "../../deploy/platform-settings.ts";
+import { buildOwnCode, minified } from "./own-build.node.ts";
 
 /** `.NAME`, `"NAME"`, and the key in `{ NAME: local }`. Minified code has no shorthand for a key. */
 const MENTION = /(?<!\.)\.([\w$]+)|(?<=["'`])([\w$.-]+)(?=["'`])|[{,]([\w$]+):/g;
 
 /** The names that the code in `ownFile` mentions; none if there is no such file, or it does not build. */
-export async function mentionedNames(ownFile: string): Promise<ReadonlySet<string>> {
+export async function mentionedNames(ownFile: string, settings?: BuildSettings): Promise<ReadonlySet<string>> {
   // Building the whole script reports a mistake, and stops the deployment.
-  const bundle = existsSync(ownFile) ? await bundleAlone(ownFile).catch(() => undefined) : undefined;
-  return new Set(
-    [...(bundle?.minified ?? "").matchAll(MENTION)].map(([, one, two, three]) => one ?? two ?? three ?? ""),
-  );
+  const code = existsSync(ownFile) ? await buildOwnCode(ownFile, settings).then(minified, () => "") : "";
+  return new Set([...code.matchAll(MENTION)].map(([, one, two, three]) => one ?? two ?? three ?? ""));
 }

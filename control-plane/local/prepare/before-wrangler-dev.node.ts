@@ -1,11 +1,9 @@
-// Prepares `npx wrangler dev`, as part of its build command: secrets in `.dev.vars`, and the example origin if
-// the configuration uses it. Other wrangler commands need neither. A `.dev.vars` that exists is never changed, and none
-// is written if the user sets the secrets elsewhere (in `.env`, or in the environment), because wrangler would then
-// ignore those.
+// Prepares `wrangler dev`, as part of its build command: Meridian's secrets if nobody has given them (dev-vars.node.ts),
+// and the example origin if the configuration uses it. Other wrangler commands need neither.
 
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
-import { mkdir, writeFile } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { printable } from "../../../config/runtime/printable.ts";
 import type { Config } from "../../../config/schema/schema.ts";
@@ -13,8 +11,8 @@ import { readTextLeniently } from "../../input/read-text.node.ts";
 import { moduleFile, shown } from "../../package/locations.node.ts";
 import { wranglerFile } from "../../package/wrangler-file.node.ts";
 import { appendLines } from "../state/append-lines.node.ts";
-import { DEFAULT_STATE_FOLDER, StateFolder } from "../state/state-folder.node.ts";
 import { listProcesses } from "../supervision/processes.node.ts";
+import { devSecrets, hasOnlyOwnSecrets, writeDevVars } from "./dev-vars.node.ts";
 import { isExampleOrigin } from "./effective-config.ts";
 import { isFree } from "./free-ports.node.ts";
 import { DEFAULT_FRONT_DOOR, portPlan } from "./ports.ts";
@@ -32,24 +30,6 @@ export function ignoreWranglerFiles(folder: string): void {
   // Even if nothing is missing: git finds no rule in UTF-16.
   if (appendLines(file, missing) === "converted") say(`saved ${shown(file)} as UTF-8, because git cannot read UTF-16`);
   if (missing.length > 0) say(`added ${missing.join(" and ")} to ${shown(file)}`);
-}
-
-/** Writes the secrets of this installation, so that its admin token works for the local run and for `wrangler dev`. */
-async function writeSecrets(file: string): Promise<void> {
-  const folder = new StateFolder(DEFAULT_STATE_FOLDER, say);
-  await folder.prepare();
-  const [key, record] = [await folder.clusterKey(), await folder.adminRecord()];
-  const text = [
-    "# Secrets of `npx meridian wrangler dev`, made from .meridian/ at its first start. To renew them, delete this file.",
-    `CLUSTER_KEY="${key}"`,
-    `API_TOKENS='${JSON.stringify([record])}'`,
-    "",
-  ].join("\n");
-  try {
-    await writeFile(file, text, { mode: 0o600, flag: "wx" });
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
-  }
 }
 
 /**
@@ -83,7 +63,11 @@ export async function prepareWranglerDev(config: Config): Promise<void> {
   ignoreWranglerFiles(folder);
   // Without this folder, wrangler keeps its caches in node_modules.
   await mkdir(join(folder, ".wrangler", "cache"), { recursive: true });
-  if (process.env.CLUSTER_KEY === undefined) await writeSecrets(join(folder, ".dev.vars"));
+  if ((process.env.MERIDIAN_DEV_SECRETS ?? process.env.CLUSTER_KEY) === undefined) {
+    await writeDevVars(folder, await devSecrets(say));
+    if (hasOnlyOwnSecrets(folder) && existsSync(join(folder, ".env")))
+      say("wrangler reads no .env beside .dev.vars, which has Meridian's secrets. Use: npx meridian wrangler dev");
+  }
   if (Object.values(config.origins).some(isExampleOrigin)) await startExampleOrigin();
   say("control API and dashboard: host control.localhost, same port as the CDN; admin token: .meridian/token");
 }

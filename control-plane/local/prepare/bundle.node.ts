@@ -6,19 +6,39 @@
 
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
+import { builtinModules } from "node:module";
 import { dirname, resolve } from "node:path";
-import { type BuildFailure, build, formatMessages, type Plugin, stop } from "esbuild";
-import { isOwnSource, sourceOf, UnreadableSource } from "../../package/import-configuration.node.ts";
-import { BUILT_DASHBOARD, IS_COMPILED, moduleFile } from "../../package/locations.node.ts";
+import { type BuildOptions, type Plugin, stop } from "esbuild";
+import type { BuildSettings } from "../../deploy/platform-settings.ts";
+import { BUILT_DASHBOARD, IS_COMPILED, moduleFile, shown } from "../../package/locations.node.ts";
+import type { WasmModules } from "../own-code/build-rules.node.ts";
+import { buildOwnCode, digestOfHook, type OwnBuild } from "../own-code/own-build.node.ts";
+import type { OwnDecoder } from "../own-code/own-decoder.ts";
+import { type Built, runBundler, withMap } from "./bundler.node.ts";
 import { DEFAULT_CONFIG, EXAMPLE_CONFIG } from "./configuration.node.ts";
 
 /** The local entry; tests may use their own. */
 export const LOCAL_ENTRY: string = moduleFile("edge/local/local.worker.ts");
 export { COMPATIBILITY } from "../../package/wrangler-file.node.ts";
 
+/** What a runtime runs. Only a script with a team's own code has more than `code`. */
+export interface Script extends Built {
+  readonly wasm?: WasmModules;
+  /** The digest of the team's `fetchOrigin`. */
+  readonly hook?: string | undefined;
+  readonly warning?: string | undefined;
+}
+
+export interface BundleOptions {
+  /** Only a deployed script has its configuration in it. */
+  readonly configuration?: string;
+  /** These two apply to the team's own code. */
+  readonly settings?: BuildSettings | undefined;
+  readonly plugins?: readonly Plugin[];
+}
+
 // Some packages call `require` for Node's built-in modules, which workerd has.
 const BANNER = 'import { createRequire as __createRequire } from "node:module"; const require = __createRequire("/");';
-const NODE_MODULES = "assert buffer crypto events fs http https net os path stream string_decoder url util zlib";
 
 /** The installed package has the dashboard ready, and lacks what it is built from. */
 const dashboard = async (): Promise<string> =>
@@ -40,113 +60,79 @@ const texts = (configuration: string | undefined): Plugin => ({
 });
 
 const JOINED_ENTRY = "meridian:entry";
+const OWN_ENTRY = "meridian:own";
 const PUBLIC_ENTRY = "meridian/worker";
 
 /** Provides an entry with the exports of both scripts. To the team's own, "meridian/worker" wraps `entry`. */
-const joined = (entry: string, own: string): Plugin => ({
+const joined = (entry: string, ownFile: string, own: OwnBuild, run: "local" | "deployed"): Plugin => ({
   name: "joined",
   setup({ onResolve, onLoad }) {
+    const from = (source: string): string => `from ${JSON.stringify(moduleFile(source))};`;
     const meridian = `
-      import { forOwnCode, inFrontOf } from ${JSON.stringify(moduleFile("edge/own-code/own-worker.worker.ts"))};
+      import { forOwnCode, inFrontOf } ${from("edge/own-code/own-worker.worker.ts")}
       import meridian from ${JSON.stringify(entry)};
       export * from ${JSON.stringify(entry)};`;
     const imported = `${meridian}
-      export default forOwnCode(meridian);`;
+      export default forOwnCode(meridian, ${JSON.stringify(own.decoder?.kind === "asks" ? own.decoder.codings : undefined)});`;
     const both = `${meridian}
-      import imported from ${JSON.stringify(PUBLIC_ENTRY)};
-      import own from ${JSON.stringify(own)};
-      export * from ${JSON.stringify(own)};
+      import imported from "${PUBLIC_ENTRY}";
+      import own from "${OWN_ENTRY}";
+      export * from "${OWN_ENTRY}";
+      ${run === "local" ? `export * ${from("edge/local/own-bindings.worker.ts")}` : ""}
       export default inFrontOf(meridian, imported, own);`;
     const filter = new RegExp(`^(${JOINED_ENTRY}|${PUBLIC_ENTRY})$`);
     onResolve({ filter }, ({ path }) => ({ path, namespace: "joined" }));
     onLoad({ filter, namespace: "joined" }, ({ path }) => ({
       contents: path === JOINED_ENTRY ? both : imported,
-      resolveDir: dirname(own),
+      resolveDir: dirname(ownFile),
     }));
+    onResolve({ filter: new RegExp(`^${OWN_ENTRY}$`) }, () => ({ path: ownFile }));
+    onLoad({ filter: /meridian\.worker\.ts$/ }, () => ({ contents: withMap(own), loader: "js" }));
+    onResolve({ filter: /\.wasm$/ }, () => ({ external: true }));
   },
 });
 
-/** The bundler, like Node, would take the team's files for UTF-8. */
-export const decoding: Plugin = {
-  name: "decoding",
-  setup({ onLoad }) {
-    onLoad({ filter: /\.[cm]?[jt]sx?$/, namespace: "file" }, ({ path }) => {
-      try {
-        return isOwnSource(path) ? { contents: sourceOf(path), loader: "default" } : undefined;
-      } catch (error) {
-        if (error instanceof UnreadableSource) return { errors: [{ text: error.message }] };
-        throw error;
-      }
-    });
-  },
-};
-
-const mapping: Plugin = {
-  name: "mapping",
-  setup: ({ initialOptions }) => void Object.assign(initialOptions, { sourcemap: "inline", sourcesContent: false }),
-};
-
-const MAP_BEGINS = "\n//# sourceMappingURL=data:application/json;base64,";
-
-/** A script's code, and its source map in base64 if it has one. */
-export function splitScript(script: string): { readonly code: string; readonly map?: string } {
-  const at = script.lastIndexOf(MAP_BEGINS);
-  return at < 0 ? { code: script } : { code: script.slice(0, at), map: script.slice(at + MAP_BEGINS.length) };
-}
+/** The releases contradict each other for such code, and the newer holds. */
+const warningAbout = (decoder: OwnDecoder | undefined): string | undefined =>
+  decoder?.kind === "does-not-ask"
+    ? `${shown(decoder.file)}:${decoder.line} decompresses, but the responses of meridian.fetch are plain already. If it is ` +
+      'meant for those, remove it, or ask for the compressed bytes: request.headers.set("Accept-Encoding", "gzip")'
+    : undefined;
 
 /** Where the team's own Worker is, if it has one. The example stands in for the project's own configuration. */
 export const ownWorkerOf = (configFile: string): string =>
   resolve(dirname(configFile === EXAMPLE_CONFIG ? DEFAULT_CONFIG : configFile), "meridian.worker.ts");
 
-/** Like `bundleWorker`, with the team's own Worker in front if there is one. `plugins` are used only then. */
-export function bundleProject(
+/** The script of `entry`, with the team's own Worker in front if there is one. Rejects like `runBundler`. */
+export async function bundleProject(
   entry: string,
   configFile: string | undefined,
-  configuration?: string,
-  plugins: readonly Plugin[] = [],
-): Promise<string> {
-  const own = configFile && ownWorkerOf(configFile);
-  // Only a deployed script has its configuration in it.
-  const local = configuration === undefined ? [mapping] : [];
-  return own && existsSync(own)
-    ? bundleWorker(JOINED_ENTRY, [...plugins, joined(entry, own), decoding, ...local], configuration)
-    : bundleWorker(entry, [], configuration);
+  { configuration, settings, plugins }: BundleOptions = {},
+): Promise<Script> {
+  const ownFile = configFile && ownWorkerOf(configFile);
+  if (!ownFile || !existsSync(ownFile)) return { code: await bundleWorker(entry, [], configuration) };
+  const own = await buildOwnCode(ownFile, settings, plugins);
+  const run = configuration === undefined ? "local" : "deployed";
+  const options = optionsWith([joined(entry, ownFile, own, run)], configuration);
+  const built = await runBundler(JOINED_ENTRY, { ...options, sourcemap: run === "local" && "inline" });
+  return { ...built, wasm: own.wasm, hook: await digestOfHook(own), warning: warningAbout(own.decoder) };
 }
 
 /** Like `bundleProject`, for a process that bundles nothing else. The bundler's own process would stay, with its memory. */
 export const bundleAndStop: typeof bundleProject = (...what) => bundleProject(...what).finally(stop);
 
-/**
- * Bundles `entry` into one ES module; nothing is written. `plugins` take precedence over the usual ones. Throws with
- * the bundler's own messages when the source does not build.
- */
-export async function bundleWorker(
+/** The code of `entry` alone. `plugins` take precedence over the usual ones. Rejects like `runBundler`. */
+export const bundleWorker = async (
   entry: string,
   plugins: readonly Plugin[] = [],
   configuration?: string,
-): Promise<string> {
-  try {
-    const result = await build({
-      entryPoints: [entry],
-      bundle: true,
-      write: false,
-      format: "esm",
-      platform: "neutral",
-      target: "es2024",
-      mainFields: ["module", "main"],
-      conditions: ["workerd", "worker"],
-      external: ["node:*", "cloudflare:*", ...NODE_MODULES.split(" ")],
-      plugins: [...plugins, texts(configuration)],
-      banner: { js: BANNER },
-      // Each isolate parses the script before it answers, so it is minified. Names are kept.
-      minifyWhitespace: true,
-      minifySyntax: true,
-      logLevel: "silent",
-    });
-    return result.outputFiles[0]?.text ?? "";
-  } catch (error) {
-    const { errors } = error as BuildFailure;
-    if (errors === undefined) throw error;
-    throw new Error(`the Worker does not build:\n${(await formatMessages(errors, { kind: "error" })).join("")}`);
-  }
-}
+): Promise<string> => (await runBundler(entry, optionsWith(plugins, configuration))).code;
+
+const optionsWith = (plugins: readonly Plugin[], configuration: string | undefined): BuildOptions => ({
+  platform: "neutral",
+  mainFields: ["module", "main"],
+  conditions: ["workerd", "worker"],
+  external: ["node:*", "cloudflare:*", ...builtinModules],
+  plugins: [...plugins, texts(configuration)],
+  banner: { js: BANNER },
+});

@@ -5,7 +5,7 @@ import { resolve } from "node:path";
 import type { Plugin } from "esbuild";
 import { isOwnSource } from "../../package/import-configuration.node.ts";
 import { moduleFile } from "../../package/locations.node.ts";
-import { bundleAndStop, LOCAL_ENTRY, ownWorkerOf } from "../prepare/bundle.node.ts";
+import { type BundleOptions, bundleAndStop, LOCAL_ENTRY, ownWorkerOf, type Script } from "../prepare/bundle.node.ts";
 import { type Stamps, stamp } from "./stamps.node.ts";
 
 const EXTENSIONS = [".tsx", ".ts", ".jsx", ".js", ".json"];
@@ -20,7 +20,8 @@ const stamping = (stamps: Stamps): Plugin => ({
   name: "stamping",
   setup({ onResolve, onLoad }) {
     onResolve({ filter: /^\./ }, ({ path, importer, resolveDir }) => {
-      if (stamps.has(importer)) candidates(resolve(resolveDir, path)).some((file) => stamp(stamps, file));
+      if (stamps.has(importer))
+        candidates(resolve(resolveDir, path.replace(/\?.*/, ""))).some((file) => stamp(stamps, file));
       return undefined;
     });
     // Files that are imported by an alias, or from another workspace.
@@ -31,9 +32,9 @@ const stamping = (stamps: Stamps): Plugin => ({
   },
 });
 
-/** Returns the script, or throws like `bundleWorker`. Either way, `stamps` then has its files and no others. */
-export function bundleSource(configFile: string, stamps: Stamps): Promise<string> {
+/** Returns the script, or throws like `bundleProject`. Either way, `stamps` then has its files and no others. */
+export function bundleSource(configFile: string, stamps: Stamps, options?: BundleOptions): Promise<Script> {
   stamps.clear();
   stamp(stamps, ownWorkerOf(configFile));
-  return bundleAndStop(LOCAL_ENTRY, configFile, undefined, [stamping(stamps)]);
+  return bundleAndStop(LOCAL_ENTRY, configFile, { ...options, plugins: [stamping(stamps)] });
 }

@@ -25,6 +25,8 @@ export interface RunRecord {
   /** `meridian config` compares the configuration file with that. */
   readonly startedFrom?: StartedFrom;
   readonly exampleOrigin?: { readonly url: string; readonly pid: number };
+  /** The runtime with the data of a team's own bindings. */
+  readonly store?: Pick<RegionRecord, "pid" | "sign">;
   readonly regions: Readonly<Partial<Record<RegionId, RegionRecord>>>;
 }
 
@@ -79,7 +81,10 @@ export function judgeRun(json: string): CheckedFile<RunRecord> {
 /** Whether every existing member has the right type. Readers check that the members they need exist. */
 function isRunRecord(value: unknown): value is RunRecord {
   if (typeof value !== "object" || value === null) return false;
-  const { v, launcherPid, startedAt, regions, exampleOrigin, startedFrom, ...rest } = value as Record<string, unknown>;
+  const { v, launcherPid, startedAt, regions, exampleOrigin, store, startedFrom, ...rest } = value as Record<
+    string,
+    unknown
+  >;
   const addresses = [rest.frontDoor, rest.control, rest.direct, rest.admin].filter((address) => address !== undefined);
   return (
     (v === undefined || v === 1) &&
@@ -89,7 +94,7 @@ function isRunRecord(value: unknown): value is RunRecord {
     typeof regions === "object" &&
     regions !== null &&
     Object.values(regions).every(hasGoodPid) &&
-    (exampleOrigin === undefined || hasGoodPid(exampleOrigin)) &&
+    [exampleOrigin, store].every((part) => part === undefined || hasGoodPid(part)) &&
     (startedFrom === undefined || isStart(startedFrom))
   );
 }

@@ -19,7 +19,7 @@ import {
   writtenInRun,
 } from "../launcher.node.ts";
 import { EMPTIED } from "../own-code/cached-by-hook.node.ts";
-import { ownWorkerOf, splitScript } from "../prepare/bundle.node.ts";
+import { ownWorkerOf } from "../prepare/bundle.node.ts";
 import { checkOrigins } from "../prepare/check-origins.node.ts";
 import { DEFAULT_CONFIG, EXAMPLE_CONFIG, ownOrExample } from "../prepare/configuration.node.ts";
 import { fixedChanges, prepareVersion, restart } from "../reload.node.ts";
@@ -56,7 +56,7 @@ export class Follower {
     this.#optionsFor = optionsFor;
     this.#config = new WatchedFiles(config);
     this.#worker = new WatchedFiles(worker);
-    this.#bindings = new WatchedFiles(new Map(run.plan.own.declared.stamps));
+    this.#bindings = new WatchedFiles(new Map(run.plan.declared.stamps));
   }
 
   /** Follows the files until the run stops. Never rejects. */
@@ -91,7 +91,7 @@ export class Follower {
     // A file that is moved into place keeps the time at which it was written, but not this one.
     const savedAt = Math.max(...files.map((file) => statSync(file, { throwIfNoEntry: false })?.ctimeMs ?? Date.now()));
     const before = run.plan;
-    const plan = { ...settle(this.#optionsFor(await this.#load(), this.#file, before)), own: before.own };
+    const plan = { ...settle(this.#optionsFor(await this.#load(), this.#file, before)), declared: before.declared };
     const notice = (text: string): void => plan.onEvent({ kind: "notice", text });
     const settings = settingsOf(plan);
     let paths = differences(settingsOf(before), settings).map(({ path }) => path);
@@ -127,11 +127,11 @@ export class Follower {
 
   async #reloadWorker(files: readonly string[]): Promise<string> {
     const run = this.#run;
-    const next = await withCode(run.plan, () => bundleSource(this.#file, this.#worker.stamps));
-    const [before, after] = [run.plan.own.declared, next.plan.own.declared];
+    const next = await withCode(run.plan, (options) => bundleSource(this.#file, this.#worker.stamps, options));
+    const [before, after] = [run.plan.declared, next.plan.declared];
     this.#bindings.stamps = new Map(after.stamps);
     if (after.fault !== undefined && before.fault === undefined && before.stamps.size > 0) throw new Error(after.fault);
-    const isSameCode = splitScript(next.script).code === splitScript(run.script).code;
+    const isSameCode = next.script.code === run.script.code;
     if (isSameCode && isDeepStrictEqual({ ...before, stamps: after.stamps }, after)) {
       // A new comment moves the lines.
       Object.assign(run, next).ownLines.use(next.script);

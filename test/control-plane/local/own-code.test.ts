@@ -8,7 +8,7 @@ import { validate } from "../../../config/schema/validate.ts";
 import { prepareCacheFor } from "../../../control-plane/local/own-code/cached-by-hook.node.ts";
 import { NO_BINDINGS, readBindings } from "../../../control-plane/local/own-code/declared-bindings.node.ts";
 import { givenBindings } from "../../../control-plane/local/own-code/given-bindings.ts";
-import { hookDigest } from "../../../control-plane/local/own-code/hook-digest.node.ts";
+import { hookDigest } from "../../../control-plane/local/own-code/own-build.node.ts";
 import { checkEnv } from "../../../control-plane/testing/arguments.node.ts";
 
 const OWN = "meridian.worker.ts";

@@ -9,7 +9,7 @@ import { Pool } from "undici";
 import { KiB, MiB } from "../../../config/runtime/units.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { COMPATIBILITY } from "../../../control-plane/local/prepare/bundle.node.ts";
-import { limitHeap } from "../../../control-plane/local/region.node.ts";
+import { limitHeap } from "../../../control-plane/local/runtime.node.ts";
 import { bundleOnce } from "../../fixtures/bundle-once.node.ts";
 import { answerFilm } from "../../fixtures/film-origin.node.ts";
 import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";

@@ -140,7 +140,7 @@ test("the team's own Worker is bundled from UTF-16, and refused in Windows-1252"
   const entry = save("entry.ts", "export default {};");
   const bundle = (encode: (text: string) => Buffer): Promise<string> => {
     save("meridian.worker.ts", encode('const path: string = "/büro";\nexport default { path };'));
-    return bundleProject(entry, join(folder, "meridian.config.json"));
+    return bundleProject(entry, join(folder, "meridian.config.json")).then(({ code }) => code);
   };
   expect(await bundle(SAVED.little)).toContain(String.raw`/b\xFCro`);
   await expect(bundle(SAVED.windows)).rejects.toThrow("meridian.worker.ts, line 1 has a character");

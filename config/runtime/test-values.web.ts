@@ -1,0 +1,121 @@
+// The arguments and results of calls between a test and the runtime, as JSON: a test calls bindings, and the team's code
+// calls the test's stubs. Bodies are read whole. JSON, because the test may run on another Node than its launcher.
+
+import type { Chain, Outcome, Packed } from "./test-run.ts";
+
+/** The member by which an argument that stands for the result of a chain, such as a statement of D1, gives that chain. */
+export const CHAIN: unique symbol = Symbol("chain");
+
+const tagOf = (value: unknown): string => Object.prototype.toString.call(value).slice("[object ".length, -1);
+
+/** A function takes only so many arguments. */
+const PIECE_BYTES = 8_192;
+
+/** A body's bytes, as one character each. */
+async function textOf(body: unknown): Promise<string | null> {
+  if (body === null) return null;
+  const bytes = new Uint8Array(await new Response(body as Blob).arrayBuffer());
+  let text = "";
+  for (let at = 0; at < bytes.length; at += PIECE_BYTES)
+    text += String.fromCharCode(...bytes.subarray(at, at + PIECE_BYTES));
+  return text;
+}
+
+const bytesOf = (text: string): Uint8Array<ArrayBuffer> =>
+  new Uint8Array(text.length).map((_, at) => text.charCodeAt(at));
+
+export async function pack(value: unknown): Promise<Packed> {
+  if (value === undefined) return ["undefined"];
+  if (typeof value === "bigint" || (typeof value === "number" && !Number.isFinite(value)))
+    return [typeof value, `${value}`];
+  if (typeof value === "function" || typeof value === "symbol")
+    throw new TypeError(`a ${typeof value} cannot pass between a test and the CDN`);
+  if (value === null || typeof value !== "object") return value as Packed;
+  if (CHAIN in value) return ["chain", await value[CHAIN]];
+  const kind = ArrayBuffer.isView(value) ? "Uint8Array" : tagOf(value);
+  switch (kind) {
+    case "Date":
+    case "URL":
+      return [kind, (value as Date).toJSON()];
+    case "ArrayBuffer":
+    case "Uint8Array":
+    case "Blob":
+    case "ReadableStream":
+      return [kind, await textOf(value)];
+    case "Request": {
+      const { url, method, headers, body } = value as Request;
+      return [kind, await textOf(body), { method, headers: [...headers] }, url];
+    }
+    case "Response": {
+      const { status, headers, body } = value as Response;
+      // Both runtimes have decoded the body of a response that they have fetched.
+      const kept = [...headers].filter(([name]) => name !== "content-encoding" && name !== "content-length");
+      return [kind, await textOf(body), { status, headers: kept }];
+    }
+    case "Array":
+    case "Set":
+    case "Map":
+    case "Headers":
+      return [kind, ...(await Promise.all([...(value as Iterable<unknown>)].map(pack)))];
+    default:
+      return [kind, ...(await Promise.all(membersOf(value).map(pack)))];
+  }
+}
+
+/** With those of its class, where the runtime's objects keep theirs. */
+function membersOf(object: object): [name: string, value: unknown][] {
+  const members: [string, unknown][] = [];
+  for (const name in object) members.push([name, Reflect.get(object, name)]);
+  return members.filter(([, value]) => typeof value !== "function");
+}
+
+/** `follow` gives the result of a chain. */
+export function unpack(packed: Packed, follow?: (chain: Chain) => unknown): unknown {
+  if (packed === null || typeof packed !== "object") return packed;
+  const [kind, ...parts] = packed;
+  const [text, init, url] = parts as [string, object, string];
+  const body = (): Uint8Array<ArrayBuffer> | null => (text === null ? null : bytesOf(text));
+  const members = (): [string, string][] => parts.map((part) => unpack(part as Packed, follow) as [string, string]);
+  const makers: Readonly<Record<string, () => unknown>> = {
+    undefined: () => undefined,
+    bigint: () => BigInt(text),
+    number: () => Number(text),
+    chain: () => follow?.(parts[0] as Chain),
+    Date: () => new Date(text),
+    URL: () => new URL(text),
+    ArrayBuffer: () => body()?.buffer,
+    Uint8Array: body,
+    Blob: () => new Blob([body() ?? ""]),
+    ReadableStream: () => new Response(body()).body,
+    Request: () => new Request(url, { ...init, body: body() }),
+    Response: () => new Response(body(), init),
+    Array: members,
+    Set: () => new Set(members()),
+    Map: () => new Map(members()),
+    Headers: () => new Headers(members()),
+  };
+  return Object.hasOwn(makers, kind) ? makers[kind]?.() : withReaders(Object.fromEntries(members()));
+}
+
+/** An object of R2 is read like a response. */
+function withReaders(object: Readonly<Record<string, unknown>>): object {
+  if (tagOf(object.body) !== "ReadableStream") return object;
+  const response = new Response(object.body as ReadableStream);
+  const readers = ["text", "json", "arrayBuffer", "bytes", "blob"].map((name) => [
+    name,
+    { value: () => Reflect.get(response, name).call(response) },
+  ]);
+  return Object.defineProperties(object, Object.fromEntries(readers));
+}
+
+/** The outcome of a call, for the other side. Never rejects. */
+export const outcomeOf = async (call: () => unknown): Promise<Outcome> =>
+  (async () => ({ value: await pack(await call()) }))().catch((fault: unknown) => ({
+    error: fault instanceof Error ? fault.message : String(fault),
+  }));
+
+/** The other side's result. Throws its error. */
+export function resultOf(outcome: Outcome): unknown {
+  if ("error" in outcome) throw new Error(outcome.error);
+  return unpack(outcome.value);
+}

@@ -1,0 +1,66 @@
+// The runtime with the data of a team's own bindings, and with its Durable Objects. It runs only if wrangler's file
+// declares some. **Decided: it is no region**, so that all regions see the same data whichever of them is lost or frozen.
+
+import { existsSync } from "node:fs";
+import { mkdir, realpath, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { getWorkerRegistry, resolveDevRegistryPath } from "miniflare";
+import { type Chain, type Outcome, STORE_FIELD } from "../../../config/runtime/test-run.ts";
+import { HOST, leadingTo, Runtime, type RuntimeOptions, type RuntimeWorker, type Wiring } from "../runtime.node.ts";
+import { Repetition, type RuntimeLine, screenText } from "../supervision/runtime-lines.ts";
+
+export interface StoreOptions extends RuntimeOptions {
+  readonly ports: { readonly store: number; readonly unused: number; readonly frontDoor: number };
+  readonly wiring: Wiring;
+  /** The cluster key. */
+  readonly key: string;
+  /** Called with an error of the runtime, in one line. */
+  readonly onError: (text: string) => void;
+}
+
+export class Store extends Runtime<StoreOptions> {
+  readonly name = "the store of your bindings";
+  readonly #said = new Repetition();
+  #isPrepared = false;
+
+  /** Makes a test's calls on a binding. */
+  async follow(chain: Chain): Promise<Outcome> {
+    const headers = { [STORE_FIELD]: encodeURIComponent(JSON.stringify({ key: this.options.key })) };
+    const init = { method: "POST", headers, body: JSON.stringify(chain) };
+    return (await (await fetch(`http://${HOST}:${this.options.ports.store}/`, init)).json()) as Outcome;
+  }
+
+  protected async prepare(): Promise<RuntimeWorker> {
+    const { ports, key, wiring } = this.options;
+    const { name, folder, registry } = wiring.shared as NonNullable<Wiring["shared"]>;
+    if (!this.#isPrepared) await prepareFolders(folder, resolveDevRegistryPath(registry));
+    this.#isPrepared = true;
+    return {
+      name,
+      bindings: { CLUSTER_KEY: key },
+      serviceBindings: { MERIDIAN_DOOR: leadingTo(ports.frontDoor) },
+      unsafeDirectSockets: [{ host: HOST, port: ports.store, entrypoint: "MeridianStore" }],
+    };
+  }
+
+  protected async cleanUp(): Promise<void> {
+    // All its files are the team's data.
+  }
+
+  protected heard(line: RuntimeLine): void {
+    const text = screenText(line);
+    if (text !== undefined && this.#said.isNews(text, performance.now()))
+      this.options.onError(`${this.name}: ${text} (more in ${this.options.logFile})`);
+  }
+}
+
+/** Keeps the data out of git. Removes the lock and the records of a killed run, for which Miniflare would wait. */
+async function prepareFolders(folder: string, registry: string): Promise<void> {
+  await mkdir(folder, { recursive: true });
+  if (!existsSync(join(folder, ".gitignore"))) await writeFile(join(folder, ".gitignore"), "*\n");
+  await rm(join(folder, ".miniflare-startup.lock"), { force: true });
+  const scope = await realpath(folder);
+  for (const [name, { storageScope }] of Object.entries(getWorkerRegistry(registry))) {
+    if (storageScope === scope) await rm(join(registry, name), { force: true });
+  }
+}

@@ -1,0 +1,84 @@
+// Connects a team's own bindings in a runtime. Regions and the store have the same ones, and these are Miniflare's. Its
+// shared storage leads KV, R2, D1 and rate limiters to the oldest runtime, which is the store. In a region, the team's
+// Durable Objects are proxies (edge/local/own-bindings.worker.ts). A test's stubs are called by way of the launcher.
+
+import { join } from "node:path";
+import { kCurrentWorker, type Request, Response, type V4WorkerOptions } from "miniflare";
+import type { Chain, Outcome } from "../../../config/runtime/test-run.ts";
+import { leadingTo, type Wiring } from "../runtime.node.ts";
+import type { GivenBindings, StubMethods } from "./given-bindings.ts";
+
+/** The bindings that a test has replaced. */
+export interface Stubs {
+  readonly methods: StubMethods;
+  call(chain: Chain): Promise<Outcome>;
+}
+
+export interface Surroundings {
+  /** That of the whole run. */
+  readonly stateFolder: string;
+  /** Absent without a store. */
+  readonly storePort: number | undefined;
+  /** Present in a run for tests, which shares nothing with wrangler or another run. */
+  readonly stubs: Stubs | undefined;
+}
+
+interface ObjectBinding {
+  readonly className: string;
+  readonly scriptName?: string;
+}
+
+export function wire(runtime: "region" | "store", given: GivenBindings, surroundings: Surroundings): Wiring {
+  const { emulated } = given;
+  const { stateFolder, storePort, stubs } = surroundings;
+  const ofTest = stubs && stubBindings(given.stubs ?? {}, stubs);
+  if (emulated === undefined || storePort === undefined) return { bindings: { serviceBindings: { ...ofTest } } };
+
+  const { name, options, classes } = emulated;
+  const services = Object.entries(options.serviceBindings as Record<string, { readonly name: string }>);
+  const objects = Object.entries(options.durableObjects as Record<string, ObjectBinding>);
+  const isOwn = ({ scriptName = name }: ObjectBinding): boolean => scriptName === name;
+  const bound = objects.filter(([, object]) => isOwn(object)).map(([, { className }]) => className);
+  const ownClasses = [...new Set([...bound, ...Object.keys(classes)])];
+  // With the same key, the proxies have the same ids as the objects.
+  const own = (className: string) => ({
+    className,
+    useSQLite: classes[className] ?? false,
+    unsafeUniqueKey: `${name}-${className}`,
+  });
+  const bindings = {
+    ...options,
+    durableObjects: Object.fromEntries(
+      objects.map(([at, object]) => [at, isOwn(object) ? own(object.className) : object]),
+    ),
+    additionalUnboundDurableObjects: ownClasses.filter((className) => !bound.includes(className)).map(own),
+    serviceBindings: {
+      ...Object.fromEntries(services.map(([at, to]) => [at, to.name === name ? { ...to, name: kCurrentWorker } : to])),
+      ...ofTest,
+      ...(runtime === "region" && { MERIDIAN_STORE: leadingTo(storePort) }),
+    },
+  };
+  const callsOthers = services.some(([, to]) => to.name !== name) || !objects.every(([, object]) => isOwn(object));
+  const folder = stubs ? join(stateFolder, "store") : emulated.folder;
+  const registry = callsOthers && !stubs ? emulated.registry : join(stateFolder, "registry");
+  return { bindings, shared: { name, folder, registry }, exports: runtime === "region" ? proxiesFor(ownClasses) : "" };
+}
+
+/** An export of the main module hides the one of that name from the script. */
+const proxiesFor = (classes: readonly string[]): string =>
+  `import * as script from "./worker.js";${classes
+    .map((className, index) => {
+      const name = JSON.stringify(className);
+      return `const proxy${index} = script.meridianProxyFor(${name}, script[${name}]); export { proxy${index} as ${name} };`;
+    })
+    .join("")}`;
+
+const stubBindings = (replaced: StubMethods, { call }: Stubs): V4WorkerOptions["serviceBindings"] => ({
+  ...Object.fromEntries(
+    Object.entries(replaced).map(([binding, methods]) => [
+      binding,
+      { name: kCurrentWorker, entrypoint: "MeridianStub", props: { binding, methods } },
+    ]),
+  ),
+  MERIDIAN_TEST: async (request: Request) => Response.json(await call((await request.json()) as Chain)),
+});

@@ -1,0 +1,302 @@
+// One Miniflare instance of the local run, which is one workerd process with the script: a region, or the store of a
+// team's own bindings. It starts, stops at once like a power failure, and starts again on the same ports and state. If
+// its process exits by itself, it reports that and stays down: supervised.node.ts restarts it.
+
+import { statSync } from "node:fs";
+import { createRequire } from "node:module";
+import {
+  convertV4MiniflareOptions,
+  LogLevel,
+  Miniflare,
+  Response,
+  Log as RuntimeLog,
+  type V4WorkerOptions,
+} from "miniflare";
+import { packageFile } from "../package/locations.node.ts";
+import { LOCAL_LIMITS } from "./limits.ts";
+import type { Emulated, Variables } from "./own-code/given-bindings.ts";
+import { COMPATIBILITY, type Script } from "./prepare/bundle.node.ts";
+import { PortInUse } from "./prepare/free-ports.node.ts";
+import { LogFile } from "./state/log-file.node.ts";
+import { watchChildren } from "./supervision/processes.node.ts";
+import { type RuntimeLine, whyNotStarted } from "./supervision/runtime-lines.ts";
+
+export const HOST = "127.0.0.1";
+
+/**
+ * The JavaScript heap of a runtime: an isolate's on the platform. V8 otherwise lets it grow with the
+ * machine's memory.
+ */
+const HEAP_MIB = 128;
+/**
+ * The size at which V8 first collects an isolate's old objects. Miniflare emulates the Cache API in two more isolates,
+ * where each call leaves 16 KB of garbage. Most of it is native memory, which V8 does not count. By default, they
+ * gather more than 200 MiB before their first collection, and the allocator does not return that to the system.
+ */
+const FIRST_COLLECTION_MIB = 4;
+
+/** What a team's own bindings add to a runtime (own-code/wiring.node.ts). */
+export interface Wiring {
+  readonly bindings: Partial<Pick<V4WorkerOptions, "durableObjects" | "serviceBindings">>;
+  /** The Worker's name in wrangler's file, the folder with its data, and the one in which runtimes find each other. */
+  readonly shared?: Pick<Emulated, "name" | "folder" | "registry">;
+  /** Further statements of the main module. */
+  readonly exports?: string;
+}
+
+export interface RuntimeOptions {
+  /** `unused` is the port of Miniflare's own entry. It identifies the process. */
+  readonly ports: { readonly unused: number };
+  readonly script: Script;
+  /** The user's variables and secrets. */
+  readonly variables: Variables;
+  /** The user's compatibility flags. */
+  readonly flags: readonly string[];
+  /** The bindings of the team's own code. Absent if it has no such code. */
+  readonly wiring?: Wiring | undefined;
+  readonly stateFolder: string;
+  readonly logFile: string;
+  /** Called when the process has exited by itself, after clean-up. */
+  readonly onLost: () => void;
+  /** Called with every line of the runtime. Returns whether it has reported the line to the user. */
+  readonly onLine?: (line: RuntimeLine) => boolean;
+}
+
+/** The Worker of a runtime, without its script and the user's bindings. */
+export type RuntimeWorker = Required<Pick<V4WorkerOptions, "name" | "unsafeDirectSockets">> &
+  Pick<V4WorkerOptions, "durableObjects" | "serviceBindings"> & { readonly bindings: Readonly<Record<string, string>> };
+
+/** A binding that leads to a port of this machine. */
+export const leadingTo = (port: number): { external: { address: string; http: object } } => ({
+  external: { address: `${HOST}:${port}`, http: {} },
+});
+
+/** `start` and `stop` wait for each other; calling either twice does nothing more. */
+export abstract class Runtime<Options extends RuntimeOptions = RuntimeOptions> {
+  readonly options: Options;
+  #miniflare: Miniflare | undefined;
+  #pid: number | undefined;
+  #log: LogFile | undefined;
+  #turn: Promise<void> = Promise.resolve();
+
+  constructor(options: Options) {
+    this.options = options;
+  }
+
+  /** For messages, such as `region weur`. */
+  abstract get name(): string;
+  /** Runs before each start of the process. */
+  protected abstract prepare(): Promise<RuntimeWorker>;
+  /** Runs after each end of the process. */
+  protected abstract cleanUp(): Promise<void>;
+  /** Takes a line that `onLine` has not reported. */
+  protected abstract heard(line: RuntimeLine): void;
+
+  /** A text that identifies the process by its command line. */
+  get sign(): string {
+    return `=${HOST}:${this.options.ports.unused}`;
+  }
+
+  /** Undefined while the process is down. */
+  get pid(): number | undefined {
+    return this.#pid;
+  }
+
+  /** Starts the process. Rejects when it does not come up within LOCAL_LIMITS.regionStartMillis. */
+  start = (): Promise<void> => this.#inTurn(() => this.#start());
+
+  /** Kills the process at once. */
+  stop = (): Promise<void> => this.#inTurn(() => this.#stop());
+
+  /** Runs the `scheduled` handler of the team's code, and returns whether it has succeeded. */
+  async runScheduled(cron: string, time: number): Promise<boolean> {
+    const query = new URLSearchParams({ cron, time: `${time}` });
+    const answer = await this.#miniflare?.dispatchFetch(`http://localhost/cdn-cgi/local/scheduled?${query}`);
+    return (await answer?.text()) === "ok";
+  }
+
+  protected note(text: string): void {
+    this.#log?.line(text);
+  }
+
+  #inTurn(action: () => Promise<void>): Promise<void> {
+    const done = this.#turn.then(action);
+    // A failure is reported to its caller, and does not prevent the next operation.
+    this.#turn = done.catch(() => undefined);
+    return done;
+  }
+
+  async #start(): Promise<void> {
+    if (this.#miniflare !== undefined) return;
+    const worker = await this.prepare();
+    this.#log = new LogFile(this.options.logFile);
+    this.note(`--- ${new Date().toISOString()} ${this.name} starts`);
+    limitHeap();
+    surviveFullDisk();
+    const miniflare = withoutSignalHandlers(
+      () => new Miniflare(this.#configuration(worker, () => this.#lost(miniflare))),
+    );
+    this.#miniflare = miniflare;
+    const children = watchChildren();
+    try {
+      await within(
+        miniflare.ready,
+        LOCAL_LIMITS.regionStartMillis,
+        "it took too long. If this machine is slow or busy, start fewer: npx meridian up --regions weur",
+      );
+      this.#pid = children.pidOf(this.sign);
+    } catch (error) {
+      await this.#stop();
+      throw startFailure(this.name, this.options, error as Error);
+    } finally {
+      children.stop();
+    }
+  }
+
+  async #stop(): Promise<void> {
+    const miniflare = this.#miniflare;
+    this.#miniflare = undefined;
+    this.#pid = undefined;
+    // If the runtime never started, Miniflare reports the cause again; the start has already reported it.
+    await miniflare?.dispose().catch((error: Error) => this.note(`its end: ${error.message}`));
+    if (miniflare !== undefined) await this.cleanUp();
+    this.#log?.close();
+    this.#log = undefined;
+  }
+
+  /** The runtime exited by itself. It is disposed of, since Miniflare would restart it endlessly without a pause. */
+  #lost(miniflare: Miniflare): void {
+    if (this.#miniflare !== miniflare) return;
+    this.#pid = undefined;
+    void this.stop().then(() => this.options.onLost());
+  }
+
+  #configuration(worker: RuntimeWorker, onLost: () => void): ConstructorParameters<typeof Miniflare>[0] {
+    const { ports, script, variables, flags, wiring, stateFolder } = this.options;
+    const { bindings = {}, shared, exports = "" } = wiring ?? {};
+    const wasm = Object.entries(script.wasm ?? {});
+    const options = convertV4MiniflareOptions({
+      host: HOST,
+      port: ports.unused,
+      cf: false,
+      // Otherwise the runtime does not report a rejection in `waitUntil`.
+      verbose: wiring !== undefined,
+      unsafeTriggerHandlers: wiring !== undefined,
+      log: new CrashLog(onLost),
+      // The folder for durable data. Without it, Miniflare uses one that is deleted when the process exits.
+      resourcePersistencePath: shared?.folder ?? stateFolder,
+      ...(shared && { isolatedResourcePersistencePath: stateFolder, unsafeDevRegistryPath: shared.registry }),
+      unsafeHandleRuntimeRestart: onLost,
+      handleStructuredLogs: (line) => {
+        this.note(`${line.level}: ${line.message}`);
+        if (!this.options.onLine?.(line)) this.heard(line);
+      },
+      unsafeModuleFallbackService: ({ url }: { readonly url: string }) => moduleAt(url, script.code),
+      workers: [
+        {
+          ...bindings,
+          ...worker,
+          modules: [
+            { type: "ESModule", path: "main.js", contents: MAIN_MODULE + exports },
+            ...wasm.map(([path, contents]) => ({
+              type: "CompiledWasm" as const,
+              path,
+              contents: new Uint8Array(contents),
+            })),
+          ],
+          unsafeUseModuleFallbackService: true,
+          unsafeRegisterWorker: false,
+          compatibilityDate: COMPATIBILITY.date,
+          compatibilityFlags: [...COMPATIBILITY.flags, ...flags],
+          bindings: { ...(variables as object), ...worker.bindings },
+          durableObjects: { ...bindings.durableObjects, ...worker.durableObjects },
+          serviceBindings: { ...bindings.serviceBindings, ...worker.serviceBindings },
+        },
+      ],
+    });
+    return { ...options, unsafeEnableSharedStorage: shared !== undefined };
+  }
+}
+
+/**
+ * The runtime fetches the script while it starts. As a part of its configuration, the script would be copied up to a
+ * hundred times, once for each piece that Miniflare appends, and this process would keep much of that memory.
+ */
+const MAIN_MODULE = 'export * from "./worker.js"; export { default } from "./worker.js";';
+
+/** Answers the runtime's request for a module that its configuration lacks. */
+function moduleAt(url: string, script: string): Response {
+  const isScript = new URL(url).searchParams.get("specifier") === "/worker.js";
+  return isScript ? Response.json({ name: "worker.js", esModule: script }) : new Response(null, { status: 404 });
+}
+
+/**
+ * Limits the JavaScript heap of the runtimes that this process starts. Beyond the limit, the runtime's process exits.
+ * Miniflare takes V8's options only from the environment.
+ */
+export function limitHeap(): void {
+  process.env.MINIFLARE_WORKERD_V8_FLAGS ??= `--max-heap-size=${HEAP_MIB} --initial-old-space-size=${FIRST_COLLECTION_MIB}`;
+}
+
+/**
+ * Makes Miniflare start runtimes with runtime.sh, which passes everything on to the same program. Only the emulation of
+ * a full disk needs that, so a system that cannot run the script does without it.
+ */
+function surviveFullDisk(): void {
+  const script = packageFile("control-plane/local/runtime.sh");
+  if (process.env.MERIDIAN_RUNTIME !== undefined || !["/bin/sh", script].every(isExecutable)) return;
+  const { default: own } = createRequire(import.meta.resolve("miniflare"))("workerd") as { readonly default: string };
+  process.env.MERIDIAN_RUNTIME = process.env.MINIFLARE_WORKERD_PATH ?? own;
+  process.env.MINIFLARE_WORKERD_PATH = script;
+}
+
+const isExecutable = (file: string): boolean => ((statSync(file, { throwIfNoEntry: false })?.mode ?? 0) & 0o111) !== 0;
+
+/** Miniflare's own log. Its warning before it restarts a runtime reveals a crash. */
+class CrashLog extends RuntimeLog {
+  readonly #onCrash: () => void;
+
+  constructor(onCrash: () => void) {
+    super(LogLevel.NONE);
+    this.#onCrash = onCrash;
+  }
+
+  override warn(message: string): void {
+    if (/runtime crashed/i.test(message)) this.#onCrash();
+  }
+  override error(): void {
+    // A failed restart: the runtime is disposed of as lost already.
+  }
+}
+
+/** Why a start failed, without Miniflare's guesses. */
+function startFailure(name: string, { logFile, stateFolder }: RuntimeOptions, error: Error): Error {
+  if (error instanceof PortInUse) return error;
+  const isRuntime = (error as NodeJS.ErrnoException).code === "ERR_RUNTIME_FAILURE";
+  const said = isRuntime ? whyNotStarted(error.message, stateFolder) : error.message;
+  return new Error(`${name} did not start: ${said} (its log: ${logFile})`);
+}
+
+/**
+ * Runs `make` and removes the signal handlers that it adds. Miniflare's would exit the whole process at once, but here
+ * the launcher handles signals. Its handler for the process's exit stays, and stops the runtimes.
+ */
+function withoutSignalHandlers<Made>(make: () => Made): Made {
+  const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+  const before = signals.map((signal) => new Set(process.listeners(signal)));
+  const made = make();
+  for (const [index, signal] of signals.entries()) {
+    for (const listener of process.listeners(signal)) {
+      if (!before[index]?.has(listener)) process.removeListener(signal, listener);
+    }
+  }
+  return made;
+}
+
+async function within<Value>(promise: Promise<Value>, limitMillis: number, otherwise: string): Promise<Value> {
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<never>((_resolve, reject) => {
+    timer = setTimeout(() => reject(new Error(otherwise)), limitMillis);
+  });
+  return Promise.race([promise, late]).finally(() => clearTimeout(timer));
+}

@@ -1,0 +1,86 @@
+// The team's own bindings as a test sees them. `cdn.env` sends its calls to the store's runtime, which makes them on the
+// real binding. Stubs go the other way: they stay in the test's process, and the runtime calls them.
+
+import type { Chain, Outcome } from "../../config/runtime/test-run.ts";
+import { CHAIN, outcomeOf, pack, resultOf, unpack } from "../../config/runtime/test-values.web.ts";
+import { isOptions } from "./arguments.node.ts";
+
+type Methods = Readonly<Record<string, (...args: unknown[]) => unknown>>;
+
+/** Methods that return no promise, by the binding's type. The runtime calls them with the next method, or as an argument. */
+const BUILDERS: Readonly<Record<string, readonly string[]>> = {
+  d1: ["prepare", "bind", "withSession"],
+  durable_object_namespace: ["getByName", "idFromName", "idFromString", "get"],
+};
+
+/** `types`: those of the store's bindings, by name. */
+export function bindingsOf(types: Readonly<Record<string, string>>, ask: (chain: Chain) => Promise<Outcome>): object {
+  const at = (chain: Promise<Chain>, builders: readonly string[]): object =>
+    new Proxy(
+      { [CHAIN]: chain },
+      {
+        get(target, method) {
+          if (typeof method === "symbol" || method === "then" || method === "toJSON")
+            return Reflect.get(target, method);
+          return (...args: unknown[]) => {
+            const longer = Promise.all([chain, pack(args)]).then(
+              ([{ binding, calls }, packed]): Chain => ({ binding, calls: [...calls, [method, packed]] }),
+            );
+            if (!builders.includes(method)) return longer.then(ask).then(resultOf);
+            // An object's own methods may have any name.
+            return at(longer, builders.includes("getByName") ? [] : builders);
+          };
+        },
+      },
+    );
+  const known = Object.entries(types).map(([binding, type]) => [
+    binding,
+    at(Promise.resolve({ binding, calls: [] }), BUILDERS[type] ?? []),
+  ]);
+  return new Proxy(Object.fromEntries(known), {
+    get(target, name) {
+      if (typeof name === "symbol" || name in target || !/^[A-Z]/.test(name)) return Reflect.get(target, name);
+      const has = Object.keys(types).join(", ") || "none";
+      throw new TypeError(`cdn.env has no binding ${name}. Of those in wrangler.toml, it has ${has}.`);
+    },
+  });
+}
+
+/** The names of an object's methods, with those of its class. */
+function methodsOf(object: object | null): string[] {
+  if (object === null || (Object.getPrototypeOf(object) === null && Object.hasOwn(object, "isPrototypeOf"))) return [];
+  const own = Object.entries(Object.getOwnPropertyDescriptors(object)).flatMap(([name, { value }]) =>
+    typeof value === "function" && name !== "constructor" ? [name] : [],
+  );
+  return [...own, ...methodsOf(Object.getPrototypeOf(object))];
+}
+
+/** The members of a test's `env` that have methods. A function stands for an object with `fetch`. */
+export class TestStubs {
+  readonly #stubs = new Map<string, Methods>();
+  /** The other members, or all of `env` if that is no object. */
+  readonly variables: unknown;
+
+  constructor(env: unknown) {
+    for (const [name, value] of isOptions(env) ? Object.entries(env) : []) {
+      if (typeof value === "function") this.#stubs.set(name, { fetch: value as Methods[string] });
+      else if (isOptions(value) && methodsOf(value).length > 0) this.#stubs.set(name, value as Methods);
+    }
+    this.variables = isOptions(env)
+      ? Object.fromEntries(Object.entries(env).filter(([name]) => !this.#stubs.has(name)))
+      : env;
+  }
+
+  get methods(): Record<string, string[]> {
+    return Object.fromEntries([...this.#stubs].map(([name, stub]) => [name, methodsOf(stub)]));
+  }
+
+  /** Never rejects. */
+  readonly call = ({ binding, calls }: Chain): Promise<Outcome> =>
+    outcomeOf(() => {
+      const [stub, [method, args]] = [this.#stubs.get(binding), calls[0] ?? ["", null]];
+      if (typeof stub?.[method] !== "function")
+        throw new TypeError(`the test's env.${binding} has no method ${method}`);
+      return stub[method](...(unpack(args) as unknown[]));
+    });
+}

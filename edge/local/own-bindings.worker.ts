@@ -1,0 +1,120 @@
+// What the local run adds to the script for a team's own bindings (control-plane/local/own-code/store.node.ts). The
+// team's Durable Objects live in the store's process, and each region has proxies in their place. **Decided: the proxies
+// are not Miniflare's**, which lose `ctx.id.name`. A test reaches the store's bindings here too, and its stubs are called.
+
+import { DurableObject, WorkerEntrypoint } from "cloudflare:workers";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { type Chain, STORE_FIELD } from "../../config/runtime/test-run.ts";
+import { outcomeOf, pack, resultOf, unpack } from "../../config/runtime/test-values.web.ts";
+
+interface Address {
+  readonly className: string;
+  readonly id: string;
+  readonly name: string | undefined;
+}
+
+interface WithStore extends Environment {
+  readonly MERIDIAN_STORE: Service<MeridianStore>;
+  /** Only in a run for tests: leads to the launcher. */
+  readonly MERIDIAN_TEST?: Fetcher;
+}
+
+type Callable = Readonly<Record<string, (...args: unknown[]) => unknown>>;
+
+/** The store's port. */
+export class MeridianStore extends WorkerEntrypoint<WithStore> {
+  override async fetch(request: Request): Promise<Response> {
+    const field = request.headers.get(STORE_FIELD);
+    const { key, url, cf, ...address } = JSON.parse(decodeURIComponent(field ?? "{}"));
+    if (key !== this.env.CLUSTER_KEY) return new Response("not from this run\n", { status: 401 });
+    if (url === undefined) return Response.json(await outcomeOf(async () => this.#follow(await request.json())));
+    const asked = new Request(new Request(url, request), { cf });
+    asked.headers.delete(STORE_FIELD);
+    return this.#stub(address).fetch(asked);
+  }
+
+  /** Calls a method of an object. Without `args`, it reads a property. */
+  async ask(address: Address, member: string, args?: unknown[]): Promise<unknown> {
+    const stub = this.#stub(address) as unknown as Callable;
+    return args === undefined ? stub[member] : stub[member]?.(...args);
+  }
+
+  #stub({ className, id, name }: Address): DurableObjectStub {
+    const namespace: DurableObjectNamespace = Reflect.get(this.ctx.exports, className);
+    return namespace.get(name === undefined ? namespace.idFromString(id) : namespace.idFromName(name));
+  }
+
+  #follow({ binding, calls }: Chain): unknown {
+    return calls.reduce(
+      (target: Callable, [method, args]) => {
+        if (typeof target[method] !== "function") throw new TypeError(`${binding} has no method ${method}`);
+        return target[method](...(unpack(args, (chain) => this.#follow(chain)) as unknown[])) as Callable;
+      },
+      Reflect.get(this.env, binding),
+    );
+  }
+}
+
+/** The runtime calls these, where the object lives. */
+const NOT_FORWARDED = ["constructor", "fetch", "alarm", "webSocketMessage", "webSocketClose", "webSocketError"];
+
+/** A class with the methods and properties of `Own`, whose objects forward them to the store. */
+export function meridianProxyFor(className: string, Own: { readonly prototype: object } | undefined): unknown {
+  class ObjectProxy extends DurableObject<WithStore> {
+    static addressOf = ({ ctx: { id } }: ObjectProxy): Address => ({ className, id: `${id}`, name: id.name });
+
+    override fetch(request: Request): Promise<Response> {
+      const address = { ...ObjectProxy.addressOf(this), key: this.env.CLUSTER_KEY, url: request.url, cf: request.cf };
+      const sent = new Request(request, { redirect: "manual" });
+      sent.headers.set(STORE_FIELD, encodeURIComponent(JSON.stringify(address)));
+      return this.env.MERIDIAN_STORE.fetch(sent);
+    }
+
+    static ask = (proxy: ObjectProxy, member: string, args?: unknown[]): unknown =>
+      proxy.env.MERIDIAN_STORE.ask(ObjectProxy.addressOf(proxy), member, args);
+  }
+  for (const [member, { get }] of membersOf(Own?.prototype ?? null)) {
+    if (NOT_FORWARDED.includes(member) || member in ObjectProxy.prototype) continue;
+    function read(this: ObjectProxy): unknown {
+      return get ? ObjectProxy.ask(this, member) : (...args: unknown[]) => ObjectProxy.ask(this, member, args);
+    }
+    Object.defineProperty(ObjectProxy.prototype, member, { get: read });
+  }
+  return ObjectProxy;
+}
+
+const membersOf = (prototype: object | null): [string, PropertyDescriptor][] =>
+  prototype === null
+    ? []
+    : [...Object.entries(Object.getOwnPropertyDescriptors(prototype)), ...membersOf(Object.getPrototypeOf(prototype))];
+
+/** A binding that a test has replaced. Its methods run in the test's process. */
+export class MeridianStub extends WorkerEntrypoint<
+  WithStore,
+  { readonly binding: string; readonly methods: string[] }
+> {
+  constructor(ctx: ExecutionContext<MeridianStub["ctx"]["props"]>, env: WithStore) {
+    super(ctx, env);
+    const { binding, methods } = ctx.props;
+    // biome-ignore lint/correctness/noConstructorReturn: the runtime finds methods only on a class or a proxy
+    return new Proxy(this, {
+      get: (target, member) =>
+        methods.includes(member as string)
+          ? (...args: unknown[]) => callTest(env, binding, member as string, args)
+          : Reflect.get(target, member),
+    });
+  }
+
+  override async fetch(request: Request): Promise<Response> {
+    return (await callTest(this.env, this.ctx.props.binding, "fetch", [request])) as Response;
+  }
+}
+
+async function callTest(env: WithStore, binding: string, method: string, args: unknown[]): Promise<unknown> {
+  const chain: Chain = { binding, calls: [[method, await pack(method === "fetch" ? args.slice(0, 1) : args)]] };
+  const answer = await (env.MERIDIAN_TEST as Fetcher).fetch("http://test/", {
+    method: "POST",
+    body: JSON.stringify(chain),
+  });
+  return resultOf(await answer.json());
+}

@@ -1,0 +1,26 @@
+// Lets a team's own Durable Objects call `meridian.fetch` in the local run. They live in the store's process, which has
+// no cache. So their requests go through the front door, with a mark by which a region skips the team's `fetch`.
+
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { makeMac, verifyMac } from "../../config/runtime/node/peer-signature.worker.ts";
+
+const MARK_FIELD = "meridian-own-object";
+
+/** Sends a request from the store to the nearest region. */
+export async function throughDoor(request: Request, door: Fetcher, env: Environment): Promise<Response> {
+  const init = { redirect: "manual", encodeResponseBody: "manual" } as const;
+  const sent = new Request(request, init);
+  // The door has no TLS.
+  sent.headers.set("x-forwarded-proto", new URL(request.url).protocol.slice(0, -1));
+  sent.headers.set(MARK_FIELD, await makeMac(env.CLUSTER_KEY, MARK_FIELD));
+  return door.fetch(sent, init);
+}
+
+/** Such a request without its mark. Undefined for any other. */
+export async function fromOwnObject(request: Request, env: Environment): Promise<Request | undefined> {
+  const mark = request.headers.get(MARK_FIELD);
+  if (mark === null || !(await verifyMac(env.CLUSTER_KEY, MARK_FIELD, mark))) return undefined;
+  const unmarked = new Request(request);
+  unmarked.headers.delete(MARK_FIELD);
+  return unmarked;
+}

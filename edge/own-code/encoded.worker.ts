@@ -1,0 +1,45 @@
+// Shows a compressed response as it is to code that has asked for a coding and decodes it, as code for releases up to
+// 0.9.0 had to. The same file may also read responses in the later way. So whatever needs text still gets it plain.
+
+import { after } from "../../config/runtime/node/timers.worker.ts";
+import { copyHeaders, decoded, type View, withBody } from "./decoded.worker.ts";
+
+class Encoded extends Response {
+  /** Also changes this response's headers, which code copies to a body that it has edited. */
+  plain(): Response {
+    const original = withBody(this.body, this);
+    const plain = decoded(original, after)?.shown ?? original;
+    copyHeaders(["content-encoding", "content-length", "etag"], plain.headers, this.headers);
+    return plain;
+  }
+  override text(): Promise<string> {
+    return this.bodyUsed ? super.text() : this.plain().text();
+  }
+  override json<Value>(): Promise<Value> {
+    return this.bodyUsed ? super.json() : this.plain().json();
+  }
+  override formData(): Promise<FormData> {
+    return this.bodyUsed ? super.formData() : this.plain().formData();
+  }
+  override clone(): Response {
+    return encodedCopy(super.clone());
+  }
+}
+
+const encodedCopy = ({ body, status, headers }: Response): Encoded =>
+  new Encoded(body, { status, headers, encodeBody: "manual" });
+
+/** The view of a response with its compressed bytes. Undefined unless it is whole and compressed. */
+export function encoded(response: Response): View | undefined {
+  if (!response.headers.has("content-encoding") || response.body === null || response.status === 206) return undefined;
+  const shown = encodedCopy(response);
+  return { shown, body: shown.body, restore: (result) => withBody(result.body, result) };
+}
+
+/** Lets HTMLRewriter read such a view. It would not call any of its methods. */
+export function rewritePlainly(): void {
+  const { transform } = HTMLRewriter.prototype;
+  HTMLRewriter.prototype.transform = function (this: HTMLRewriter, response: Response): Response {
+    return transform.call(this, response instanceof Encoded ? response.plain() : response);
+  };
+}

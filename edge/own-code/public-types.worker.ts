@@ -1,0 +1,33 @@
+// The types of "meridian/worker". They must fit both an `Env` that extends `Environment`, and the one that
+// `wrangler types` writes, which has no index signatures and describes Meridian's own bindings in its own way.
+
+import type { Environment as Bindings } from "../../config/runtime/node/environment.worker.ts";
+import type { FetchOriginContext as Context, FetchOrigin as Hook } from "../../origin/own-code.worker.ts";
+
+/** Meridian's bindings. Extend it with your own. */
+export interface Environment extends Bindings {
+  /** The binding that leads to an origin, such as ORIGIN_SHOP, or a secret of yours such as ORIGIN_KEY. */
+  // biome-ignore lint/suspicious/noExplicitAny: only `any` both admits a member of every type and lets code use one
+  readonly [name: `${"ORIGIN" | "PEER"}_${string}`]: any;
+}
+
+export type FetchOriginContext<Env = Environment> = Context<Env>;
+
+/**
+ * Runs around every attempt at an origin. The cache treats its result as the origin's response. `next` sends a request
+ * to any path of that origin, and rejects if the origin cannot be reached.
+ */
+export type FetchOrigin<Env = Environment> = Hook<Env>;
+
+/** The default export of meridian.worker.ts: `export default { ... } satisfies MeridianHandler<Env>`. */
+export interface MeridianHandler<Env = Environment, QueueMessage = unknown> extends ExportedHandler<Env, QueueMessage> {
+  fetchOrigin?: FetchOrigin<Env>;
+}
+
+/** The cache, as your code calls it. */
+export interface Meridian {
+  /** `env` and `ctx` are those of your handler. */
+  fetch(request: RequestInfo | URL, env: object, ctx: Pick<ExecutionContext, "waitUntil">): Promise<Response>;
+  /** Last, because `Parameters` finds only this one. */
+  fetch(request: Request, env: Environment, ctx: ExecutionContext): Promise<Response>;
+}
