@@ -5,27 +5,25 @@ import type { Environment } from "../config/runtime/node/environment.worker.ts";
 import type { After } from "../config/runtime/timers.ts";
 import type { OriginRequest } from "./ports.ts";
 
-export interface FetchOriginContext<Env = Environment> {
+/** What an attempt tells the team's `fetchOrigin` (edge/own-code/public-types.worker.ts). */
+export interface AttemptContext<Env = Environment> {
   /** The origin's name in the configuration. */
   readonly origin: string;
   /** The public host of the request, such as `www.example.com`. */
   readonly host: string;
   readonly env: Env;
-  /** As in a `fetch` handler, for libraries that need one. `passThroughOnException` does nothing. */
-  readonly ctx: ExecutionContext;
 }
 
-/** The team's hook (edge/own-code/public-types.worker.ts). */
-export type FetchOrigin<Env = Environment> = (
+export type Hook<Context = AttemptContext> = (
   request: Request,
   next: (request: Request) => Promise<Response>,
-  context: FetchOriginContext<Env>,
+  context: Context,
 ) => Response | Promise<Response>;
 
 /** One attempt at an origin, before secrets and signatures are added. */
 export interface HookedAttempt extends Pick<OriginRequest<never>, "stored" | "isPassed"> {
   readonly request: Request;
-  readonly context: Omit<FetchOriginContext, "ctx">;
+  readonly context: AttemptContext;
   readonly after: After;
   /** Throws at once if the request cannot go to this origin. Rejects if the origin fails. */
   send(request: Request): Promise<Response>;

@@ -12,8 +12,8 @@ export const ADVANCED_BINDING = "MERIDIAN_ADVANCED_MILLIS";
 /** The request header with a JSON object whose members replace those of `request.cf`. `up` reads it too. */
 export const CF_FIELD = "meridian-cf";
 
-/** The header of each request to the store of a team's bindings: the cluster key, and which object it is meant for. */
-export const STORE_FIELD = "meridian-internal-store";
+/** The header of each request to the binding server: the cluster key, and which object it is meant for. */
+export const BINDING_SERVER_FIELD = "meridian-internal-bindings";
 
 /** A value on its way between a test and the runtime (test-values.web.ts). */
 export type Packed = null | boolean | number | string | readonly [kind: string, ...parts: unknown[]];

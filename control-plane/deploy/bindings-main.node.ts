@@ -41,8 +41,17 @@ function read(file = "", folder = ""): DeclaredBindings {
     types: Object.fromEntries(bindings.map(([name, { type }]) => [name, type])),
     flags,
     ownBuild: settings.ownBuild,
-    emulated: file === "" ? undefined : emulatedBindings(settings as Unstable_Config, folder),
+    emulated: file === "" ? undefined : unlessRefused(() => emulatedBindings(settings as Unstable_Config, folder)),
   };
+}
+
+/** The code still gets its variables, and the start names the bindings as missing. */
+function unlessRefused(make: () => Emulated): Emulated | undefined {
+  try {
+    return make();
+  } catch {
+    return undefined;
+  }
 }
 
 /** Miniflare's options for the bindings that need no account, no other program and no place before the Worker. */
@@ -60,7 +69,9 @@ function emulatedBindings(settings: Unstable_Config, folder: string): Emulated {
     name: settings.name ?? "worker",
     folder: join(folder, ".wrangler", "state", "v3"),
     registry: getRegistryPath(),
-    options: Object.fromEntries(EMULATED.map((option) => [option, { ...Reflect.get(workerOptions, option) }])),
+    options: Object.fromEntries(
+      EMULATED.map((option) => [option, { ...(Reflect.get(workerOptions, option) as object) }]),
+    ),
     classes: Object.fromEntries(
       unstable_getDurableObjectClassNameToUseSQLiteMap(settings.migrations, settings.exports),
     ),

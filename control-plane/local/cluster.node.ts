@@ -19,7 +19,7 @@ import type { ExampleOrigin } from "./example-origin.node.ts";
 import type { Link } from "./link/link.node.ts";
 import { Cables, type LinkEnd, linkName } from "./link/links.node.ts";
 import type { OriginWay } from "./link/origin-ways.node.ts";
-import type { Store } from "./own-code/store.node.ts";
+import type { BindingServer } from "./own-code/binding-server.node.ts";
 import type { StartedFrom } from "./prepare/effective-config.ts";
 import type { LocalRegion } from "./region.node.ts";
 import type { RegionRecord, RunRecord } from "./state/state-files.ts";
@@ -75,7 +75,7 @@ export class Cluster implements Controls {
   receivers: Server[] = [];
   startedFrom: StartedFrom | undefined;
   origin: ExampleOrigin | undefined;
-  #store: Store | undefined;
+  #bindingServer: BindingServer | undefined;
   distantOrigin: RunRecord["distantOrigin"];
   addresses: Addresses = { frontDoor: "", control: "", direct: "", admin: "" };
 
@@ -130,13 +130,13 @@ export class Cluster implements Controls {
   }
 
   /** The process with the data of the team's own bindings, if it has any. It starts and stops with the regions. */
-  get store(): Store | undefined {
-    return this.#store;
+  get bindingServer(): BindingServer | undefined {
+    return this.#bindingServer;
   }
 
-  addStore(store: Store): void {
-    this.#store = store;
-    this.supervise(store);
+  addBindingServer(bindingServer: BindingServer): void {
+    this.#bindingServer = bindingServer;
+    this.supervise(bindingServer);
   }
 
   /**
@@ -155,7 +155,7 @@ export class Cluster implements Controls {
 
   async startRegions(): Promise<void> {
     // First, because the oldest runtime owns the data.
-    if (this.#store !== undefined) await this.#supervised.get(this.#store)?.start();
+    if (this.#bindingServer !== undefined) await this.#supervised.get(this.#bindingServer)?.start();
     await Promise.all([...this.#regions.values()].map(({ supervised }) => supervised.start()));
   }
 
@@ -165,10 +165,10 @@ export class Cluster implements Controls {
     await Promise.all(members.map(({ supervised }) => supervised.stop()));
     for (const { process } of members) this.#supervised.delete(process);
     this.#regions.clear();
-    if (this.#store !== undefined) {
-      await this.#supervised.get(this.#store)?.stop();
-      this.#supervised.delete(this.#store);
-      this.#store = undefined;
+    if (this.#bindingServer !== undefined) {
+      await this.#supervised.get(this.#bindingServer)?.stop();
+      this.#supervised.delete(this.#bindingServer);
+      this.#bindingServer = undefined;
     }
     await this.#disconnect();
   }
@@ -323,7 +323,7 @@ export class Cluster implements Controls {
   }
 
   async #record(): Promise<void> {
-    const { origin, store, addresses, distantOrigin, startedFrom } = this;
+    const { origin, bindingServer, addresses, distantOrigin, startedFrom } = this;
     const regions = this.regions().map(({ region, edge, pid }): [RegionId, RegionRecord] => {
       const control = `http://127.0.0.1:${this.region(region).options.ports.control}`;
       const { sign } = this.region(region);
@@ -340,7 +340,12 @@ export class Cluster implements Controls {
       ...(distantOrigin && { distantOrigin }),
       ...(startedFrom && { startedFrom }),
       ...(origin?.pid === undefined ? {} : { exampleOrigin: { url: origin.url, pid: origin.pid } }),
-      ...(store && { store: { sign: store.sign, ...(store.pid === undefined ? {} : { pid: store.pid }) } }),
+      ...(bindingServer && {
+        bindingServer: {
+          sign: bindingServer.sign,
+          ...(bindingServer.pid === undefined ? {} : { pid: bindingServer.pid }),
+        },
+      }),
       regions: Object.fromEntries(regions),
     });
   }
@@ -385,7 +390,7 @@ export class Cluster implements Controls {
 
   async #end(): Promise<void> {
     const processes = [...this.#regions.values()].map(({ process }) => process);
-    const pids = [...processes, this.#store].flatMap((runtime) => runtime?.pid ?? []);
+    const pids = [...processes, this.#bindingServer].flatMap((runtime) => runtime?.pid ?? []);
     const all = Promise.all([
       ...this.servers.map(closeDoor),
       ...[...this.#supervised.values()].map((supervised) => supervised.stop()),

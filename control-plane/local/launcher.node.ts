@@ -35,12 +35,12 @@ import { purgeNotices } from "./door/refused-purges.node.ts";
 import type { LaunchEvent } from "./events.ts";
 import { ExampleOrigin } from "./example-origin.node.ts";
 import { Cables, layLinks } from "./link/links.node.ts";
+import { BindingServer } from "./own-code/binding-server.node.ts";
 import { EMPTIED, prepareCacheFor } from "./own-code/cached-by-hook.node.ts";
 import { NO_BINDINGS, type ReadBindings, readBindings } from "./own-code/declared-bindings.node.ts";
 import { type GivenBindings, givenBindings, type Variables } from "./own-code/given-bindings.ts";
 import { withVariables } from "./own-code/own-build.node.ts";
 import { OwnLines } from "./own-code/own-lines.node.ts";
-import { Store } from "./own-code/store.node.ts";
 import { type Stubs, wire } from "./own-code/wiring.node.ts";
 import { cannotLaunch, clearLeftovers, holdPorts } from "./prepare/before-start.node.ts";
 import {
@@ -365,22 +365,22 @@ async function addRegions(
   const given = bindingsOf(plan);
   const common = { script, flags, variables: given.variables };
   const hasOwnCode = plan.declared !== NO_BINDINGS;
-  const storePorts = hasOwnCode && given.emulated ? { store: await free(), unused: await free() } : undefined;
-  const surroundings = { stateFolder: plan.folder.path, storePort: storePorts?.store, stubs: plan.options.stubs };
-  if (storePorts !== undefined) {
-    const wiring = wire("store", given, surroundings);
-    const store: Store = new Store({
+  const serverPorts = hasOwnCode && given.emulated ? { server: await free(), unused: await free() } : undefined;
+  const surroundings = { stateFolder: plan.folder.path, serverPort: serverPorts?.server, stubs: plan.options.stubs };
+  if (serverPorts !== undefined) {
+    const wiring = wire("binding-server", given, surroundings);
+    const server: BindingServer = new BindingServer({
       ...common,
-      ports: { ...storePorts, frontDoor: plan.ports.frontDoor },
+      ports: { ...serverPorts, frontDoor: plan.ports.frontDoor },
       wiring,
       key: bindings.CLUSTER_KEY,
       stateFolder: wiring.shared?.folder as string,
-      logFile: join(plan.folder.path, "logs", "store.log"),
-      onLost: () => cluster.lost(store, "its process exited"),
+      logFile: join(plan.folder.path, "logs", "bindings.log"),
+      onLost: () => cluster.lost(server, "its process exited"),
       onLine: (line) => ownLines.take(line),
       onError: notice,
     });
-    cluster.addStore(store);
+    cluster.addBindingServer(server);
   }
   for (const [id, regionPorts] of ports) {
     const process = new LocalRegion({
@@ -403,7 +403,7 @@ async function addRegions(
     });
     cluster.add(regionPlace(plan.config, id), process);
   }
-  await plan.held.release(...[...ports.values(), storePorts ?? {}].flatMap(Object.values));
+  await plan.held.release(...[...ports.values(), serverPorts ?? {}].flatMap(Object.values));
 }
 
 /** The routes and origins of version 0. A rollback to it stores them, so they must have no defaults either. */

@@ -1,4 +1,4 @@
-// One Miniflare instance of the local run, which is one workerd process with the script: a region, or the store of a
+// One Miniflare instance of the local run, which is one workerd process with the script: a region, or the server of a
 // team's own bindings. It starts, stops at once like a power failure, and starts again on the same ports and state. If
 // its process exits by itself, it reports that and stays down: supervised.node.ts restarts it.
 

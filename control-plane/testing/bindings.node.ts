@@ -1,4 +1,4 @@
-// The team's own bindings as a test sees them. `cdn.env` sends its calls to the store's runtime, which makes them on the
+// The team's own bindings as a test sees them. `cdn.env` sends its calls to the binding server, which makes them on the
 // real binding. Stubs go the other way: they stay in the test's process, and the runtime calls them.
 
 import type { Chain, Outcome } from "../../config/runtime/test-run.ts";
@@ -13,7 +13,7 @@ const BUILDERS: Readonly<Record<string, readonly string[]>> = {
   durable_object_namespace: ["getByName", "idFromName", "idFromString", "get"],
 };
 
-/** `types`: those of the store's bindings, by name. */
+/** `types`: those of the binding server's bindings, by name. */
 export function bindingsOf(types: Readonly<Record<string, string>>, ask: (chain: Chain) => Promise<Outcome>): object {
   const at = (chain: Promise<Chain>, builders: readonly string[]): object =>
     new Proxy(

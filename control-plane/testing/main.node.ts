@@ -56,7 +56,7 @@ async function answer(question: Question): Promise<Results[Question["kind"]]> {
   const { cluster, routes, outages } = run;
   switch (question.kind) {
     case "binding":
-      return cluster.store?.follow(question.chain);
+      return cluster.bindingServer?.follow(question.chain);
     case "scheduled":
       return runScheduled(cluster, question.cron, question.time);
     case "settle":

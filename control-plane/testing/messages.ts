@@ -39,7 +39,7 @@ export interface RunOptions extends CdnOptions {
 
 /** What a run tells its test when it has started. */
 export interface Started extends RunAddresses {
-  /** The types of the store's bindings, by name. */
+  /** The types of the binding server's bindings, by name. */
   readonly bindings: Readonly<Record<string, string>>;
 }
 

@@ -21,8 +21,8 @@ export const actionPorts = (env: Environment, { rates, tokens }: ActionMemory, c
   rates,
   async isWithinRate(binding, key) {
     const limiter = boundAs(env, binding) as RateLimit | undefined;
-    // The local run has no such bindings: there each isolate's own count is that of its region.
-    if (limiter === undefined) return true;
+    // In the local run, each isolate's own count is that of its region. Unlike a binding, it follows a test's clock.
+    if (limiter === undefined || env.MERIDIAN_REGION !== undefined) return true;
     try {
       return (await limiter.limit({ key })).success;
     } catch (problem) {

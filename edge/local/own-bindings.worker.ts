@@ -1,10 +1,10 @@
-// What the local run adds to the script for a team's own bindings (control-plane/local/own-code/store.node.ts). The
-// team's Durable Objects live in the store's process, and each region has proxies in their place. **Decided: the proxies
-// are not Miniflare's**, which lose `ctx.id.name`. A test reaches the store's bindings here too, and its stubs are called.
+// What the local run adds to the script for a team's own bindings (control-plane/local/own-code/binding-server.node.ts). The
+// team's Durable Objects live in the binding server, and each region has proxies in their place. **Decided: the proxies
+// are not Miniflare's**, which lose `ctx.id.name`. A test reaches the binding server's bindings here too, and its stubs are called.
 
 import { DurableObject, WorkerEntrypoint } from "cloudflare:workers";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { type Chain, STORE_FIELD } from "../../config/runtime/test-run.ts";
+import { BINDING_SERVER_FIELD, type Chain } from "../../config/runtime/test-run.ts";
 import { outcomeOf, pack, resultOf, unpack } from "../../config/runtime/test-values.web.ts";
 
 interface Address {
@@ -13,23 +13,23 @@ interface Address {
   readonly name: string | undefined;
 }
 
-interface WithStore extends Environment {
-  readonly MERIDIAN_STORE: Service<MeridianStore>;
+interface WithServer extends Environment {
+  readonly MERIDIAN_BINDINGS: Service<MeridianBindings>;
   /** Only in a run for tests: leads to the launcher. */
   readonly MERIDIAN_TEST?: Fetcher;
 }
 
 type Callable = Readonly<Record<string, (...args: unknown[]) => unknown>>;
 
-/** The store's port. */
-export class MeridianStore extends WorkerEntrypoint<WithStore> {
+/** The binding server's port. */
+export class MeridianBindings extends WorkerEntrypoint<WithServer> {
   override async fetch(request: Request): Promise<Response> {
-    const field = request.headers.get(STORE_FIELD);
+    const field = request.headers.get(BINDING_SERVER_FIELD);
     const { key, url, cf, ...address } = JSON.parse(decodeURIComponent(field ?? "{}"));
     if (key !== this.env.CLUSTER_KEY) return new Response("not from this run\n", { status: 401 });
     if (url === undefined) return Response.json(await outcomeOf(async () => this.#follow(await request.json())));
     const asked = new Request(new Request(url, request), { cf });
-    asked.headers.delete(STORE_FIELD);
+    asked.headers.delete(BINDING_SERVER_FIELD);
     return this.#stub(address).fetch(asked);
   }
 
@@ -58,20 +58,20 @@ export class MeridianStore extends WorkerEntrypoint<WithStore> {
 /** The runtime calls these, where the object lives. */
 const NOT_FORWARDED = ["constructor", "fetch", "alarm", "webSocketMessage", "webSocketClose", "webSocketError"];
 
-/** A class with the methods and properties of `Own`, whose objects forward them to the store. */
+/** A class with the methods and properties of `Own`, whose objects forward them to the binding server. */
 export function meridianProxyFor(className: string, Own: { readonly prototype: object } | undefined): unknown {
-  class ObjectProxy extends DurableObject<WithStore> {
+  class ObjectProxy extends DurableObject<WithServer> {
     static addressOf = ({ ctx: { id } }: ObjectProxy): Address => ({ className, id: `${id}`, name: id.name });
 
     override fetch(request: Request): Promise<Response> {
       const address = { ...ObjectProxy.addressOf(this), key: this.env.CLUSTER_KEY, url: request.url, cf: request.cf };
       const sent = new Request(request, { redirect: "manual" });
-      sent.headers.set(STORE_FIELD, encodeURIComponent(JSON.stringify(address)));
-      return this.env.MERIDIAN_STORE.fetch(sent);
+      sent.headers.set(BINDING_SERVER_FIELD, encodeURIComponent(JSON.stringify(address)));
+      return this.env.MERIDIAN_BINDINGS.fetch(sent);
     }
 
     static ask = (proxy: ObjectProxy, member: string, args?: unknown[]): unknown =>
-      proxy.env.MERIDIAN_STORE.ask(ObjectProxy.addressOf(proxy), member, args);
+      proxy.env.MERIDIAN_BINDINGS.ask(ObjectProxy.addressOf(proxy), member, args);
   }
   for (const [member, { get }] of membersOf(Own?.prototype ?? null)) {
     if (NOT_FORWARDED.includes(member) || member in ObjectProxy.prototype) continue;
@@ -90,10 +90,10 @@ const membersOf = (prototype: object | null): [string, PropertyDescriptor][] =>
 
 /** A binding that a test has replaced. Its methods run in the test's process. */
 export class MeridianStub extends WorkerEntrypoint<
-  WithStore,
+  WithServer,
   { readonly binding: string; readonly methods: string[] }
 > {
-  constructor(ctx: ExecutionContext<MeridianStub["ctx"]["props"]>, env: WithStore) {
+  constructor(ctx: ExecutionContext<MeridianStub["ctx"]["props"]>, env: WithServer) {
     super(ctx, env);
     const { binding, methods } = ctx.props;
     // biome-ignore lint/correctness/noConstructorReturn: the runtime finds methods only on a class or a proxy
@@ -110,7 +110,7 @@ export class MeridianStub extends WorkerEntrypoint<
   }
 }
 
-async function callTest(env: WithStore, binding: string, method: string, args: unknown[]): Promise<unknown> {
+async function callTest(env: WithServer, binding: string, method: string, args: unknown[]): Promise<unknown> {
   const chain: Chain = { binding, calls: [[method, await pack(method === "fetch" ? args.slice(0, 1) : args)]] };
   const answer = await (env.MERIDIAN_TEST as Fetcher).fetch("http://test/", {
     method: "POST",

@@ -1,4 +1,4 @@
-// Lets a team's own Durable Objects call `meridian.fetch` in the local run. They live in the store's process, which has
+// Lets a team's own Durable Objects call `meridian.fetch` in the local run. They live in the binding server, which has
 // no cache. So their requests go through the front door, with a mark by which a region skips the team's `fetch`.
 
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
@@ -6,7 +6,7 @@ import { makeMac, verifyMac } from "../../config/runtime/node/peer-signature.wor
 
 const MARK_FIELD = "meridian-own-object";
 
-/** Sends a request from the store to the nearest region. */
+/** Sends a request from the binding server to the nearest region. */
 export async function throughDoor(request: Request, door: Fetcher, env: Environment): Promise<Response> {
   const init = { redirect: "manual", encodeResponseBody: "manual" } as const;
   const sent = new Request(request, init);

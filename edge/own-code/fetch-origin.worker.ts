@@ -3,9 +3,8 @@
 // compressed body goes on. If it needs a body that the origin has not sent, it runs again without conditions and range.
 // Invariants: only a failure of `next` counts against the origin, and every unused response is cancelled.
 
-import { exports, waitUntil } from "cloudflare:workers";
 import { failureOfStatus } from "../../origin/failure.ts";
-import { type FetchOrigin, type HookedAttempt, HookFailed } from "../../origin/own-code.worker.ts";
+import { type Hook, type HookedAttempt, HookFailed } from "../../origin/own-code.worker.ts";
 import type { Fields } from "../http/fields.ts";
 import { copyHeaders, decoded, type View, withBody, withUrl } from "./decoded.worker.ts";
 import { assertResponse, logFault } from "./fault.worker.ts";
@@ -16,7 +15,7 @@ import { asWhole, CONDITIONS, keepOriginal, originalOf, RANGE, wholeFields } fro
 const MOST_CALLS = 50;
 
 /** The hook's result. Rejects with the origin's failure, or with `HookFailed`. */
-export async function throughHook(hook: FetchOrigin, attempt: HookedAttempt): Promise<Response> {
+export async function throughHook(hook: Hook, attempt: HookedAttempt): Promise<Response> {
   const { request, isPassed } = attempt;
   // A QUERY has a body, so it could not be sent again.
   const original = isRead(request) ? originalOf(attempt) : undefined;
@@ -27,15 +26,6 @@ export async function throughHook(hook: FetchOrigin, attempt: HookedAttempt): Pr
   // Without conditions and range no response is partial, so the hook runs twice at most.
   return throughHook(hook, { ...attempt, request: without([...CONDITIONS, ...RANGE], request) });
 }
-
-/** The hook usually runs in a Durable Object, which has no such context. Each run gets its own, since libraries change it. */
-const hookContext = (): ExecutionContext =>
-  ({
-    waitUntil: (work) => waitUntil(work),
-    passThroughOnException: () => undefined,
-    props: {},
-    exports,
-  }) as ExecutionContext;
 
 const isRead = ({ method }: Request): boolean => method === "GET" || method === "HEAD";
 
@@ -69,10 +59,9 @@ class HookRun {
     this.#original = original;
   }
 
-  async run(hook: FetchOrigin): Promise<Response | "needs-whole"> {
+  async run(hook: Hook): Promise<Response | "needs-whole"> {
     try {
-      const context = { ...this.#attempt.context, ctx: hookContext() };
-      const result = await hook(new Request(this.#request), (changed) => this.#next(changed), context);
+      const result = await hook(new Request(this.#request), (changed) => this.#next(changed), this.#attempt.context);
       assertResponse(result);
       if (!this.#needsWhole(result)) return this.#withOwnTags(await this.#conclude(result));
       discard(result);

@@ -20,7 +20,7 @@ export interface Site {
 export function withOwnSite(native: Fetch, siteNow: () => Site | undefined): Fetch {
   const send = async (site: Site, request: Request, redirects: number, init?: RequestInit): Promise<Response> => {
     const response = await site.throughMeridian(request);
-    const next = request.redirect === "follow" ? redirected(request, response, init?.body) : undefined;
+    const next = request.redirect === "follow" ? redirected(request, response, request.body && init?.body) : undefined;
     if (next === undefined) return response;
     await response.body?.cancel();
     if (redirects === MOST_REDIRECTS) throw new TypeError(`Too many redirects: ${request.url}`);

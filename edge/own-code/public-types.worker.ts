@@ -2,7 +2,7 @@
 // `wrangler types` writes, which has no index signatures and describes Meridian's own bindings in its own way.
 
 import type { Environment as Bindings } from "../../config/runtime/node/environment.worker.ts";
-import type { FetchOriginContext as Context, FetchOrigin as Hook } from "../../origin/own-code.worker.ts";
+import type { AttemptContext, Hook } from "../../origin/own-code.worker.ts";
 
 /** Meridian's bindings. Extend it with your own. */
 export interface Environment extends Bindings {
@@ -11,13 +11,16 @@ export interface Environment extends Bindings {
   readonly [name: `${"ORIGIN" | "PEER"}_${string}`]: any;
 }
 
-export type FetchOriginContext<Env = Environment> = Context<Env>;
+export interface FetchOriginContext<Env = Environment> extends AttemptContext<Env> {
+  /** As in a `fetch` handler, for libraries that need one. Its `passThroughOnException` does nothing. */
+  readonly ctx: ExecutionContext;
+}
 
 /**
  * Runs around every attempt at an origin. The cache treats its result as the origin's response. `next` sends a request
  * to any path of that origin, and rejects if the origin cannot be reached.
  */
-export type FetchOrigin<Env = Environment> = Hook<Env>;
+export type FetchOrigin<Env = Environment> = Hook<FetchOriginContext<Env>>;
 
 /** The default export of meridian.worker.ts: `export default { ... } satisfies MeridianHandler<Env>`. */
 export interface MeridianHandler<Env = Environment, QueueMessage = unknown> extends ExportedHandler<Env, QueueMessage> {

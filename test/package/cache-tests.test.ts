@@ -1,7 +1,7 @@
 // Runs the examples of docs/cache-tests.md as one file for vitest, with the installed package and outside the checkout.
 // Only the shop's port, and where Playwright and its browser are, differ from the page.
 
-import { readFileSync, rmSync } from "node:fs";
+import { cpSync, readFileSync, rmSync } from "node:fs";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
 import { run } from "../sites/program.node.ts";
@@ -29,10 +29,14 @@ beforeAll(async () => {
   const [project, shop] = [new Project(`${scratch}/tea shop`), await startShop()];
   await project.copyFrom(inject("installation"));
   project.write("shop.ts", readFileSync(`${ROOT}test/package/shop.node.ts`, "utf8"));
+  cpSync(`${ROOT}config/examples/shop`, `${project.folder}/cdn`, {
+    recursive: true,
+    filter: (path) => !path.endsWith(".mjs"),
+  });
   const file = blocks
     .filter((block) => browser !== undefined || !block.includes("chromium"))
     .join("\n")
-    .replace("http://127.0.0.1:3000", shop.url)
+    .replaceAll("http://127.0.0.1:3000", shop.url)
     .replace('"playwright"', JSON.stringify(`${ROOT}node_modules/playwright-core/index.mjs`))
     .replace("chromium.launch()", `chromium.launch(${JSON.stringify({ executablePath: browser })})`);
   project.write("cache.test.ts", file);

@@ -50,7 +50,7 @@ const files = (): Record<string, string> =>
   );
 
 /** Gives the project a file until the test ends. */
-function useFile(name: string, text: string): void {
+function useFile(name: string, text: string | Uint8Array): void {
   project.write(name, text);
   onTestFinished(() => rmSync(join(project.folder, name)));
 }
@@ -151,6 +151,21 @@ test("code whose secret is only local is refused until the printed command has s
   await project.run("sh -c", `echo deployed-value | CLOUDFLARE_ENV=staging ${/Set it: +(.*)/.exec(said)?.[1]}`);
   expect(await inPipeline(deploy)).toContain("exit 0");
   expect(await (await network.visit(new Request("https://www.example.com/"))).text()).toBe("deployed-value");
+});
+
+test("a deployment gets the WebAssembly that the dry run lists, and no module of an earlier build", async () => {
+  const add = "0061736d0100000001070160027f7f017f030201000707010361646400000a09010700200020016a0b";
+  useFile("add.wasm", Buffer.from(add, "hex"));
+  const sum = "new WebAssembly.Instance(wasm).exports.add(1, 2)";
+  useFile(
+    "meridian.worker.ts",
+    `import wasm from "./add.wasm"; export default { fetch: () => Response.json(${sum}) };`,
+  );
+  project.write(".meridian/script/earlier.wasm", "");
+  const listed = (await project.run(`${DEPLOY} --dry-run`)).match(/[\w-]+\.wasm/g);
+  await project.run(DEPLOY);
+  expect([listed, Object.keys(account.live(WORKER).wasm)]).toEqual([[expect.stringContaining("-add.wasm")], listed]);
+  expect(await (await network.visit(new Request("https://www.example.com/"))).text()).toBe("3");
 });
 
 test("a Worker that was deployed without hosts is not asked for any", async () => {

@@ -116,7 +116,7 @@ export class Project {
   }
 
   read = (path: string): string => readFileSync(join(this.folder, path), "utf8");
-  write = (path: string, text: string): void => writeFileSync(join(this.folder, path), text);
+  write = (path: string, text: string | Uint8Array): void => writeFileSync(join(this.folder, path), text);
 
   /** Every file in node_modules. */
   installed(): (readonly [path: string, stats: Stats])[] {

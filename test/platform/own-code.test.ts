@@ -24,6 +24,7 @@ beforeAll(async () => {
   platform = await startPlatform({
     entry: PATIENT,
     configFile,
+    kv: ["SETTINGS"],
     config: { ...loaded.input, regions: { weur: {} } },
     names: { "origin.example.com": `http://127.0.0.1:${server.address().port}` },
     intercept: (_fetched, answer) => isDown && Boolean(answer.writeHead(521).end()),
@@ -58,6 +59,11 @@ test.for([
     expect((await hitOf(`/${coding}`)).text).toBe(`${long}Prices for guests`);
   },
 );
+
+test("a redirect comes from KV", async () => {
+  await (await platform.kv("SETTINGS")).put("redirect:/green-tea", "/sencha");
+  expect((await platform.fetch("/green-tea")).headers.location).toBe(`${SITE}/sencha`);
+});
 
 test("a fragment's request, which is made from nothing, has the visitor's place and address", async () => {
   pages.set("/home", '<esi:include src="/customer/name"/>');

@@ -35,6 +35,20 @@ test("accounts and the checkout bypass the cache, in any language", async () => 
   }
 });
 
+test("a redirect from KV comes before the cached page", async () => {
+  await cdn.cached("/green-tea");
+  await cdn.env.SETTINGS.put("redirect:/green-tea", "/sencha");
+  const { status, headers } = await cdn.fetch("https://www.example.com/green-tea");
+  assert.deepEqual([status, headers.get("Location")], [301, "https://www.example.com/sencha"]);
+});
+
+test("a flag closes the checkout, and nothing else", async (t) => {
+  await cdn.env.SETTINGS.put("checkout", "closed");
+  t.after(() => cdn.env.SETTINGS.delete("checkout"));
+  assert.equal((await cdn.fetch("/de/checkout")).status, 503);
+  assert.equal((await cdn.fetch("/tea")).status, 200);
+});
+
 test("a cached page sets no cookie, and browsers may keep only files", async () => {
   const { headers } = await cdn.cached("/cups");
   assert.deepEqual([headers.get("Set-Cookie"), headers.get("Age")], [null, null]);

@@ -1,13 +1,24 @@
-// Chooses what may be cached, and assembles pages from their cached fragments (Edge Side Includes).
+// Chooses what may be cached, and assembles pages from their cached fragments (Edge Side Includes). Redirects and a flag
+// come from KV, so they change without a deployment.
 
-import meridian, { type Environment, type FetchOrigin } from "meridian/worker";
+import meridian, { type Environment, type FetchOrigin, type MeridianHandler } from "meridian/worker";
+
+interface Env extends Environment {
+  /** `redirect:/old` has the new address of that path. `checkout` may be `closed`. */
+  readonly SETTINGS: KVNamespace;
+}
 
 const INCLUDE = /<esi:include\s+src="([^"]*)"\s*\/>/g;
 /** Further fragments of a page are left out. */
 const MOST_FRAGMENTS = 20;
 const OUTAGE_SECONDS = 3 * 86_400;
+/** KV refuses a key of more than 512 bytes. */
+const LONGEST_PATH = 500;
 
-async function fetch(request: Request, env: Environment, ctx: ExecutionContext): Promise<Response> {
+async function fetch(request: Request, env: Env, ctx: ExecutionContext): Promise<Response> {
+  const own = await fromSettings(new URL(request.url), env.SETTINGS);
+  if (own !== undefined) return own;
+
   const fromCache = (asked: Request): Promise<Response> => meridian.fetch(withRouteHeaders(asked), env, ctx);
   const response = await fromCache(request);
   if (response.headers.get("Cache-Control") === "no-store") response.headers.delete("Age");
@@ -23,6 +34,15 @@ async function fetch(request: Request, env: Environment, ctx: ExecutionContext):
   // A fragment may be personal.
   page.headers.set("Cache-Control", "no-store");
   return page;
+}
+
+/** The response that the settings demand, if any. Files need no lookup. */
+async function fromSettings({ pathname, href }: URL, settings: KVNamespace): Promise<Response | undefined> {
+  if (/^\/(static|media)\//.test(pathname) || pathname.length > LONGEST_PATH) return undefined;
+  if (pathname.includes("/checkout") && (await settings.get("checkout")) === "closed")
+    return new Response("The checkout is closed for a moment.", { status: 503, headers: { "Retry-After": "600" } });
+  const location = await settings.get(`redirect:${pathname}`);
+  return location === null ? undefined : Response.redirect(new URL(location, href).href, 301);
 }
 
 /** Always sets both headers, so a visitor cannot choose them. */
@@ -50,7 +70,7 @@ async function fragmentAt(
   return response.ok ? html : "";
 }
 
-const fetchOrigin: FetchOrigin = async (request, next) => {
+const fetchOrigin: FetchOrigin<Env> = async (request, next) => {
   const response = await next(request);
   const { status, headers } = response;
   const mayBeCached = ["GET", "HEAD"].includes(request.method) && request.headers.get("Skip-Cache") !== "yes";
@@ -74,4 +94,4 @@ function isForOtherGroup(request: Request, { headers }: Response): boolean {
   return headers.getSetCookie().some((cookie) => cookie.startsWith("group="));
 }
 
-export default { fetch, fetchOrigin };
+export default { fetch, fetchOrigin } satisfies MeridianHandler<Env>;

@@ -1,8 +1,9 @@
 // `meridian build`, which is wrangler's build command: writes the script that wrangler deploys, with the configuration
 // and the routes in it. An invalid configuration stops the build.
 
+import { existsSync } from "node:fs";
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, join, relative, sep } from "node:path";
 import type { Command } from "commander";
 import { printable } from "../../../config/runtime/printable.ts";
 import type { Config } from "../../../config/schema/schema.ts";
@@ -24,7 +25,7 @@ export function register(program: Command): void {
 
 async function build(command: Command): Promise<void> {
   // Imported here, so that the other commands do not load the bundler.
-  const { bundleProject } = await import("../../local/prepare/bundle.node.ts");
+  const { bundleProject, ownWorkerOf } = await import("../../local/prepare/bundle.node.ts");
   const { prepareWranglerDev } = await import("../../local/prepare/before-wrangler-dev.node.ts");
   const { config, input } = await ownConfiguration(command);
   const isForDev = process.env.WRANGLER_COMMAND === "dev";
@@ -44,15 +45,23 @@ async function build(command: Command): Promise<void> {
   } = await bundleProject(moduleFile("edge/worker.ts"), PROJECT.configuration, options);
   if (warning !== undefined) console.error(`warning: ${printable(warning)}`);
   makeStateFolder();
-  // wrangler uploads everything in this folder that looks like a module, so it has nothing else.
+  // wrangler uploads everything in this folder that looks like a module, so it has no others.
   const folder = join(PROJECT.output, "script");
   await mkdir(folder, { recursive: true });
   for (const [name, bytes] of Object.entries(wasm)) await writeFile(join(folder, name), bytes);
   await writeFile(join(folder, "worker.js"), code);
+  if (existsSync(ownWorkerOf(PROJECT.configuration)))
+    await writeFile(join(folder, "worker.d.ts"), declarations(folder));
   for (const name of await readdir(folder)) if (name.endsWith(".wasm") && !(name in wasm)) await rm(join(folder, name));
   if (!isForDev) return;
   await prepareWranglerDev(config);
   await noteIgnoredSecrets(config, settings);
+}
+
+/** `wrangler types` looks beside the script for the classes of Durable Objects. */
+function declarations(folder: string): string {
+  const own = `${relative(folder, dirname(PROJECT.configuration)).replaceAll(sep, "/")}/meridian.worker.js`;
+  return `export { Hub, Meter, Shard } from "meridian/worker";\nexport * from "${own}";\n`;
 }
 
 /** `wrangler dev` reads only the secrets in `secrets.required`. A deployment needs no such list. */

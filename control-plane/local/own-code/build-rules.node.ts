@@ -72,9 +72,12 @@ const assets = (rules: NonNullable<BuildSettings["rules"]>, wasm: WasmModules): 
       });
     }
     build.onLoad({ filter: /./, namespace: "file" }, ({ path, pluginData }) => {
-      if (pluginData === "Text") return { contents: readTextLeniently(path), loader: "text" };
-      if (pluginData !== "Data") return undefined;
-      const text = Buffer.from(readBytes(path)).toString("base64");
+      if (pluginData !== "Text" && pluginData !== "Data") return undefined;
+      const bytes = readBytes(path);
+      // Only a text in UTF-16 has zero bytes. Any other keeps its line ends.
+      if (pluginData === "Text")
+        return { contents: bytes.includes(0) ? readTextLeniently(path) : bytes, loader: "text" };
+      const text = Buffer.from(bytes).toString("base64");
       return { contents: `export default Uint8Array.fromBase64("${text}").buffer`, loader: "js" };
     });
   },

@@ -1,5 +1,5 @@
-// Connects a team's own bindings in a runtime. Regions and the store have the same ones, and these are Miniflare's. Its
-// shared storage leads KV, R2, D1 and rate limiters to the oldest runtime, which is the store. In a region, the team's
+// Connects a team's own bindings in a runtime. Regions and the binding server have the same ones, and these are Miniflare's. Its
+// shared storage leads KV, R2, D1 and rate limiters to the oldest runtime, which is the binding server. In a region, the team's
 // Durable Objects are proxies (edge/local/own-bindings.worker.ts). A test's stubs are called by way of the launcher.
 
 import { join } from "node:path";
@@ -17,8 +17,8 @@ export interface Stubs {
 export interface Surroundings {
   /** That of the whole run. */
   readonly stateFolder: string;
-  /** Absent without a store. */
-  readonly storePort: number | undefined;
+  /** Absent without a binding server. */
+  readonly serverPort: number | undefined;
   /** Present in a run for tests, which shares nothing with wrangler or another run. */
   readonly stubs: Stubs | undefined;
 }
@@ -28,11 +28,11 @@ interface ObjectBinding {
   readonly scriptName?: string;
 }
 
-export function wire(runtime: "region" | "store", given: GivenBindings, surroundings: Surroundings): Wiring {
+export function wire(runtime: "region" | "binding-server", given: GivenBindings, surroundings: Surroundings): Wiring {
   const { emulated } = given;
-  const { stateFolder, storePort, stubs } = surroundings;
+  const { stateFolder, serverPort, stubs } = surroundings;
   const ofTest = stubs && stubBindings(given.stubs ?? {}, stubs);
-  if (emulated === undefined || storePort === undefined) return { bindings: { serviceBindings: { ...ofTest } } };
+  if (emulated === undefined || serverPort === undefined) return { bindings: { serviceBindings: { ...ofTest } } };
 
   const { name, options, classes } = emulated;
   const services = Object.entries(options.serviceBindings as Record<string, { readonly name: string }>);
@@ -55,11 +55,11 @@ export function wire(runtime: "region" | "store", given: GivenBindings, surround
     serviceBindings: {
       ...Object.fromEntries(services.map(([at, to]) => [at, to.name === name ? { ...to, name: kCurrentWorker } : to])),
       ...ofTest,
-      ...(runtime === "region" && { MERIDIAN_STORE: leadingTo(storePort) }),
+      ...(runtime === "region" && { MERIDIAN_BINDINGS: leadingTo(serverPort) }),
     },
   };
   const callsOthers = services.some(([, to]) => to.name !== name) || !objects.every(([, object]) => isOwn(object));
-  const folder = stubs ? join(stateFolder, "store") : emulated.folder;
+  const folder = stubs ? join(stateFolder, "bindings") : emulated.folder;
   const registry = callsOthers && !stubs ? emulated.registry : join(stateFolder, "registry");
   return { bindings, shared: { name, folder, registry }, exports: runtime === "region" ? proxiesFor(ownClasses) : "" };
 }

@@ -69,17 +69,19 @@ const joined = (entry: string, ownFile: string, own: OwnBuild, run: "local" | "d
   setup({ onResolve, onLoad }) {
     const from = (source: string): string => `from ${JSON.stringify(moduleFile(source))};`;
     const meridian = `
-      import { forOwnCode, inFrontOf } ${from("edge/own-code/own-worker.worker.ts")}
+      import * as platform from "cloudflare:workers";
+      import { forOwnCode } ${from("edge/own-code/for-own-code.worker.ts")}
+      import { inFrontOf } ${from("edge/own-code/own-worker.worker.ts")}
       import meridian from ${JSON.stringify(entry)};
       export * from ${JSON.stringify(entry)};`;
     const imported = `${meridian}
-      export default forOwnCode(meridian, ${JSON.stringify(own.decoder?.kind === "asks" ? own.decoder.codings : undefined)});`;
+      export default forOwnCode(meridian, platform, ${JSON.stringify(own.decoder?.kind === "asks" ? own.decoder.codings : undefined)});`;
     const both = `${meridian}
       import imported from "${PUBLIC_ENTRY}";
       import own from "${OWN_ENTRY}";
       export * from "${OWN_ENTRY}";
       ${run === "local" ? `export * ${from("edge/local/own-bindings.worker.ts")}` : ""}
-      export default inFrontOf(meridian, imported, own);`;
+      export default inFrontOf(meridian, imported, own, platform);`;
     const filter = new RegExp(`^(${JOINED_ENTRY}|${PUBLIC_ENTRY})$`);
     onResolve({ filter }, ({ path }) => ({ path, namespace: "joined" }));
     onLoad({ filter, namespace: "joined" }, ({ path }) => ({

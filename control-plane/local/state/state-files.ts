@@ -26,7 +26,7 @@ export interface RunRecord {
   readonly startedFrom?: StartedFrom;
   readonly exampleOrigin?: { readonly url: string; readonly pid: number };
   /** The runtime with the data of a team's own bindings. */
-  readonly store?: Pick<RegionRecord, "pid" | "sign">;
+  readonly bindingServer?: Pick<RegionRecord, "pid" | "sign">;
   readonly regions: Readonly<Partial<Record<RegionId, RegionRecord>>>;
 }
 
@@ -81,7 +81,7 @@ export function judgeRun(json: string): CheckedFile<RunRecord> {
 /** Whether every existing member has the right type. Readers check that the members they need exist. */
 function isRunRecord(value: unknown): value is RunRecord {
   if (typeof value !== "object" || value === null) return false;
-  const { v, launcherPid, startedAt, regions, exampleOrigin, store, startedFrom, ...rest } = value as Record<
+  const { v, launcherPid, startedAt, regions, exampleOrigin, bindingServer, startedFrom, ...rest } = value as Record<
     string,
     unknown
   >;
@@ -94,7 +94,7 @@ function isRunRecord(value: unknown): value is RunRecord {
     typeof regions === "object" &&
     regions !== null &&
     Object.values(regions).every(hasGoodPid) &&
-    [exampleOrigin, store].every((part) => part === undefined || hasGoodPid(part)) &&
+    [exampleOrigin, bindingServer].every((part) => part === undefined || hasGoodPid(part)) &&
     (startedFrom === undefined || isStart(startedFrom))
   );
 }

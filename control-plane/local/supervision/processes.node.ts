@@ -117,7 +117,7 @@ export async function endLeftovers(run: RunRecord): Promise<number[]> {
   const processes = await listProcesses();
   const running = new Map(processes.map((candidate) => [candidate.pid, candidate.command]));
   const recorded = [
-    ...[...Object.values(run.regions), run.store ?? {}].map(({ pid, sign }) => {
+    ...[...Object.values(run.regions), run.bindingServer ?? {}].map(({ pid, sign }) => {
       // A region that was still starting has no recorded pid, only its sign.
       const isSigned = ({ command }: Process): boolean =>
         sign !== undefined && command.includes("workerd") && command.includes(sign);

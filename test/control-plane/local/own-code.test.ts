@@ -1,15 +1,18 @@
 // What the local run gives a team's own code, and when it empties the cache. test/scenario/local/own-code.test.ts runs it.
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { validate } from "../../../config/schema/validate.ts";
 import { prepareCacheFor } from "../../../control-plane/local/own-code/cached-by-hook.node.ts";
 import { NO_BINDINGS, readBindings } from "../../../control-plane/local/own-code/declared-bindings.node.ts";
 import { givenBindings } from "../../../control-plane/local/own-code/given-bindings.ts";
-import { hookDigest } from "../../../control-plane/local/own-code/own-build.node.ts";
+import { buildOwnCode, hookDigest } from "../../../control-plane/local/own-code/own-build.node.ts";
+import { ownDecoder } from "../../../control-plane/local/own-code/own-decoder.ts";
+import { writeDevVars } from "../../../control-plane/local/prepare/dev-vars.node.ts";
 import { checkEnv } from "../../../control-plane/testing/arguments.node.ts";
+import { TestStubs } from "../../../control-plane/testing/bindings.node.ts";
 
 const OWN = "meridian.worker.ts";
 
@@ -51,8 +54,65 @@ test("a site's own wrangler file, and a file in UTF-16, are named and not read",
   expect(wide.fault).toContain("save it as UTF-8");
 });
 
-test("a test cannot give an object with methods as a binding", () => {
-  expect(() => checkEnv({ A: { list: [1] }, KV: { get: () => "" } })).toThrow("a JSON value in env.KV");
+test("a test's objects with methods are stubs, and its other values must be JSON", () => {
+  const { methods, variables } = new TestStubs({
+    A: { list: [1] },
+    KV: { get: () => "" },
+    AUTH: () => "",
+    B: new Map(),
+  });
+  expect(methods).toEqual({ KV: ["get"], AUTH: ["fetch"] });
+  expect(() => checkEnv(variables)).toThrow("in env.B");
+});
+
+test("a binding is not emulated if Meridian has its name, or a test has replaced it", () => {
+  const options = {
+    kvNamespaces: { A: {}, B: {} },
+    serviceBindings: { ORIGIN_SITE: {} },
+    durableObjects: { SHARD: {} },
+  };
+  const declared = {
+    ...NO_BINDINGS,
+    emulated: { name: "", folder: "", registry: "", options, classes: { Shard: true } },
+  };
+  const given = (ofTest) => givenBindings(config, declared, {}, ofTest, { B: ["get"] }).emulated;
+  expect(given({})?.options).toEqual({ kvNamespaces: { A: {} }, serviceBindings: {}, durableObjects: {} });
+  expect(given({ A: "text" })).toBeUndefined();
+});
+
+test("a .dev.vars hides .env and says so, unless it has only the secrets that a build has written", async () => {
+  const file = among({ ".env": "GREETING=hello" });
+  await writeDevVars(dirname(file), { CLUSTER_KEY: "a", API_TOKENS: "[]" });
+  expect(await readBindings(file, NO_BINDINGS)).toMatchObject({ variables: { GREETING: "hello" }, unread: undefined });
+  appendFileSync(join(dirname(file), ".dev.vars"), "OTHER=1\n");
+  const edited = await readBindings(file, NO_BINDINGS);
+  expect([edited.variables.GREETING, edited.unread]).toEqual([
+    undefined,
+    expect.stringMatching(/nothing from .*\.env,/),
+  ]);
+});
+
+test("a variable named NODE_ENV keeps its effect", async () => {
+  const file = among({ [OWN]: "export default process.env.NODE_ENV;" });
+  expect((await buildOwnCode(file)).code).toContain('"production"');
+  expect((await buildOwnCode(file, { setsNodeEnv: true })).code).toContain("=process.env.NODE_ENV");
+});
+
+const CALLS = 'import meridian from "meridian/worker";\n';
+const UNASKED = { kind: "does-not-ask", file: OWN, line: 3 };
+test.each([
+  [
+    "asks",
+    `${CALLS}set("accept-encoding", "gzip, deflate"); ungzip("tea");`,
+    { kind: "asks", codings: ["gzip, deflate"] },
+  ],
+  ["does not ask", `${CALLS}const files = "/static/*";\nnew DecompressionStream(coding); /* */`, UNASKED],
+  ["is warned of at its call", `${CALLS}import { gunzipSync } from "node:zlib";\ngunzipSync(bytes);`, UNASKED],
+  ["has removed the call", `${CALLS}import { gunzipSync } from "node:zlib";\n// gunzipSync(bytes);`, undefined],
+  ["decodes other data", `${CALLS}new DecompressionStream("deflate-raw");`, undefined],
+  ["has only a hook", 'import type { FetchOrigin } from "meridian/worker"; gunzipSync(bytes);', undefined],
+])("code with a decoder that %s is recognized", (_, code, decoder) => {
+  expect(ownDecoder(new Map([[OWN, code]]))).toEqual(decoder);
 });
 
 test("a hook's digest follows its imports, but not its comments or its folder", async () => {

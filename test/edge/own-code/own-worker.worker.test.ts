@@ -18,6 +18,8 @@ test.each([
   ["a router has no hook", routerWith({ fetch: handler }), ["fetch"]],
   ["a router may be given one", routerWith({ fetch: handler, fetchOrigin: handler }), ["fetch", "fetchOrigin"]],
   ["an instance may inherit one", new Hooked(), ["fetchOrigin"]],
+  ["a class may have one", Hooked, ["fetchOrigin"]],
+  ["a wrapped method need not have `bind`", { fetch: new Proxy(handler, { get: () => undefined }) }, ["fetch"]],
   ["a wrapper keeps it", new Proxy({ fetchOrigin: handler }, {}), ["fetchOrigin"]],
 ])("%s", (_, own, handlers) => {
   const meridian = { fetch: () => new Response("cached") };

@@ -7,6 +7,7 @@ import { randomUUID } from "node:crypto";
 export interface ScriptVersion {
   readonly id: string;
   readonly script: string;
+  readonly wasm: Readonly<Record<string, Uint8Array>>;
   readonly metadata: UploadMetadata;
   readonly secrets: Readonly<Record<string, string>>;
   readonly migration: string | undefined;
@@ -223,9 +224,12 @@ export class StandInAccount {
         throw new ApiRefusal(10057, `inherit binding '${secret}' is invalid`);
     }
     const script = await (form.get(metadata.main_module) as File).text();
+    const wasm: Record<string, Uint8Array> = {};
+    for (const [path, file] of form) if (file.type === "application/wasm") wasm[path] = await file.bytes();
     const version = {
       id: randomUUID(),
       script,
+      wasm,
       metadata,
       secrets,
       migration: metadata.migrations?.new_tag ?? before?.migration,

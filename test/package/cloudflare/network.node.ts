@@ -125,11 +125,14 @@ export class StandInNetwork {
     const version = this.account.live(worker) as ScriptVersion;
     const running = this.#runtimes.get(worker);
     if (running?.id === version.id) return running.runtime;
-    const { id, script, secrets, metadata } = version;
+    const { id, script, wasm, secrets, metadata } = version;
     const of = (kind: string) => metadata.bindings.filter(({ type }) => type === kind);
     const runtime = new Miniflare(
       convertV4MiniflareOptions({
-        modules: [{ type: "ESModule", path: "worker.js", contents: script }],
+        modules: [
+          { type: "ESModule", path: "worker.js", contents: script },
+          ...Object.entries(wasm).map(([path, contents]) => ({ type: "CompiledWasm", path, contents })),
+        ],
         compatibilityDate: metadata.compatibility_date,
         compatibilityFlags: metadata.compatibility_flags,
         cf: false,

@@ -30,7 +30,7 @@ export default {
 const WRANGLER = `main = ".meridian/script/worker.js"
 compatibility_flags = ["nodejs_compat", "no_global_navigator"]
 secrets.required = ["CLUSTER_KEY"]
-kv_namespaces = [{ binding = "FLAGS", id = "1" }]
+ai = { binding = "MODELS" }
 vars = { LIMITS = { most = 3 }, WORD = "of-vars" }`;
 
 const folder = mkdtempSync(join(tmpdir(), "meridian own-"));
@@ -71,7 +71,7 @@ afterAll(async () => {
 test("the code gets wrangler's variables, secrets and flags, and the start names what it lacks", async () => {
   await hears("Meridian is ready");
   expect(await textOf("/env")).toBe('[{"most":3},"of-env","yes","undefined"]');
-  expect(said).toMatch(/lacks these bindings.*: FLAGS \(kv_namespace\)/);
+  expect(said).toMatch(/lacks these bindings.*: MODELS \(ai\)/);
 });
 
 test("exceptions show their lines, also after a comment has moved them", async () => {

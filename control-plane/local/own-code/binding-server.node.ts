@@ -5,12 +5,12 @@ import { existsSync } from "node:fs";
 import { mkdir, realpath, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { getWorkerRegistry, resolveDevRegistryPath } from "miniflare";
-import { type Chain, type Outcome, STORE_FIELD } from "../../../config/runtime/test-run.ts";
+import { BINDING_SERVER_FIELD, type Chain, type Outcome } from "../../../config/runtime/test-run.ts";
 import { HOST, leadingTo, Runtime, type RuntimeOptions, type RuntimeWorker, type Wiring } from "../runtime.node.ts";
 import { Repetition, type RuntimeLine, screenText } from "../supervision/runtime-lines.ts";
 
-export interface StoreOptions extends RuntimeOptions {
-  readonly ports: { readonly store: number; readonly unused: number; readonly frontDoor: number };
+export interface BindingServerOptions extends RuntimeOptions {
+  readonly ports: { readonly server: number; readonly unused: number; readonly frontDoor: number };
   readonly wiring: Wiring;
   /** The cluster key. */
   readonly key: string;
@@ -18,16 +18,16 @@ export interface StoreOptions extends RuntimeOptions {
   readonly onError: (text: string) => void;
 }
 
-export class Store extends Runtime<StoreOptions> {
-  readonly name = "the store of your bindings";
+export class BindingServer extends Runtime<BindingServerOptions> {
+  readonly name = "the server of your bindings";
   readonly #said = new Repetition();
   #isPrepared = false;
 
   /** Makes a test's calls on a binding. */
   async follow(chain: Chain): Promise<Outcome> {
-    const headers = { [STORE_FIELD]: encodeURIComponent(JSON.stringify({ key: this.options.key })) };
+    const headers = { [BINDING_SERVER_FIELD]: encodeURIComponent(JSON.stringify({ key: this.options.key })) };
     const init = { method: "POST", headers, body: JSON.stringify(chain) };
-    return (await (await fetch(`http://${HOST}:${this.options.ports.store}/`, init)).json()) as Outcome;
+    return (await (await fetch(`http://${HOST}:${this.options.ports.server}/`, init)).json()) as Outcome;
   }
 
   protected async prepare(): Promise<RuntimeWorker> {
@@ -39,7 +39,7 @@ export class Store extends Runtime<StoreOptions> {
       name,
       bindings: { CLUSTER_KEY: key },
       serviceBindings: { MERIDIAN_DOOR: leadingTo(ports.frontDoor) },
-      unsafeDirectSockets: [{ host: HOST, port: ports.store, entrypoint: "MeridianStore" }],
+      unsafeDirectSockets: [{ host: HOST, port: ports.server, entrypoint: "MeridianBindings" }],
     };
   }
 

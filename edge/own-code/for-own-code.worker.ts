@@ -1,0 +1,97 @@
+// Meridian as a team's code calls it: the default export of "meridian/worker", and the global `fetch` for the visitor's own
+// host. Each call counts as that visitor's, and gives a response that the code can read and change.
+
+import { AsyncLocalStorage } from "node:async_hooks";
+import { types } from "node:util";
+import { CLIENT_FIELD } from "../../config/runtime/node/client-assertion.ts";
+import { DATA_CENTRE_FIELD } from "../../config/runtime/node/emulated-edges.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { after } from "../../config/runtime/node/timers.worker.ts";
+import { decoded, type View, withUrl } from "./decoded.worker.ts";
+import { encoded, rewritePlainly } from "./encoded.worker.ts";
+import { withOwnSite } from "./plain-fetch.worker.ts";
+
+export interface Handler {
+  fetch(request: Request, env: Environment, ctx: ExecutionContext): Response | Promise<Response>;
+}
+
+export interface Meridian extends Handler {
+  /** Only in the local run: the request as Cloudflare would hand it to a Worker. */
+  asOnPlatform?(request: Request, env: Environment): Promise<Request>;
+  /** Only there too: the request that one of the team's Durable Objects has given to `meridian.fetch`, if it is one. */
+  fromOwnObject?(request: Request, env: Environment): Promise<Request | undefined>;
+}
+
+/** What own code needs of "cloudflare:workers". The joined script passes it in, so that tests can run on Node. */
+export interface Platform extends Pick<ExecutionContext, "exports" | "waitUntil"> {
+  readonly env: Environment;
+}
+
+/** A visitor's request, and the calls of `meridian.fetch` that the team's code has made for it. */
+export interface Visit {
+  readonly request: Request;
+  /** Its Accept-Encoding, before the code could change it. */
+  readonly codings: string | null;
+  readonly env: Environment;
+  readonly ctx: ExecutionContext;
+  readonly calls: { readonly request: Request; readonly response: Response; readonly view: View | undefined }[];
+}
+
+/** Not found by `ctx`, because libraries for tracing pass on a wrapper of it. Meridian's own code runs outside. */
+export const visits = new AsyncLocalStorage<Visit | undefined>();
+
+/** The fields that say who and where a visitor is, on the platform and in the local run. */
+const VISITOR_FIELDS = ["cf-connecting-ip", CLIENT_FIELD, DATA_CENTRE_FIELD, "meridian-from"];
+
+/**
+ * Meridian as the team's code calls it, also by a plain `fetch`. `ownCodings` is given if that code has a decoder of its
+ * own, and lists the values of Accept-Encoding that are written in it.
+ */
+export function forOwnCode(meridian: Meridian, platform: Platform, ownCodings?: readonly string[]): Handler {
+  async function call(request: Request, env: Environment, ctx: ExecutionContext, body: "plain" | "encoded") {
+    const visit = visits.getStore();
+    const placed = visit === undefined ? request : ofVisitor(request, visit.request);
+    const response = await visits.run(undefined, () => meridian.fetch(placed, env, ctx));
+    const view = body === "encoded" ? encoded(response) : decoded(response, after);
+    visit?.calls.push({ request, response, view });
+    return withUrl(view?.shown ?? response, request);
+  }
+  globalThis.fetch = withOwnSite(globalThis.fetch, () => {
+    const visit = visits.getStore();
+    if (visit === undefined) return undefined;
+    const throughMeridian = (request: Request): Promise<Response> => call(request, visit.env, visit.ctx, "plain");
+    return { url: visit.request.url, isDeployed: meridian.asOnPlatform === undefined, throughMeridian };
+  });
+  if (ownCodings !== undefined) rewritePlainly();
+  return {
+    async fetch(asked: RequestInfo | URL, given: Environment, ctx: ExecutionContext) {
+      // Libraries for tracing wrap the bindings for one request. Meridian keeps them for longer, and reads absent ones.
+      const env = types.isProxy(given) ? (visits.getStore()?.env ?? platform.env) : given;
+      if (env?.CLUSTER_KEY === undefined && env?.SHARD === undefined)
+        throw new TypeError(
+          "meridian.fetch takes the handler's arguments: meridian.fetch(new Request(url, init), env, ctx)",
+        );
+      const request = asked instanceof Request ? asked : new Request(asked);
+      return call(request, env, ctx, ownCodings && choosesCoding(request, ownCodings) ? "encoded" : "plain");
+    },
+  };
+}
+
+/** Whether the code has set this request's Accept-Encoding. A visitor may send the very same value. */
+function choosesCoding(request: Request, ownCodings: readonly string[]): boolean {
+  const [visit, codings] = [visits.getStore(), request.headers.get("accept-encoding")];
+  if (codings === null) return false;
+  return codings !== visit?.codings || (request !== visit.request && ownCodings.includes(codings));
+}
+
+/** `new Request("https://shop.example/menu")` has no visitor. It would go to a far region, and fail an access rule. */
+function ofVisitor(request: Request, visitor: Request): Request {
+  if (request === visitor || (request.cf?.colo !== undefined && request.headers.has("cf-connecting-ip")))
+    return request;
+  const placed = new Request(request, { cf: { ...visitor.cf, ...request.cf } });
+  for (const name of VISITOR_FIELDS) {
+    const value = placed.headers.get(name) ?? visitor.headers.get(name);
+    if (value !== null) placed.headers.set(name, value);
+  }
+  return placed;
+}

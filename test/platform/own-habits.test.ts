@@ -1,0 +1,40 @@
+// A plain `fetch` in deployed own code, with the project of scenario/own-habits/.
+
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { ROOT } from "../tidy/source-tree.ts";
+import { PATIENT, type Platform, SITE, startPlatform } from "./fixture/platform.node.ts";
+
+const site = createServer(({ url }, response) => response.writeHead(200, { "cache-control": "max-age=600" }).end(url));
+
+let platform: Platform;
+beforeAll(async () => {
+  await once(site.listen(0, "127.0.0.1"), "listening");
+  const configFile = `${ROOT}test/scenario/own-habits/meridian.config.json`;
+  const url = `http://127.0.0.1:${site.address().port}`;
+  const names = { "origin.example.com": url, [new URL(SITE).host]: url };
+  platform = await startPlatform({
+    entry: PATIENT,
+    configFile,
+    config: JSON.parse(readFileSync(configFile, "utf8")),
+    names,
+  });
+});
+afterAll(async () => {
+  await platform?.stop();
+  site.close();
+});
+
+test("a plain fetch of the own host has the cache and its access rules", async () => {
+  await platform.store("/plain/tea");
+  const hit = await platform.fetch("/plain/tea");
+  expect([hit.text, hit.headers["cache-status"]]).toEqual(["/plain/tea", expect.stringContaining(";hit")]);
+  expect((await platform.fetch("/plain/staff")).status).toBe(403);
+});
+
+test("a fetch for Cloudflare's image service goes to Cloudflare", async () => {
+  const { text, headers } = await platform.fetch("/image");
+  expect([text, headers["cache-status"]]).toEqual(["/image", undefined]);
+});

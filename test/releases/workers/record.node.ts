@@ -1,0 +1,11 @@
+// `npm run worker-fixture -- CHECKOUT NAME`: runs NAME.worker.ts with the release in CHECKOUT, which must be installed, and
+// writes what visitors get to NAME.json. test/scenario/earlier-workers.test.ts demands the same of every later release.
+
+import { writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { visitWorker } from "./visit.node.ts";
+
+const [checkout, name] = process.argv.slice(2);
+if (checkout === undefined || name === undefined) throw new Error("usage: npm run worker-fixture -- CHECKOUT NAME");
+const answers = await visitWorker(resolve(checkout), name);
+writeFileSync(join(import.meta.dirname, `${name}.json`), `${JSON.stringify(answers, null, 2)}\n`, { flag: "wx" });
