@@ -61,6 +61,12 @@ const NOT_FORWARDED = ["constructor", "fetch", "alarm", "webSocketMessage", "web
 /** A class with the methods and properties of `Own`, whose objects forward them to the binding server. */
 export function meridianProxyFor(className: string, Own: { readonly prototype: object } | undefined): unknown {
   class ObjectProxy extends DurableObject<WithServer> {
+    constructor(ctx: DurableObjectState, env: WithServer) {
+      super(ctx, env);
+      if (Own === undefined)
+        throw new TypeError(`meridian.worker.ts must export the class ${className}, which wrangler.toml names`);
+    }
+
     static addressOf = ({ ctx: { id } }: ObjectProxy): Address => ({ className, id: `${id}`, name: id.name });
 
     override fetch(request: Request): Promise<Response> {
