@@ -126,7 +126,7 @@ test("a request that is served again is counted once by rate limits and waiting 
   const rateLimit = { requests: 1, perSeconds: 60, binding: "RATE" };
   const route = { ...CACHED, actions: { rateLimit, waitingRoom: { visitorsPerMinute: 10 } } };
   const limit = vi.fn(async () => ({ success: true }));
-  env = { ...env, RATE: { limit } } as Environment;
+  env = { ...env, MERIDIAN_REGION: undefined, RATE: { limit } } as unknown as Environment;
   useShards("new.example", route);
   expect(await (await ask("old.example", {}, route)).text()).toBe("page 2");
   expect(events.filter((event) => event === "/turns")).toHaveLength(1);
