@@ -29,11 +29,29 @@ export interface Advice {
   readonly isUpperBound?: boolean | undefined;
   /** It wins no hits, and comes first. */
   readonly preventsWrongPages?: boolean | undefined;
+  /** It wins no hits either: it makes cached pages new after an edit. */
+  readonly renewsPages?: boolean | undefined;
   /** What the owner accepts by following it. */
   readonly price?: string | undefined;
   /** For a check of refused fills: the headers that visitors sent, and fills did not. */
   readonly withheld?: string[] | undefined;
 }
+
+/** Misses for which a lifetime might do harm, so that none is advised. */
+export interface WithheldAdvice {
+  /** A stable word, and the same as a clause. */
+  readonly reason: string;
+  readonly text: string;
+  /** The most requested paths, and the number of all. */
+  readonly paths: string[];
+  readonly pathCount: number;
+  /** Their share of all observed requests, 0 to 1. */
+  readonly share: number;
+}
+
+/** It as a sentence. */
+export const withheldLine = ({ paths, pathCount, share, text }: WithheldAdvice): string =>
+  `${someOf(paths.slice(0, HEADING_PATHS), pathCount)} (${Math.round(100 * share)} % of the requests): ${text}`;
 
 /** Paths that a heading names. */
 export const HEADING_PATHS = 3;
@@ -49,7 +67,8 @@ export const adviceTerms = (advice: Advice): readonly string[] => [
   ...(advice.price === undefined ? [] : [`Price: ${advice.price}`]),
 ];
 
-function gainOf({ kind, share, isUpperBound, preventsWrongPages }: Advice): string {
+function gainOf({ kind, share, isUpperBound, preventsWrongPages, renewsPages }: Advice): string {
+  if (renewsPages) return "Gain: visitors get the new pages a moment after each save.";
   if (preventsWrongPages) return "Gain: none of these visitors gets the guests' page.";
   const percent = Math.round(100 * share);
   const amount = percent === 0 ? "under 1" : `${isUpperBound ? "at most" : "about"} ${percent}`;

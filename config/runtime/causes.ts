@@ -80,6 +80,10 @@ export const UNCACHED_CAUSES: CauseTexts = {
     text: "the response sets a cookie",
     advice: ASK_THE_ADVISOR,
   },
+  "form-token": {
+    text: "the page has a form's token, or was too long or too slow to be searched for one, so pageSeconds leaves it out",
+    advice: "If guests never send that form, give the page a lifetime with fetchOrigin (docs/own-code.md).",
+  },
   "cross-origin": {
     text: "the origin answers requests from other sites differently, without Vary: Origin",
     advice: ASK_THE_ADVISOR,

@@ -11,7 +11,9 @@ export const ACCESS_GRANTS = 256;
  * routes and origins; `tokens`: create, rotate and revoke tokens that may do no more than itself; `audit`: read the
  * audit log; `admin`: all of it.
  */
-export const ACCESS_SCOPES = ["purge", "read", "regions", "config", "prefetch", "tokens", "audit", "admin"] as const;
+const GRANTED_SCOPES = ["purge", "read", "regions", "config", "prefetch", "tokens", "audit", "admin"] as const;
+/** `webhook`: purge all that the token's limits name, through an address that contains the token. */
+export const ACCESS_SCOPES = [...GRANTED_SCOPES, "webhook"] as const;
 export type AccessScope = (typeof ACCESS_SCOPES)[number];
 
 export const controlAccessSchema = z.strictObject({
@@ -25,7 +27,7 @@ export const controlAccessSchema = z.strictObject({
       z.strictObject({
         /** An email address, `*@example.com` for all of a domain, or a service token's client id. */
         who: z.string().regex(/^(\*@)?[^*\s]+$/, "an address, *@ and a domain, or a client id"),
-        scopes: z.array(z.enum(ACCESS_SCOPES)).min(1),
+        scopes: z.array(z.enum(GRANTED_SCOPES)).min(1),
       }),
     )
     .min(1)

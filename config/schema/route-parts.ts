@@ -22,10 +22,15 @@ export const ttlSchema = z.strictObject({
   defaultSeconds: durationSeconds.optional(),
   /**
    * The lifetime of static files if neither the origin nor `defaultSeconds` gives one. Without it, a file with
-   * `Last-Modified` is fresh for a tenth of its age, at most a day, and a stream's segment for a second. For
-   * playlists, it applies as `defaultSeconds` does.
+   * `Last-Modified` is fresh for a tenth of its age: at most five minutes, or a day for images, fonts and video. A
+   * stream's segment gets a second. For playlists, it applies as `defaultSeconds` does.
    */
   fileSeconds: durationSeconds.optional(),
+  /**
+   * The lifetime of HTML pages if the origin gives none, or `max-age=0`. It leaves out pages with a form's token, and
+   * paths such as `/cart`, `/account` and `/health`.
+   */
+  pageSeconds: durationSeconds.optional(),
   /** Lifetimes by status, for errors to which the origin gives none (`{ 404: 5 }`). */
   byStatus: z
     .record(

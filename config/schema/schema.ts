@@ -165,9 +165,10 @@ export const routeSchema = z.strictObject({
    * `region`: in the visitor's regions and at their shields. `everywhere`: as a purge, so visitors can cause purges,
    * which are merged beyond a rate. A cache group then becomes a tag, which applies to all hosts: if hosts have
    * different owners, prefix each owner's groups. `never`: responses stay cached until they expire or are purged, for
-   * an API that purges what it changes. Only `never` also ignores a purge in `X-Cache-Invalidate`.
+   * an API that purges what it changes. Only `never` also ignores a purge in `X-Cache-Invalidate`. `site`: a
+   * logged-in visitor's save also purges all pages, feeds and JSON of the host, for a program that cannot purge.
    */
-  invalidation: z.enum(["region", "everywhere", "never"]).default("region"),
+  invalidation: z.enum(["region", "everywhere", "site", "never"]).default("region"),
   /** Whether `Cache-Status` includes the cache key, for debugging which requests share a cached response. */
   showKey: z.boolean().default(false),
   /**

@@ -11,6 +11,7 @@ import { PurgeQuota } from "./access/purge-quota.ts";
 import { rateLimitFields } from "./access/rate-limit-fields.ts";
 import { limitsApplied } from "./access/request-facts.worker.ts";
 import { mountTokens } from "./access/tokens.worker.ts";
+import { withoutSecret } from "./access/webhook.ts";
 import { mountCloudflare } from "./compat/cloudflare.worker.ts";
 import { mountFastly } from "./compat/fastly.worker.ts";
 import { mountDiagnosis } from "./observe/diagnosis.worker.ts";
@@ -24,6 +25,7 @@ import { mountPrefetch } from "./prefetch.worker.ts";
 import { problem } from "./problems.ts";
 import { mountPurges } from "./purges/purges.worker.ts";
 import { TagWarning } from "./purges/tag-warning.worker.ts";
+import { mountWebhooks } from "./purges/webhooks.worker.ts";
 import { mountRollout } from "./rollout/rollout.worker.ts";
 import { type ControlApp, type ControlEnv, type Mount, problemResponse } from "./route.worker.ts";
 
@@ -62,6 +64,7 @@ export function controlApp(ports: ControlPorts): ControlApp {
     noteRefusal(on, context);
   });
   mountPurges(on);
+  mountWebhooks(on);
   mountTokens(on);
   mountAudit(on);
   mountPrefetch(on);
@@ -78,11 +81,11 @@ export function controlApp(ports: ControlPorts): ControlApp {
   app.notFound((context) => {
     const allowed = allowedMethods(app, context.req.path);
     if (allowed.length === 0) return problemResponse(problem("not-found", "/reference lists all resources"));
-    const detail = `${context.req.path} supports ${allowed.join(", ")}`;
+    const detail = `${withoutSecret(context.req.path)} supports ${allowed.join(", ")}`;
     return problemResponse(problem("method-not-allowed", detail), { allow: allowed.join(", ") });
   });
   app.onError((fault, context) => {
-    const { method, path } = context.req;
+    const [method, path] = [context.req.method, withoutSecret(context.req.path)];
     ports.log("the control API failed to answer", { requestId: context.get("requestId"), method, path, fault });
     return problemResponse(problem("internal", "the deployment's log has the details"));
   });

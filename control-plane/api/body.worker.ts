@@ -76,6 +76,11 @@ async function drain(reader: ReadableStreamDefaultReader<Uint8Array>, most: numb
   await reader.cancel();
 }
 
+/** Reads a body that does not matter. Never rejects: the request counts even if its sender has gone. */
+export async function discardBody({ body }: Request): Promise<void> {
+  if (body !== null) await Promise.allSettled([drain(body.getReader(), API_DRAINED_BYTES)]);
+}
+
 /** Problems: unsupported-media-type, body-too-large, malformed-body, invalid-body. */
 export async function readAs<Schema extends z.ZodType>(
   schema: Schema,

@@ -210,6 +210,10 @@ export const regionListSchema = z
       .array(z.strictObject({ from: region, to: region, since: instant }))
       .optional()
       .meta({ description: "Links between live regions over which `to` has not answered `from` since `since`" }),
+    expiringWebhooks: z
+      .array(z.strictObject({ name: z.string(), expiresAt: instant }))
+      .optional()
+      .meta({ description: "Webhooks that expire within 30 days. Absent if there are none" }),
   })
   .meta({ id: "RegionList", example: EXAMPLES.regionList });
 

@@ -5,6 +5,7 @@ import { BEGINNING, type Item } from "../lists/items.ts";
 import { whyNoItems } from "../lists/lines.ts";
 import { type Listed, ListScopes, mayHavePaths, quoted, refusal } from "../lists/scopes.ts";
 import { itemsOfValue } from "../lists/values.ts";
+import { hostOfPagesTag } from "../purge/purge-target.ts";
 import { parseTagScope } from "../purge/scope.ts";
 
 /** The scope options of `meridian purge`. */
@@ -111,7 +112,16 @@ export function describeScopes(scopes: ScopeFields & { readonly everything?: boo
   return [
     ...part(scopes.urls, "URL", "URLs"),
     ...part(scopes.prefixes, "prefix", "prefixes"),
-    ...part(scopes.tags, "tag", "tags"),
+    ...part(
+      scopes.tags.filter((tag) => hostOfPagesTag(tag) === undefined),
+      "tag",
+      "tags",
+    ),
+    ...part(
+      scopes.tags.flatMap((tag) => hostOfPagesTag(tag) ?? []),
+      "pages of",
+      "hosts' pages",
+    ),
     ...part(scopes.hosts, "host", "hosts"),
   ].join(", ");
 }

@@ -4,7 +4,14 @@
 
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import { findingsOf, type HealthFinding, regionsBehind, verdictsOf } from "../api/observe/findings.ts";
+import {
+  type ExpiringWebhook,
+  expiryTexts,
+  findingsOf,
+  type HealthFinding,
+  regionsBehind,
+  verdictsOf,
+} from "../api/observe/findings.ts";
 import { formatAgo, formatClock, formatCount, formatFor, formatRate, formatRatio } from "./format.ts";
 import {
   type CutLink,
@@ -39,6 +46,7 @@ export interface AlertFacts {
   readonly regions: readonly Region[];
   readonly lostRegions: readonly LostRegion[];
   readonly cutLinks: readonly CutLink[];
+  readonly expiringWebhooks?: readonly ExpiringWebhook[] | undefined;
   readonly rates: Readonly<Partial<Record<RegionId, Rates>>>;
   /** Of the regions that answered. */
   readonly reports: readonly RegionReport[];
@@ -126,6 +134,11 @@ function alertOf(finding: HealthFinding, now: EpochMillis): Alert {
         action: `Nothing: other regions reach ${to}, and relay purges and requests until the link is back.`,
         since: instantOf(since),
       };
+    }
+    case "expiring": {
+      const { finding: what, remedy: action } = expiryTexts(finding);
+      const detail = "After that, its calls purge nothing, and edited pages stay old.";
+      return { id: `webhook:${finding.name}`, severity: "warn", title: `The ${what}`, detail, action };
     }
     case "down": {
       const { origin, regions } = finding;

@@ -64,6 +64,7 @@ export interface PageState {
   /** Absent until the first answer, which differs from an empty list. */
   readonly regions?: readonly Region[];
   readonly lostRegions: readonly LostRegion[];
+  readonly expiringWebhooks?: RegionList["expiringWebhooks"];
   readonly cutLinks: readonly CutLink[];
   readonly sample?: Sample;
   readonly purges?: readonly Purge[];
@@ -225,10 +226,11 @@ export function alertsIn(state: PageState): readonly AlertNow[] {
 
 function currentAlerts(state: PageState): readonly Alert[] {
   if (!state.regions) return [];
-  const { regions, lostRegions, cutLinks, rates, purges = [], hubsDifferSince, sample } = state;
+  const { regions, lostRegions, cutLinks, expiringWebhooks, rates, purges = [], hubsDifferSince, sample } = state;
   const reports = sample?.regions.filter(({ reachable }) => reachable) ?? [];
   const series = sample?.total.series ?? [];
-  return alertsOf({ regions, lostRegions, cutLinks, rates, reports, purges, series, hubsDifferSince }, nowOf(state));
+  const facts = { regions, lostRegions, cutLinks, expiringWebhooks, rates, reports, purges, series, hubsDifferSince };
+  return alertsOf(facts, nowOf(state));
 }
 
 /** The cluster's time as of the last answer: ages are relative to it, so a wrong browser clock does no harm. */
@@ -236,7 +238,7 @@ export const nowOf = (state: PageState): EpochMillis =>
   state.sample ? instantOf(state.sample.at) : (0 as EpochMillis);
 
 function refreshed(state: PageState, { list, sample, purges }: Extract<Action, { kind: "refreshed" }>): PageState {
-  const { regions, lostRegions = [], cutLinks = [] } = list;
+  const { regions, lostRegions = [], cutLinks = [], expiringWebhooks } = list;
   const differ = regionsBehind(regions).length > 0;
   const recent = addSample(state.recent, sample);
   const next: PageState = {
@@ -244,6 +246,7 @@ function refreshed(state: PageState, { list, sample, purges }: Extract<Action, {
     connection: { kind: "current" },
     regions,
     lostRegions,
+    expiringWebhooks,
     cutLinks,
     sample,
     purges,

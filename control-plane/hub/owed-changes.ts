@@ -1,5 +1,5 @@
 // Turns changes by unsafe methods into purges: those that a region has missed, those of routes with
-// `invalidation: "everywhere"`, and those that an origin announces. Clients cause them, so they enter the log at a
+// `invalidation: "everywhere"` or `"site"`, those that an origin announces, and calls of webhooks. They enter the log at a
 // limited pace. The others wait on the hub's disk, merged and if necessary widened (purge/widen.ts). Invariant: a change
 // leaves a queue only as part of a purge that covers it.
 // **Decided**: changes for regions whose hubs are silent are held, and move far more slowly. Such a region cannot get
@@ -59,8 +59,9 @@ type QueueName = "prompt" | "held";
 
 const EMPTY: Queue = { scopes: [], by: "" };
 const SLOWDOWN = { prompt: 1, held: HELD_SLOWDOWN } as const;
-/** The requester of a purge with the changes of several routes. */
+/** The requester of a purge with the changes of several routes, and of one to which a webhook has added. */
 const SEVERAL_ROUTES = "route:*";
+const SEVERAL_REQUESTERS = "*";
 
 export class OwedChanges {
   readonly #parts: AcceptanceParts;
@@ -186,6 +187,7 @@ export class OwedChanges {
 
 function merged(queue: Queue, { scopes, by, isAnnounced = queue.isAnnounced }: Queue): Queue {
   if (scopes.length === 0) return queue;
-  const isOneRoute = queue.scopes.length === 0 || queue.by === by;
-  return { ...queue, scopes: widened([...queue.scopes, ...scopes]), by: isOneRoute ? by : SEVERAL_ROUTES, isAnnounced };
+  const several = [queue.by, by].every((name) => name.startsWith("route:")) ? SEVERAL_ROUTES : SEVERAL_REQUESTERS;
+  const isOne = queue.scopes.length === 0 || queue.by === by;
+  return { ...queue, scopes: widened([...queue.scopes, ...scopes]), by: isOne ? by : several, isAnnounced };
 }

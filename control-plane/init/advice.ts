@@ -130,7 +130,6 @@ function routesFor({ seen, byLanguage, hasOnlyFiles }: SiteSurvey, framework: Fr
       "Carts, accounts, health checks and pages with a form's token get no lifetime. Add yours if they have other paths.",
     );
   }
-  const unknown = isSilentWordPress ? [] : silent.filter((one) => !isFile(one.path) && !onDisk.includes(one));
   add(
     { name: "all", ...pages, ...(isSilentWordPress && FOR_WORDPRESS) },
     "Visitors with a common session cookie get their own pages. If your login cookie has an unusual name, add it to bypassCookies.",
@@ -143,8 +142,6 @@ function routesFor({ seen, byLanguage, hasOnlyFiles }: SiteSurvey, framework: Fr
     translated.length > 0 &&
       `Responses depend on Accept-Language without saying so in Vary: ${listed(translated)}. variantHeaders keeps the languages apart.`,
     varying.length > 0 && `Responses vary by ${varying.join(", ")}: detectVary stores each variant.`,
-    unknown.some(({ fields }) => fields["last-modified"] !== undefined) &&
-      "A static file without a lifetime is stored for a tenth of its age, at most a day: purge it after a change, or set ttl.fileSeconds.",
     seen.some((one) => variesBy(one).includes("user-agent")) &&
       "Responses vary by User-Agent, but Meridian stores one for all browsers. If telephones get other pages, set key.device.",
   );
@@ -177,12 +174,7 @@ function routesOnDisk(
     route: { name: "static-pages", match: { paths }, ...settings, ttl: FOR_FILES },
     notes: ["These pages are files on the server, and have no lifetime either. Add the paths of others."],
   };
-  // `fileSeconds` would also cache the plain text of `/health/`. A limit only shortens what the cache guesses anyway.
-  const folders = {
-    route: { name: "folders", match: { paths: ["*/"] }, ...settings, ttl: { maxSeconds: SHORT_LIFE_SECONDS } },
-    notes: ["Other pages that are files are cached for a tenth of their age, and here for at most five minutes."],
-  };
-  return isStatic && exact.some((path) => /.\/$/.test(path)) ? [pages, folders] : [pages];
+  return [pages];
 }
 
 /** Members of `Vary` that need no setting: they select variants by themselves, or have a note of their own. */

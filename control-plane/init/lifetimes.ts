@@ -7,7 +7,6 @@ import { type Lifetime, lifetimeOf } from "../../edge/http/freshness.ts";
 import { selectDirectives } from "../../edge/http/targeted.ts";
 import { ageAt, bornAt, policyOf, targetsOf } from "../../edge/http/terms.ts";
 import { longTimeText, staysOldForLong } from "../site/long-lifetimes.ts";
-import { titleOf } from "../site/page-facts.ts";
 import { fieldsOf, sentAt } from "../site/response.ts";
 import type { Recognized } from "./programs.ts";
 import { listed, type Seen } from "./seen.ts";
@@ -52,24 +51,15 @@ export function purgeWarnings(seen: readonly Seen[], { framework, names }: Recog
   if (isPurgedByItself(seen, names)) return [];
   const good = seen.filter(({ status }) => status === 200);
   const long = good.filter((one) => staysOldForLong(one.path, one, ownSeconds(one) ?? 0));
-  const byHand = "After a change, run: npx meridian purge --prefix /";
-  const warnings: string[] = [];
-  if (long.length > 0) {
-    const longest = longTimeText(Math.max(...long.map((one) => ownSeconds(one) ?? 0)));
-    const remedy = `${byHand} (docs/purging.md). Or limit the lifetime with ttl.maxSeconds on their route.`;
-    const own = [
-      framework === "next" && " Next.js purges by itself with the cache handler (control-plane/client/README.md).",
-      names.includes("MediaWiki") && " MediaWiki purges by itself through: npx meridian relay",
-    ];
-    warnings.push(
-      `Unless something purges them, these stay cached for up to ${longest}: ${listed(long)}. ${remedy}${own.find(Boolean) ?? ""}`,
-    );
-  }
-  // A listing leads to more files than a look can request.
-  if (good.some((one) => /^(?:Index of|Directory listing for) \//i.test(titleOf(one)))) {
-    warnings.push(
-      `A download without Cache-Control is cached for a tenth of its age, up to a day. ${byHand} (docs/purging.md). Or set ttl.fileSeconds on the last route.`,
-    );
-  }
-  return warnings;
+  if (long.length === 0) return [];
+  const longest = longTimeText(Math.max(...long.map((one) => ownSeconds(one) ?? 0)));
+  const remedy =
+    "After a change, run: npx meridian purge --prefix / (docs/purging.md). Or limit the lifetime with ttl.maxSeconds on their route.";
+  const own = [
+    framework === "next" && " Next.js purges by itself with the cache handler (control-plane/client/README.md).",
+    names.includes("MediaWiki") && " MediaWiki purges by itself through: npx meridian relay",
+  ];
+  return [
+    `Unless something purges them, these stay cached for up to ${longest}: ${listed(long)}. ${remedy}${own.find(Boolean) ?? ""}`,
+  ];
 }

@@ -66,7 +66,8 @@ function treatmentRow(treatment: Treatment, group: readonly Seen[]): string {
 const BY_SOURCE: Readonly<Record<Lifetime["source"], Treatment>> = {
   origin: "Cached: for as long as the site says",
   route: "Cached: for five minutes, because the site gives no lifetime",
-  heuristic: "Cached: for a tenth of their age, because the site gives no lifetime",
+  page: "Cached: for five minutes, because the site gives no lifetime",
+  heuristic: "Cached: for a tenth of their age at most, because the site gives no lifetime",
   stream: "Cached: for a second, because the stream may be live",
   silent: "Not cached: the site gives no lifetime",
 };

@@ -24,6 +24,7 @@ const miss = z.object({
   status: z.int(),
   fields: z.record(z.string(), z.string()),
   setCookies: texts,
+  acceptsHtml: z.literal(true).exactOptional(),
   isUnsteady: z.literal(true).exactOptional(),
   firstAt: instant,
   lastAt: instant,
@@ -90,6 +91,7 @@ const pushSchema = z.object({
       misses: topNames,
       writes: topNames,
       refusals: topNames,
+      saves: topNames,
     })
     .exactOptional(),
   responses: z.array(edgeResponse).exactOptional(),

@@ -87,6 +87,15 @@ function prefixEnds(url: string): number[] {
   return ends;
 }
 
+const PAGES_TAG = "meridian-pages:";
+
+/** The tag that Meridian gives to all pages of a URL's host, and not to its files. */
+export const pagesTag = (url: string): string => PAGES_TAG + hostsOf(url)[0];
+
+/** The host whose pages have this tag; undefined for any other tag. */
+export const hostOfPagesTag = (tag: string): string | undefined =>
+  tag.startsWith(PAGES_TAG) ? tag.slice(PAGES_TAG.length) : undefined;
+
 /** The host of a URL without its port, then `*.` and each of its parents. The URL may lack a scheme. */
 export function hostsOf(url: string): readonly string[] {
   const start = url.indexOf("//") + 2;

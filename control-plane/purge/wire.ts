@@ -180,7 +180,7 @@ export interface ReshieldResponse {
 export interface OwedChange {
   readonly v: 1;
   readonly scopes: readonly Scope[];
-  /** Names the route of the requests. */
+  /** Names the route of the requests, or the webhook for which the control API sends it. */
   readonly by: string;
   /** `everywhere`: all regions need the purge. `region`: only those that have missed the changes. */
   readonly extent: "region" | "everywhere";

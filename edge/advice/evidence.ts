@@ -6,14 +6,17 @@ import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
 import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import type { Conditions } from "../../config/schema/conditions.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { isSentByRoute } from "../request/withheld.ts";
 import { matchRoute } from "../route/match-route.ts";
 import { isDeletion } from "../sharing/guest-cookies.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
-import { forecastOf, type RoutedMiss } from "./forecast.ts";
-import { formOf, hazardTest, looksUnshared } from "./hazards.ts";
+import { editorsSaves } from "./editors.ts";
+import { forecastOf, type RoutedMiss, type Unshared } from "./forecast.ts";
+import { formOf, hazardTest, isOfDevelopment, unsharedByLook } from "./hazards.ts";
 import { cachingOf, isHtml, withoutQuery } from "./miss.ts";
+import type { Save } from "./saves.ts";
 
 export type ObservedMiss = Pick<RoutedMiss, "miss" | "requests" | "counted" | "needs" | "pages">;
 
@@ -40,38 +43,63 @@ export interface Evidence {
     readonly harmlessCookies: readonly ComparedCookie[];
     /** Cookies with which a response has differed, where no other cookie explains that. */
     readonly changingCookies: readonly ComparedCookie[];
+    readonly saves?: readonly Save[];
   };
-  /** Whether something is known to purge the site. */
+  /** Whether a program is known to purge the site. */
   readonly isPurged: boolean;
 }
 
 /** The causes in `Cache-Status` that a comparison can have. */
 const DOUBTS = ["compared", "cookie", "authorization", "cross-origin"];
 
-/** The present route of a URL. The request is assumed to meet only the `when` of the route `name`, where it was seen. */
-export function routeOf(routes: readonly Route[], url: string, name?: string): Route | undefined {
-  const met = JSON.stringify(routes.find((route) => route.name === name)?.match.when);
-  return matchRoute(routes, { ...partsOfUrl(url), method: "GET", meets: (when) => JSON.stringify(when) === met });
+/** The condition of a route for what browsers open as pages. */
+export const FOR_PAGES: Conditions = { fields: { Accept: ["text/html*"] } };
+
+export const isForPages = (when: Conditions | undefined): boolean =>
+  JSON.stringify(when)?.toLowerCase() === JSON.stringify(FOR_PAGES).toLowerCase();
+
+/** The present route of a URL. Beyond `FOR_PAGES`, the request meets only the `when` of the route where it was seen. */
+export function routeOf(
+  routes: readonly Route[],
+  url: string,
+  seen: Partial<Pick<Miss, "route" | "acceptsHtml">> = {},
+): Route | undefined {
+  const met = JSON.stringify(routes.find(({ name }) => name === seen.route)?.match.when);
+  const meets = (when: Conditions): boolean =>
+    JSON.stringify(when) === met || (seen.acceptsHtml === true && isForPages(when));
+  return matchRoute(routes, { ...partsOfUrl(url), method: "GET", meets });
 }
 
 /** The misses of successful responses on routes that cache, the most requested first. */
-export function routedMisses({ routes, misses, hazards, hitUrls, traffic }: Evidence): RoutedMiss[] {
+export function routedMisses(evidence: Evidence): RoutedMiss[] {
+  const { routes, misses, hazards, hitUrls, traffic } = evidence;
   const placed = misses.flatMap((observed): RoutedMiss[] => {
-    const { url, status, route: name } = observed.miss;
-    const route = routeOf(routes, url, name);
+    const { url, status } = observed.miss;
+    const route = routeOf(routes, url, observed.miss);
     if (route?.mode !== "cache" || !(status < 300 || status === 304)) return [];
     return [{ ...observed, route, path: partsOfUrl(url).path, fillCookies: [], isDoubted: false }];
   });
   const byPath = Map.groupBy(placed, ({ miss }) => withoutQuery(miss.url));
   const guestCookies = guestCookiesOf(placed);
-  const hasHazard = hazardTest(hazards, [...byPath.keys(), ...hitUrls]);
+  const read = [...byPath.keys(), ...hitUrls];
+  const hazardOf = hazardTest(
+    hazards,
+    read,
+    editorsSaves(evidence).map(({ url }) => url),
+  );
+  const written = new Set(traffic?.saves?.flatMap(({ kind, url }) => (kind === "no-save" ? url : [])));
+  const isDevelopment = read.some(isOfDevelopment);
   const judged = (ofPath: readonly RoutedMiss[]): RoutedMiss[] => {
     const form = formOf(ofPath);
     // A cookie for each guest may belong to a CSRF token, so such a page counts as unshared until its body was read.
     const mayHaveToken = ({ miss, fillCookies }: RoutedMiss): boolean =>
       form === "unread" ? traffic !== undefined && isHtml(miss) && fillCookies.length > 0 : form === "token";
-    const isUnshared = ofPath.some((one) => looksUnshared(one) || mayHaveToken(one) || hasHazard(one.miss, ofPath));
-    return ofPath.map((one) => ({ ...one, isUnshared }));
+    const reasonOf = (one: RoutedMiss): Unshared | undefined =>
+      unsharedByLook(one) ??
+      hazardOf(one.miss, ofPath) ??
+      (written.has(withoutQuery(one.miss.url)) ? "written" : mayHaveToken(one) ? "token" : undefined);
+    const unshared = isDevelopment ? "development" : ofPath.map(reasonOf).find(Boolean);
+    return ofPath.map((one) => ({ ...one, unshared }));
   };
   return [...byPath.values()]
     .flatMap((ofPath) => withoutMended(judged(ofPath.map((one) => completed(one, ofPath, guestCookies)))))
@@ -82,7 +110,7 @@ const kindOf = ({ route, miss }: RoutedMiss): string => `${route.name} ${miss.wa
 
 /** The cookies that the origin sets for new visitors, by route and kind of request. */
 function guestCookiesOf(misses: readonly RoutedMiss[]): ReadonlyMap<string, readonly string[]> {
-  const shared = misses.filter((one) => !looksUnshared(one));
+  const shared = misses.filter((one) => unsharedByLook(one) === undefined);
   const given = ({ miss }: RoutedMiss): string[] =>
     miss.setCookies.filter((name) => !isDeletion(name) && !miss.cookies.includes(name));
   return new Map([...Map.groupBy(shared, kindOf)].map(([kind, same]) => [kind, [...new Set(same.flatMap(given))]]));

@@ -31,6 +31,9 @@ const RETENTION_SECONDS = 86_400;
 /** Parameters that advertisers and newsletters add to links. Only scripts in the browser read them. */
 export const CAMPAIGN_PARAMETERS = ["utm_*", "fbclid", "gclid", "gad_source", "gbraid", "wbraid", "msclkid", "mc_eid"];
 
+/** Why a lifetime might do harm. hazards.ts finds the reason, and withheld.ts has each as a sentence. */
+export type Unshared = "development" | "name" | "token" | "own-data" | "written" | "turned-away";
+
 /** A miss on its present route, with what other observations add to it. */
 export interface RoutedMiss {
   readonly miss: Miss;
@@ -43,8 +46,8 @@ export interface RoutedMiss {
   readonly fillCookies: readonly string[];
   /** How many of its bodies were read, with a form's token and without. */
   readonly pages?: { readonly token?: number; readonly plain?: number } | undefined;
-  /** Sharing its response would do harm (hazards.ts). */
-  readonly isUnshared?: boolean;
+  /** Why sharing its response might do harm. */
+  readonly unshared?: Unshared | undefined;
   /** Comparisons have not cleared its visitor's traits. */
   readonly isDoubted: boolean;
   /** The headers on which the response depends without naming them in `Vary`, if a tool has found any. */

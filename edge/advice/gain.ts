@@ -1,5 +1,5 @@
-// Estimates how many observed requests a remedy would have turned into hits. A cacheable URL still costs its first
-// request, the comparisons of its visitors' cookies, and a request for each expiry. So a URL that was requested once
+// Estimates how many observed requests a remedy would have turned into hits. A cacheable URL still costs its first two
+// requests, the comparisons of its visitors' cookies, and a request for each expiry. So a URL that was requested twice
 // gains nothing. The estimate errs low for a site with more URLs than the meters list.
 
 import { Fields } from "../http/fields.ts";
@@ -10,6 +10,9 @@ import { forecastOf, type RoutedMiss } from "./forecast.ts";
 
 /** Counts are halved every ten minutes, so they stand for about this long. */
 const COUNTED_MILLIS = 900_000;
+
+/** A new URL costs a scout, and a fill. */
+const FIRST_MISSES = 2;
 
 /** Misses by which the cache learns about a URL, or about a cookie. */
 const LEARNING = ["new", "scout", "compared"];
@@ -37,8 +40,8 @@ export function neverRepeats(ofPath: readonly RoutedMiss[], { traffic }: Evidenc
   return traffic !== undefined && urls.length >= UNIQUE_URLS && !urls.some(isRepeated);
 }
 
-/** The requests of these misses that would be hits. */
-export function wonBy(misses: readonly RoutedMiss[], { traffic }: Evidence): number {
+/** The requests of these misses that would be hits. `urls`: whether they are cached already, for other visitors. */
+export function wonBy(misses: readonly RoutedMiss[], urls: "new" | "cached", { traffic }: Evidence): number {
   const hits = misses.flatMap((one) => {
     const forecast = forecastOf(one);
     return forecast.kind === "hit" ? [{ ...one, ...forecast }] : [];
@@ -56,7 +59,7 @@ export function wonBy(misses: readonly RoutedMiss[], { traffic }: Evidence): num
     // Requests at random times find a response of lifetime L expired once in 1 + rate * L.
     const expiries = (counted * observedFor) / (observedFor + counted * usableFor);
     const compared = same.reduce((all, one) => all + (one.compares ? one.counted : 0), 0);
-    const lost = Math.max(1, expiries) + Math.min(compared, AGREEING_VALUES);
+    const lost = Math.max(urls === "new" ? FIRST_MISSES : 1, expiries) + Math.min(compared, AGREEING_VALUES);
     won += counted > lost ? sum("requests") * (1 - lost / counted) : 0;
   }
   return won;

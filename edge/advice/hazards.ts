@@ -6,39 +6,39 @@ import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
 import { TOP_NAME_CHARACTERS } from "../../config/runtime/metrics/tops.ts";
 import { partsOfUrl, withTarget } from "../../config/runtime/spelling/normal-url.ts";
-import type { Route } from "../../config/schema/schema.ts";
 import { kindOfField } from "../http/credentials.ts";
 import type { Fields } from "../http/fields.ts";
-import { isSafe } from "../http/invalidate.ts";
+import { hasUnsharedName } from "../http/unshared-paths.ts";
 import { cookiesIn, roleOf } from "../request/cookies.ts";
-import type { RoutedMiss } from "./forecast.ts";
+import { type AnsweredRequest, isWrite } from "../request/edits.ts";
+import type { RoutedMiss, Unshared } from "./forecast.ts";
 import { isHtml, isRendered, withoutQuery } from "./miss.ts";
 
-const UNSHARED_NAMES = [
-  "carts?|baskets?|checkouts?|orders?|wishlist|(?:my-?)?accounts?|profile|me|(?:wp-)?admin|ghost|dashboard|preview",
-  "o?auth2?|sessions?|(?:wp-)?log-?(?:in|out)|sign-?(?:in|out|up)|register|password|csrf|token|userinfo|captcha",
-  "health(?:z|-?check)?|livez|readyz?|liveness|readiness|actuator|up|status|ping|metrics",
-  // Public keys: after a rotation, new tokens would be refused until the cached keys expire.
-  "jwks?|certs|keys|acme-challenge",
-];
-const UNSHARED_PATH = new RegExp(`/_{0,2}(?:${UNSHARED_NAMES.join("|")})(?:[/._]|$)`, "i");
 /** An asset's file name is ignored: `status.svg` and `cart.js` are the same for everybody. */
 const ASSET_NAME = /\/(?!captcha)[^/]*$/i;
 /** Headers such as `X-Cart-Id`, by which a script says whose data it wants. */
-const OWNER_HEADER = /(?<!request|trace|correlation|span|cf)-id$/;
+const OWNER_HEADER = /(?<!request|trace|correlation|span|cf|app|application)-id$/;
 /** One GraphQL endpoint answers for the catalogue and for the cart. */
 const GRAPHQL = /graphql|[?&](?:query|operationName|extensions)=/i;
 
-/** Whether names and headers say that a response belongs to one visitor or to one moment. */
-export function looksUnshared({ path, miss }: Pick<RoutedMiss, "path" | "miss">): boolean {
-  if (!isRendered(miss)) return UNSHARED_PATH.test(miss.wants === "asset" ? path.replace(ASSET_NAME, "/") : path);
+/** What the development servers of Vite, webpack, Next.js and others add to a page. */
+const DEVELOPMENT_PATH =
+  /\/(?:@vite\/client|@react-refresh|_*webpack[-_](?:hmr|dev[-_]server)|_next\/static\/development\/|livereload\.js|browser-sync\/)|\.hot-update\.|hmr-client/;
+
+/** Whether a URL shows that its site is a development server. */
+export const isOfDevelopment = (url: string): boolean => DEVELOPMENT_PATH.test(partsOfUrl(url).path);
+
+/** Whether names and headers say that a response belongs to one visitor or to one moment, and how. */
+export function unsharedByLook({ path, miss }: Pick<RoutedMiss, "path" | "miss">): Unshared | undefined {
+  const named = miss.wants === "asset" && !isRendered(miss) ? path.replace(ASSET_NAME, "/") : path;
+  if (hasUnsharedName(named)) return "name";
+  if (!isRendered(miss) || isHtml(miss)) return undefined;
   const { "content-type": type = "", "cache-control": control = "" } = miss.fields;
-  if (UNSHARED_PATH.test(path) || /jwk/i.test(type)) return true;
-  if (isHtml(miss)) return false;
   // JSON is not searched for tokens, so its `no-store` is believed. A 204 may be a guest's answer to "who am I?".
   const isMomentary = /json/i.test(type) && /no-store/i.test(control);
   const isOwn = miss.withheld.some((name) => OWNER_HEADER.test(name));
-  return isMomentary || isOwn || miss.status === 204 || /token|nonce|[cx]srf/i.test(path) || GRAPHQL.test(miss.url);
+  const isSecret = /jwk/i.test(type) || /token|nonce|[cx]srf/i.test(path);
+  return isMomentary || isOwn || isSecret || miss.status === 204 || GRAPHQL.test(miss.url) ? "own-data" : undefined;
 }
 
 /** Folders that hold unrelated resources: an API, its version, or a common language. */
@@ -46,7 +46,7 @@ const PREFIX =
   /^(?:\/(?:(?:[\w-]*[-_]|json)?api|rest|wp-json(?:\/\w+)?|v\d+|(?:en|de|fr|es|it|pt|nl|pl|sv|ru|tr|ja|ko|zh)(?:-\w\w)?)(?=\/.))*/i;
 
 /** The first name below an API's prefix: `/api/comments` for `/api/comments/7`, and `/notes` for `/notes.json`. */
-function resourceOf(url: string): string {
+export function resourceOf(url: string): string {
   const { path } = partsOfUrl(url);
   const prefix = PREFIX.exec(path)?.[0] ?? "";
   // In `/blog/xmlrpc.php`, the folder is the whole site.
@@ -58,24 +58,14 @@ const listed = (url: string): string => withoutQuery(url).slice(0, TOP_NAME_CHAR
 const hasCredential = (names: readonly string[]): boolean => names.some((name) => kindOfField(name) === "credential");
 const namesIn = (fields: Fields): string[] => [...fields].map(([name]) => name);
 
-/** A request that the origin has answered. `url` is normalized. */
-interface Answered {
-  readonly method: string;
-  readonly url: string;
-  readonly route: Route;
-  readonly request: Fields;
-  readonly status: number;
-  readonly response: Fields;
-}
-
 /** The hazards that a successful POST, PUT or the like shows. Beacons have none, and logins or carts none for pages. */
-export function writesIn({ method, url, route, request, status, response }: Answered): Hazard[] {
-  if (isSafe(method) || status > 303 || status === 301) return [];
-  if (request.get("sec-fetch-mode") === "no-cors") return [];
+export function writesIn(answered: AnsweredRequest): Hazard[] {
+  const { method, url, route, request, status, response } = answered;
+  if (!isWrite(answered)) return [];
   const set = response.all("set-cookie").flatMap((line) => line.split(";", 1));
   const hasSession = cookiesIn([...request.all("cookie"), ...set]).some((one) => roleOf(one, route) === "session");
   const isMember = hasSession || hasCredential(namesIn(request));
-  const isPersonal = UNSHARED_PATH.test(partsOfUrl(url).path);
+  const isPersonal = hasUnsharedName(url);
   const kind = isMember || isPersonal ? "member-write" : status === 201 ? "create" : "write";
   const write: Hazard = { kind, url: resourceOf(url) };
   if (hasSession || isPersonal || !["PUT", "PATCH", "DELETE"].includes(method)) return [write];
@@ -86,7 +76,12 @@ export function writesIn({ method, url, route, request, status, response }: Answ
 }
 
 /** The hazard that a refused or redirected GET shows. One with a credential says nothing about guests. */
-export function refusalsIn({ method, url, request, status }: Omit<Answered, "route" | "response">): Hazard[] {
+export function refusalsIn({
+  method,
+  url,
+  request,
+  status,
+}: Omit<AnsweredRequest, "route" | "response" | "at">): Hazard[] {
   const kind = REFUSALS.get(status);
   return kind === undefined || method !== "GET" || hasCredential(namesIn(request)) ? [] : [{ kind, url: listed(url) }];
 }
@@ -101,12 +96,16 @@ const REFUSALS = new Map<number, Hazard["kind"]>([
 
 const isOfGuest = ({ miss }: RoutedMiss): boolean => miss.cookies.length === 0 && !hasCredential(miss.withheld);
 
-/** Returns a test of whether any hazard applies to a miss. `readUrls`: all URLs that visitors have read. */
+/**
+ * Returns a test for the hazard that applies to a miss. `readUrls`: all URLs that visitors have read. `savedUrls`: those
+ * of editors' saves, which purge what they change.
+ */
 export function hazardTest(
   hazards: readonly Hazard[],
   readUrls: readonly string[],
-): (miss: Miss, ofPath: readonly RoutedMiss[]) => boolean {
-  const read = new Set(readUrls.map(resourceOf));
+  savedUrls: readonly string[],
+): (miss: Miss, ofPath: readonly RoutedMiss[]) => Unshared | undefined {
+  const [read, saved] = [new Set(readUrls.map(resourceOf)), new Set(savedUrls.map(resourceOf))];
   return (miss, ofPath) => {
     const [own, resource] = [listed(miss.url), resourceOf(miss.url)];
     const isData = isRendered(miss) && !isHtml(miss);
@@ -119,7 +118,7 @@ export function hazardTest(
           return url === resource;
         case "member-write":
           // Members get their pages from the origin, but their scripts may read without the login.
-          return url === resource && !isHtml(miss);
+          return url === resource && !isHtml(miss) && !saved.has(resource);
         case "editor":
         case "denial":
           return url === own;
@@ -127,7 +126,8 @@ export function hazardTest(
           return url === own && !ofPath.some(isOfGuest);
       }
     };
-    return hazards.some(concerns);
+    const kind = hazards.find(concerns)?.kind;
+    return kind && (kind === "denial" || kind === "redirect" ? "turned-away" : "written");
   };
 }
 

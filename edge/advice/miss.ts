@@ -74,6 +74,7 @@ export function missOf({ url, route, status, cause, at, ...lines }: Exchange): M
     route: route.name,
     cause,
     wants: visitor.wants,
+    ...acceptanceOf(request),
     cookies: namesOf(cookies),
     withheld: namesOf(visitor.withheld.filter(mayMatter)),
     variant: shortHash(variantKey(selecting, request) + keyedCookies.join()),
@@ -86,6 +87,9 @@ export function missOf({ url, route, status, cause, at, ...lines }: Exchange): M
   };
   return JSON.stringify(miss).length <= MISS_CHARACTERS ? miss : undefined;
 }
+
+export const acceptanceOf = (request: Fields): Pick<Miss, "acceptsHtml"> =>
+  /^text\/html/i.test(request.get("accept") ?? "") ? { acceptsHtml: true } : {};
 
 const printed = (text: string): string => text.replace(/[^ -~]/g, "?");
 
@@ -110,6 +114,7 @@ export const cachingOf = ({ fields, setCookies }: Miss): string =>
 export const nameOfMiss = (miss: Miss): string =>
   shortHash(
     JSON.stringify([miss.url, miss.route, miss.cause, miss.wants, miss.cookies, miss.withheld, miss.variant]) +
+      (miss.acceptsHtml ? "html" : "") +
       miss.status +
       cachingOf(miss),
   );
@@ -117,6 +122,9 @@ export const nameOfMiss = (miss: Miss): string =>
 export const withoutQuery = (url: string): string => url.replace(/\?.*/, "");
 
 export const isHtml = ({ fields }: Miss): boolean => /html/i.test(fields["content-type"] ?? "");
+
+/** Whether a browser has opened an HTML page. */
+export const isOpenedPage = (miss: Miss): boolean => miss.acceptsHtml === true && isHtml(miss);
 
 /** Whether a program may have made the response for its visitor, as it does a page or data. */
 export const isRendered = (miss: Miss): boolean =>

@@ -1,7 +1,6 @@
-// Generalizes observed paths to a route's patterns. A pattern also covers paths that nobody has requested yet, and no
-// rule tells `/shop/green-tea` from the cart at `/shop/warenkorb`. So named pages are listed one by one. The only
-// patterns are a folder of files (`/img/*`), a year's archive (`/2024/*`) and numbered pages (`/item/1*` to
-// `/item/9*`). None matches another observed path, or takes requests from a later route.
+// Generalizes observed paths to a route's patterns. A pattern also covers paths that nobody has requested yet, so there
+// are only two: a folder of files (`/img/*`), and one of items with ids (`/api/products/*`). Neither matches another
+// observed path, or takes requests from a later route. Pages need none: their route is chosen by Accept (pages.ts).
 
 import type { Route } from "../../config/schema/schema.ts";
 import { namesFile } from "../request/static-files.ts";
@@ -16,14 +15,14 @@ export function matcherOf(patterns: readonly string[]): (path: string) => boolea
   return (path) => matches(comparable(path));
 }
 
+export const segmentsOf = (path: string): string[] => path.split("/").filter((name) => name !== "");
+
+/** True for `7`, `7.json`, `7-green-tea`, a UUID and `p35zbATmP9`, and false for `v2` and `tea-500g`. */
+export const isIdLike = (name: string): boolean => /^(?:\d+(?:$|[-.])|(?=[a-z]*\d)[a-z\d]{8,}(?:$|[-.]))/i.test(name);
+
 /** The patterns for a path and those like it; none if it stands only for itself. */
-export function patternsLike(path: string): string[] {
-  if (namesFile(path)) return folderPatterns(path);
-  const [archive] = /^(?:\/[^/]+)?\/(?:19|20)\d\d\/(?=[01]\d\/)/.exec(path) ?? [];
-  if (archive !== undefined) return [`${archive}*`];
-  const [, folder] = /^(\/.+\/)[1-9]\d*(?:[-.][^/]*)?\/?$/.exec(path) ?? [];
-  return folder === undefined ? [] : [..."123456789"].map((digit) => `${folder}${digit}*`);
-}
+export const patternsLike = (path: string): string[] =>
+  namesFile(path) || isIdLike(segmentsOf(path).at(-1) ?? "") ? folderPatterns(path) : [];
 
 /** The pattern for a path's whole folder, unless that is the site. */
 export const folderPatterns = (path: string): string[] => /^\/.+\/(?=.)/.exec(path)?.map((one) => `${one}*`) ?? [];
@@ -35,14 +34,17 @@ export function patternsFor(
   route: Route,
   widen: (path: string) => string[] = patternsLike,
 ): string[] {
-  return [...Map.groupBy(wanted, (path) => widen(path)[0] ?? path).values()].flatMap((alike) => {
+  const all = [...Map.groupBy(wanted, (path) => widen(path)[0] ?? path).values()].flatMap((alike) => {
     const patterns = alike.length < PATHS_OF_A_PATTERN ? [] : widen(alike[0] ?? "");
     const isSafe = patterns.every((pattern) => isWithin(pattern, route)) && !others.some(matcherOf(patterns));
     return patterns.length > 0 && isSafe ? patterns : alike;
   });
+  const isCovered = matcherOf(all.filter((one) => one.endsWith("*")));
+  return all.filter((one) => one.endsWith("*") || !isCovered(one));
 }
 
-function isWithin(pattern: string, { match: { paths } }: Route): boolean {
+/** Whether a route matches all paths of a pattern. */
+export function isWithin(pattern: string, { match: { paths } }: Route): boolean {
   const contains = (own: string): boolean => own.endsWith("*") && pattern.startsWith(spellPath(own.slice(0, -1)));
   return paths === undefined || paths.some(contains);
 }

@@ -5,11 +5,12 @@ import type { Advice } from "../../config/runtime/advice.ts";
 import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
 import { normaliseUrl, partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
+import { Fields } from "../http/fields.ts";
 import { routeForUrl } from "../request/cache-key.ts";
 import { advise } from "./advisor.ts";
 import { type ObservedMiss, routeOf } from "./evidence.ts";
 import { refusalsIn } from "./hazards.ts";
-import { type Exchange, missOf, requestOf } from "./miss.ts";
+import { acceptanceOf, type Exchange, missOf, requestOf } from "./miss.ts";
 
 /** A tool's request, and the origin's response. */
 export interface Probe extends Omit<Exchange, "route" | "cause">, Pick<ObservedMiss, "needs"> {
@@ -34,7 +35,7 @@ function hidesCaching({ actions }: Route): boolean {
 
 export interface ProbedSite {
   readonly routes: readonly Route[];
-  /** Whether something is known to purge it. */
+  /** Whether a program is known to purge it. */
   readonly isPurged: boolean;
   /** What a running CDN knows from visitors' requests: the answer of `/v1/top`. */
   readonly traffic?:
@@ -62,7 +63,7 @@ function observedIn(probe: Probe, routes: readonly Route[]): ObservedMiss | unde
   const { needs, isUnsteady, hasFormToken, isFirstVisit, isDelivered, ...exchange } = probe;
   const normal = normaliseUrl(exchange.url);
   if (normal.kind === "invalid" || exchange.cause === "hit") return undefined;
-  const route = routeOf(routes, normal.url);
+  const route = routeOf(routes, normal.url, acceptanceOf(Fields.from(exchange.request)));
   if (route === undefined || (isDelivered && hidesCaching(route))) return undefined;
   const miss = missOf({ ...exchange, url: normal.url, route: routeForUrl(route, normal.url) });
   const requests = isFirstVisit ? 0 : 1;

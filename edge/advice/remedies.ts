@@ -19,9 +19,11 @@ import { commonRoleOf, roleOf } from "../request/cookies.ts";
 import { isNeverSent } from "../request/withheld.ts";
 import { anyOf } from "../route/match-route.ts";
 import { isDeletion } from "../sharing/guest-cookies.ts";
-import type { ComparedCookie, Evidence } from "./evidence.ts";
+import { editorsSaves } from "./editors.ts";
+import { type ComparedCookie, type Evidence, isForPages, routeOf } from "./evidence.ts";
 import { campaignParametersIn, lacksStrongTag, type RoutedMiss } from "./forecast.ts";
-import { isRendered, withoutQuery } from "./miss.ts";
+import { resourceOf } from "./hazards.ts";
+import { isHtml, isOpenedPage, isRendered, withoutQuery } from "./miss.ts";
 
 /** Short enough for a site that does not purge. */
 const LIFETIME_SECONDS = 300;
@@ -35,6 +37,17 @@ export interface DraftAdvice
   readonly misses: Misses;
   /** The requests that it wins, or that are at stake. */
   readonly requests: number;
+  readonly effect?: Effect;
+}
+
+/** What following a piece of advice does. */
+export interface Effect {
+  /** The route that it adds: one for all pages, or one for a list of paths. */
+  readonly adds: "pages" | "paths" | undefined;
+  /** What gets a new lifetime, and so needs a way to become new. */
+  readonly renews: "pages" | "files" | undefined;
+  /** The owner has to confirm that its data is not live. */
+  readonly needsConfirmation: boolean;
 }
 
 interface Common {
@@ -96,6 +109,23 @@ function mayBeLive(one: RoutedMiss): boolean {
   return partOf(one) === "playlist" || (partOf(one) === "segment" && !isOld);
 }
 
+/** A response that has not changed for so long is no live data. */
+const STEADY_MILLIS = 60_000;
+
+/**
+ * Whether only the owner can tell if a response is live, like a health check or a list of alerts. It is neither a page,
+ * a feed nor a file, and no editor was seen to save it.
+ */
+export function mayBeLiveData(one: RoutedMiss, evidence: Evidence): boolean {
+  const { miss, path } = one;
+  const { fields, lastAt, url } = miss;
+  const type = fields["content-type"] ?? "";
+  const isFeed = /rss|atom|feed/i.test(type) || (/xml/i.test(type) && /rss|atom|feed|sitemap/i.test(path));
+  const isSteady = lastAt - (parseHttpDate(fields["last-modified"]) ?? lastAt) > STEADY_MILLIS;
+  if (!isRendered(miss) || isOpened(one, evidence) || isFeed || isSteady) return false;
+  return !editorsSaves(evidence).some((save) => resourceOf(save.url) === resourceOf(url));
+}
+
 /** Whether the origin keeps the response out on purpose: by Meridian's own header, or only for visitors with cookies. */
 const isKeptOut = ({ miss }: RoutedMiss, { hitUrls }: Evidence): boolean =>
   /no-store|private/.test(miss.fields[OWN_TARGETED_FIELD] ?? "") ||
@@ -106,7 +136,7 @@ const isKeptOut = ({ miss }: RoutedMiss, { hitUrls }: Evidence): boolean =>
 /** Whether it is safe to advise a lifetime. A request with a credential expects a personal response. */
 const mayGetLifetime = (one: RoutedMiss, evidence: Evidence): boolean =>
   !isKeptOut(one, evidence) &&
-  !one.isUnshared &&
+  one.unshared === undefined &&
   !mayBeLive(one) &&
   one.route.ttl.maxSeconds === undefined &&
   !one.miss.withheld.some((name) => kindOfField(name) === "credential");
@@ -124,29 +154,56 @@ function lifetimeHeader(one: RoutedMiss): string | undefined {
 
 const lifetimeFinding = ([first]: Misses): string => `the origin sends ${lifetimeHeader(first) ?? "no lifetime"}`;
 
-function lifetimePrice(misses: Misses, { isPurged, traffic }: Evidence): string {
-  const old = isPurged ? "unless a purge removes them" : "because nothing purges these pages";
+function lifetimePrice(misses: Misses, { traffic }: Evidence): string {
   const stream = misses.some((one) => partOf(one) === "segment")
     ? "A live stream that starts again there needs new names for its segments."
     : "All guests get the same response, so it must be neither personal nor translated.";
   const unseen = traffic ? "" : " Leave out what visitors edit: they would save over newer changes.";
-  return `After a change they are old for up to five minutes, ${old}. ${stream}${unseen}`;
+  return `Without a purge, they are old for up to five minutes after a change. ${stream}${unseen}`;
 }
 
-const lifetime = (setting: "edgeSeconds" | "defaultSeconds" | "fileSeconds"): SettingRemedy => ({
+/** Whether HTML went to a crawler or a script, on a site whose pages browsers open. That is not worth a list of paths. */
+const isBesidePages = ({ miss }: RoutedMiss, { routes, misses }: Evidence): boolean =>
+  isHtml(miss) &&
+  !isOpenedPage(miss) &&
+  (routes.some(({ ttl }) => ttl.pageSeconds !== undefined) || misses.some((other) => isOpenedPage(other.miss)));
+
+/** Whether browsers open this path as a page, on the same route. */
+const isOpened = ({ miss: { url }, route }: RoutedMiss, { misses, routes }: Evidence): boolean =>
+  misses.some(
+    ({ miss }) =>
+      isOpenedPage(miss) && withoutQuery(miss.url) === withoutQuery(url) && routeOf(routes, url, miss) === route,
+  );
+
+const lifetime = (setting: "edgeSeconds" | "defaultSeconds" | "fileSeconds" | "pageSeconds"): SettingRemedy => ({
   kind: "setting",
   extent: "lifetime",
   shares: true,
   fits: (one, evidence) =>
-    mayGetLifetime(one, evidence) && one.route.ttl[setting] === undefined && !hasRouteLifetime(one),
+    mayGetLifetime(one, evidence) &&
+    !isBesidePages(one, evidence) &&
+    one.route.ttl[setting] === undefined &&
+    !hasRouteLifetime(one),
   settings: ({ ttl }) => ({ ttl: { ...ttl, [setting]: LIFETIME_SECONDS } }),
   finding: lifetimeFinding,
   price: lifetimePrice,
 });
 
+const FOR_ANY_PAGE = lifetime("pageSeconds");
+
+/** It gets one route for all pages (pages.ts), so the present route must have no other condition. */
+export const PAGE_LIFETIME: SettingRemedy = {
+  ...FOR_ANY_PAGE,
+  fits: (one, evidence) => {
+    const { when } = one.route.match;
+    return isOpenedPage(one.miss) && (when === undefined || isForPages(when)) && FOR_ANY_PAGE.fits(one, evidence);
+  },
+};
+
 /** Whether the response's lifetime is a default that the owner has set on the route. */
 function hasRouteLifetime(one: RoutedMiss): boolean {
-  const { defaultSeconds, fileSeconds } = one.route.ttl;
+  const { defaultSeconds, fileSeconds, pageSeconds } = one.route.ttl;
+  if (pageSeconds !== undefined && isHtml(one.miss) && one.miss.cause === "stale") return true;
   const isOfFile = fileSeconds !== undefined && one.miss.cause === "stale";
   return lifetimeHeader(one) === undefined && (defaultSeconds !== undefined || isOfFile);
 }
@@ -161,7 +218,10 @@ const withFields = (one: RoutedMiss, fields: Miss["fields"]): RoutedMiss => ({
 
 const ORIGIN_LIFETIME: OriginRemedy = {
   kind: "origin",
-  fits: (one, evidence) => mayGetLifetime(one, evidence) && !(one.miss.cause === "stale" && hasRouteLifetime(one)),
+  fits: (one, evidence) =>
+    mayGetLifetime(one, evidence) &&
+    !(one.miss.cause === "stale" && hasRouteLifetime(one)) &&
+    (!isBesidePages(one, evidence) || isOpened(one, evidence)),
   shares: true,
   mend: (one) => withFields(one, { [OWN_TARGETED_FIELD]: SHARED }),
   finding: lifetimeFinding,
@@ -179,8 +239,7 @@ const BAR_UNKNOWN_COOKIES: SettingRemedy = {
   fits: ({ miss, route }) => isRendered(miss) && route.unknownCookies === undefined,
   settings: () => ({ unknownCookies: "origin" }),
   finding: () => undefined,
-  price: () =>
-    "The route sends visitors with unknown cookies to the origin, which may read them. Add new pages to its paths.",
+  price: () => "The route sends visitors with unknown cookies to the origin, which may read them.",
 };
 
 /** The remedies, with the setting that makes a new lifetime safe if they need it. */
@@ -242,7 +301,7 @@ const ACCEPT_FILLS: OriginRemedy = {
 /** Replaces `Vary: *` by `Vary: Cookie`. Other caches read that header too, and must still keep members apart. */
 const ORIGIN_VARY: OriginRemedy = {
   kind: "origin",
-  fits: (one) => !one.isUnshared && variesBy(one).includes("*"),
+  fits: (one) => one.unshared === undefined && variesBy(one).includes("*"),
   mend: (one) => withFields(one, { vary: namedVary(one) }),
   finding: ([first]) => `the origin sends Vary: ${first.miss.fields.vary}`,
   step: ([first]) => ({
@@ -309,7 +368,7 @@ export function cookiesToConfirm(misses: readonly RoutedMiss[], { traffic }: Evi
 const CONFIRM_COOKIES: Question = {
   kind: "question",
   isUpperBound: true,
-  fits: (one) => !one.isUnshared && unknownCookiesOf([one]).length > 0,
+  fits: (one) => one.unshared === undefined && unknownCookiesOf([one]).length > 0,
   mend(one, evidence) {
     const ignoreCookies = [...(one.route.ignoreCookies ?? []), ...cookiesToConfirm([one], evidence)];
     return { ...one, route: { ...one.route, ignoreCookies } };
@@ -325,7 +384,8 @@ const CONFIRM_COOKIES: Question = {
 const IGNORE_UNKNOWN_COOKIES: SettingRemedy = {
   kind: "setting",
   extent: "paths",
-  fits: ({ miss, route, isUnshared }) => miss.isUnsteady === true && route.unknownCookies !== "origin" && !isUnshared,
+  fits: ({ miss, route, unshared }) =>
+    miss.isUnsteady === true && route.unknownCookies !== "origin" && unshared === undefined,
   settings: () => ({ unknownCookies: "ignore" }),
   finding: () => "the body changes by itself, as with a nonce or a timing, so no comparison of a cookie agrees",
   price: (misses) =>
@@ -343,7 +403,8 @@ const cookiesSet = (misses: readonly RoutedMiss[]): string[] =>
 const SET_NO_COOKIE: OriginRemedy = {
   kind: "origin",
   isUpperBound: true,
-  fits: (one) => !one.isUnshared && [...one.fillCookies, ...one.miss.setCookies.filter(isDeletion)].length > 0,
+  fits: (one) =>
+    one.unshared === undefined && [...one.fillCookies, ...one.miss.setCookies.filter(isDeletion)].length > 0,
   mend: (one) => ({
     ...one,
     miss: { ...one.miss, setCookies: [], cookies: one.miss.cookies.filter((name) => !one.fillCookies.includes(name)) },
@@ -390,6 +451,7 @@ export const REMEDIES: readonly Remedy[] = [
   lifetime("edgeSeconds"),
   lifetime("defaultSeconds"),
   lifetime("fileSeconds"),
+  PAGE_LIFETIME,
   BAR_UNKNOWN_COOKIES,
   VARIANT_HEADERS,
   CONFIRM_COOKIES,

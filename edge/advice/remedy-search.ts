@@ -5,7 +5,16 @@
 import type { Route } from "../../config/schema/schema.ts";
 import type { Evidence } from "./evidence.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
-import { guarded, type Misses, type OriginRemedy, REMEDIES, type Remedy, type SettingRemedy } from "./remedies.ts";
+import {
+  guarded,
+  type Misses,
+  mayBeLiveData,
+  type OriginRemedy,
+  PAGE_LIFETIME,
+  REMEDIES,
+  type Remedy,
+  type SettingRemedy,
+} from "./remedies.ts";
 
 /** A miss, and the remedies that make it a hit. */
 export interface RemediedMiss {
@@ -75,10 +84,15 @@ export function withRemedies(one: RoutedMiss, evidence: Evidence): RemediedMiss 
   return fewest && { one, remedies: guarded(fewest, one, evidence) };
 }
 
+/** Whether these misses would get a lifetime that only the owner can vouch for. */
+export const isToConfirm = (remedied: RemediedMisses, evidence: Evidence): boolean =>
+  remedied.some(({ one, remedies }) => remedies.some(({ shares }) => shares) && mayBeLiveData(one, evidence));
+
 /** Groups one route's misses by piece of advice. All misses of a path stay together, since they share its settings. */
 export function groupsOf(remedied: RemediedMisses, evidence: Evidence): RemediedMisses[] {
   const keyOf = (ofPath: RemediedMisses): string => {
     const [remedies, misses] = [remediesOf(ofPath), missesIn(ofPath)];
+    if (remedies.includes(PAGE_LIFETIME)) return "pages";
     const findings = remedies.filter(isAtOrigin).map((remedy) => remedy.finding(misses, evidence));
     // Actions do not change, and may have thousands of rules.
     const { actions: _, ...settings } = withSettings(
@@ -87,14 +101,18 @@ export function groupsOf(remedied: RemediedMisses, evidence: Evidence): Remedied
       () => misses,
       evidence,
     );
-    return JSON.stringify([findings, settings]);
+    return JSON.stringify([findings, settings, isToConfirm(ofPath, evidence)]);
   };
   const ofPaths = [...Map.groupBy(remedied, ({ one }) => one.path).values()].map(asMostNeed);
   return [...Map.groupBy(ofPaths, keyOf).values()].map((alike) => alike.flat());
 }
 
 /** New and returning visitors of a path may need different changes at the origin. Advises what most requests need. */
-function asMostNeed(ofPath: RemediedMisses): RemediedMisses {
+function asMostNeed(all: RemediedMisses): RemediedMisses {
+  // If a setting serves the browsers that open a page, the origin need not change for crawlers.
+  const ofBrowsers = all.filter(({ one }) => one.miss.acceptsHtml);
+  const isSettled = ofBrowsers.length > 0 && !remediesOf(ofBrowsers).some(isAtOrigin);
+  const ofPath = isSettled ? all.filter(({ remedies }) => !remedies.some(isAtOrigin)) : all;
   const atOrigin = ({ remedies }: RemediedMiss): Remedy[] => remedies.filter(isAtOrigin);
   const requestsOf = (alike: RemediedMisses): number => alike.reduce((sum, { one }) => sum + one.requests, 0);
   const kinds = Map.groupBy(ofPath, (member) => `${atOrigin(member).map((remedy) => REMEDIES.indexOf(remedy))}`);

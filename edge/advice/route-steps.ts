@@ -51,10 +51,22 @@ export function confirmationStep({ name, ignoreCookies = [] }: Route, cookies: r
   };
 }
 
-/** A new route's name: `blog` for `/blog/*`, `pages` for mixed paths, and `blog-2` if `blog` is taken. */
-export function freeName(paths: readonly string[], taken: ReadonlySet<string>): string {
+/** The same steps as comments, so that pasting them changes nothing. */
+export const asComments = (steps: readonly AdviceStep[]): AdviceStep[] =>
+  steps.map(({ text, lines }) =>
+    lines.length === 0
+      ? { text, lines }
+      : { text, lines: ["/*", ...lines.map((line) => line.replaceAll("*/", "*\\/")), "*/"] },
+  );
+
+/** A name for a route with these paths: `blog` for `/blog/*`, and `paths` for mixed ones. */
+export function nameFor(paths: readonly string[]): string {
   const [folder, ...others] = new Set(paths.map((path) => /^\/([a-z][a-z0-9-]{0,23})(?:\/|$)/.exec(path)?.[1]));
-  const base = (others.length === 0 && folder) || "pages";
+  return (others.length === 0 && folder) || "paths";
+}
+
+/** `blog`, or `blog-2` if that is taken. */
+export function freeName(base: string, taken: ReadonlySet<string>): string {
   let name = base;
   for (let number = 2; taken.has(name); number += 1) name = `${base}-${number}`;
   return name;

@@ -1,13 +1,15 @@
 // What an edge does about a change by an unsafe request: it reports the change to the regions (report-change.ts), and
 // then forgets its own copies and its data centre's lease. In the other order, it could copy the old response again in between.
-// A purge that the response announces goes to a hub, and reaches the copies like any other.
+// A purge that the response announces, or that an edit causes, goes to a hub, and reaches the copies like any other.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import { pagesTag } from "../../control-plane/purge/purge-target.ts";
 import { announcedPurge } from "../http/announced-purge.ts";
 import { cacheStatusMember } from "../http/cache-status.ts";
 import type { KnownRegions } from "../regions/known-regions.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
+import { isEdit } from "../request/edits.ts";
 import type { ShardId } from "../ring/known-rings.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import type { Change } from "../tier/wire.ts";
@@ -52,8 +54,8 @@ export async function invalidate<Ports extends ReportPorts>(
 }
 
 /**
- * Submits the purge that a response announces, if any. Returns why it is not accepted yet, if so. Only the edge does
- * this, whichever tier has asked the origin. Never rejects.
+ * Submits the purge that a response announces, and that of the site's pages after an edit. Returns why it is not
+ * accepted yet, if so. Only the edge does this, whichever tier has asked the origin. Never rejects.
  */
 export async function purgeAnnounced<Ports extends ReportPorts>(
   serving: AdmittedRequest,
@@ -62,10 +64,14 @@ export async function purgeAnnounced<Ports extends ReportPorts>(
   ports: Ports,
 ): Promise<ChangeFailure | undefined> {
   const { url, config, route } = serving.admitted;
-  const purge = extentOf(serving.method, route) && announcedPurge(serving.method, url, answer);
-  if (purge === undefined) return undefined;
-  const site = `${new URL(url).origin}/`;
-  return reportAnnounced(purge, { site, config, route }, reportingEdge(serving, edge, ports));
+  const { method, fields: request } = serving;
+  if (extentOf(method, route) === undefined) return undefined;
+  const purge = announcedPurge(method, url, answer);
+  const answered = { method, url, route, request, status: answer.status, response: answer.fields, at: edge.now() };
+  const groups = route.invalidation === "site" && isEdit(answered) ? [pagesTag(url)] : [];
+  if (purge === undefined && groups.length === 0) return undefined;
+  const made = { site: `${new URL(url).origin}/`, groups, config, route };
+  return reportAnnounced(purge ?? { urls: [], prefixes: [] }, made, reportingEdge(serving, edge, ports));
 }
 
 function reportingEdge<Ports extends ReportPorts>(

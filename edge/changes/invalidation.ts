@@ -80,14 +80,17 @@ export interface ChangePorts {
 export type HandedOver = OwedResponse["state"] | "failed";
 
 /** How far a change is sent. */
-export type ChangeExtent = Exclude<Route["invalidation"], "never">;
+export type ChangeExtent = Exclude<Route["invalidation"], "never" | "site">;
 
 /**
  * How far a successful request of this method is reported as a change; undefined if the route says that it invalidates
  * nothing.
  */
-export const extentOf = (method: string, { invalidation, safePost }: Route): ChangeExtent | undefined =>
-  invalidation === "never" || (method === "POST" && safePost === "always") ? undefined : invalidation;
+export function extentOf(method: string, { invalidation, safePost }: Route): ChangeExtent | undefined {
+  if (invalidation === "never" || (method === "POST" && safePost === "always")) return undefined;
+  // The purge of the site's pages is a message of its own (edge-change.ts).
+  return invalidation === "site" ? "region" : invalidation;
+}
 
 /** A change that an edge reports to one shard of a region, which notifies the others. */
 export interface ChangeReport extends Change {

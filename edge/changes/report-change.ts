@@ -64,14 +64,14 @@ export async function reportChange(made: MadeChange, edge: ReportingEdge): Promi
   return { failure, rest: Promise.all(reports.map((report) => report.toOtherRegions())) };
 }
 
-/** Has a hub log the purge that the response to a request on `route` has announced. Never rejects. */
+/** Has a hub log the purge that a request on `route` has caused, or its response has announced. Never rejects. */
 export function reportAnnounced(
   { urls, prefixes }: AnnouncedPurge,
-  { site, config, route }: Pick<MadeChange, "config" | "route"> & Pick<Change, "site">,
+  { site, groups, config, route }: Pick<MadeChange, "config" | "route"> & Pick<Change, "site" | "groups">,
   edge: ReportingEdge,
 ): Promise<ChangeFailure | undefined> {
   // A shard of an earlier release purges only the URLs, and its hub refuses an empty list.
-  const change = { urls: [...urls, ...prefixes], site, groups: [] };
+  const change = { urls: [...urls, ...prefixes], site, groups };
   const report = new RouteReport({ change, config, route, reader: route, extent: "everywhere" }, edge);
   return report.toHub({ extent: "everywhere", missed: [], isAnnounced: true, prefixes });
 }

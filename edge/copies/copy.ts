@@ -8,12 +8,12 @@ import type { ChangeCount } from "../../control-plane/purge/changes.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import { scopeHash, scopeHashesOf } from "../../control-plane/purge/recent-purges.ts";
 import type { Fields } from "../http/fields.ts";
-import { tagsOf } from "../http/tags.ts";
 import type { StoredResponse } from "../http/terms.ts";
 import { variantKey } from "../http/vary.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
 import { hasGraphqlQuery } from "../request/graphql-url.ts";
 import { withoutCredentials } from "../request/keyed-fields.ts";
+import { purgeTagsOf } from "../request/purge-tags.ts";
 import { wholeDataUrl } from "../request/twins.ts";
 import type { VisitorFacts } from "../sharing/visitor.ts";
 import type { DataCentreStore } from "../store/data-centre-store.ts";
@@ -56,7 +56,7 @@ export function copyOf(
   { id, vary, terms, stamp, cleared }: CopyGrant,
   storedAt: EpochMillis,
 ): Copy {
-  const target = purgeTarget(url, tagsOf(fields));
+  const target = purgeTarget(url, purgeTagsOf(url, { status, fields }));
   const scopes = scopeHashesOf(target);
   // Shards of releases up to 0.7.0 list the purge of a GraphQL query under its own URL, and not its endpoint's.
   const own = withTarget(url, forwardPath);

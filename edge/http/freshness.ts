@@ -22,9 +22,13 @@ import { parseHttpDate } from "./http-date.ts";
 import { type StreamPart, streamPartOf } from "./stream-parts.ts";
 import { type Selected, selectDirectives } from "./targeted.ts";
 import type { Policy } from "./terms.ts";
+import { hasUnsharedName } from "./unshared-paths.ts";
 
-/** The longest heuristic freshness from `Last-Modified`: a guess should not outlive a day. */
-const HEURISTIC_MILLIS = 86_400_000;
+/** The longest guess from `Last-Modified`. A file's age does not say when it is replaced, as by a maintenance page. */
+const HEURISTIC_MILLIS = 300_000;
+/** The same for images, fonts and video, which are large, and are seldom replaced under the same name. */
+const MEDIA_HEURISTIC_MILLIS = 86_400_000;
+const MEDIA_TYPES = /^(?:(?:image|font|video)\/|application\/(?:(?:x-)?font-|vnd\.ms-fontobject))/i;
 /** The same for an error such as 404: its date is that of the error page, and the missing file may be deployed next. */
 const ERROR_HEURISTIC_MILLIS = 5_000;
 /**
@@ -35,11 +39,11 @@ const STREAM_PART_FOR = seconds(1);
 
 /**
  * A freshness lifetime and its source; `silent`, with lifetime zero, if nothing specifies one. `stream`: the response is
- * a part of a stream that may be live.
+ * a part of a stream that may be live. `page`: the route's `pageSeconds`.
  */
 export interface Lifetime {
   readonly freshFor: Millis;
-  readonly source: "route" | "origin" | "heuristic" | "stream" | "silent";
+  readonly source: "route" | "page" | "origin" | "heuristic" | "stream" | "silent";
 }
 
 /** Statuses that allow heuristic freshness (RFC 9110 section 15.1), except 206, which is never stored by itself. */
@@ -77,6 +81,9 @@ export function lifetimeOf(
   if (isSuccess(status) && policy.edgeSeconds !== undefined && (explicit !== undefined || keepable)) {
     return { freshFor: toMillis(policy.edgeSeconds), source: "route" };
   }
+  if (policy.pageSeconds !== undefined && !explicit && isSharedPage(response, selected, url)) {
+    return { freshFor: toMillis(policy.pageSeconds), source: "page" };
+  }
   if (explicit !== undefined) {
     const freshFor = fields.get("x-nextjs-cache") === "STALE" ? atMost(RENDERING_FOR, explicit) : explicit;
     return { freshFor: atMost(policy.maxSeconds, freshFor), source: "origin" };
@@ -92,6 +99,14 @@ export function lifetimeOf(
   const freshFor = isNewFile ? atMost(policy.maxSeconds, toMillis(STREAM_PART_FOR)) : assumed.freshFor;
   return { freshFor: atMost(STREAM_PART_FOR, freshFor), source: "stream" };
 }
+
+/** Whether a response is an HTML page that nothing marks as personal. A zero for CDNs alone is meant as it says. */
+function isSharedPage({ status, fields }: DatedResponse, { directives, targeted }: Selected, url = ""): boolean {
+  const isRefused = directives.noCache || directives.noStore || directives.private || targeted;
+  return status === 200 && !isRefused && HTML.test(fields.get("content-type") ?? "") && !hasUnsharedName(url);
+}
+
+const HTML = /^(?:text\/html|application\/xhtml)/i;
 
 /** Whether a lifetime was assumed without regard to streams. A route that names playlists by their ending means them. */
 function mayBeLive(part: StreamPart | undefined, { source }: Lifetime, policy: Policy): boolean {
@@ -114,7 +129,8 @@ function assumedLifetime(response: DatedResponse, policy: Policy): Lifetime {
   const lastModified = parseHttpDate(fields.get("last-modified"));
   if (lastModified === undefined) return SILENT;
   const unchangedFor = Math.max(0, between(lastModified, dateOf(response)));
-  const guess = Math.min(unchangedFor * HEURISTIC_SHARE, status < 400 ? HEURISTIC_MILLIS : ERROR_HEURISTIC_MILLIS);
+  const longest = MEDIA_TYPES.test(fields.get("content-type") ?? "") ? MEDIA_HEURISTIC_MILLIS : HEURISTIC_MILLIS;
+  const guess = Math.min(unchangedFor * HEURISTIC_SHARE, status < 400 ? longest : ERROR_HEURISTIC_MILLIS);
   return { freshFor: atMost(policy.maxSeconds, millis(guess)), source: "heuristic" };
 }
 
@@ -146,7 +162,8 @@ export const hasExplicitLifetime = (
 
 /** Whether a response would be fresh for some time if its route set no lifetime. */
 export function isFreshWithoutRoute(response: DatedResponse, policy: Policy, url: string): boolean {
-  const plain = { ...policy, edgeSeconds: undefined, defaultSeconds: undefined, fileSeconds: undefined, byStatus: {} };
+  const unset = { edgeSeconds: undefined, defaultSeconds: undefined, fileSeconds: undefined, pageSeconds: undefined };
+  const plain = { ...policy, ...unset, byStatus: {} };
   return lifetimeOf(response, selectDirectives(response.fields, policy.targets), plain, url).freshFor > 0;
 }
 

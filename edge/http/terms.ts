@@ -52,6 +52,8 @@ export interface Policy {
   readonly defaultSeconds?: Seconds | undefined;
   /** The same for static files only. */
   readonly fileSeconds?: Seconds | undefined;
+  /** The same for HTML pages only, which also replaces a lifetime of zero. */
+  readonly pageSeconds?: Seconds | undefined;
   /** The route's paths name playlists by their ending, so both defaults are meant for them. */
   readonly namesPlaylists?: boolean | undefined;
   /** Freshness by status if the origin specifies none. */
@@ -83,13 +85,14 @@ export const targetsOf = (route: Route): readonly string[] => [
 export function policyOf(route: Route, maxRetentionSeconds: number): Policy {
   const known = policies.get(route);
   if (known !== undefined) return known;
-  const { edgeSeconds, maxSeconds, defaultSeconds, fileSeconds, byStatus } = route.ttl;
+  const { edgeSeconds, maxSeconds, defaultSeconds, fileSeconds, pageSeconds, byStatus } = route.ttl;
   const { staleWhileRevalidateSeconds, staleIfErrorSeconds } = route.ttl;
   const policy: Policy = {
     edgeSeconds: edgeSeconds === undefined ? undefined : seconds(edgeSeconds),
     maxSeconds: maxSeconds === undefined ? undefined : seconds(maxSeconds),
     defaultSeconds: defaultSeconds === undefined ? undefined : seconds(defaultSeconds),
     fileSeconds: fileSeconds === undefined ? undefined : seconds(fileSeconds),
+    pageSeconds: pageSeconds === undefined ? undefined : seconds(pageSeconds),
     namesPlaylists: route.match.paths?.some(namesPlaylist),
     byStatus: byStatus as Readonly<Record<string, Seconds>>,
     staleWhileRevalidateSeconds: seconds(staleWhileRevalidateSeconds),

@@ -7,7 +7,8 @@ import { addTop, type TopCounts, type TopList, type Tops } from "../../config/ru
 import { PURGE_NOT_HERE, reportedMethod, SENT_METHOD_FIELD } from "../../config/runtime/purge-methods.ts";
 import { toSeconds } from "../../config/runtime/units.ts";
 import { refusalsIn, writesIn } from "../advice/hazards.ts";
-import { missOf, nameOfMiss } from "../advice/miss.ts";
+import { missOf, nameOfMiss, withoutQuery } from "../advice/miss.ts";
+import { type Save, saveKindOf } from "../advice/saves.ts";
 import { isCollapsedAtEdge } from "../http/cache-status.ts";
 import { tagsOf } from "../http/tags.ts";
 import { EDGE_LIMITS } from "../limits.ts";
@@ -143,15 +144,25 @@ export function countTop(tops: Tops, record: RequestRecord, sampler: Sampler): v
 }
 
 function countHazards(tops: Tops, { request: { admitted, received }, response }: RequestRecord): void {
-  const { status, given } = response;
+  const { status, given, answeredAt: at } = response;
   // A search that is cached by its content changes nothing.
   if (admitted.kind === "refused" || given === undefined || admitted.handling === "lookup-by-content") return;
   const { url, route } = admitted;
-  const answered = { method: received.method, url, route, request: received.fields, status, response: given.fields };
-  const add = (list: TopList, { kind, url }: Hazard): void =>
+  const answered = {
+    method: received.method,
+    url,
+    route,
+    request: received.fields,
+    status,
+    response: given.fields,
+    at,
+  };
+  const add = (list: TopList, { kind, url }: Hazard | Save): void =>
     addTop(tops, list, url, { requests: 1, causes: { [kind]: 1 }, before: 0 }, EDGE_LIMITS.topNames);
   for (const write of writesIn(answered)) add("writes", write);
   for (const refusal of refusalsIn(answered)) add("refusals", refusal);
+  const kind = saveKindOf(answered);
+  if (kind !== undefined) add("saves", { kind, url: withoutQuery(url) });
 }
 
 /** Adds what the body of a miss has shown. The request itself is counted when its header is sent. */

@@ -14,9 +14,10 @@ import { pathStart } from "../../config/runtime/spelling/normal-url.ts";
 import { isCollapsedAtEdge } from "../http/cache-status.ts";
 import type { Fields } from "../http/fields.ts";
 import { isImmutable } from "../http/immutable.ts";
-import { tagsOf } from "../http/tags.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
+import { purgeTagsOf } from "../request/purge-tags.ts";
 import { repeatableVariant, selectingIn } from "../request/repeatable.ts";
+import { wholeStatus } from "../sharing/outline.ts";
 import type { RecordedResponse, RequestRecord } from "./record.ts";
 
 const FROM_STORE: ReadonlySet<string> = new Set(["hit", "stale", "revalidated", "partial"]);
@@ -54,7 +55,11 @@ export function popularUrlOf({ request, response }: RequestRecord, requests: num
   return {
     ...entry,
     requests,
-    tags: tagsOf(fields).slice(0, POPULAR_TAGS).map(tagCode).join("") || undefined,
+    tags:
+      purgeTagsOf(url, { status: wholeStatus(status), fields })
+        .slice(0, POPULAR_TAGS)
+        .map(tagCode)
+        .join("") || undefined,
     type: status === 200 && !selectingIn(route, fields).includes("accept") ? mediaType(fields) : undefined,
     isImmutable: isImmutable({ status, fields }) || undefined,
   };

@@ -9,9 +9,9 @@ import { configOf, nodesOf } from "../../config/runtime/node/nodes.worker.ts";
 import { after, now } from "../../config/runtime/node/timers.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { isImmutable } from "../http/immutable.ts";
-import { tagsOf } from "../http/tags.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { cacheKey, canonicalUrls } from "../request/cache-key.ts";
+import { purgeTagsOf } from "../request/purge-tags.ts";
 import type { Background } from "./background.worker.ts";
 import { PurgeCheck, type ReportedPurge } from "./purge-check.ts";
 import type { RequestRecord } from "./record.ts";
@@ -46,8 +46,9 @@ export function checkPurges({ request, response }: RequestRecord, { region, env,
     const { url } = cacheKey({ url: admitted.url, fields: received.fields }, admitted.route);
     const { fields } = given;
     // A 304 stands for the response that it confirms.
-    const isFile = isImmutable({ status: status === 304 ? 200 : status, fields }) || undefined;
-    const checked = { url, tags: tagsOf(fields), isImmutable: isFile, seen, outcome: answered.outcome, arrivedAt };
+    const whole = { status: status === 304 ? 200 : status, fields };
+    const [tags, isFile] = [purgeTagsOf(url, whole), isImmutable(whole) || undefined];
+    const checked = { url, tags, isImmutable: isFile, seen, outcome: answered.outcome, arrivedAt };
     const verdict = check.purges.judge(checked);
     edgeTally(region).count("meridian_self_checks_total", { verdict });
     if (verdict === "outdated") {

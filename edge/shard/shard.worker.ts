@@ -39,7 +39,7 @@ import { learnWatch } from "../observe/tail.worker.ts";
 import { addCounts, addSentAlong, announce, collected, countComparison, shardTally } from "../observe/tally.worker.ts";
 import { OwnRing } from "../ring/own-ring.ts";
 import { takesHead } from "../segments/head.ts";
-import { digesterWith } from "../sharing/content.worker.ts";
+import { decodedText, digesterWith } from "../sharing/content.worker.ts";
 import type { EntryStore } from "../store/entries.ts";
 import { releaseFailure } from "../store/release.ts";
 import { FAILURES } from "../tier/failures.ts";
@@ -420,6 +420,7 @@ function partsFor(common: CommonParts, config: Config, rules: VersionRules): Ver
     upstream: (request) => upstream.ask(request),
     decode: upstream.coders.decode,
     digester: digesterWith(hold),
+    textOf: decodedText,
     countComparison: common.countComparison,
     now,
     after,

@@ -4,8 +4,8 @@ import type { EpochMillis } from "../../config/runtime/units.ts";
 import { type PurgeTarget, purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import { isImmutable } from "../http/immutable.ts";
-import { tagsOf } from "../http/tags.ts";
 import type { StoredResponse } from "../http/terms.ts";
+import { purgeTagsOf } from "../request/purge-tags.ts";
 
 import type { SegmentSet } from "../tier/wire.ts";
 
@@ -54,6 +54,6 @@ export const segmentsOfHead = ({ segments, target }: Head): SegmentSet => ({
 
 /** What purges are compared with, for a response to `url`. */
 export function purgeTargetOf(url: string, response: Pick<StoredResponse, "status" | "fields">): PurgeTarget {
-  const target = purgeTarget(url, tagsOf(response.fields));
+  const target = purgeTarget(url, purgeTagsOf(url, response));
   return isImmutable(response) ? { ...target, isImmutable: true } : target;
 }

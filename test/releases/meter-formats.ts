@@ -43,6 +43,7 @@ const miss = {
   status: "number",
   fields: { "[text]": text },
   setCookies: [text],
+  "acceptsHtml?": true,
   "isUnsteady?": true,
   firstAt: "instant",
   lastAt: "instant",
@@ -58,6 +59,7 @@ export const tops = {
   "misses?": names,
   "writes?": names,
   "refusals?": names,
+  "saves?": names,
   "tags?": names,
   "routes?": names,
 } as const;

@@ -16,6 +16,8 @@ export interface Miss {
   readonly cause: string;
   /** What the request asked for. */
   readonly wants: "asset" | "download" | "embedded" | "events" | "page";
+  /** Its Accept begins with `text/html`, as when a browser opens a page. */
+  readonly acceptsHtml?: true;
   /** The names of its cookies that may matter. That of an empty one ends with `=`. */
   readonly cookies: readonly string[];
   /** The names of its headers that a fill lacks. Those of every browser are listed only if they may matter. */

@@ -28,7 +28,8 @@ export interface TopCounts {
  * than a purge. `refused`: the method and the URL of purges that were sent to the site's address. `cookies`:
  * cookies that sent requests to the origin, with a `CookieCount` for each cause. `setCookies`: cookies that responses
  * have set. Both are named by `cookieEntry`. `misses`: what the advisor needs of misses, named by a hash, with the
- * verdicts on their bodies as causes. `writes` and `refusals`: URLs, with the kinds of hazard.ts as causes.
+ * verdicts on their bodies as causes. `writes` and `refusals`: URLs, with the kinds of hazard.ts as causes. `saves`:
+ * URLs of writes, with the kinds of edge/advice/saves.ts.
  */
 const TOP_LISTS = [
   "urls",
@@ -42,6 +43,7 @@ const TOP_LISTS = [
   "misses",
   "writes",
   "refusals",
+  "saves",
 ] as const;
 export type TopList = (typeof TOP_LISTS)[number];
 export type Tops = Readonly<Partial<Record<TopList, Readonly<Record<string, TopCounts>>>>>;
@@ -153,6 +155,7 @@ const LEAST_REQUESTS: Readonly<Partial<Record<TopList, number>>> = {
   cookies: FADED_COOKIE_COUNT,
   setCookies: 0,
   writes: 0,
+  saves: 0,
   refusals: 1 / 8,
 };
 

@@ -33,6 +33,9 @@ function checkLifetimes(route: Route, report: Report): void {
   if (ttl.fileSeconds !== undefined && ttl[first] !== undefined && ttl[first] !== ttl.fileSeconds) {
     report(`${first} applies to files too; remove it, or give the files a route of their own`, "fileSeconds");
   }
+  if (ttl.pageSeconds !== undefined && ttl.edgeSeconds !== undefined) {
+    report("edgeSeconds applies to pages too; remove one of the two", "pageSeconds");
+  }
   for (const window of ["staleWhileRevalidateSeconds", "staleIfErrorSeconds"] as const) {
     if (ttl.maxStaleSeconds !== 0 || ttl[window] === 0 || ttl[window] === usual[window]) continue;
     report("maxStaleSeconds is 0; remove one of the two", window);

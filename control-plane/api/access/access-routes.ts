@@ -145,6 +145,12 @@ export const revocationSchema = z
   })
   .meta({ id: "Revocation", example: ACCESS_EXAMPLES.revocation });
 
+export const webhookAnswerSchema = z.strictObject({
+  state: z.enum(["accepted", "queued"]).meta({
+    description: "accepted: as for any purge; queued: a hub has saved the call, and merges it into its next purge",
+  }),
+});
+
 /** `GET /v1/audit`. */
 export const auditSchema = z
   .strictObject({
@@ -224,6 +230,23 @@ export const ACCESS_ROUTES = {
     }),
     responses: { 200: json(revocationSchema, "Revoked: a majority of the hubs knows it") },
     problems: [...changes, "no-such-token"],
+  },
+  webhook: {
+    method: "post",
+    path: "/v1/webhooks/{secret}",
+    summary: "Purge all that a webhook's limits name. The body is ignored",
+    access: "public",
+    parameters: z.object({ secret: z.string().meta({ description: "A token with the scope webhook" }) }),
+    responses: { 200: json(webhookAnswerSchema, "The purge is accepted or queued") },
+    problems: [
+      "token-unknown",
+      "token-expired",
+      "tokens-unverifiable",
+      "scope-missing",
+      "too-many-requests",
+      "hub-unreachable",
+      "storage-failed",
+    ],
   },
   audit: {
     method: "get",

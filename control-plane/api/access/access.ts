@@ -7,6 +7,7 @@ import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { ACCESS_SCOPES, type AccessScope } from "../../../config/schema/control-access.ts";
 import type { TokenRights } from "../../purge/event.ts";
 import { parseHostScope } from "../../purge/scope.ts";
+import { webhookFault } from "./webhook.ts";
 
 /** Tokens in the secret API_TOKENS, and hosts of one: each request is compared with all of them. */
 export const MOST_API_TOKENS = 256;
@@ -88,7 +89,8 @@ function faultOf(record: unknown): string | undefined {
   if (!Array.isArray(scopes) || scopes.length === 0) return "scopes: a non-empty list";
   for (const scope of scopes)
     if (!ACCESS_SCOPES.includes(scope)) return `scopes: each one of ${ACCESS_SCOPES.join(", ")}`;
-  if (hosts === undefined) return undefined;
+  const ofWebhook = webhookFault({ scopes, hosts: Array.isArray(hosts) ? hosts : undefined });
+  if (ofWebhook !== undefined || hosts === undefined) return ofWebhook;
   if (!Array.isArray(hosts) || hosts.length === 0 || hosts.length > TOKEN_HOSTS) {
     return `hosts: a list of 1 to ${TOKEN_HOSTS} names`;
   }

@@ -52,7 +52,7 @@ export async function admit(
   if (identified.kind === "refused") return identified;
   const { token: record } = identified;
   context.set("token", record);
-  const cost = access.every((scope) => scope === "purge") ? 1 / API_PURGES_PER_REQUEST : 1;
+  const cost = access.every((scope) => scope === "purge" || scope === "webhook") ? 1 / API_PURGES_PER_REQUEST : 1;
   const taken = takeFrom(on.buckets.get(record.name), RATE, on.ports.now(), cost);
   keepBucket(on.buckets, record.name, taken.bucket);
   addLimit(context, { name: cost < 1 ? "purges" : "requests", rate: RATE, bucket: taken.bucket, cost });

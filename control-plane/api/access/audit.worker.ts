@@ -13,6 +13,7 @@ import { jsonResponse, type Mount, mount, problemResponse } from "../route.worke
 import { ACCESS_ROUTES, auditSchema } from "./access-routes.ts";
 import { requesterOf } from "./request-facts.worker.ts";
 import { isLimited } from "./token-limits.ts";
+import { withoutSecret } from "./webhook.ts";
 
 /** Mounts /v1/audit. */
 export function mountAudit(on: Mount): void {
@@ -75,7 +76,7 @@ export function noteRefusal(on: Mount, context: Context): void {
   const answer = res.clone();
   const note = async (): Promise<void> => {
     // The library decodes `req.path`: a line feed in it would look like another entry.
-    const action = `${req.method} ${new URL(req.url).pathname}`.slice(0, AUDIT_LIMITS.auditCharacters);
+    const action = `${req.method} ${withoutSecret(new URL(req.url).pathname)}`.slice(0, AUDIT_LIMITS.auditCharacters);
     const command: RequestCommand = { v: 1, ...requester, action, outcome: await codeOf(answer), count };
     const noted = await askHubs(ports, ports.ownRegion, { path: "/requests", command });
     if (noted.kind !== "answer") ports.log("refused requests are missing from the audit log", { action, count });

@@ -5,9 +5,10 @@
 import { normaliseUrl } from "../../../config/runtime/spelling/normal-url.ts";
 import { purgeSpelling } from "../../../config/runtime/spelling/purge-spelling.ts";
 import type { Scope } from "../../purge/event.ts";
-import { probesOf } from "../../purge/purge-target.ts";
+import { hostOfPagesTag, probesOf } from "../../purge/purge-target.ts";
 import { absoluteUrls, scopeKey } from "../../purge/scope.ts";
 import { authorize, type TokenRecord } from "./access.ts";
+import { scopesOfLimits } from "./webhook.ts";
 
 type TokenLimits = Pick<TokenRecord, "hosts" | "prefixes" | "tags">;
 type Rights = TokenLimits & Pick<TokenRecord, "scopes">;
@@ -32,7 +33,7 @@ export function mayPurge(record: TokenLimits, scope: Scope): boolean {
     case "host":
       return matched.every((host) => hostAllowed(hosts, host));
     case "tag":
-      return tagAllowed(tags, scope.tag);
+      return tagAllowed(tags, scope.tag) || hostAllowed(hosts, hostOfPagesTag(scope.tag) ?? "");
     case "everything":
       return false;
   }
@@ -65,16 +66,11 @@ export const hostAllowed = (hosts: readonly string[], host: string): boolean =>
  */
 export function rightsBeyond(own: Rights, wanted: Rights): readonly string[] {
   const beyond: string[] = wanted.scopes
-    .filter((scope) => authorize(own, [scope]).kind === "denied")
+    .filter((scope) => authorize(own, scope === "webhook" ? [scope, "purge"] : [scope]).kind === "denied")
     .map((scope) => `the scope ${scope}`);
   if (isLimited(own)) {
     if (!isLimited(wanted)) beyond.push(`everything: the own token is limited to ${limitsOf(own)}`);
-    const scopes: Scope[] = [
-      ...(wanted.hosts ?? []).map((host) => ({ kind: "host", host }) as const),
-      ...(wanted.prefixes ?? []).map((prefix) => ({ kind: "prefix", prefix }) as const),
-      ...(wanted.tags ?? []).map((tag) => ({ kind: "tag", tag }) as const),
-    ];
-    for (const scope of scopes) if (!mayPurge(own, scope)) beyond.push(scopeKey(scope));
+    for (const scope of scopesOfLimits(wanted)) if (!mayPurge(own, scope)) beyond.push(scopeKey(scope));
   }
   return beyond;
 }

@@ -23,6 +23,7 @@ import { ACCESS_ROUTES, newTokenSchema, revocationSchema, tokenListSchema } from
 import { requesterOf } from "./request-facts.worker.ts";
 import { rightsBeyond } from "./token-limits.ts";
 import { nameOfSegment } from "./token-name.ts";
+import { webhookFault } from "./webhook.ts";
 
 /** A created token's hosts, prefixes and tags together: hubs send all tokens to each other and to isolates. */
 export const CREATED_TOKEN_CHARACTERS = 4_096;
@@ -62,6 +63,8 @@ async function create(on: Mount, { context, token: own }: Call<unknown>): Promis
   if (rival !== undefined) {
     return problemResponse(problem("token-exists", `the secret API_TOKENS has a token named ${rival.name}`));
   }
+  const fault = webhookFault(body.value);
+  if (fault !== undefined) return problemResponse(invalidBody([{ pointer: "/scopes", detail: fault }]).problem);
   const limits = limitsIn(on, body.value);
   if (limits.kind === "problem") return problemResponse(limits.problem);
   const grant = {

@@ -25,9 +25,26 @@ const adviceSchema = z.strictObject({
     .optional()
     .meta({ description: "The share may be lower, for example because members have been counted as guests" }),
   preventsWrongPages: z.boolean().optional().meta({ description: "It wins no hits, and comes first" }),
+  renewsPages: z.boolean().optional().meta({ description: "It wins no hits, but makes pages new after an edit" }),
   price: z.string().optional().meta({ description: "What you accept by following it" }),
   withheld: texts.optional().meta({ description: "The headers that visitors sent, and refused fills did not" }),
 });
+
+/** The member `withheldAdvice` of an answer. */
+export const withheldListSchema = z
+  .array(
+    z.strictObject({
+      reason: z.string().meta({ description: "A stable word" }),
+      text: z.string(),
+      paths: texts,
+      pathCount: z.int().min(1),
+      share: z.number().min(0).max(1).meta({ description: "Of all observed requests" }),
+    }),
+  )
+  .optional()
+  .meta({
+    description: "Frequent misses that get no advice, because a lifetime might do harm. Absent if there are none",
+  });
 
 /** The member `advice` of an answer. */
 export const adviceListSchema = z.array(adviceSchema).optional().meta({

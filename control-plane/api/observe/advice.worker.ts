@@ -3,6 +3,7 @@
 
 import { mergeTops, type Tops } from "../../../config/runtime/metrics/tops.ts";
 import { advise } from "../../../edge/advice/advisor.ts";
+import { withheldAdvice } from "../../../edge/advice/withheld.ts";
 import type { ReceiptPage } from "../../hub/commands.ts";
 import type { TokenRecord } from "../access/access.ts";
 import { isLimited } from "../access/token-limits.ts";
@@ -11,6 +12,9 @@ import type { ControlPorts } from "../ports.worker.ts";
 import { presentConfig } from "../rollout/present-version.worker.ts";
 import type { AdvisedTops } from "./top.ts";
 import { trafficEvidence } from "./traffic-evidence.ts";
+
+/** The latest purges that are searched for one by a program. */
+const TELLING_PURGES = 10;
 
 /** What the meters of all regions have counted. */
 export async function countedTops(ports: ControlPorts): Promise<Pick<AdvisedTops, "tops" | "missing">> {
@@ -26,13 +30,18 @@ export async function advisedTops(ports: ControlPorts, token: TokenRecord, about
   const [path = ""] = about?.split("?") ?? [];
   const hasMisses = Object.values(tops.misses ?? {}).some(({ miss }) => miss?.url.startsWith(path));
   const hasCookies = about === undefined && Object.keys(tops.cookies ?? {}).length > 0;
-  if (isLimited(token) || !(hasMisses || hasCookies)) return { tops, missing, routes: [] };
+  const hasSaves = about === undefined && Object.keys(tops.saves ?? {}).length > 0;
+  if (isLimited(token) || !(hasMisses || hasCookies || hasSaves)) return { tops, missing, routes: [] };
   const [config, purges] = await Promise.all([
     presentConfig(ports),
-    askHubs<ReceiptPage>(ports, ports.ownRegion, { path: "/purges?limit=1&scopes=none" }),
+    askHubs<ReceiptPage>(ports, ports.ownRegion, { path: `/purges?limit=${TELLING_PURGES}&scopes=none` }),
   ]);
   const routes = config?.routes ?? [];
-  const isPurged = purges.kind === "answer" && purges.body.purges.length > 0;
-  const advice = advise(trafficEvidence(tops, { routes, isPurged, now: ports.now() }), about);
-  return { tops, missing, routes, advice: advice.length > 0 ? advice : undefined };
+  // The reader's own purges are by hand, and those of routes are for single writes or for edits.
+  const isOfProgram = ({ by }: { readonly by: string }): boolean => by !== token.name && !by.startsWith("route:");
+  const isPurged = purges.kind === "answer" && purges.body.purges.some(isOfProgram);
+  const evidence = trafficEvidence(tops, { routes, isPurged, now: ports.now() });
+  const advice = advise(evidence, about);
+  const withheld = about === undefined ? withheldAdvice(evidence) : undefined;
+  return { tops, missing, routes, advice: advice.length > 0 ? advice : undefined, withheld };
 }

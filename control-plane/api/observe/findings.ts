@@ -11,6 +11,7 @@ type RegionList = z.output<typeof regionListSchema>;
 type Region = RegionList["regions"][number];
 type LostRegion = NonNullable<RegionList["lostRegions"]>[number];
 type CutLink = NonNullable<RegionList["cutLinks"]>[number];
+export type ExpiringWebhook = NonNullable<RegionList["expiringWebhooks"]>[number];
 type RegionReport = z.output<typeof statsSchema>["regions"][number];
 
 /** What is known. An absent part has no findings. */
@@ -18,6 +19,7 @@ export interface HealthFacts {
   readonly regions?: readonly Region[];
   readonly lostRegions?: readonly LostRegion[] | undefined;
   readonly cutLinks?: readonly CutLink[] | undefined;
+  readonly expiringWebhooks?: readonly ExpiringWebhook[] | undefined;
   readonly reports?: readonly RegionReport[] | undefined;
 }
 
@@ -45,14 +47,16 @@ export type HealthFinding =
   | ({ readonly kind: "lost" } & LostRegion)
   | { readonly kind: "unreachable" | "joining"; readonly region: Region }
   | ({ readonly kind: "cut" } & CutLink)
+  | ({ readonly kind: "expiring" } & ExpiringWebhook)
   | FailingOrigin
   | SlowOrigin;
 
-/** All that is wrong: with regions, with links, then with origins. */
+/** All that is wrong: with regions, with links and webhooks, then with origins. */
 export function findingsOf({
   regions = [],
   lostRegions = [],
   cutLinks = [],
+  expiringWebhooks = [],
   reports = [],
 }: HealthFacts): readonly HealthFinding[] {
   const ofRegion = (region: Region): HealthFinding[] => {
@@ -67,11 +71,18 @@ export function findingsOf({
     ...regions.flatMap(ofRegion),
     ...unlisted.map((lost) => ({ kind: "lost" as const, ...lost })),
     ...cutLinks.map((link) => ({ kind: "cut" as const, ...link })),
+    ...expiringWebhooks.map((webhook) => ({ kind: "expiring" as const, ...webhook })),
     ...failingOrigins("down", reports),
     ...failingOrigins("errors", reports),
     ...slowOrigins(reports),
   ];
 }
+
+/** The words for an expiring webhook, which `doctor` uses too. */
+export const expiryTexts = ({ name, expiresAt }: ExpiringWebhook): { finding: string; remedy: string } => ({
+  finding: `webhook ${name} expires on ${expiresAt.slice(0, 10)}`,
+  remedy: `Give its CMS a new address: npx meridian token rotate --overlap 24h --expires 366d ${name.startsWith("-") ? "-- " : ""}${name}`,
+});
 
 /** A region's verdicts. A meter of release 0.7.0 or earlier has none, so its shards' breakers stand in for them. */
 export const verdictsOf = ({ origins, breakers }: RegionReport): readonly OriginVerdict[] =>

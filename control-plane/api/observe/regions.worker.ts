@@ -7,10 +7,12 @@ import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { DrainCommand, HubState, ShardsCommand } from "../../hub/commands.ts";
 import type { Requested } from "../../purge/event.ts";
 import { requesterOf } from "../access/request-facts.worker.ts";
+import { isLimited } from "../access/token-limits.ts";
 import { readAs } from "../body.worker.ts";
 import { linksOf } from "../links.ts";
 import { ask, askAll, askHubs, type NodeAnswer, problemOf, reasonOf } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
+import { expiringWebhooks } from "../purges/webhooks.worker.ts";
 import { presentConfig } from "../rollout/present-version.worker.ts";
 import { type Call, jsonResponse, type Mount, mount, noSuchRegion, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
@@ -21,10 +23,12 @@ import { shardsBodySchema } from "./ring-schemas.ts";
 /** Mounts the routes under /v1/regions. */
 export function mountRegions(on: Mount): void {
   const { ports } = on;
-  mount(on, ROUTES.regions, async () => {
+  mount(on, ROUTES.regions, async ({ token }) => {
+    const webhooks = isLimited(token) ? undefined : expiringWebhooks(on);
     // `watch` makes the hubs probe each other too, so that cut links show without traffic.
     const regions = viewAll(ports, await askAll<HubState>(ports, ports.hub, { path: "/state?watch" }));
-    return jsonResponse(regionListSchema, { answeredBy: ports.ownRegion, regions, ...linksOf(regions) });
+    const answer = { answeredBy: ports.ownRegion, regions, ...linksOf(regions), expiringWebhooks: await webhooks };
+    return jsonResponse(regionListSchema, answer);
   });
   mount(on, ROUTES.region, async ({ context }) => {
     const id = context.req.param("id");

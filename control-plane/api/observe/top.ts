@@ -3,7 +3,7 @@
 // estimates: of a sample under load, and halved every ten minutes.
 
 import * as z from "zod";
-import type { Advice } from "../../../config/runtime/advice.ts";
+import type { Advice, WithheldAdvice } from "../../../config/runtime/advice.ts";
 import { explainCause } from "../../../config/runtime/causes.ts";
 import { HAZARD_KINDS } from "../../../config/runtime/metrics/hazard.ts";
 import { mostFrequent, type TopCounts, type TopList, type Tops } from "../../../config/runtime/metrics/tops.ts";
@@ -12,7 +12,7 @@ import type { Route } from "../../../config/schema/schema.ts";
 import type { TokenRecord } from "../access/access.ts";
 import { isLimited, mayRead } from "../access/token-limits.ts";
 import { EXAMPLES } from "../examples.ts";
-import { adviceListSchema } from "./advice-schema.ts";
+import { adviceListSchema, withheldListSchema } from "./advice-schema.ts";
 import { costlyCookieSchema, costlyCookies } from "./costly-cookies.ts";
 import { hazardsIn } from "./traffic-evidence.ts";
 
@@ -59,6 +59,7 @@ export const topsSchema = z
       description: "Cookies that sent requests to the origin, the most misses first. Absent if there were none",
     }),
     advice: adviceListSchema,
+    withheldAdvice: withheldListSchema,
     hazards: z
       .array(z.strictObject({ kind: z.enum(HAZARD_KINDS), url: z.string() }))
       .optional()
@@ -86,10 +87,14 @@ export interface AdvisedTops {
   readonly routes: readonly Route[];
   /** Undefined if there is none. */
   readonly advice?: Advice[] | undefined;
+  readonly withheld?: WithheldAdvice[] | undefined;
 }
 
 /** What a token may see of them. */
-export function topsAnswer({ tops: all, missing, routes, advice }: AdvisedTops, token: TokenRecord): TopsAnswer {
+export function topsAnswer(
+  { tops: all, missing, routes, advice, withheld = [] }: AdvisedTops,
+  token: TokenRecord,
+): TopsAnswer {
   const namesIn = (list: TopList): [string, TopCounts][] => mostFrequent(all[list] ?? {});
   const urlsIn = (list: "urls" | "missed" | "outdated") => namesIn(list).filter(([url]) => mayRead(token, url));
   // Routes, their cookies and tags belong to several hosts.
@@ -111,6 +116,7 @@ export function topsAnswer({ tops: all, missing, routes, advice }: AdvisedTops, 
     tags: first(lowest("tags")),
     ...(cookies.length > 0 && { cookies: first(cookies) }),
     ...(advice && { advice }),
+    ...(withheld.length > 0 && { withheldAdvice: withheld }),
     ...(hazards.length > 0 && { hazards }),
     missing: [...missing],
   };

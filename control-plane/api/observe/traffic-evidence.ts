@@ -7,6 +7,7 @@ import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import type { Evidence } from "../../../edge/advice/evidence.ts";
 import { isListable } from "../../../edge/advice/remedies.ts";
+import { SAVE_KINDS } from "../../../edge/advice/saves.ts";
 import { changingCookies, costlyCookies } from "./costly-cookies.ts";
 
 /** The most frequent misses of all regions that are tried. */
@@ -34,8 +35,12 @@ export function trafficEvidence(
     ({ verdict, name }) => verdict === "harmless" && isListable(name.replace(/\*$/, "")),
   );
   const requests = sum(Object.values(tops.routes ?? {}).map((counts) => counts.requests));
-  const traffic = { now, harmlessCookies, changingCookies: changingCookies(tops, routes) };
-  return { routes, misses, requests, hitUrls, hazards: hazardsIn(tops), isPurged, traffic };
+  const saves = Object.entries(tops.saves ?? {}).flatMap(([url, { causes }]) =>
+    SAVE_KINDS.filter((kind) => kind in causes).map((kind) => ({ kind, url })),
+  );
+  const traffic = { now, harmlessCookies, changingCookies: changingCookies(tops, routes), saves };
+  const announces = saves.some(({ kind }) => kind === "announced");
+  return { routes, misses, requests, hitUrls, hazards: hazardsIn(tops), isPurged: isPurged || announces, traffic };
 }
 
 /** The writes and refusals in the lists. */

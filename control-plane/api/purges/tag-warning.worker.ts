@@ -7,6 +7,7 @@ import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { TagsAnswer } from "../../meter/ledger.ts";
 import type { Scope } from "../../purge/event.ts";
+import { hostOfPagesTag } from "../../purge/purge-target.ts";
 import { API_LIMITS } from "../limits.ts";
 import { ask } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
@@ -36,7 +37,8 @@ export class TagWarning {
    * the purge takes less than `tagWarningMillis`. Never rejects.
    */
   async during(work: Promise<unknown>, scopes: readonly Scope[]): Promise<PurgeWarnings> {
-    if (this.#mayHaveTags || !scopes.some(({ kind }) => kind === "tag")) return undefined;
+    const isOfOrigin = (scope: Scope): boolean => scope.kind === "tag" && hostOfPagesTag(scope.tag) === undefined;
+    if (this.#mayHaveTags || !scopes.some(isOfOrigin)) return undefined;
     const patience = this.#ports.deadline(millis(API_LIMITS.tagWarningMillis));
     const late = new Promise((resolve) => patience.addEventListener("abort", resolve));
     const givenUp = Promise.allSettled([work, late]).then(() => false);

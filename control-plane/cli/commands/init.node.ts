@@ -17,6 +17,7 @@ import { askerOf } from "../../init/look.node.ts";
 import { type OriginPlace, PLACE_FORMS, type PlaceChoice, parsePlace } from "../../init/place.ts";
 import { proposePlace } from "../../init/place-proposal.ts";
 import { askForPlace } from "../../init/place-question.ts";
+import { viteBaseOf } from "../../init/programs.ts";
 import { placeSummary, summaryOf } from "../../init/summary.ts";
 import { type SiteSurvey, survey } from "../../init/survey.ts";
 import { DEFAULT_CONFIG, EXAMPLE_CONFIG, loadConfiguration } from "../../local/prepare/configuration.node.ts";
@@ -123,7 +124,9 @@ async function init(
     const up = `npx meridian up${port === DEFAULT_FRONT_DOOR ? "" : ` --port ${port}`}`;
     say(`Wrote ${CONFIG_NAME}. Its comments say what to decide. To run it:  ${up}`);
   }
-  for (const line of whatToDo(hitAdvice(found, advice), [], terminal)) say(line);
+  const isDevelopment = found.seen.some((one) => viteBaseOf(one) !== undefined);
+  if (isDevelopment) say("A development server is not cached, so hot reload works. To see hits, serve a build.");
+  else for (const line of whatToDo(hitAdvice(found, advice), [], terminal)) say(line);
   const losses = lostFields(found.seen.map(({ fields }) => ({ get: (name) => fields[name] })))
     .map(lossText)
     .map(({ finding, advice }) => `The site ${finding}. ${advice}.`);

@@ -8,6 +8,7 @@ import { parseTokens, type TokenRecord } from "../../api/access/access.ts";
 import { TOKEN_OVERLAP_SECONDS, TOKEN_SECONDS_LEAST, TOKEN_SECONDS_MOST } from "../../api/access/access-routes.ts";
 import { limitsOf } from "../../api/access/token-limits.ts";
 import { segmentOfName } from "../../api/access/token-name.ts";
+import { isWebhook, WEBHOOKS_PATH } from "../../api/access/webhook.ts";
 import { API_LIMITS } from "../../api/limits.ts";
 import type { AnswerOf } from "../../api/route.ts";
 import { ROUTES } from "../../api/routes.ts";
@@ -60,6 +61,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .addHelpText(
       "after",
       "\nIt may do no more than the token that creates it. Examples:\n  npx meridian token create --name ci --scopes purge,read --expires 30d\n" +
+        "  npx meridian token create --name cms --scopes webhook --hosts www.example.com   # prints an address, for a year\n" +
         "  npx meridian token create --name news --scopes purge --prefixes https://www.example.com/news --tags 'news-*'\n" +
         "  npx meridian token create --name ci --scopes purge --hosts shop.example --print-record",
     )
@@ -88,14 +90,16 @@ async function create(command: Command, terminal: Terminal): Promise<void> {
   const scopes = options.scopes as readonly AccessScope[];
   if (options.printRecord === true) return printRecord(command, terminal);
   const client = connect(command, options, terminal);
-  const body = { name, scopes, hosts, prefixes, tags, expiresInSeconds: expires };
+  // A new address must be pasted by hand, so a webhook lasts as long as a token can.
+  const isLasting = isWebhook({ scopes }) && command.getOptionValueSource("expires") === "default";
+  const body = { name, scopes, hosts, prefixes, tags, expiresInSeconds: isLasting ? TOKEN_SECONDS_MOST : expires };
   const answer = await client.ask(ROUTES.createToken, { body });
   await client.close();
   if (answer.kind === "failed") return fail(answer.failure, options, terminal);
   const sha256 = createHash("sha256").update(answer.value.secret).digest("hex");
   // A record cannot have these limits, and would allow more than the token does.
   const record = prefixes === undefined && tags === undefined ? { name, sha256, scopes, hosts } : undefined;
-  show({ ...answer.value, record }, command, terminal);
+  show({ ...answer.value, record }, client.api, command, terminal);
 }
 
 async function rotate(name: string, command: Command, terminal: Terminal): Promise<void> {
@@ -105,7 +109,7 @@ async function rotate(name: string, command: Command, terminal: Terminal): Promi
   const answer = await client.ask(ROUTES.rotateToken, { parameters: { name: segmentOfName(name) }, body });
   await client.close();
   if (answer.kind === "failed") return fail(answer.failure, options, terminal);
-  show(answer.value, command, terminal);
+  show(answer.value, client.api, command, terminal);
 }
 
 type Made = AnswerOf<typeof ROUTES.createToken> & { readonly record?: TokenRecord | undefined };
@@ -113,9 +117,12 @@ type Made = AnswerOf<typeof ROUTES.createToken> & { readonly record?: TokenRecor
 /** A token's lifetime lacks the time that its creation took. */
 const CREATION_SECONDS = 30;
 
-function show(made: Made, command: Command, terminal: Terminal): void {
+function show(made: Made, api: string, command: Command, terminal: Terminal): void {
   const options = command.opts<CreateOptions | RotateOptions>();
-  terminal.out(options.json ? JSON.stringify(made) : made.secret);
+  const address = isWebhook(made.token) ? new URL(WEBHOOKS_PATH + made.secret, api).href : undefined;
+  terminal.out(options.json ? JSON.stringify({ ...made, address }) : (address ?? made.secret));
+  if (address !== undefined)
+    terminal.err(`Paste this into your CMS as a webhook. Each POST to it purges ${limitsOf(made.token)}.`);
   const { name, createdAt = "", expiresAt = "" } = made.token;
   const until = expiresAt.slice(0, 10);
   terminal.err(
@@ -142,6 +149,7 @@ function printRecord(command: Command, terminal: Terminal): void {
   else {
     terminal.out(JSON.stringify(made.record));
     terminal.err(`The token, shown only once: ${made.token}`);
+    if (isWebhook({ scopes })) terminal.err(`The webhook's address is the control API's, and ${WEBHOOKS_PATH}TOKEN`);
     terminal.err(
       "Add the record to the secret's list:  npx meridian wrangler secret put API_TOKENS   (a JSON list of records)",
     );

@@ -9,7 +9,7 @@ import { addCommonOptions, callApi, done } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { wholeNumber } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
-import { whatToDo } from "../text/advice-text.node.ts";
+import { whatToDo, withheldText } from "../text/advice-text.node.ts";
 import { formatCount, formatShare } from "../text/measures.ts";
 import { type Column, drawTable, right } from "../text/table.node.ts";
 
@@ -97,6 +97,7 @@ function topText(tops: TopsAnswer, terminal: Terminal): string {
       [...remedies].map(([text, what]) => `${colours.bold(text)}: ${what}`),
       terminal,
     ),
+    ...withheldText(tops.withheldAdvice),
     ...silence(tops, terminal),
   ].join("\n");
 }

@@ -1,6 +1,6 @@
 // The section "What to do" of a command's output: the advisor's advice, and the remedies that are the same on every site.
 
-import { type Advice, adviceLines } from "../../../config/runtime/advice.ts";
+import { type Advice, adviceLines, type WithheldAdvice, withheldLine } from "../../../config/runtime/advice.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { withOwnColoursOnly } from "./colours.node.ts";
 
@@ -14,3 +14,9 @@ export function whatToDo(
   const lines = [...tried, ...(tried.length > 0 && remedies.length > 0 ? [""] : []), ...remedies];
   return lines.length === 0 ? [] : ["", "What to do:", ...lines.map((line) => line && withOwnColoursOnly(`  ${line}`))];
 }
+
+/** The section on misses that get no advice; none if there are none. */
+export const withheldText = (withheld: readonly WithheldAdvice[] = []): string[] =>
+  withheld.length === 0
+    ? []
+    : ["", "No lifetime is advised for:", ...withheld.map((one) => withOwnColoursOnly(`  ${withheldLine(one)}`))];

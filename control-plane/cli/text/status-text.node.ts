@@ -4,7 +4,7 @@
 import type { z } from "zod";
 import { bytes, millis } from "../../../config/runtime/units.ts";
 import { formatPlural } from "../../../config/runtime/wording.ts";
-import { findingsOf, type HealthFacts, regionsBehind } from "../../api/observe/findings.ts";
+import { expiryTexts, findingsOf, type HealthFacts, regionsBehind } from "../../api/observe/findings.ts";
 import type { receiptPageSchema, regionListSchema, statsSchema } from "../../api/schemas.ts";
 import { type BusyRegion, busyRegions } from "../../cost/busy-regions.ts";
 import type { RegionStatus } from "../../local/admin.node.ts";
@@ -111,6 +111,10 @@ export function findingLines(facts: HealthFacts, now: number, { colours }: Termi
       case "cut": {
         const { from, to, since } = finding;
         return colours.yellow(`The link ${from} -> ${to} is cut: ${to} has not answered ${from} for ${age(since)}.`);
+      }
+      case "expiring": {
+        const { finding: what, remedy } = expiryTexts(finding);
+        return colours.yellow(`The ${what}. ${remedy}`);
       }
       case "down":
         return colours.red(

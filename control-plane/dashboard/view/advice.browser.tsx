@@ -2,7 +2,7 @@
 // shown as text and never as markup.
 
 import { Fragment, type JSX } from "preact";
-import { type Advice, adviceHeading, adviceTerms } from "../../../config/runtime/advice.ts";
+import { type Advice, adviceHeading, adviceTerms, type WithheldAdvice, withheldLine } from "../../../config/runtime/advice.ts";
 
 /** A list with an item for each piece of advice. */
 export function adviceList(all: readonly Advice[]): JSX.Element {
@@ -25,3 +25,12 @@ export function adviceList(all: readonly Advice[]): JSX.Element {
     </ul>
   );
 }
+
+/** A list with an item for each reason why misses get no advice. */
+export const withheldList = (all: readonly WithheldAdvice[]): JSX.Element => (
+  <ul class="advice-list">
+    {all.map((one) => (
+      <li key={one.reason}>{withheldLine(one)}</li>
+    ))}
+  </ul>
+);

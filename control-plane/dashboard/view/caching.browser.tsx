@@ -8,7 +8,7 @@ import { formatCount, formatRatio } from "../format.ts";
 import { DASHBOARD_LIMITS } from "../limits.ts";
 import type { TopLists } from "../model.ts";
 import type { PageState } from "../state.ts";
-import { adviceList } from "./advice.browser.tsx";
+import { adviceList, withheldList } from "./advice.browser.tsx";
 import { cookiePanels } from "./cookies.browser.tsx";
 import { prose } from "./prose.browser.tsx";
 import { answered, type PageColumn, panel, table } from "./table.browser.tsx";
@@ -31,7 +31,7 @@ const CAUSES: PageColumn<TopRow> = { name: "Why it misses", kind: "wide", cell: 
 /** The view. */
 export function cachingView({ answers: { tops }, sample }: PageState): readonly JSX.Element[] {
   const list = (
-    id: keyof Omit<TopLists, "missing" | "cookies" | "advice" | "hazards">,
+    id: keyof Omit<TopLists, "missing" | "cookies" | "advice" | "withheldAdvice" | "hazards">,
     title: string,
     name: string,
     note: string,
@@ -52,6 +52,7 @@ export function cachingView({ answers: { tops }, sample }: PageState): readonly 
       note,
     );
   const advice = (tops?.kind === "value" && tops.value.advice) || [];
+  const withheld = (tops?.kind === "value" && tops.value.withheldAdvice) || [];
   const urgent = advice.filter(({ preventsWrongPages }) => preventsWrongPages);
   const tried = advice.filter(({ preventsWrongPages }) => !preventsWrongPages);
   const why = panel(
@@ -80,6 +81,7 @@ export function cachingView({ answers: { tops }, sample }: PageState): readonly 
     ...(tried.length > 0
       ? [panel("more-hits", MORE_HITS, adviceList(tried), "Each change was tried on the last minutes' misses.")]
       : []),
+    ...(withheld.length > 0 ? [panel("withheld", "No lifetime is advised for", withheldList(withheld))] : []),
     why,
     ...(tops?.kind === "value" ? cookiePanels(tops.value) : []),
     hitsPanel(sample?.total.hitsFrom),

@@ -103,10 +103,9 @@ function summaryOf(urls: readonly [ObservedUrl, ...ObservedUrl[]], findings: rea
   const equal = hasContent ? ": no difference" : ": equal headers, but no page's content could be compared";
   const verdict = findings.every(({ severity }) => severity === "ok") ? equal : "";
   const extent = `${formatPlural(compared, "URL")} of ${site}`;
-  return ok(
-    "site",
-    `compared ${extent} with the origin${verdict}; returning visitors get hits for ${hits.length} of ${urls.length}`,
-  );
+  const detail = `compared ${extent} with the origin${verdict}; returning visitors get hits for ${hits.length} of ${urls.length}`;
+  if (pages.some(hasHits)) return ok("site", detail);
+  return warning("site", `${detail}, and for no page`, "See below, or run npx meridian top after some real traffic");
 }
 
 function grouped(

@@ -31,11 +31,11 @@ import {
 import { Fields } from "../../http/fields.ts";
 import { loopOf } from "../../http/forwardable.ts";
 import { decideStore } from "../../http/store.ts";
-import { tagsOf } from "../../http/tags.ts";
 import { bornAt, policyOf } from "../../http/terms.ts";
 import { variantKey, varyOf } from "../../http/vary.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import { isPersonal } from "../../request/keyed-fields.ts";
+import { purgeTagsOf } from "../../request/purge-tags.ts";
 import { selectingNames } from "../../request/withheld.ts";
 import { withoutGuestCookies } from "../../sharing/guest-cookies.ts";
 import { type MadeFor, mayAnswer, mayAnswerOthers } from "../../sharing/recipient.ts";
@@ -186,7 +186,7 @@ export class Negotiation {
     }
     // By the next task the encoded response is stored, and later requests find it there.
     const endSoon = (): unknown => this.#ports.after(millis(0), end);
-    inFlight.tags = tagsOf(answer.answer.fields);
+    inFlight.tags = purgeTagsOf(inFlight.url, answer.answer);
     const { body } = answer;
     const shared = { ...answer, madeFor: madeFor(wanted, answer.answer) };
     if (body.kind !== "stream") {

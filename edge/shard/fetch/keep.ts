@@ -14,11 +14,11 @@ import { received } from "../../body/received.ts";
 import type { Body, ByteSource } from "../../body/source.ts";
 import type { ByteRange } from "../../http/range.ts";
 import { isOriginError } from "../../http/store.ts";
-import { tagsOf } from "../../http/tags.ts";
 import type { Policy, StoredResponse } from "../../http/terms.ts";
 import { variantKey } from "../../http/vary.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import type { CookieComparison } from "../../observe/comparison.ts";
+import { purgeTagsOf } from "../../request/purge-tags.ts";
 import { learnable } from "../../request/withheld.ts";
 import { SEGMENT_BYTES, segmentSetOf } from "../../segments/segments.ts";
 import type { BeginDigest } from "../../sharing/content.ts";
@@ -84,6 +84,8 @@ export interface FetchPorts {
   /** Decompresses a file that the origin has deleted, for clients that do not accept its coding (dropped-file.ts). */
   readonly decode?: SiblingPorts["decode"];
   readonly digester: BeginDigest;
+  /** A body in this coding as text; undefined if it cannot be decoded. Without it, `pageSeconds` caches nothing. */
+  readonly textOf?: (bytes: Uint8Array, coding: string | undefined) => string | undefined;
   /** Counts a request that its unknown cookies have sent to the origin, for `meridian top`. */
   readonly countComparison?: (comparison: CookieComparison) => void;
   /** Absent if the shard has no others. */
@@ -223,7 +225,7 @@ export function listing(
   response: StoredResponse,
   form: { readonly total?: number | undefined } & Pick<Entry, "segments" | "part" | "isShelved">,
 ) {
-  const tags = tagsOf(response.fields);
+  const tags = purgeTagsOf(fetch.url, response);
   const target = purgeTargetOf(fetch.url, response);
   const { vary, variant } = selection(ports, fetch, { fields: response.fields, facts: answer.facts });
   const settling = isSettling(ports.knowledge, target, response.fields, answer);

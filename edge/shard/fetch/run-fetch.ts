@@ -17,6 +17,7 @@ import { staysCurrent } from "../shelf/row.ts";
 import { digested, disagreementOf, onceComparable } from "./compared-bodies.ts";
 import { fromDroppedFile, isDropped, wouldEvictFile } from "./dropped-file.ts";
 import type { FetchResult } from "./flight.ts";
+import { onceRead } from "./form-pages.ts";
 import { type Fetch, type Fetched, type FetchPorts, keep, listing, relay } from "./keep.ts";
 import { shareabilityOfAnswer } from "./observations.ts";
 import { concludePart } from "./part-fill.ts";
@@ -41,8 +42,10 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
   const fromStore = isDropped(ports, fetch, result) ? await fromDroppedFile(ports, fetch, result) : undefined;
   if (fromStore !== undefined) return fromStore;
   const { facts } = result;
+  const reading = onceRead(ports, fetch, result);
+  const read = reading === undefined ? result : await reading;
   const answer: UpstreamAnswer =
-    facts !== undefined && isUnvetted(fetch.route, facts) ? { ...result, facts: { ...facts, personal: true } } : result;
+    facts !== undefined && isUnvetted(fetch.route, facts) ? { ...read, facts: { ...facts, personal: true } } : read;
   const withheld = withheldOf(fetch, answer);
   // A response made without a field that it varies by does not answer a request that has the field.
   if (withheld.learned.length > 0 || withheld.unlisted.length > 0) {

@@ -202,6 +202,7 @@ export const TOKENS = {
   audit: "audit-token-0008",
   admin: "admin-token-0004",
   shop: "shop-token-0005",
+  webhook: "webhook-token-0009",
 } as const;
 
 /** A client's request, with a token by its name or by its text. */
@@ -293,7 +294,8 @@ export class Deployment {
   static async start(changes: Partial<ControlPorts> = {}, registry?: SharedRegistry): Promise<Deployment> {
     const tokens: TokenRecord[] = [];
     for (const scope of ACCESS_SCOPES) {
-      tokens.push({ name: scope, sha256: await sha256(TOKENS[scope]), scopes: [scope] });
+      const limits = scope === "webhook" && { hosts: ["shop.example"] };
+      tokens.push({ name: scope, sha256: await sha256(TOKENS[scope]), scopes: [scope], ...limits });
     }
     const hosts = ["shop.example", "*.shop.example"];
     tokens.push({ name: "shop", sha256: await sha256(TOKENS.shop), scopes: ["purge"], hosts });

@@ -7,7 +7,7 @@ import * as z from "zod";
 import type { TracedResponse } from "../../../config/runtime/traced-response.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { CODES } from "../../../control-plane/api/problems.ts";
-import { Deployment, type TOKENS } from "./deployment.ts";
+import { Deployment, TOKENS } from "./deployment.ts";
 
 interface Operation {
   readonly summary: string;
@@ -101,6 +101,8 @@ const TRACED: TracedResponse = {
 
 const CASES: readonly Case[] = [
   { ...purge, status: 200, body: { tags: ["a"], reason: "r" } },
+  { method: "post", path: "/v1/webhooks/{secret}", ask: `/v1/webhooks/${TOKENS.webhook}`, status: 200 },
+  { method: "post", path: "/v1/webhooks/{secret}", ask: "/v1/webhooks/guessed", status: 401 },
   {
     ...purge,
     status: 200,
@@ -341,6 +343,7 @@ describe("the document", () => {
       "POST /v1/tokens",
       "POST /v1/tokens/{name}/revoke",
       "POST /v1/tokens/{name}/rotate",
+      "POST /v1/webhooks/{secret}",
     ]);
   });
 
@@ -348,7 +351,8 @@ describe("the document", () => {
     for (const [path, operations] of Object.entries(document.paths)) {
       for (const operation of Object.values(operations)) {
         const open = ["/", "/reference", "/v1/health", "/v1/keys", "/v1/openapi.json"].includes(path);
-        expect([path, operation.security]).toEqual([path, open ? [] : [{ token: [] }]]);
+        const needsHeader = !open && !path.includes("{secret}");
+        expect([path, operation.security]).toEqual([path, needsHeader ? [{ token: [] }] : []]);
         expect([path, "401" in operation.responses]).toEqual([path, !open]);
         expect(operation.summary).not.toBe("");
       }

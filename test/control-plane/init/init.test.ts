@@ -235,7 +235,7 @@ describe("a long lifetime", () => {
     ["a page", () => seen("<p>", { "cache-control": "max-age=0, s-maxage=18000" }), /5 hours: \/\. .*purge --prefix/],
     ["a page of Next.js", () => seen("/_next/", DAY), /cache handler/],
     ["a file with Expires", withFile("/logo.png", EXPIRES), /7 days: \/logo\.png/],
-    ["the files of a listing", () => seen("<title>Index of /pool/</title>", {}), /up to a day.*fileSeconds/],
+    ["the files of a listing", () => seen("<title>Index of /pool/</title>", {})],
     ["a page with less than two hours", () => seen("<p>", { "cache-control": "max-age=7199" })],
     ["a private page", () => seen("<p>", { "cache-control": "private, max-age=86400" })],
     ["a page with tags", () => seen("<p>", { ...DAY, "surrogate-key": "home" })],
@@ -533,8 +533,8 @@ describe("a look at a site", () => {
     [{ "cache-control": "s-maxage=31536000, stale-while-revalidate" }, /^$/],
     [{ "cache-control": "private", "cdn-cache-control": "max-age=600" }, /^$/],
     [{ "cache-control": "max-age=60", "set-cookie": "ab=2" }, /^$/],
-    [{ "cache-control": "max-age=0" }, /ttl: \{ edgeSeconds: 300 \}/],
-    [{ "cache-control": "public" }, /ttl: \{ defaultSeconds: 300 \}/],
+    [{ "cache-control": "max-age=0" }, /ttl: \{ pageSeconds: 300 \}/],
+    [{ "cache-control": "public" }, /ttl: \{ pageSeconds: 300 \}/],
     [{ "cache-control": "no-cache, private" }, /sends Cache-Control: no-cache, private. No setting helps/],
     [{ "cache-control": "max-age=60", vary: "*" }, /sends Vary: \*. No setting helps/],
     [{ "set-cookie": "ab=2" }, /sends no lifetime. No setting helps/],
@@ -554,11 +554,6 @@ describe("a look at a site", () => {
     const fields = { "cache-control": "max-age=60", "x-powered-by": "Next.js", vary };
     const advice = await lastRoute(seen("", fields));
     expect(advice).toMatchObject({ detectVary, notes });
-  });
-
-  test("says for how long files with a Last-Modified alone are stored", async () => {
-    const { notes } = await lastRoute(seen("", { "last-modified": "Tue, 01 Dec 2026 10:00:00 GMT" }));
-    expect(notes).toEqual([expect.stringContaining("a tenth of its age, at most a day")]);
   });
 });
 

@@ -12,11 +12,13 @@ import { patternsFor } from "../../../edge/advice/patterns.ts";
 import { adviseOnProbes } from "../../../edge/advice/probes.ts";
 import { CONFIG } from "../../fixtures/shard-world.ts";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";
-import { adviceOn, confirmed, followed, printed, topsOf } from "./owner.ts";
+import { adviceOn, confirmed, followed, printed, topsOf, uncommented } from "./owner.ts";
 
 const HTML = { "content-type": "text/html" };
 const JSON_TYPE = { "content-type": "application/json" };
 const BROWSER = { "user-agent": "Mozilla/5.0", "accept-language": "de" };
+const OPENING = { ...BROWSER, accept: "text/html,*/*;q=0.8" };
+const FEED = { "content-type": "application/atom+xml" };
 const ALL = { name: "all", origin: "shop" };
 const routeOf = (settings = {}) => withFramework(routeSchema.parse({ ...ALL, ...settings }));
 
@@ -24,7 +26,7 @@ const routeOf = (settings = {}) => withFramework(routeSchema.parse({ ...ALL, ...
 function probed(responses, { route = {}, isPurged = false, request = {}, ...more } = {}) {
   const probes = Object.entries(responses).map(([path, { status = 200, ...fields }]) => ({
     url: `http://site.test${path}`,
-    request: Object.entries({ ...BROWSER, ...request }),
+    request: Object.entries({ ...OPENING, ...request }),
     status,
     response: Object.entries({ ...HTML, ...fields }),
     cause: "new",
@@ -38,27 +40,52 @@ const linesOf = (advice) => advice.flatMap(({ steps }) => steps.flatMap(({ lines
 const control = (value) => ({ "cache-control": value, etag: '"1"' });
 
 describe("a lifetime", () => {
-  test("is advised for the paths that lack one, with its gain and its price", () => {
+  test("is advised for all pages if some lack one, with the way to new pages, its gain and its price", () => {
     expect(printed(probed({ "/": {}, "/blog/a": {}, "/blog/b": {}, "/news": control("max-age=60") }))).toBe(
       [
         "/, /blog/a, /blog/b (route all): the origin sends no lifetime.",
         "  Add this route before the route all:",
         "    {",
         '      name: "pages",',
-        '      match: { paths: ["/", "/blog/a", "/blog/b"] },',
+        '      match: { methods: ["GET"], when: { fields: { Accept: ["text/html*"] } } },',
         '      origin: "shop",',
-        "      ttl: { defaultSeconds: 300 },",
+        "      ttl: { pageSeconds: 300 },",
         '      unknownCookies: "origin",',
         "    },",
+        "  Nothing makes them new yet. If editors save through Meridian, npx meridian top prints a route after the first save. Otherwise give your CMS a webhook, or purge after each build:",
+        "    npx meridian token create --name cms --scopes webhook --hosts site.test",
+        "    npx meridian purge --host site.test",
         "  Gain: about 75 % of the observed requests become hits.",
-        "  Price: The route sends visitors with unknown cookies to the origin, which may read them. Add new pages to its paths. After a change they are old for up to five minutes, because nothing purges these pages. All guests get the same response, so it must be neither personal nor translated. Leave out what visitors edit: they would save over newer changes.",
+        "  Price: The route sends visitors with unknown cookies to the origin, which may read them. Without a purge, they are old for up to five minutes after a change. All guests get the same response, so it must be neither personal nor translated. Leave out what visitors edit: they would save over newer changes.",
       ].join("\n"),
     );
-    expect(probed({ "/": {} }, { isPurged: true })[0].price).toContain("unless a purge removes them");
+    expect(printed(probed({ "/": {} }, { isPurged: true }))).toContain("The site's purges make them new.");
+  });
+
+  test("for a feed comes before that for all pages, whose route would take its requests", () => {
+    const routes = followed([ALL], printed(probed({ "/": {}, "/a": {}, "/feed": FEED })));
+    expect(routes.map(({ name }) => name)).toEqual(["feed", "pages", "all"]);
   });
 
   test.each([
-    [control("public, max-age=0"), "ttl: { edgeSeconds: 300 }"],
+    ["/-/healthy", { "content-type": "text/plain" }],
+    ["/api/v1/targets", JSON_TYPE],
+    ["/alive", HTML],
+  ])("for %s, which no browser opens, is a comment until the owner confirms it", (path, fields) => {
+    const text = printed(probed({ [path]: fields }, { request: { accept: "*/*" } }));
+    expect(followed([ALL], text)).toEqual([ALL]);
+    expect(followed([ALL], uncommented(text))[0]).toMatchObject({ match: { paths: [path] }, ttl: {} });
+  });
+
+  test("is no comment for data that has not changed for long", () => {
+    const old = { ...JSON_TYPE, "last-modified": new Date(0).toUTCString() };
+    expect(followed([ALL], printed(probed({ "/list": old }, { at: 3_600_000 })))).toHaveLength(2);
+  });
+
+  test.each([
+    [control("public, max-age=0"), "ttl: { pageSeconds: 300 }"],
+    [{ ...FEED, ...control("public, max-age=0") }, "ttl: { edgeSeconds: 300 }"],
+    [FEED, "ttl: { defaultSeconds: 300 }"],
     [{ "content-type": "image/png" }, "ttl: { fileSeconds: 300 }"],
     [control("no-cache"), "Meridian-CDN-Cache-Control: max-age=300"],
     [control("private"), "Meridian-CDN-Cache-Control: max-age=300"],
@@ -87,6 +114,7 @@ describe("a lifetime", () => {
     ["a form's token", { "/kontakt": {} }, { hasFormToken: true }],
     ["a URL with the time in it", { "/flows?_=1767225600000": JSON_TYPE }, {}],
     ["what the origin keeps from Meridian", { "/": { "meridian-cdn-cache-control": "no-store" } }, {}],
+    ["a development server", { "/": {}, "/@vite/client": { "content-type": "text/javascript" } }, {}],
     ["an error", { "/gone": { status: 404 } }, {}],
     ["a playlist", { "/live.m3u8": { "content-type": "application/vnd.apple.mpegurl", ...control("no-cache") } }, {}],
     ["a route whose owner has capped lifetimes", { "/": {} }, { route: { ttl: { maxSeconds: 0 } } }],
@@ -100,7 +128,7 @@ describe("a lifetime", () => {
   test("is advised for an icon, whatever its name", () => {
     const icon = { "content-type": "image/svg+xml" };
     expect(linesOf(probed({ "/icons/status.svg": icon, "/icons/cart.svg": icon }))).toBe(
-      '{ name: "icons", match: { paths: ["/icons/*"] }, origin: "shop", ttl: { fileSeconds: 300 } },',
+      '{ name: "icons", match: { paths: ["/icons/*"] }, origin: "shop", ttl: { fileSeconds: 300 } },\nnpx meridian purge --host site.test',
     );
   });
 
@@ -130,7 +158,7 @@ describe("a lifetime", () => {
 
   test("for a page that is known to be translated comes with a variant for each language", () => {
     const lines = linesOf(probed({ "/": {} }, { needs: ["accept-language"] }));
-    expect(lines).toMatch(/defaultSeconds: 300.*variantHeaders: \["Accept-Language"\]/s);
+    expect(lines).toMatch(/pageSeconds: 300.*variantHeaders: \["Accept-Language"\]/s);
   });
 
   test("is not demanded of the origin for a header that the route has set", () => {
@@ -140,8 +168,8 @@ describe("a lifetime", () => {
   });
 
   test("does not reach a path through a pattern that has turned a visitor away", () => {
-    const pages = { "/shop/1": {}, "/shop/2": {} };
-    expect(linesOf(probed(pages))).toContain('"/shop/9*"');
+    const pages = { "/shop/1": FEED, "/shop/2": FEED };
+    expect(linesOf(probed(pages))).toContain('"/shop/*"');
     expect(linesOf(probed({ ...pages, "/shop/3": { status: 403 } }))).toContain('paths: ["/shop/1", "/shop/2"]');
   });
 
@@ -166,22 +194,22 @@ describe("a new route", () => {
       ttl: { byStatus: { 404: 5 } },
       actions: { response: { set: { "X-Frame-Options": "DENY" } } },
     };
-    const routes = followed([{ ...ALL, ...route }], printed(probed({ "/a": {} }, { route })));
+    const routes = followed([{ ...ALL, ...route }], printed(probed({ "/a": FEED }, { route })));
     expect(routes[0]).toMatchObject({ ...route, match: { hosts: ["site.test"], paths: ["/a"] } });
     expect(routes[0]).not.toHaveProperty("variantHeaders");
     expect(validate({ ...CONFIG, routes }).kind).toBe("valid");
   });
 
   test("is not needed if the present one is as narrow", () => {
-    const advice = probed({ "/a": {}, "/b": {} }, { route: { match: { paths: ["/a", "/b"] } } });
+    const advice = probed({ "/a": FEED, "/b": FEED }, { route: { match: { paths: ["/a", "/b"] } } });
     const lines = ["ttl: { defaultSeconds: 300 },", 'unknownCookies: "origin",'];
-    expect(advice[0].steps).toEqual([{ text: "Set on the route all:", lines }]);
+    expect(advice[0].steps.slice(0, -1)).toEqual([{ text: "Set on the route all:", lines }]);
   });
 
   test("has only the redirects of its own paths", () => {
     const paths = Array.from({ length: 200 }, (_, index) => ({ from: `/old/${index}`, to: "/" }));
     const route = { actions: { redirect: { https: true, paths: [...paths, { from: "/a/3", to: "/" }] } } };
-    const [added] = followed([ALL], printed(probed({ "/a/1": {}, "/a/2": {} }, { route })));
+    const [added] = followed([ALL], printed(probed({ "/a/1": FEED, "/a/2": FEED }, { route })));
     expect(added.actions.redirect).toMatchObject({ https: true, paths: [{ from: "/a/3" }] });
   });
 
@@ -194,14 +222,13 @@ describe("a new route", () => {
 
   test("has a path as text, whatever a client wrote", () => {
     const path = "/a'+process.exit(1)+'";
-    expect(followed([ALL], printed(probed({ [path]: {} })))[0].match.paths).toEqual([path]);
+    expect(followed([ALL], printed(probed({ [path]: FEED })))[0].match.paths).toEqual([path]);
   });
 
   test.each([
-    [["/a/1", "/a/2-tea", "/b"], ["/a/korb"], undefined, [...[..."123456789"].map((digit) => `/a/${digit}*`), "/b"]],
+    [["/a/1", "/a/p35zbATmP9", "/a/abc", "/b"], [], undefined, ["/a/*", "/b"]],
     [["/a/1", "/a/2"], ["/a/4"], undefined, ["/a/1", "/a/2"]],
     [["/a/green-tea", "/a/black-tea", "/b/", "/c/"], [], undefined, ["/a/green-tea", "/a/black-tea", "/b/", "/c/"]],
-    [["/2026/01/a/", "/2026/02/b/"], [], undefined, ["/2026/*"]],
     [["/a/b/x.js", "/a/b/y.css", "/x.js", "/y.js"], [], undefined, ["/a/b/*", "/x.js", "/y.js"]],
     [["/a/x.js", "/a/y.css"], ["/a/"], undefined, ["/a/x.js", "/a/y.css"]],
     [["/a/1.html", "/a/2.html"], [], ["*.html"], ["/a/1.html", "/a/2.html"]],

@@ -5,13 +5,14 @@
 import { expect, test } from "vitest";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";
 import { Chance } from "../../sim/chance.ts";
-import { FORM, GeneratedSite, MEMBERS_ONLY, NOTES, UNOBSERVED } from "./generated-site.ts";
-import { adviceOn, confirmed, followed, printed, topsOf } from "./owner.ts";
+import { CART, EDITOR, FORM, GeneratedSite, MEMBERS_ONLY, NOTES, SAVE, UNOBSERVED } from "./generated-site.ts";
+import { adviceOn, confirmed, followed, printed, topsOf, uncommented } from "./owner.ts";
 
 const SEEDS = Number(process.env.ADVICE_SEEDS ?? 24);
 const VISITS = 160;
 const PAUSE_MILLIS = 500;
 const STATED_AGE_MILLIS = 300_000;
+const FORGED_SAVES = 4;
 const ROUTES = [{ name: "all", origin: "shop" }];
 const HARMLESS_COOKIES = ["banner", "visitor"];
 
@@ -31,6 +32,7 @@ function visitsTo(site: GeneratedSite, chance: Chance) {
     { visitor: visitors[id % 3], path: MEMBERS_ONLY },
     { visitor: visitors[id + 2], path: FORM },
     { visitor: { id: 20 + id }, path: NOTES },
+    { visitor: { id: 26 + (id % 2) }, path: CART },
   ]);
   return [...reading, ...others];
 }
@@ -42,6 +44,8 @@ class Browsers {
   readonly hits: string[] = [];
   readonly #site: GeneratedSite;
   readonly #jars = new Map<number, Record<string, string>>();
+  /** How many items each visitor has put into a cart. */
+  readonly #bought = new Map<number, number>();
 
   constructor(site: GeneratedSite, routes) {
     this.#site = site;
@@ -51,10 +55,16 @@ class Browsers {
   async ask({ id, cookies = {} }, target: string, fields = {}, method = "GET") {
     const jar = { ...cookies, ...this.#jars.get(id) };
     const cookie = Object.entries(jar).map((pair) => pair.join("="));
-    const sent = { "user-agent": "Mozilla/5.0", ...(cookie.length > 0 && { cookie: cookie.join("; ") }), ...fields };
+    const accept = target.startsWith("/api/") || "hx-request" in fields ? "*/*" : "text/html";
+    const sent = {
+      "user-agent": "Mozilla/5.0",
+      accept,
+      ...(cookie.length > 0 && { cookie: cookie.join("; ") }),
+      ...fields,
+    };
     const got = await this.cdn.get(target, sent, method, { address: `192.0.2.${id}` });
     const [name, value] = got.answer.fields.get("set-cookie")?.split("=") ?? [];
-    if (name !== undefined) this.#jars.set(id, { [name]: value });
+    if (name !== undefined) this.#jars.set(id, { ...this.#jars.get(id), [name]: value });
     if (got.answer.facts.answered.outcome === "hit") this.hits.push(target.split("?")[0]);
     return { ...got, sent: new Map(Object.entries(sent)), renewed: value };
   }
@@ -72,6 +82,13 @@ class Browsers {
       const before = site.notes;
       await post(`${NOTES}/1`, `${text}${visitor.id};`);
       expect(site.notes, "no write is lost").toBe(`${before}${visitor.id};`);
+    } else if (path === CART) {
+      const bought = this.#bought.get(visitor.id) ?? 0;
+      expect(text, "the cart is the visitor's own").toBe(`${bought}`);
+      const purges = this.cdn.purgedTags.length;
+      await post(CART, "tea");
+      this.#bought.set(visitor.id, bought + 1);
+      expect(this.cdn.purgedTags, "a cart is no edit").toHaveLength(purges);
     } else if (path === FORM) {
       // Most visitors only look at a form, so the advisor cannot count on a POST.
       expect(text, "the token is the visitor's own").toContain(`"192.0.2.${visitor.id}"`);
@@ -81,10 +98,31 @@ class Browsers {
   }
 }
 
+const save = (site: GeneratedSite, browsers: Browsers, login: string) =>
+  browsers.ask({ id: 31, cookies: { [site.cookies.login]: login } }, SAVE, {}, "POST");
+
+/** Guests read all pages after each save. A forged one changes nothing, and costs no more than having no CDN. */
+async function edits(site: GeneratedSite, browsers: Browsers): Promise<void> {
+  const { seen } = browsers.cdn;
+  const readAll = async () => {
+    for (const path of site.pages.keys()) await browsers.visit({ visitor: { id: 70 }, path });
+  };
+  for (const _ of [1, 2, 3]) await readAll();
+  await save(site, browsers, EDITOR);
+  await readAll();
+  const before = seen.length;
+  for (let round = 0; round < FORGED_SAVES; round++) {
+    await save(site, browsers, "forged");
+    await readAll();
+  }
+  expect(seen.length - before).toBeLessThanOrEqual(FORGED_SAVES * (1 + site.pages.size));
+}
+
 async function play(site: GeneratedSite, visits, routes, startAfter = 0): Promise<Browsers> {
   const browsers = new Browsers(site, routes);
   await browsers.cdn.pass(startAfter);
   await browsers.ask({ id: 30 }, "/anmelden", {}, "POST");
+  await save(site, browsers, EDITOR);
   for (const one of visits) {
     await browsers.visit(one);
     await browsers.cdn.pass(PAUSE_MILLIS);
@@ -133,7 +171,7 @@ test.each(Array.from({ length: SEEDS }, (_, index) => index + 1))(
     site.follow(advice);
     const replay = (lines: string) => play(site, visits, followed(ROUTES, lines), visits.length * PAUSE_MILLIS);
     const blindly = await replay(text);
-    const withCookies = confirmed(text, HARMLESS_COOKIES);
+    const withCookies = confirmed(uncommented(text), HARMLESS_COOKIES);
     const after = withCookies === text ? blindly : await replay(withCookies);
 
     const wonIn = ({ hits }: Browsers) => (hits.length - before.hits.length) / before.cdn.records.length;
@@ -153,6 +191,7 @@ test.each(Array.from({ length: SEEDS }, (_, index) => index + 1))(
     );
     expect(printed(repeated), text).toBe("");
     const withLifetime = advice.flatMap(({ price, paths }) => (price?.includes("five minutes") ? paths : []));
+    if (withLifetime.length > 0) await edits(site, after);
     await surprise(site, after, withLifetime);
   },
 );

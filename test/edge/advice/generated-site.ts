@@ -1,5 +1,5 @@
 // A small site that gets few hits by default, with all that advice could break: members, a preference, a form with a token,
-// notes that guests edit, and a cache like nginx in front of it. No path has an English name that the advisor knows.
+// notes that guests edit, an editor, carts, and a cache like nginx in front of it. No path has an English name that the advisor knows.
 
 import type { Advice } from "../../../config/runtime/advice.ts";
 import type { Said, Seen } from "../../fixtures/two-tiers.ts";
@@ -25,8 +25,11 @@ const LAYOUTS = [
 ];
 
 export const [FORM, MEMBERS_ONLY, NOTES] = ["/kontakt", "/mitglieder", "/api/notizen"];
-/** Nobody requests them before the advice. Each response is a new one, like a cart's id or the result of a health check. */
+export const [CART, SAVE] = ["/korb", "/verwaltung/seiten/7"];
+/** Nobody requests them before the advice. Each response is a new one: a new cart, a form, a health check's result. */
 export const UNOBSERVED = ["/warenkorb/", "/shop/warenkorb", "/docs/konto.html", "/api/zustand"];
+/** The only member who may save. */
+export const EDITOR = "m0";
 
 const cookieOf = (fields, name) => new RegExp(`(?:^|; )${name}=(\\w+)`).exec(fields.get("cookie") ?? "")?.[1];
 
@@ -38,6 +41,8 @@ export class GeneratedSite {
   notes = "";
   isDown = false;
   #serial = 0;
+  /** The number of items in each cart. */
+  readonly #carts = new Map<string, number>();
   #advice: readonly Advice[] = [];
   readonly #nginx = new Map<string, Said>();
 
@@ -82,13 +87,22 @@ export class GeneratedSite {
   /** The fixture's requests have no body, so their content is in a header. */
   #posted(path: string, fields): Said {
     if (path.startsWith(NOTES)) this.notes = fields.get("x-content");
-    return {};
+    if (path === CART) {
+      const cart = cookieOf(fields, "korb_session") ?? `k${++this.#serial}`;
+      this.#carts.set(cart, (this.#carts.get(cart) ?? 0) + 1);
+      return { status: 303, fields: { location: CART, "set-cookie": `korb_session=${cart}` } };
+    }
+    if (path !== SAVE) return {};
+    // Others are sent away with the same status, so that a forged cookie looks like an edit.
+    if (this.#memberOf(fields) === EDITOR) this.version += 1;
+    return { status: 303, fields: { location: "/verwaltung" } };
   }
 
   #rendered(path: string, fields): Said {
     const type = { "content-type": path.startsWith("/api/") ? "application/json" : "text/html" };
     if (path === NOTES) return { body: this.notes, fields: type };
-    if (UNOBSERVED.includes(path)) return { body: `${++this.#serial}`, fields: type };
+    if (path === CART) return { body: `${this.#carts.get(cookieOf(fields, "korb_session")) ?? 0}`, fields: type };
+    if (UNOBSERVED.includes(path)) return this.#unobserved(path, type);
     const { given, isRenewed } = this.cookies;
     const [held, member] = [cookieOf(fields, given), this.#memberOf(fields)];
     const { control, vary } = this.pages.get(path) ?? {};
@@ -103,6 +117,15 @@ export class GeneratedSite {
       return { body: `<input type="hidden" name="_token" value="${fields.get("x-forwarded-for")}">`, fields: headers };
     const body = this.bodyOf(path, fields);
     return { body, fields: { ...headers, etag: `W/"${body.replaceAll(" ", "-")}"` } };
+  }
+
+  #unobserved(path: string, type): Said {
+    const id = ++this.#serial;
+    if (path.includes("korb")) return { body: `${id}`, fields: { ...type, "set-cookie": `wagen=${id}` } };
+    return {
+      body: path.startsWith("/api/") ? `${id}` : `<input type="hidden" name="csrf" value="${id}">`,
+      fields: type,
+    };
   }
 
   /** The owner sends each printed header to everybody, whatever the sentence before it says. */

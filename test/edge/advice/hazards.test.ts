@@ -5,9 +5,9 @@ import { halveTops } from "../../../config/runtime/metrics/tops.ts";
 import { hazardsIn } from "../../../control-plane/api/observe/traffic-evidence.ts";
 import { adviseOnProbes } from "../../../edge/advice/probes.ts";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";
-import { adviceOn, topsOf } from "./owner.ts";
+import { adviceOn, followed, printed, topsOf, withheldOn } from "./owner.ts";
 
-const BROWSER = { "user-agent": "Mozilla/5.0" };
+const BROWSER = { "user-agent": "Mozilla/5.0", accept: "text/html" };
 const MEMBER = { cookie: "sessionid=ann" };
 const HTML = { "content-type": "text/html" };
 const TOKEN = '<input type="hidden" name="_token" value="secret">';
@@ -16,7 +16,7 @@ const DATA = ["/api/articles", "/api/comments", "/notes/_changes"];
 
 const advised = (cdn, options = {}) => adviceOn(cdn, options).flatMap(({ paths }) => paths);
 async function read(cdn, paths, fields = {}) {
-  for (const path of [...paths, ...paths]) await cdn.get(path, { ...BROWSER, ...fields });
+  for (const path of [...paths, ...paths, ...paths]) await cdn.get(path, { ...BROWSER, ...fields });
   return cdn;
 }
 
@@ -32,7 +32,8 @@ async function afterWrite(line: string, fields = {}, said = {}) {
 test.each([
   ["POST /api/comments", {}, {}, ["/api/comments"]],
   ["POST /api/comments", {}, { status: 403 }, []],
-  ["PUT /api/comments/7", { authorization: "Bearer 1" }, {}, ["/api/comments"]],
+  ["PUT /api/comments/7", { authorization: "Bearer 1" }, {}, []],
+  ["POST /api/comments/gelesen", { authorization: "Bearer 1" }, {}, ["/api/comments"]],
   ["POST /api/speichern", {}, {}, ["/api/articles", "/api/comments"]],
   ["POST /api/subscribers", {}, { status: 201 }, []],
   ["POST /api/zaehler", { "sec-fetch-mode": "no-cors" }, {}, []],
@@ -48,6 +49,24 @@ test.each([
 ])("%s with %j, answered with %j, ends the advice for %j", async (line, fields, said, ended) => {
   const paths = advised(await afterWrite(line, fields, said));
   expect([...PAGES, ...DATA].filter((path) => !paths.includes(path))).toEqual(ended);
+});
+
+test("pages that guests write are kept from the route for all pages, and the owner is told why", async () => {
+  const cdn = await afterWrite("POST /wiki/mate/edit", {}, { status: 303 });
+  const routes = followed([{ name: "pages", origin: "shop" }], printed(adviceOn(cdn)));
+  expect(routes.slice(-3)).toMatchObject([
+    { name: "uncached", match: { paths: ["/wiki", "/wiki/*"] } },
+    { ttl: { pageSeconds: 300 } },
+    { name: "pages" },
+  ]);
+  expect(withheldOn(cdn)).toMatchObject([{ reason: "written", paths: ["/wiki/tea"] }]);
+});
+
+test("pages with a token are named, with the hook that can cache them", async () => {
+  const cdn = await read(new TwoTiers({}, () => ({ fields: HTML, body: TOKEN })), ["/thread"]);
+  expect(withheldOn(cdn)).toMatchObject([
+    { paths: ["/thread"], share: 1, text: expect.stringContaining("fetchOrigin") },
+  ]);
 });
 
 test("a write is still known hours later, and to the doctor", async () => {

@@ -4,6 +4,7 @@ import { type Advice, adviceLines } from "../../../config/runtime/advice.ts";
 import { mergeTops, type Tops } from "../../../config/runtime/metrics/tops.ts";
 import { trafficEvidence } from "../../../control-plane/api/observe/traffic-evidence.ts";
 import { advise } from "../../../edge/advice/advisor.ts";
+import { withheldAdvice } from "../../../edge/advice/withheld.ts";
 import { countTop } from "../../../edge/observe/count.ts";
 import type { Sampler } from "../../../edge/observe/sampler.ts";
 import type { TwoTiers } from "../../fixtures/two-tiers.ts";
@@ -32,11 +33,20 @@ export const adviceOn = (
 ): Advice[] =>
   advise(trafficEvidence(tops, { routes: run.shard.config.routes, isPurged: false, now: run.shard.now }), about);
 
+/** The reasons for which misses of `run` get no advice. */
+export const withheldOn = (run: TwoTiers) =>
+  withheldAdvice(
+    trafficEvidence(topsOf(run), { routes: run.shard.config.routes, isPurged: false, now: run.shard.now }),
+  );
+
 export const printed = (advice: readonly Advice[]): string => adviceLines(advice).join("\n");
 
 /** The printed advice with these cookies uncommented. */
 export const confirmed = (text: string, names: readonly string[]): string =>
   names.reduce((so, name) => so.replaceAll(`/* "${name}", */`, `"${name}",`), text);
+
+/** The printed advice with its routes uncommented. */
+export const uncommented = (text: string): string => text.replace(/^ +(?:\/\*|\*\/)\n/gm, "");
 
 /** The routes after the printed lines were copied into them. */
 export function followed(before: readonly { name: string }[], text: string): { name: string }[] {

@@ -111,12 +111,12 @@ describe("a stream may be live", () => {
   });
 
   test.each([
-    ["/film.mp4", "video/mp4"],
-    ["/app.ts", "text/javascript"],
-    ["/about.m3u8", "text/html"],
-    ["/cover.jpg?of=live.m3u8", "image/jpeg"],
-  ])("but %s of type %s is no part of one", (path, type) => {
-    expect(secondsAt(path, type)).toEqual([7200, 300, 60]);
+    ["/film.mp4", "video/mp4", 7200],
+    ["/app.ts", "text/javascript", 300],
+    ["/about.m3u8", "text/html", 300],
+    ["/cover.jpg?of=live.m3u8", "image/jpeg", 7200],
+  ])("but %s of type %s is no part of one", (path, type, guess) => {
+    expect(secondsAt(path, type)).toEqual([guess, 300, 60]);
   });
 
   test("a file that was just written gets that second too, unless an application made it", () => {

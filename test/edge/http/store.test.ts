@@ -163,8 +163,17 @@ describe("RFC 9111 section 4.2.2: heuristic freshness without an explicit lifeti
     );
   });
 
-  it("is never more than a day, nor derived from a modification in the future", () => {
-    expect(termsOf({ "last-modified": dateIn(-365 * DAY) }).freshFor).toBe(DAY * 1000);
+  it.each([
+    ["text/css", 300],
+    ["application/octet-stream", 300],
+    ["image/png", DAY],
+    ["font/woff2", DAY],
+    ["video/mp4", DAY],
+  ])("is for %s never more than %i seconds", (type, most) => {
+    expect(termsOf({ "last-modified": dateIn(-365 * DAY), "content-type": type }).freshFor).toBe(most * 1000);
+  });
+
+  it("is not derived from a modification in the future", () => {
     expect(termsOf({ "last-modified": dateIn(60) }).freshFor).toBe(0);
   });
 

@@ -116,7 +116,7 @@ test("the misses of all regions get advice, but not for a limited token", async 
     for (const region of ["weur", "enam"] as const) world.measure(region, {}, lists);
     return tops(world);
   };
-  expect((await measured(await Deployment.start())).advice).toMatchObject([{ kind: "origin", share: 9 / 20 }]);
+  expect((await measured(await Deployment.start())).advice).toMatchObject([{ kind: "origin", share: 8 / 20 }]);
   const limited = {
     name: "shop",
     sha256: await sha256(TOKENS.read),

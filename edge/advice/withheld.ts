@@ -1,0 +1,36 @@
+// Says why frequent misses get no advice, so that silence is never taken for "all is well".
+
+import type { WithheldAdvice } from "../../config/runtime/advice.ts";
+import { type Evidence, routedMisses } from "./evidence.ts";
+import { forecastOf, type Unshared } from "./forecast.ts";
+
+/** Below this share of all requests, a reason is not worth the owner's time. */
+const LEAST_SHARE = 0.02;
+const MOST_PATHS = 20;
+
+const RECIPE = "fetchOrigin can give them a lifetime (docs/own-code.md).";
+
+const REASONS: Readonly<Record<Unshared, string>> = {
+  development: "this is a development server, and cached files would hide your edits. To see hits, serve a build.",
+  name: "the path is named like a cart, an account or a health check.",
+  token: `the pages have a form's token, which visitors must not share. If guests never send that form, ${RECIPE}`,
+  "own-data": `the data may belong to one visitor or one moment. If it is the same for all, ${RECIPE}`,
+  written: "visitors write here, and must read back what they wrote.",
+  "turned-away": "some visitors were refused or redirected here, so the page is not for everybody.",
+};
+
+/** One entry for each reason, the most requests first. */
+export function withheldAdvice(evidence: Evidence): WithheldAdvice[] {
+  const misses = routedMisses(evidence).filter((one) => one.requests > 0 && forecastOf(one).kind === "miss");
+  return [...Map.groupBy(misses, ({ unshared }) => unshared)]
+    .flatMap(([reason, alike]) => {
+      const share = Math.min(
+        1,
+        alike.reduce((sum, { requests }) => sum + requests, 0) / Math.max(1, evidence.requests),
+      );
+      const paths = [...new Set(alike.map(({ path }) => path))];
+      if (reason === undefined || share < LEAST_SHARE) return [];
+      return [{ reason, text: REASONS[reason], paths: paths.slice(0, MOST_PATHS), pathCount: paths.length, share }];
+    })
+    .sort((a, b) => b.share - a.share);
+}

@@ -1,0 +1,105 @@
+// A webhook's address purges one fixed scope, can do nothing else, and leaves its secret nowhere.
+
+import { expect, test } from "vitest";
+import { addMillis, millis } from "../../../config/runtime/units.ts";
+import { API_REQUEST_BURST } from "../../../control-plane/api/access/admission.worker.ts";
+import { findingsOf } from "../../../control-plane/api/observe/findings.ts";
+import { checkWebhooks } from "../../../control-plane/doctor/cdn-checks.ts";
+import { Deployment, TOKENS } from "./deployment.ts";
+
+const DAY_SECONDS = 86_400;
+const CMS = { name: "cms", scopes: ["webhook"], hosts: ["shop.example"] };
+
+const post = (world: Deployment, path: string, body: object, as: keyof typeof TOKENS = "admin") =>
+  world.request(path, {
+    as,
+    method: "POST",
+    body: JSON.stringify(body),
+    headers: { "content-type": "application/json" },
+  });
+
+async function withWebhook(settings = {}) {
+  const world = await Deployment.start();
+  const { secret } = await (await post(world, "/v1/tokens", { ...CMS, ...settings })).json();
+  const call = (init = {}) => world.request(`/v1/webhooks/${secret}`, { method: "POST", ...init });
+  const purges = () => [...world.hubs.values()].flatMap(({ commands }) => commands);
+  return { world, secret, call, purges };
+}
+
+test.each([
+  [{}],
+  [{ body: '{"everything":true}', headers: { "content-type": "application/json" } }],
+  [{ body: "a=%FF", headers: { "content-type": "application/x-www-form-urlencoded", authorization: "Basic x" } }],
+  [{ body: "x".repeat(3_000_000) }],
+])("a POST purges the webhook's limits in its name, whatever it has: case %#", async (init) => {
+  const { call, purges } = await withWebhook({ tags: ["news"] });
+  expect((await call(init)).status).toBe(200);
+  const scopes = [
+    { kind: "host", host: "shop.example" },
+    { kind: "tag", tag: "news" },
+  ];
+  expect(purges()).toMatchObject([{ by: "cms", scopes, isAnnounced: true }]);
+});
+
+test.each(["GET", "HEAD"])("a %s purges nothing, and its answer lacks the secret", async (method) => {
+  const { call, purges, secret } = await withWebhook();
+  const response = await call({ method });
+  expect([response.status, purges()]).toEqual([405, []]);
+  expect(await response.text()).not.toContain(secret);
+});
+
+test("its secret is no token for other routes, and no other token is an address", async () => {
+  const { world, secret, purges } = await withWebhook();
+  const body = JSON.stringify({ hosts: ["shop.example"] });
+  expect((await world.request("/v1/purges", { bearer: secret, method: "POST", body })).status).toBe(403);
+  expect((await world.request("/v1/purges", { bearer: secret })).status).toBe(403);
+  for (const other of [TOKENS.admin, TOKENS.shop])
+    expect((await world.request(`/v1/webhooks/${other}`, { method: "POST" })).status).toBe(403);
+  expect(purges()).toEqual([]);
+});
+
+test("a revoked one is refused, and the audit log has that without its secret", async () => {
+  const { world, secret, call } = await withWebhook();
+  await post(world, "/v1/tokens/cms/revoke", {});
+  expect((await call()).status).toBe(401);
+  await Promise.all(world.background);
+  const audit = await (await world.request("/v1/audit", { as: "admin" })).text();
+  expect(audit).toContain("POST /v1/webhooks/SECRET");
+  expect(audit).not.toContain(secret);
+});
+
+test("an import of more articles than a token's burst is not refused", async () => {
+  const { call } = await withWebhook();
+  const statuses = new Set<number>();
+  for (let count = 0; count < 2 * API_REQUEST_BURST; count++) statuses.add((await call()).status);
+  expect([...statuses]).toEqual([200]);
+});
+
+test("if no hub takes the purge, the CMS is told", async () => {
+  const world = await Deployment.start();
+  for (const hub of world.hubs.values()) hub.mood = "down";
+  expect((await world.request(`/v1/webhooks/${TOKENS.webhook}`, { method: "POST" })).status).toBe(503);
+});
+
+test.each([
+  [{ hosts: undefined }, "needs the hosts"],
+  [{ scopes: ["webhook", "read"] }, "no other scope"],
+  [{ tags: ["news-*"] }, "whole tags"],
+])("one with %j is not created", async (settings, fault) => {
+  const response = await post(await Deployment.start(), "/v1/tokens", { ...CMS, ...settings });
+  expect([response.status, await response.text()]).toEqual([422, expect.stringContaining(fault)]);
+});
+
+test("only a token that may purge creates one", async () => {
+  expect((await post(await Deployment.start(), "/v1/tokens", CMS, "tokens")).status).toBe(403);
+});
+
+test("its expiry is a finding for the last 30 days", async () => {
+  const { world } = await withWebhook({ expiresInSeconds: 31 * DAY_SECONDS });
+  const regions = async () => (await world.request("/v1/regions", { as: "read" })).json();
+  expect(findingsOf(await regions())).toEqual([]);
+  world.time = addMillis(world.time, millis(2 * DAY_SECONDS * 1000));
+  const later = await regions();
+  expect(findingsOf(later)).toMatchObject([{ kind: "expiring", name: "cms" }]);
+  expect(checkWebhooks(later.expiringWebhooks)).toMatchObject([{ severity: "warning" }]);
+});
