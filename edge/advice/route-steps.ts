@@ -61,7 +61,7 @@ export const asComments = (steps: readonly AdviceStep[]): AdviceStep[] =>
 
 /** A name for a route with these paths: `blog` for `/blog/*`, and `paths` for mixed ones. */
 export function nameFor(paths: readonly string[]): string {
-  const [folder, ...others] = new Set(paths.map((path) => /^\/([a-z][a-z0-9-]{0,23})(?:\/|$)/.exec(path)?.[1]));
+  const [folder, ...others] = new Set(paths.map((path) => /^\/([a-z][a-z0-9-]{0,23})(?:[/.]|$)/.exec(path)?.[1]));
   return (others.length === 0 && folder) || "paths";
 }
 

@@ -52,4 +52,8 @@ test("guests share the forum's topics, and a member has their own", async (t) =>
   }
   await cdn.purge({ tags: "topics" });
   assert.equal((await cdn.fetch("/topics/1")).cache.outcome, "miss");
+  await cdn.cached("/topics/1");
+  await ada.fetch("/reply", { method: "POST" });
+  await cdn.advance(3);
+  assert.equal((await cdn.fetch("/topics/1")).cache.outcome, "miss");
 });

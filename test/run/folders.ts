@@ -68,7 +68,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "docs/tutorial.md": ["package/tutorial"],
 
   "edge/": [...scenarios("overload memory"), ...platform("scenarios objects clock")],
-  "edge/advice/": [...scenarios("top-cookies local/doctor-site test-api"), ...sites("laravel tiddlywiki")],
+  "edge/advice/": [...scenarios("top-cookies local/doctor-site test-api"), ...sites("gitit laravel tiddlywiki")],
   "edge/action/": scenarios("actions guides waiting-room"),
   "edge/body/": [...scenarios("abandoned compression one-cdn memory"), "platform/scenarios"],
   "edge/changes/": [...scenarios("one-cdn own-writes"), "sites/react-router"],

@@ -7,8 +7,8 @@ import type { TopsAnswer } from "../../control-plane/api/observe/top.ts";
 import { followed, printed } from "../edge/advice/owner.ts";
 import { type Meridian, meridianWith, settingsOf } from "./meridian.node.ts";
 
-/** Steps that change a route, or that only list the paths. */
-const NOT_FOR_THE_ORIGIN = / the route \S+:$|^The paths are:$/;
+/** Steps that change a route, list the paths, warn of live data, offer a hook, or say how pages become new. */
+const NOT_FOR_THE_ORIGIN = / the route \S+:$|^The paths are:$|may be live data|fetchOrigin hook|makes? (?:them|it) new/;
 
 /** What the origin is told to change in its responses for these paths. `new` visitors have no session cookie. */
 interface OriginChange {
@@ -21,6 +21,7 @@ interface OriginChange {
 /** Stops the CDN, and starts an empty one at its address with the advised routes. */
 export async function followAdvice(
   before: Meridian,
+  regions?: string,
 ): Promise<{ readonly cdn: Meridian; readonly changes: readonly OriginChange[] }> {
   const advice = await adviceOf(before);
   console.log(printed(advice) || "No advice.");
@@ -33,7 +34,10 @@ export async function followAdvice(
   const routes = followed(settings.routes, printed(advice));
   await before.stop();
   const port = Number(new URL(before.url).port);
-  return { cdn: await meridianWith(`export default ${JSON.stringify({ ...settings, routes })};`, port), changes };
+  return {
+    cdn: await meridianWith(`export default ${JSON.stringify({ ...settings, routes })};`, port, regions),
+    changes,
+  };
 }
 
 /** Counts reach the meter in batches. Once it lists a later request, it has all earlier ones. */

@@ -6,7 +6,7 @@ import { requirePackages } from "./debian.node.ts";
 import { MEDIAWIKI_PACKAGES } from "./mediawiki.node.ts";
 import { WORDPRESS_PACKAGES } from "./wordpress.node.ts";
 
-const OTHERS = ["ffmpeg", "gcc", "php-laravel-framework", "python3-django"];
+const OTHERS = ["ffmpeg", "gcc", "gitit", "php-laravel-framework", "python3-django"];
 const browser = findBrowser() === undefined ? ["chromium-headless-shell"] : [];
 
 await requirePackages([...new Set([...WORDPRESS_PACKAGES, ...MEDIAWIKI_PACKAGES, ...OTHERS, ...browser])]);

@@ -69,14 +69,14 @@ async function written(configuration: string): Promise<{ readonly folder: string
   return { folder, file };
 }
 
-/** Starts one region at `port`, with the text of a configuration. */
-export async function meridianWith(configuration: string, port: number): Promise<Meridian> {
+/** Starts a CDN at `port`, with the text of a configuration. */
+export async function meridianWith(configuration: string, port: number, regions = "weur"): Promise<Meridian> {
   const { folder, file } = await written(configuration);
   const state = join(folder, "state");
   let program: Program | undefined;
   const up = async (): Promise<void> => {
     await program?.stop();
-    const options = ["--config", file, "--state", state, "--port", String(port), "--regions", "weur", "--no-delay"];
+    const options = ["--config", file, "--state", state, "--port", String(port), "--regions", regions, "--no-delay"];
     const started = start(process.execPath, [COMMAND, "up", ...options]);
     program = started;
     await started.until(() => started.output().includes("is ready"));

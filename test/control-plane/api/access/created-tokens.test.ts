@@ -118,7 +118,7 @@ test("nobody creates, rotates or revokes a token with rights that they lack", as
   }
   await created(world, { ...wanted, hosts: ["shop.example"] }, lead);
   const { tokens } = (await (await world.request("/v1/tokens", lead)).json()) as { tokens: { name: string }[] };
-  expect(tokens.map(({ name }) => name)).toEqual(["shop", "lead", "x"].slice(1));
+  expect(tokens.map(({ name }) => name)).toEqual(["webhook", "lead", "x"]);
 });
 
 test("no token outlives the one that created it", async () => {

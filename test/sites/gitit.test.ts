@@ -1,0 +1,122 @@
+// Gitit, a wiki that sends no lifetimes and cannot purge. Its owner runs `init`, lets visitors and an editor come, and
+// follows one round of advice blindly.
+
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { gunzipSync } from "node:zlib";
+import { request } from "undici";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { NAVIGATION_LINES } from "../../config/runtime/browser-fields.ts";
+import { followAdvice } from "./advice.node.ts";
+import { requirePackages } from "./debian.node.ts";
+import { freePorts, type Meridian, meridianBefore } from "./meridian.node.ts";
+import { serve } from "./program.node.ts";
+
+const BROWSER = Object.fromEntries(
+  NAVIGATION_LINES.map((line) => line.split(": ")).map(([name, value]) => [name.toLowerCase(), value]),
+);
+const FEED_READER = { "user-agent": "Feedbin", accept: "application/atom+xml" };
+const IMAGE = { ...BROWSER, accept: "image/*", "sec-fetch-mode": "no-cors", "sec-fetch-dest": "image" };
+const [OBSERVED, UNOBSERVED] = [
+  ["Assam", "Ceylon", "Sencha"],
+  ["Mate", "Rooibos", "Oolong"],
+];
+const COUNTRIES = ["DE", "JP"];
+
+const ports = await freePorts();
+const direct = `http://127.0.0.1:${ports.site}`;
+let cdn: Meridian;
+let login: string;
+
+async function ask(url: string, headers = {}, form?: Record<string, string>) {
+  const body = form && new URLSearchParams(form).toString();
+  const sent = { ...BROWSER, "accept-encoding": "gzip", ...headers };
+  const options = form && {
+    method: "POST",
+    body,
+    headers: { ...sent, "content-type": "application/x-www-form-urlencoded" },
+  };
+  const response = await request(url, options ?? { headers: sent });
+  const isHit = `${response.headers["cache-status"]}`.includes(";hit");
+  const bytes = Buffer.from(await response.body.arrayBuffer());
+  const text = `${response.headers["content-encoding"] === "gzip" ? gunzipSync(bytes) : bytes}`;
+  return { status: response.statusCode, headers: response.headers, text, isHit };
+}
+
+/** Saves a page as the wiki's form does. */
+async function save(site: string, page: string, editedText: string): Promise<void> {
+  const form = await ask(`${site}/_edit/${page}`, { cookie: login });
+  const sha1 = /value="([\da-f]{40})"/.exec(form.text)?.[1] ?? "";
+  const saved = await ask(
+    `${site}/${page}`,
+    { cookie: login },
+    { editedText, logMsg: editedText, sha1, update: "Save" },
+  );
+  expect(saved.status, saved.text).toBe(303);
+}
+
+/** The last of several visits: the first ones teach the cache. */
+async function visit(path: string, headers = {}) {
+  for (const _ of [1, 2, 3]) await ask(cdn.url + path, headers);
+  return ask(cdn.url + path, headers);
+}
+
+beforeAll(async () => {
+  await requirePackages(["gitit", "git"]);
+  const folder = await mkdtemp(join(tmpdir(), "meridian-gitit-"));
+  const settings = `address: 127.0.0.1\nport: ${ports.site}\nuse-feed: yes\nfeed-refresh-time: 0\n`;
+  await writeFile(join(folder, "wiki.conf"), settings);
+  const env = { GIT_COMMITTER_NAME: "Wiki", GIT_COMMITTER_EMAIL: "wiki@example.com", LANG: "C.UTF-8" };
+  const wiki = await serve(ports.site, "gitit", ["-f", "wiki.conf"], { cwd: folder, env });
+  const account = { username: "ann", email: "ann@example.com", password: "secret-1", password2: "secret-1" };
+  const registered = await ask(`${direct}/_register`, {}, { ...account, register: "Register" });
+  [login] = `${registered.headers["set-cookie"]}`.split(";");
+  for (const page of [...OBSERVED, ...UNOBSERVED]) await save(direct, page, `About ${page}`);
+  return () => wiki.stop().finally(() => rm(folder, { recursive: true, force: true }));
+});
+beforeAll(async () => {
+  const before = await meridianBefore(direct, ports.cdn);
+  cdn = before;
+  await save(cdn.url, "Assam", "Malty");
+  for (const page of ["", "_index", ...OBSERVED]) await visit(`/${page}`);
+  await visit("/_feed/", FEED_READER);
+  const advised = await followAdvice(before, "weur,apac");
+  cdn = advised.cdn;
+  expect(advised.changes, "changes to the origin").toEqual([]);
+});
+afterAll(() => cdn?.stop());
+
+test("pages that nobody had requested become hits", async () => {
+  for (const page of UNOBSERVED) expect(await visit(`/${page}`), page).toMatchObject({ status: 200, isHit: true });
+});
+
+test("an editor gets their own pages, and guests never get those", async () => {
+  expect(await visit("/_edit/Mate", { cookie: login })).toMatchObject({ status: 200, isHit: false });
+  expect((await visit("/_edit/Mate")).status).toBe(307);
+});
+
+test("three seconds after an edit, its page, the list and the feed are new in two regions, and files are hits", async () => {
+  const watched = COUNTRIES.flatMap((country) =>
+    [
+      ["/Ceylon", {}, "Bright"],
+      ["/_index", {}, "Darjeeling"],
+      ["/_feed/", FEED_READER, "Bright"],
+    ].map(([path, headers, text]) => ({ path, text, headers: { ...headers, "meridian-from": country } })),
+  );
+  const logos = COUNTRIES.map((country) => ({ ...IMAGE, "meridian-from": country }));
+  for (const { path, headers } of watched) expect((await visit(path, headers)).isHit, path).toBe(true);
+  for (const headers of logos) await visit("/img/logo.png", headers);
+
+  await save(cdn.url, "Darjeeling", "Muscatel");
+  await save(cdn.url, "Ceylon", "Bright");
+  // This is the promise under test, not a wait for something to happen.
+  await pause(3_000);
+  for (const { path, headers, text } of watched)
+    expect((await ask(cdn.url + path, headers)).text, path).toContain(text);
+  for (const headers of logos) expect((await ask(`${cdn.url}/img/logo.png`, headers)).isHit).toBe(true);
+  expect(await cdn.command("purge", "list")).toMatch(
+    /route:edits.*pages of 127\.0\.0\.1|pages of 127\.0\.0\.1.*route:edits/,
+  );
+});
