@@ -573,7 +573,8 @@ export class EdgeRequest {
   }
 
   #refer(serving: AdmittedRequest, { region, reason }: Accepted & Referral): State {
-    this.#referral = { serving, region };
+    // The edge does not read pages, so it cannot report that one has no token.
+    this.#referral = reason === "form-token" ? undefined : { serving, region };
     // The request may have waited for a scout, and a long poll needs all its time.
     return this.#toRegions(referred({ ...serving, arrivedAt: this.#edge.now() }, reason));
   }

@@ -44,12 +44,15 @@ const VARIABLES: Readonly<Record<string, string>> = {
   NO_COLOR: "Turns colours off.",
 };
 
+/** The command line sets these for the build that wrangler starts. Users never do. */
+const PASSED_TO_BUILDS = ["MERIDIAN_BUILD_ENVIRONMENT", "MERIDIAN_DEV_SECRETS"];
+
 /** Meridian's own variables that the command line or the relay reads, and that the page does not list. */
 export function unlistedVariables(files: readonly SourceFile[]): string[] {
   const read = files
     .filter(({ path }) => /^control-plane\/(?:cli|deploy|doctor|init|operations|relay|site)\//.test(path))
     .flatMap(({ text }) => withoutComments(text).match(/(?<=\benv\.|\benvironment\.|")MERIDIAN_[A-Z_]+/g) ?? []);
-  return [...new Set(read)].filter((name) => !Object.hasOwn(VARIABLES, name));
+  return [...new Set(read)].filter((name) => !Object.hasOwn(VARIABLES, name) && !PASSED_TO_BUILDS.includes(name));
 }
 
 const help = new Help();

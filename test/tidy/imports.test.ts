@@ -95,7 +95,7 @@ describe("imports between runtimes", () => {
     ["control-plane/a.browser.ts", "./b.node.ts"],
     ["control-plane/a.web.ts", "node:fs"],
     ["control-plane/a.web.ts", "./b.browser.ts"],
-    ["control-plane/a.worker.ts", "./b.web.ts"],
+    ["control-plane/a.ts", "./b.web.ts"],
   ])("are found when %s imports %s", (path, specifier) => {
     expect(runtimeSplit(file(path, `import type { X } from "${specifier}";`))).toHaveLength(1);
   });

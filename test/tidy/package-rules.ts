@@ -17,17 +17,31 @@ export const hostsInLockfile = (text: string): string[] =>
   [...text.matchAll(/"resolved"|"https?:\/\/[^"]*\.tgz"/g)].map(([found]) => `the lockfile holds ${found}`);
 
 export interface LockedPackage {
-  readonly dev?: boolean;
-  readonly optional?: boolean;
+  readonly dependencies?: Readonly<Record<string, string>>;
+  readonly optionalDependencies?: Readonly<Record<string, string>>;
+  readonly peerDependencies?: Readonly<Record<string, string>>;
+  readonly peerDependenciesMeta?: Readonly<Record<string, { readonly optional?: boolean }>>;
 }
 
 /**
- * Installed paths of the packages that a deployment or an installation may run: all except those for development only.
+ * Installed paths of the packages that a deployment or an installation may run. The lockfile's `dev` does not tell: it
+ * is missing on a test tool that some library names as an optional peer, although users never get that tool.
  */
-export const productionPaths = (packages: Readonly<Record<string, LockedPackage>>): string[] =>
-  Object.entries(packages)
-    .filter(([path, { dev }]) => path !== "" && dev !== true)
-    .map(([path]) => path);
+export function productionPaths(packages: Readonly<Record<string, LockedPackage>>): string[] {
+  const found = new Set([""]);
+  const resolve = (from: string, name: string): string | undefined => {
+    const path = `${from && `${from}/`}node_modules/${name}`;
+    if (path in packages) return path;
+    return from === "" ? undefined : resolve(from.slice(0, Math.max(0, from.lastIndexOf("/node_modules/"))), name);
+  };
+  for (const path of found) {
+    const { dependencies, optionalDependencies, peerDependencies = {}, peerDependenciesMeta } = packages[path];
+    const peers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta?.[name]?.optional);
+    for (const name of [...Object.keys({ ...dependencies, ...optionalDependencies }), ...peers])
+      found.add(resolve(path, name) ?? "");
+  }
+  return [...found].slice(1);
+}
 
 /** Licences that permit a program under the MIT licence to include the package. */
 const COMPATIBLE = new Set([

@@ -79,8 +79,18 @@ test.each([
   expect(isCompatible(licence)).toBe(expected);
 });
 
-test("only packages marked as development dependencies are left out", () => {
-  expect(productionPaths({ "": {}, "node_modules/a": {}, "node_modules/b": { dev: true } })).toEqual([
-    "node_modules/a",
-  ]);
+test("production has what the dependencies need, without tools and optional peers", () => {
+  const locked = {
+    "": { dependencies: { a: "1" } },
+    "node_modules/a": {
+      dependencies: { b: "2" },
+      peerDependencies: { c: "1", tool: "1" },
+      peerDependenciesMeta: { tool: { optional: true } },
+    },
+    "node_modules/a/node_modules/b": {},
+    "node_modules/b": {},
+    "node_modules/c": {},
+    "node_modules/tool": {},
+  };
+  expect(productionPaths(locked)).toEqual(["node_modules/a", "node_modules/a/node_modules/b", "node_modules/c"]);
 });

@@ -62,6 +62,7 @@ const texts = (configuration: string | undefined): Plugin => ({
 const JOINED_ENTRY = "meridian:entry";
 const OWN_ENTRY = "meridian:own";
 const PUBLIC_ENTRY = "meridian/worker";
+const PLATFORM = "cloudflare:workers";
 
 /** Provides an entry with the exports of both scripts. To the team's own, "meridian/worker" wraps `entry`. */
 const joined = (entry: string, ownFile: string, own: OwnBuild, run: "local" | "deployed"): Plugin => ({
@@ -69,7 +70,7 @@ const joined = (entry: string, ownFile: string, own: OwnBuild, run: "local" | "d
   setup({ onResolve, onLoad }) {
     const from = (source: string): string => `from ${JSON.stringify(moduleFile(source))};`;
     const meridian = `
-      import * as platform from "cloudflare:workers";
+      import * as platform from ${JSON.stringify(PLATFORM)};
       import { forOwnCode } ${from("edge/own-code/for-own-code.worker.ts")}
       import { inFrontOf } ${from("edge/own-code/own-worker.worker.ts")}
       import meridian from ${JSON.stringify(entry)};
@@ -77,9 +78,9 @@ const joined = (entry: string, ownFile: string, own: OwnBuild, run: "local" | "d
     const imported = `${meridian}
       export default forOwnCode(meridian, platform, ${JSON.stringify(own.decoder?.kind === "asks" ? own.decoder.codings : undefined)});`;
     const both = `${meridian}
-      import imported from "${PUBLIC_ENTRY}";
-      import own from "${OWN_ENTRY}";
-      export * from "${OWN_ENTRY}";
+      import imported from ${JSON.stringify(PUBLIC_ENTRY)};
+      import own from ${JSON.stringify(OWN_ENTRY)};
+      export * from ${JSON.stringify(OWN_ENTRY)};
       ${run === "local" ? `export * ${from("edge/local/own-bindings.worker.ts")}` : ""}
       export default inFrontOf(meridian, imported, own, platform);`;
     const filter = new RegExp(`^(${JOINED_ENTRY}|${PUBLIC_ENTRY})$`);

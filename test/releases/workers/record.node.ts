@@ -1,5 +1,5 @@
-// `npm run worker-fixture -- CHECKOUT NAME`: runs NAME.worker.ts with the release in CHECKOUT, which must be installed, and
-// writes what visitors get to NAME.json. test/scenario/earlier-workers.test.ts demands the same of every later release.
+// `npm run worker-fixture -- CHECKOUT NAME`: runs the Worker NAME with the release in CHECKOUT, which must be installed, and
+// writes what visitors get beside it. test/scenario/earlier-workers.test.ts demands the same of every later release.
 
 import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";

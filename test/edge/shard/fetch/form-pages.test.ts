@@ -29,18 +29,24 @@ test.each([
   ["a token", (id: number) => `<input type="hidden" name="_token" value="${id}">`],
   ["an editor's text", (id: number) => `<textarea name="text">version ${id}</textarea>`],
   ["more bytes than are searched", (id: number) => `${id}`.padEnd(2 * MiB + 1)],
-])("each visitor gets their own page if it has %s, at the cost of a private page", async (_, bodyOf) => {
+])("each visitor gets their own page if it has %s", async (_, bodyOf) => {
   const cdn = new TwoTiers(ROUTE, () => ({ fields: HTML, body: bodyOf(cdn.seen.length) }));
   const pages = [];
   for (let visitor = 0; visitor < 5; visitor++) pages.push(await cdn.get("/form", BROWSER));
   expect(new Set(pages.map(({ text }) => text)).size).toBe(5);
-  const ofPrivate = new TwoTiers(ROUTE, () => ({ fields: { ...HTML, "cache-control": "private" } }));
-  for (const _ of pages) await ofPrivate.get("/form", BROWSER);
-  expect(cdn.seen).toHaveLength(ofPrivate.seen.length);
   expect(pages.at(-1)?.cache).toContain("detail=form-token");
 });
 
-test("a cached page that gains a token is no longer shared", async () => {
+test("a hundred visitors of such a page cost the origin hardly more than a hundred requests", async () => {
+  const cdn = new TwoTiers(ROUTE, () => ({ fields: HTML, body: '<input type="hidden" name="_token" value="1">' }));
+  for (let visitor = 0; visitor < 100; visitor++) {
+    await cdn.get("/form", BROWSER);
+    await cdn.pass(5_000);
+  }
+  expect(cdn.seen.length).toBeLessThanOrEqual(105);
+});
+
+test("a page is shared only while it has no token", async () => {
   let hasForm = false;
   const cdn = new TwoTiers(ROUTE, () => ({
     fields: HTML,
@@ -52,6 +58,9 @@ test("a cached page that gains a token is no longer shared", async () => {
   const texts = new Set<string>();
   for (const _ of [1, 2, 3]) texts.add((await cdn.get("/", BROWSER)).text);
   expect(texts.size).toBe(3);
+  hasForm = false;
+  for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
+  expect((await cdn.get("/", BROWSER)).cache).toContain(";hit");
 });
 
 test("a page with the origin's own lifetime is shared as the origin says", async () => {
