@@ -24,10 +24,10 @@ interface FailureFacts {
 
 const TABLE = {
   connection_refused: { status: 502, breaker: "origin", mayRetry: true, elsewhere: "all" },
-  /** Closed before any response. workerd reports the same if nothing listens, and if the response was not HTTP. */
+  /** Closed before any response. workerd reports the same if nothing listens. */
   connection_terminated: { status: 502, breaker: "section", mayRetry: true, elsewhere: "safe" },
   connection_timeout: { status: 504, breaker: "origin", elsewhere: "safe" },
-  /** Unreachable, or no reason given: workerd reports "internal error" both for unknown names and for broken TLS. */
+  /** Unreachable, or no reason given: some versions of workerd say "internal error" for unknown names and for broken TLS. */
   destination_unavailable: { status: 502, breaker: "section", elsewhere: "safe" },
   dns_error: { status: 502, breaker: "origin", elsewhere: "all" },
   tls_protocol_error: { status: 502, breaker: "origin", elsewhere: "all" },

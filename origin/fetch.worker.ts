@@ -266,8 +266,8 @@ function unusable(response: Response, error: OriginError, bucketRegion?: string)
 }
 
 /**
- * workerd's errors are vague: "Network connection lost." for a connection that was refused, reset or did not use HTTP,
- * and "internal error" for unknown names and failed handshakes. No finer distinction is guessed. An error from a bound
+ * workerd's errors are vague: "Network connection lost." for a connection that was refused or reset, and, depending on
+ * its version, "internal error" for unknown names and failed handshakes. No finer distinction is guessed. An error from a bound
  * Worker may be its own exception ("payment refused"), thrown after it has carried out the request.
  */
 function errorFrom(error: unknown, { controller, isBound }: Exchange): OriginError {
@@ -277,6 +277,7 @@ function errorFrom(error: unknown, { controller, isBound }: Exchange): OriginErr
   if (/refused/i.test(message) && !isBound) return "connection_refused";
   if (/connection lost|reset|disconnect|closed/i.test(message)) return "connection_terminated";
   if (isBound) return "destination_unavailable";
+  if (/invalid HTTP response/i.test(message)) return "http_protocol_error";
   if (/timed out|timeout/i.test(message)) return "connection_timeout";
   if (/dns|lookup|resolve/i.test(message)) return "dns_error";
   return "destination_unavailable";

@@ -170,6 +170,7 @@ function withoutAdviceLists(state: StoredLedger): StoredLedger {
     setCookies: _set,
     writes: _writes,
     refusals: _refusals,
+    saves: _saves,
     ...names
   } = state.tops.names;
   return { ...state, tops: { ...state.tops, names } };

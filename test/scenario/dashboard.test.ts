@@ -228,6 +228,7 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
       expect(await page.locator(".map .link .line").count()).toBe(1);
       expect(await page.locator(".map .marker.lost .cross").count()).toBe(1);
       await page.getByRole("link", { name: "Regions" }).click();
+      await page.getByRole("table", { name: "Cut links" }).waitFor();
       expect(await row("afr").innerText()).toMatch(/lost\s+heard 3 min ago/);
       expect(await page.getByRole("table", { name: "Cut links" }).innerText()).toMatch(/weur\s+apac\s+1[24] s/);
       cluster.down.clear();

@@ -93,13 +93,10 @@ describe("an origin", () => {
     expect(server.counts.get("/echo")).toBe(1);
   });
 
-  test.each(["/reset", "/not-http", "/bad-length", "/two-lengths"])(
-    "that answers %s is tried twice and then is a 502, connection_terminated",
-    async (path) => {
-      expect(await ask(port, path)).toMatchObject({ status: 502, proxyError: "connection_terminated" });
-      expect(server.counts.get(path)).toBe(2);
-    },
-  );
+  test("that resets new connections is tried twice and then is a 502", async () => {
+    expect(await ask(await launch(), "/reset")).toMatchObject({ status: 502, proxyError: "connection_terminated" });
+    expect(server.counts.get("/reset")).toBe(2);
+  });
 
   test("that stalls before its header causes a 504, after one request", async () => {
     expect(await ask(await launch({ origin: HURRIED }), "/stall")).toMatchObject({
@@ -142,13 +139,17 @@ describe("an origin", () => {
   test.each([
     ["/coded", "http_response_transfer_coding"],
     ["/switches", "http_protocol_error"],
+    ["/not-http", "http_protocol_error"],
+    ["/bad-length", "http_protocol_error"],
+    ["/two-lengths", "http_protocol_error"],
   ])("that answers %s is a 502, %s, and is asked once", async (path, proxyError) => {
     expect(await ask(port, path)).toMatchObject({ status: 502, proxyError });
     expect(server.counts.get(path)).toBe(1);
   });
 
   test("whose pooled connection is stale is retried without an error for the client", async () => {
-    server.flaky.push("ok", "reset", "ok");
+    // The runtime itself repeats a GET once if the connection was pooled. The second reset is left to Meridian.
+    server.flaky.push("ok", "reset", "reset", "ok");
     expect(await ask(port, "/flaky")).toMatchObject({ retried: false });
     expect(await ask(port, "/flaky")).toMatchObject({ retried: true, text: "hello from /flaky" });
   });
@@ -216,7 +217,7 @@ test("an origin that is not listening is a 502, and after enough failures it is 
 
 test("a name that does not resolve is a 502", async () => {
   const port = await launch({ origin: { url: "http://nowhere.invalid" } });
-  expect(await ask(port, "/")).toMatchObject({ status: 502, proxyError: "destination_unavailable" });
+  expect(await ask(port, "/")).toMatchObject({ status: 502, proxyError: "dns_error" });
 });
 
 test("a client that aborts its upload does not count against the origin", async () => {

@@ -175,7 +175,7 @@ test.each([
   [
     "/behind",
     {},
-    /^\/behind is not cached \(status 200, no-store\): \w.*\n\/behind .*\n.*\n +Meridian-CDN-Cache-Control: /,
+    /^\/behind is not cached \(status 200, no-store\): \w.*\n\/behind .*\n(?:.*\n)+ +Meridian-CDN-Cache-Control: /,
   ],
   ["/live", {}, /^\/live is not cached \(status 200, /],
   ["/page", { from: "Atlantis" }, /Meridian answers 400 itself.*must be a country/s],

@@ -3,6 +3,7 @@
 
 import { LIMITS } from "../../../config/limits.ts";
 import { millis } from "../../../config/runtime/units.ts";
+import type { TokenList } from "../../hub/commands.ts";
 import type { OwedChange, OwedResponse } from "../../purge/wire.ts";
 import { ACCESS_ROUTES, webhookAnswerSchema } from "../access/access-routes.ts";
 import { admit } from "../access/admission.worker.ts";
@@ -37,14 +38,12 @@ export function mountWebhooks(on: Mount): void {
 const WARNING_MILLIS = 30 * 86_400_000;
 
 /** The webhooks that expire soon. Undefined if there are none, or if no hub lists them in time. */
-export async function expiringWebhooks({
-  ports,
-  created,
-}: Mount): Promise<{ name: string; expiresAt: string }[] | undefined> {
+export async function expiringWebhooks({ ports }: Mount): Promise<{ name: string; expiresAt: string }[] | undefined> {
   const patience = ports.deadline(millis(LIMITS.gatherTimeoutMillis));
   const late = new Promise<undefined>((resolve) => patience.addEventListener("abort", () => resolve(undefined)));
-  const listed = await Promise.race([created.read(ports), late]);
-  const expiring = (listed?.kind === "tokens" ? listed.tokens : [])
+  // Not through `CreatedTokens`: it would keep this list, and refuse a token that is created in the next second.
+  const listed = await Promise.race([askHubs<TokenList>(ports, ports.ownRegion, { path: "/tokens" }), late]);
+  const expiring = (listed?.kind === "answer" ? listed.body.tokens : [])
     .filter((token) => isWebhook(token) && !token.replaced && token.expiresAt - ports.now() < WARNING_MILLIS)
     .map(({ name, expiresAt }) => ({ name, expiresAt: new Date(expiresAt).toISOString() }));
   return expiring.length > 0 ? expiring : undefined;

@@ -78,14 +78,18 @@ export function checkSite(facts: SiteFacts, advice: readonly Advice[] = adviceOn
     ...(observed === urls.at(-1) && urls.slice(0, -1).every(lastTarget) ? deadEnd(observed, urls) : []),
   ]);
   const login = [...facts.forms, ...(facts.login === undefined ? [] : checkLogin(facts.login))];
+  const misses = [
+    ...advice.filter((one) => !one.preventsWrongPages).map(adviceResult),
+    ...grouped(urls, (observed) => missesOf(observed, advice)),
+  ];
   return [
     summaryOf(urls, [...findings, ...login]),
     ...advice.filter((one) => one.preventsWrongPages).map(adviceResult),
     ...findings,
     ...login,
     ...(findings.some(({ check }) => check === "site links") ? [] : unseenLinks(urls)),
-    ...advice.filter((one) => !one.preventsWrongPages).map(adviceResult),
-    ...grouped(urls, (observed) => missesOf(observed, advice)),
+    ...misses,
+    ...([...findings, ...misses].every(({ severity }) => severity === "ok") ? withoutCachedPage(urls) : []),
     ...longLifetimes(urls, facts.lastPurgeAt),
   ];
 }
@@ -103,9 +107,17 @@ function summaryOf(urls: readonly [ObservedUrl, ...ObservedUrl[]], findings: rea
   const equal = hasContent ? ": no difference" : ": equal headers, but no page's content could be compared";
   const verdict = findings.every(({ severity }) => severity === "ok") ? equal : "";
   const extent = `${formatPlural(compared, "URL")} of ${site}`;
-  const detail = `compared ${extent} with the origin${verdict}; returning visitors get hits for ${hits.length} of ${urls.length}`;
-  if (pages.some(hasHits)) return ok("site", detail);
-  return warning("site", `${detail}, and for no page`, "See below, or run npx meridian top after some real traffic");
+  return ok(
+    "site",
+    `compared ${extent} with the origin${verdict}; returning visitors get hits for ${hits.length} of ${urls.length}`,
+  );
+}
+
+/** A site whose pages all miss is not in order, even if no advice is safe. */
+function withoutCachedPage(urls: readonly ObservedUrl[]): CheckResult[] {
+  const pages = urls.filter(isComparedPage);
+  if (pages.length === 0 || pages.some(hasHits)) return [];
+  return [warning("site cache", "no page is cached", "After some real traffic, npx meridian top says why")];
 }
 
 function grouped(

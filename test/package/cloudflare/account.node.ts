@@ -92,7 +92,7 @@ export class StandInAccount {
     const [, list, id] = /^DELETE \/(?:zones\/zone\/workers\/)?(routes|domains)\/(\w+)$/.exec(call) ?? [];
     if (id !== undefined) return this[list as "routes"].delete(Buffer.from(id, "hex").toString()) ? { id } : undefined;
     // `wrangler delete` looks for what depends on the Worker.
-    if (/^GET .*\/(?:tails\/by-consumer\/.+|storage\/kv\/namespaces)$/.test(call)) return [];
+    if (/^GET .*\/(?:tails\/by-consumer\/.+|(?:storage\/kv|durable_objects)\/namespaces)$/.test(call)) return [];
     const ofEmpty = call.split(`GET /accounts/${EMPTY_ACCOUNT_ID}/workers/`)[1];
     if (ofEmpty === "domains") return [];
     if (ofEmpty !== undefined) throw new ApiRefusal(10007, "This Worker does not exist on your account.");

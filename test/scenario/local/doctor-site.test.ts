@@ -196,8 +196,8 @@ test.each([
   ["/canonical", /^warning site links: .*canonical URL.*origins\.site\.host to "client"/],
   ["/blog", /^warning site links: \/feed: .*name the origin/],
   ["/loop", /problem site redirects: .*loop.*origins\.site\.host/],
-  ["/untimed", /warning site cache: .*defaultSeconds: 300.*variantHeaders: \["Accept-Language"\]/],
-  ["/lifeless", /warning site cache: .*sends no lifetime.*ttl: \{ defaultSeconds: 300 \}/],
+  ["/untimed", /warning site cache: .*pageSeconds: 300.*variantHeaders: \["Accept-Language"\]/],
+  ["/lifeless", /warning site cache: .*sends no lifetime.*ttl: \{ pageSeconds: 300 \}/],
 ])("the fault of %s is named, and the advised setting mends it", async (page, finding) => {
   expect(await findings(page)).toMatch(finding);
   expect(await findings(`/mended${page}`)).toBe("");
