@@ -49,6 +49,7 @@ export default defineConfig({
       origin: "shop",
       key: { query: { except: ["utm_*", "fbclid", "gclid"] } },
       ttl: { byStatus: { 404: 5 } },
+      clientCacheControl: "except-reload",
       actions: {
         redirect: { paths: [{ from: "/product/*", to: "/products/*", status: 301 }] },
         response: {

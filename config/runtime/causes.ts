@@ -44,7 +44,7 @@ export const UNUSABLE_CAUSES: CauseTexts = {
   },
   request: {
     text: "the client demanded a new response",
-    advice: 'Set clientCacheControl: "ignore" if clients should not decide that.',
+    advice: 'Set clientCacheControl: "except-reload" to make F5 a hit, or "ignore" if no client should decide that.',
   },
   partial: { text: "only a part of the file was cached" },
   part: { text: "a range of a file that is not cached" },

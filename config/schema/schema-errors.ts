@@ -28,6 +28,11 @@ function describe(issue: Issue, path: Path, schema: z.ZodType, input: unknown): 
     case "unrecognized_keys":
       return issue.keys.map((key) => unknownField(key, path, knownFields(schema, path)));
     case "invalid_type": {
+      const value = valueAt(input, path);
+      if (path.at(-1) === "ttl" && typeof value === "number")
+        return at(
+          `must be an object. Write ttl: { defaultSeconds: ${value} } for responses without a lifetime, or { edgeSeconds: ${value} } to override the origin's`,
+        );
       const known = issue.expected === "object" ? knownFields(schema, path) : [];
       const fields = known.length === 0 ? "" : `; its fields are ${known.join(", ")}`;
       return at(`${missing}must be ${expectation(issue)}${fields}`);

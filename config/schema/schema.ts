@@ -115,9 +115,10 @@ export const routeSchema = z.strictObject({
   unknownCookies: z.enum(["compare", "ignore", "origin"]).optional(),
   /**
    * Whether a reload (`no-cache` or `max-age=0` in the request) makes Meridian revalidate with the origin, at most once
-   * a second for each response.
+   * a second for each response. `except-reload`: F5 in a browser is a hit, but a hard reload and programs such as apt
+   * still revalidate.
    */
-  clientCacheControl: z.enum(["honour", "ignore"]).default("honour"),
+  clientCacheControl: z.enum(["honour", "except-reload", "ignore"]).default("honour"),
   /**
    * Whether `Set-Cookie` is cached with a response, so that every client gets the same cookie: `never`, if the response
    * has `public` or `s-maxage` (`explicit`), or `always` (RFC 9111 section 7.3).

@@ -223,11 +223,17 @@ const timeToFirstByteMillis = z.strictObject({
   p99: count.nullable(),
 });
 
+const hitShare = z.number().min(0).max(1).nullable().optional().meta({
+  description:
+    "Share of all requests served without the origin, which screens call the hit ratio; null without requests",
+});
+
 const summaryFields = {
   requests: count,
   hitRatio: z.number().min(0).max(1).nullable().meta({
     description: "Share of cacheable requests served without the origin; null without requests",
   }),
+  hitShare,
   hitsFrom: z.strictObject({ edge: count, confirmed: count, region: count }).optional().meta({
     description:
       "Hits by where they were answered: in the client's data centre, there once a shard had confirmed the copy, or in a region",
@@ -237,7 +243,8 @@ const summaryFields = {
   }),
   clientBytes: count,
   originRequests: count,
-  originFailures: count,
+  originFailures: count.meta({ description: "Requests to which an origin gave no response" }),
+  originErrors: count.optional().meta({ description: "Responses of origins with 5xx" }),
   originBytes: count,
   originCacheHits: count.meta({ description: "Responses that a cache in front of an origin gave from its store" }),
   originFailovers: count.meta({ description: "Requests that another origin answered because the first one failed" }),
@@ -256,6 +263,7 @@ const sampleSchema = z.strictObject({
   at: instant,
   requests: count,
   hitRatio: z.number().min(0).max(1).nullable(),
+  hitShare,
   errors: count,
   clientBytes: count,
   originRequests: count,

@@ -5,33 +5,15 @@ import { Command, type Option } from "commander";
 import { packageFile } from "../package/locations.node.ts";
 import { forTerminal } from "./text/colours.node.ts";
 
-/** Commands in the order that `--help` lists them. */
-const COMMANDS = [
-  "init",
-  "up",
-  "purge",
-  "prefetch",
-  "relay",
-  "status",
-  "latency",
-  "deploy",
-  "doctor",
-  "explain",
-  "tail",
-  "top",
-  "observe",
-  "region",
-  "config",
-  "distances",
-  "cost",
-  "chaos",
-  "token",
-  "audit",
-  "sign",
-  "wrangler",
-  "build",
-  "completion",
-];
+/** The commands under the headings of `--help`, the everyday ones first. */
+const GROUPS: Readonly<Record<string, readonly string[]>> = {
+  "Every day:": ["init", "up", "purge", "status", "deploy"],
+  "Finding out why:": ["top", "explain", "tail", "doctor", "latency"],
+  "Operating:": ["prefetch", "config", "token", "audit", "region", "relay", "sign", "observe"],
+  "Planning and testing:": ["cost", "distances", "chaos"],
+  "Tools:": ["wrangler", "build", "completion"],
+};
+const COMMANDS = Object.values(GROUPS).flat();
 
 /**
  * The program with every command, or only with `wanted` if that is one: loading the others takes time and memory. Usage
@@ -50,6 +32,9 @@ export async function buildProgram(wanted = ""): Promise<Command> {
     const command = (await import(`./commands/${name}.node.ts`)) as { readonly register: (program: Command) => void };
     command.register(program);
   }
+  for (const [heading, names] of Object.entries(GROUPS))
+    for (const command of program.commands) if (names.includes(command.name())) command.helpGroup(heading);
+  program.commandsGroup("Tools:").helpCommand(true);
   program.hook("preAction", (_program, command) => {
     refuseUnknownCommand(command);
     refuseOptionsOfParent(command);

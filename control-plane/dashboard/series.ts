@@ -10,6 +10,7 @@ import {
   seconds,
   toMillis,
 } from "../../config/runtime/units.ts";
+import { hitShareOf } from "../api/observe/findings.ts";
 import { instantOf, type Sample, type Span } from "./model.ts";
 
 /** One point. Only `at` is present in a gap. */
@@ -48,13 +49,14 @@ export function pointsOf(sample: Sample): readonly Point[] {
 
 function pointOf(span: Span, at: EpochMillis, sampleSeconds: number): Point {
   const { p50 = null, p99 = null } = span.timeToFirstByteMillis ?? {};
+  const hitRatio = hitShareOf(span);
   return {
     at,
     requestsPerSecond: span.requests / sampleSeconds,
     errorsPerSecond: span.errors / sampleSeconds,
     originPerSecond: span.originRequests / sampleSeconds,
     originFailuresPerSecond: span.originFailures / sampleSeconds,
-    ...(span.hitRatio !== null && { hitRatio: span.hitRatio }),
+    ...(hitRatio !== null && { hitRatio }),
     ...(p50 !== null && { median: millis(p50) }),
     ...(p99 !== null && { p99: millis(p99) }),
   };
@@ -79,11 +81,11 @@ export function latestWith(field: keyof Point, points: readonly Point[], now: Ep
 export function recentHitRatio(sample: Sample): number | undefined {
   const end = instantOf(sample.at);
   const counted = sample.total.series.filter(
-    ({ at, hitRatio }) => hitRatio !== null && between(instantOf(at), end) <= MINUTE + spanFor(sample),
+    (span) => hitShareOf(span) !== null && between(instantOf(span.at), end) <= MINUTE + spanFor(sample),
   );
   const requests = counted.reduce((total, span) => total + span.requests, 0);
   if (requests === 0) return undefined;
-  return counted.reduce((total, span) => total + (span.hitRatio ?? 0) * span.requests, 0) / requests;
+  return counted.reduce((total, span) => total + (hitShareOf(span) ?? 0) * span.requests, 0) / requests;
 }
 
 const spanFor = ({ sampleSeconds }: Sample): Millis => toMillis(seconds(sampleSeconds));

@@ -102,7 +102,8 @@ function routesFor({ seen, byLanguage, hasOnlyFiles }: SiteSurvey, framework: Fr
   const cookies = hasOnlyFiles && ({ unknownCookies: "ignore" } as const);
   const common = { origin: "site", key: KEY, ...cookies, ...(varying.length > 0 && { detectVary: true }) };
   const preset = framework && { framework };
-  const pages = { ...common, ...preset, ...(translated.length > 0 && { variantHeaders: ["Accept-Language"] }) };
+  const languages = translated.length > 0 && { variantHeaders: ["Accept-Language"] };
+  const pages = { ...common, ...preset, ...languages, clientCacheControl: "except-reload" } as const;
   const routes: AdvisedRoute[] = [];
   const add = (route: RouteInput, ...notes: readonly (string | false)[]): void =>
     void routes.push({ route, notes: notes.filter((note) => note !== false) });

@@ -34,14 +34,9 @@ export default defineConfig({
 ${comments([...warnings, ...originNotes, place])}    site: {
 ${members.join("")}${placeLine}    },
   },
-  // npx meridian status says when a region needs more shards (docs/operating.md#shards).
   regions: {
 ${regions.join("")}  },
-  // Each shard keeps 1 GiB on disk. A larger site gets more hits with more:
-  // shelfMiB: 4096,
   // The first route that matches applies.
-  // With \`edgeLeaseSeconds: 30\` on a route, a visit's first page can come from the visitor's own data centre, too. The
-  // price: every purge is complete only after about 40 seconds (docs/caching.md#longer-leases).
   routes: [
 ${written.join("")}  ],
 });

@@ -19,3 +19,17 @@ export type LaunchEvent =
       readonly state: "lost" | "restarted" | "failed";
       readonly text: string;
     };
+
+/** What a run does for its visitors. Only a terminal shows it. */
+export type Activity =
+  | {
+      readonly kind: "request";
+      readonly method: string;
+      readonly target: string;
+      readonly status: number;
+      /** Until the response's header has reached the front door. */
+      readonly took: Millis;
+      readonly cacheStatus: string | undefined;
+    }
+  /** A `console.log` or the like of own code. */
+  | { readonly kind: "log"; readonly text: string };

@@ -4,10 +4,10 @@
 
 import { hash } from "node:crypto";
 import { existsSync } from "node:fs";
-import type { Server } from "node:http";
+import type { IncomingMessage, Server } from "node:http";
 import { join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { millis } from "../../config/runtime/units.ts";
+import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { Waits } from "../../config/runtime/waits.ts";
 import { countryPlace } from "../../config/runtime/world/country-places.ts";
 import { regionPlace } from "../../config/runtime/world/places.ts";
@@ -31,8 +31,9 @@ import {
 } from "./door/doors.node.ts";
 import { Gate } from "./door/gate.node.ts";
 import { GEO_DATABASE, openGeoDatabase } from "./door/geo-database.node.ts";
+import type { Handed } from "./door/proxy.node.ts";
 import { purgeNotices } from "./door/refused-purges.node.ts";
-import type { LaunchEvent } from "./events.ts";
+import type { Activity, LaunchEvent } from "./events.ts";
 import { ExampleOrigin } from "./example-origin.node.ts";
 import { Cables, layLinks } from "./link/links.node.ts";
 import { BindingServer } from "./own-code/binding-server.node.ts";
@@ -40,7 +41,7 @@ import { EMPTIED, prepareCacheFor } from "./own-code/cached-by-hook.node.ts";
 import { NO_BINDINGS, type ReadBindings, readBindings } from "./own-code/declared-bindings.node.ts";
 import { type GivenBindings, givenBindings, type Variables } from "./own-code/given-bindings.ts";
 import { withVariables } from "./own-code/own-build.node.ts";
-import { OwnLines } from "./own-code/own-lines.node.ts";
+import { isOwnLog, OwnLines } from "./own-code/own-lines.node.ts";
 import { type Stubs, wire } from "./own-code/wiring.node.ts";
 import { cannotLaunch, clearLeftovers, holdPorts } from "./prepare/before-start.node.ts";
 import {
@@ -113,6 +114,7 @@ export interface LaunchOptions {
   /** Called when the regions have joined, before the doors open. */
   readonly beforeOpening?: (cluster: Cluster) => Promise<void>;
   readonly onEvent?: (event: LaunchEvent) => void;
+  readonly onActivity?: ((activity: Activity) => void) | undefined;
 }
 
 /** The decisions made before anything starts. */
@@ -397,6 +399,7 @@ async function addRegions(
       onLost: () => cluster.lost(process, "its process exited"),
       onLine: (line) => {
         noticeLoss(line);
+        if (isOwnLog(line)) plan.options.onActivity?.({ kind: "log", text: line.message });
         return ownLines.take(line);
       },
       onError: (region, text) => notice(`region ${region}: ${text} (more in ${plan.folder.regionLog(region)})`),
@@ -455,8 +458,9 @@ async function openDoors(run: Launched, findAddress: Awaited<ReturnType<typeof o
     return `http://127.0.0.1:${await openOn(server, port, purpose)}`;
   };
   const noticePurge = purgeNotices((text) => plan.onEvent({ kind: "notice", text }));
-  const frontDoor = createFrontDoor(surroundings, (request, handed) => {
+  const frontDoor = createFrontDoor(surroundings, (request, handed, took) => {
     noticePurge(request);
+    if (handed.kind !== "abandoned") plan.options.onActivity?.(activityOf(request, handed, took));
     run.recheck?.(handed);
   });
   const origin = (): DirectOrigin => directOrigin(run.plan.config);
@@ -466,6 +470,16 @@ async function openDoors(run: Launched, findAddress: Awaited<ReturnType<typeof o
     direct: await open(createDirectDoor(surroundings, origin), 0, "way to the origin"),
     admin: await open(createAdmin(cluster.token, cluster), 0, "launcher"),
   };
+}
+
+function activityOf(
+  { method = "", url: target = "" }: IncomingMessage,
+  handed: Exclude<Handed, { kind: "abandoned" }>,
+  took: Millis,
+): Activity {
+  const fields = (handed.kind === "answered" && handed.fields) || [];
+  const cacheStatus = fields.findLast((_, at) => at % 2 === 1 && fields[at - 1]?.toLowerCase() === "cache-status");
+  return { kind: "request", method, target, status: handed.status, took, cacheStatus };
 }
 
 /** The origin that the direct door leads to: that of the last route, which should match everything. */

@@ -1,6 +1,6 @@
-// Summarizes totals: requests, hit ratio, bytes and times. A hit is a cacheable request served without the origin:
-// stored (fresh or stale) or shared with another request's fill. Bypassed and refused requests are excluded from the
-// ratio. Quantiles are estimates: exact to the bucket, linear within it.
+// Summarizes totals: requests, hit ratio, bytes and times. A hit is a request served without the origin: stored (fresh
+// or stale) or shared with another request's fill. Bypassed and refused requests are not cacheable.
+// Quantiles are estimates: exact to the bucket, linear within it.
 
 import {
   ANY_BREAKER,
@@ -24,6 +24,8 @@ export interface Summary extends Required<Omit<MeterSample, "at">> {
   readonly edgeHits: number;
   readonly confirmedHits: number;
   readonly originBytes: number;
+  /** The origins' own responses with 5xx. */
+  readonly originErrors: number;
   /** Responses that a cache in front of an origin gave. */
   readonly originCacheHits: number;
   /** Requests that another origin answered, because the first one failed. */
@@ -80,6 +82,7 @@ export function summarise(totals: Measurements): Summary {
     originRequests: 0,
     originFailures: 0,
     originBytes: 0,
+    originErrors: 0,
     originCacheHits: 0,
     originFailovers: 0,
     coalescedFollowers: 0,
@@ -92,6 +95,7 @@ export function summarise(totals: Measurements): Summary {
     if (series === undefined) continue;
     const figure = SUMMED[series.name];
     if (figure !== undefined) result[figure] += value;
+    if (figure === "originRequests" && series.labels.status === "5xx") result.originErrors += value;
     if (series.name !== "meridian_requests_total") continue;
     if (!NOT_CACHEABLE.has(series.labels.outcome ?? "")) result.cacheable += value;
     if (HITS.has(series.labels.outcome ?? "")) result.hits += value;

@@ -22,8 +22,8 @@ const requests = (by: string, ...selectors: readonly string[]): string =>
 const share = (part: string, whole: string, by = ""): string =>
   `(${requests(by, part)} or 0 * ${requests(by)}) / (${requests(by, whole)} > 0)`;
 
-/** As the recorded series in alerts.yaml and `GET /v1/stats` define them. */
-const hitRatio = (by = ""): string => share('outcome=~"hit|stale|collapsed"', 'outcome!~"bypass|refused"', by);
+/** As `hitShare` and `errorRatio` of `GET /v1/stats`. */
+const hitRatio = (by = ""): string => share('outcome=~"hit|stale|collapsed"', 'outcome!=""', by);
 const ERROR_RATIO = share('status="5xx",outcome!="refused"', 'outcome!=""');
 
 const timeToFirstByte = (quantile: number, by: string): string =>
@@ -86,7 +86,7 @@ const FIGURES: readonly PlacelessPanel[] = [
   }),
   figure({
     title: "Hit ratio",
-    about: "Share of cacheable requests that were served without the origin.",
+    about: "Share of all requests that were served without the origin.",
     queries: [{ expr: hitRatio(), legend: "hit ratio" }],
     unit: "percentunit",
     steps: [[null, "blue"]],

@@ -64,7 +64,7 @@ export function decideReuse(
 
 /** Whether the client accepts only a stored response; the caller then answers 504 instead of forwarding. */
 export function onlyIfCached(fields: Fields, policy: Policy): boolean {
-  return policy.clientCacheControl === "honour" && parseCacheControl(fields.get("cache-control")).onlyIfCached;
+  return policy.clientCacheControl !== "ignore" && parseCacheControl(fields.get("cache-control")).onlyIfCached;
 }
 
 /** What a client's directives ask for, in so few classes that their spellings cannot split a crowd. */
@@ -96,7 +96,10 @@ function demandOf(fields: Fields, policy: Policy, age: Millis, ttl: Millis): Cli
   if (directives === NO_DIRECTIVES) return pragmaDemand(fields);
   const { maxAge, minFresh, maxStale } = directives;
   if (directives.noCache) return INSISTENT;
-  // Browsers send max-age=0 for "reload", which demands revalidation however young the response is.
+  // Browsers send max-age=0 for F5, and no-cache for a hard reload. Over plain HTTP they omit Sec-Fetch-Mode.
+  const isReload = maxAge === 0 && /^text\/html/i.test(fields.get("accept") ?? "");
+  if (isReload && policy.clientCacheControl === "except-reload") return UNDEMANDING;
+  // max-age=0 demands revalidation however young the response is.
   if (maxAge !== undefined && (maxAge === 0 || age > toMillis(maxAge))) return INSISTENT;
   const fresh = minFresh === undefined || ttl >= toMillis(minFresh);
   if (maxStale !== undefined) return { fresh, staleFor: toMillis(maxStale), invited: true };

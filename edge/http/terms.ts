@@ -63,7 +63,7 @@ export interface Policy {
   /** The upper limit for all stale windows. */
   readonly maxStaleSeconds: Seconds;
   /** Whether requests' `Cache-Control` and `Pragma` are honoured. */
-  readonly clientCacheControl: "honour" | "ignore";
+  readonly clientCacheControl: Route["clientCacheControl"];
   readonly storeSetCookie: Route["storeSetCookie"];
   readonly storePersonal: Route["storePersonal"];
   /** Lower-case names of the fields that take precedence over `Cache-Control` for this cache, Meridian's own first. */

@@ -84,6 +84,10 @@ export const expiryTexts = ({ name, expiresAt }: ExpiringWebhook): { finding: st
   remedy: `Give its CMS a new address: npx meridian token rotate --overlap 24h --expires 366d ${name.startsWith("-") ? "-- " : ""}${name}`,
 });
 
+/** The hits among all requests. Releases up to 0.10.0 report only those among the cacheable ones. */
+export const hitShareOf = (counts: Pick<RegionReport, "hitRatio" | "hitShare"> | undefined): number | null =>
+  counts?.hitShare ?? counts?.hitRatio ?? null;
+
 /** A region's verdicts. A meter of release 0.7.0 or earlier has none, so its shards' breakers stand in for them. */
 export const verdictsOf = ({ origins, breakers }: RegionReport): readonly OriginVerdict[] =>
   origins ??

@@ -61,6 +61,7 @@ function summary(totals: Measurements): Omit<StatsAnswer["total"], "series"> {
   return {
     ...counts,
     hitRatio: ratio(hits, cacheable),
+    hitShare: ratio(hits, counts.requests),
     // An edge sends a few series at a time, so the confirmations may arrive before their hits.
     hitsFrom: { edge: edgeHits, confirmed: confirmedHits, region: Math.max(0, hits - edgeHits - confirmedHits) },
     errorRatio: ratio(errors, counts.requests),
@@ -80,6 +81,7 @@ const seriesOf = (samples: readonly MeterSample[]): StatsAnswer["total"]["series
     at: instant(at),
     ...counts,
     hitRatio: ratio(hits, cacheable),
+    hitShare: ratio(hits, counts.requests),
     originFailures,
     timeToFirstByteMillis: timeToFirstByte && quantilesOf(timeToFirstByte),
   }));

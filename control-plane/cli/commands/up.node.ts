@@ -112,7 +112,7 @@ async function up(options: UpOptions): Promise<void> {
       await new state.StateFolder(options.state ?? state.DEFAULT_STATE_FOLDER).removeOwnRun();
       process.exit(0);
     }
-    display.ready(run.cluster);
+    display.ready(run.cluster, first);
     if (first.reloads) void new Follower(run, { configFile, config: loaded.stamps, worker, optionsFor }).follow();
     // A bug in the launcher must not stop all regions: it is reported, and the run continues.
     process.on("uncaughtException", (error) => {
@@ -154,6 +154,7 @@ function launchOptions(
     frontDoor: options.port,
     reloads: options.watch ?? process.stdout.isTTY === true,
     onEvent: display.event,
+    onActivity: display.activity,
     ...(options.origin === undefined ? {} : { originUrls: options.origin }),
     ...(options.state === undefined ? {} : { stateFolder: options.state }),
     ...(options.geoDatabase === undefined ? {} : { geoDatabase: options.geoDatabase }),

@@ -4,7 +4,7 @@
 import type { z } from "zod";
 import { bytes, millis } from "../../../config/runtime/units.ts";
 import { formatPlural } from "../../../config/runtime/wording.ts";
-import { expiryTexts, findingsOf, type HealthFacts, regionsBehind } from "../../api/observe/findings.ts";
+import { expiryTexts, findingsOf, type HealthFacts, hitShareOf, regionsBehind } from "../../api/observe/findings.ts";
 import type { receiptPageSchema, regionListSchema, statsSchema } from "../../api/schemas.ts";
 import { type BusyRegion, busyRegions } from "../../cost/busy-regions.ts";
 import type { RegionStatus } from "../../local/admin.node.ts";
@@ -42,7 +42,7 @@ export function statusText(status: Status, now: number, terminal: Terminal): str
       numbers?.reachable === true
         ? [
             formatCount(numbers.requests),
-            formatShare(numbers.hitRatio),
+            formatShare(hitShareOf(numbers)),
             numbers.timeToFirstByteMillis.p50 === null
               ? "-"
               : formatDuration(millis(numbers.timeToFirstByteMillis.p50)),
@@ -73,7 +73,8 @@ export function statusText(status: Status, now: number, terminal: Terminal): str
     rows,
     terminal,
   );
-  const lines = [table, ""];
+  const site = traffic ? totalText(traffic.total) : `No numbers: ${describeFailure(stats as CommandFailure).join(" ")}`;
+  const lines = [site, "", table, ""];
   for (const region of regions.regions) if (region.reason !== undefined) lines.push(`${region.id}: ${region.reason}`);
   for (const region of regions.regions) if (region.ring?.next ?? region.ring?.before) lines.push(ringText(region));
   lines.push(...findingLines(regions, now, terminal), ...localLines(local, terminal));
@@ -84,7 +85,6 @@ export function statusText(status: Status, now: number, terminal: Terminal): str
   }
   if (earlierDefaults) lines.push(...earlierDefaultsLines(earlierDefaults).map(terminal.colours.yellow));
   if (undeployedProtection) lines.push(...undeployedLines(undeployedProtection, cdn).map(terminal.colours.yellow));
-  lines.push(traffic ? totalText(traffic.total) : `No numbers: ${describeFailure(stats as CommandFailure).join(" ")}`);
   lines.push(...(traffic ? hitLines(traffic.total) : []), agreementText(regions.regions), "");
   lines.push(
     "kind" in purges ? `No purges: ${describeFailure(purges).join(" ")}` : receiptListText(purges, now, terminal),
@@ -157,10 +157,16 @@ function localLines(local: readonly RegionStatus[], { colours }: Terminal): read
   });
 }
 
-const totalText = (total: z.output<typeof statsSchema>["total"]): string =>
-  `${formatCount(total.requests)} requests in total, ${formatShare(total.hitRatio)} of the cacheable ones served without the origin; ` +
-  `the origin answered ${formatCount(total.originRequests)} and failed ${formatCount(total.originFailures)}.` +
-  (total.originFailovers === 0 ? "" : ` For ${formatCount(total.originFailovers)}, another origin answered.`);
+function totalText(total: z.output<typeof statsSchema>["total"]): string {
+  const { requests, originRequests, originErrors = 0, originFailures, originFailovers } = total;
+  const faults = [
+    originErrors > 0 && ` ${formatCount(originErrors)} of these were errors (5xx).`,
+    originFailures > 0 && ` It failed to answer ${formatCount(originFailures)}.`,
+    originFailovers > 0 && ` For ${formatCount(originFailovers)}, another origin answered.`,
+  ];
+  const saved = `${formatCount(requests)} requests in total, ${formatShare(hitShareOf(total))} of them served without the origin`;
+  return `${saved}; the origin answered ${formatCount(originRequests)}.${faults.filter(Boolean).join("")}`;
+}
 
 /** Where hits were answered; no line without any. */
 function hitLines({ hitsFrom }: z.output<typeof statsSchema>["total"]): string[] {

@@ -3,14 +3,18 @@
 
 import pc from "picocolors";
 import type { Cluster } from "../../local/cluster.node.ts";
-import type { LaunchEvent } from "../../local/events.ts";
+import type { Activity, LaunchEvent } from "../../local/events.ts";
+import type { LaunchOptions } from "../../local/launcher.node.ts";
 import { DEFAULT_STATE_FOLDER } from "../../local/state/state-folder.node.ts";
+import { type ActivityLine, ActivityLines } from "./activity-lines.ts";
 import { forTerminal, ownColours } from "./colours.node.ts";
 import { shellWord } from "./shell-word.ts";
 
 export interface Display {
   readonly event: (event: LaunchEvent) => void;
-  readonly ready: (cluster: Cluster) => void;
+  /** Only in a terminal. */
+  readonly activity?: ((activity: Activity) => void) | undefined;
+  readonly ready: (cluster: Cluster, options: LaunchOptions) => void;
   readonly stopping: () => void;
 }
 
@@ -32,18 +36,42 @@ function jsonDisplay(): Display {
 
 function textDisplay(): Display {
   const startedAt = performance.now();
+  const isTerminal = process.stdout.isTTY === true;
   const secondsSince = (): string => `${((performance.now() - startedAt) / 1000).toFixed(1)} s`.padStart(7);
   return {
     event: (event) => {
       const lines = event.kind === "step" ? [event.step] : linesOf(event).map((line) => toneOf(event)(line));
       for (const line of lines) say(`${colours.dim(secondsSince())}  ${line}`);
     },
-    ready: (cluster) => {
-      for (const line of [...addresses(cluster), "", ...commands(cluster), ""]) say(line);
+    activity: isTerminal ? activityPrinter() : undefined,
+    ready: (cluster, options) => {
+      const more = isTerminal ? setUp(cluster, options) : [];
+      for (const line of [...addresses(cluster), ...more, "", ...commands(cluster), ""]) say(line);
       say("Meridian is ready");
     },
     stopping: () => say(`${colours.dim(secondsSince())}  stopping`),
   };
+}
+
+function activityPrinter(): (activity: Activity) => void {
+  const lines = new ActivityLines();
+  const tones = { hit: colours.green, error: colours.red, plain: String };
+  const print = (all: readonly ActivityLine[]): void => {
+    for (const { tone, text } of all) say(`  ${tones[tone](text)}`);
+  };
+  setInterval(() => print(lines.endSecond()), 1_000).unref();
+  return (activity) => print(lines.add(activity));
+}
+
+/** What the run stands in front of, and whether it follows its files. */
+function setUp(cluster: Cluster, { config, originUrls, reloads }: LaunchOptions): string[] {
+  const origins = originUrls ?? Object.values(config.origins).map(({ url }) => url);
+  return [
+    ...(cluster.origin === undefined ? [`  ${"origin".padEnd(16)}${origins.join(", ")}`] : []),
+    ...(reloads
+      ? [`  ${"watching".padEnd(16)}the configuration and your own code: a saved change applies at once`]
+      : []),
+  ];
 }
 
 /** Only the mistakes in a saved file take several lines. */

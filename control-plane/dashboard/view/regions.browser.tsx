@@ -2,6 +2,7 @@
 // overview has a short list.
 
 import type { JSX } from "preact";
+import { hitShareOf } from "../../api/observe/findings.ts";
 import type { PageControls } from "../controls.ts";
 import { formatBytes, formatCount, formatFor, formatMillis, formatRate, formatRatio } from "../format.ts";
 import { type CutLink, healthOf, instantOf, type Region, reportOf } from "../model.ts";
@@ -62,7 +63,7 @@ function columnsOf(state: PageState, controls: PageControls): [PageColumn<Region
     },
     { name: "State", cell: (region) => stateCell(state, region) },
     number("Requests/s", (region) => formatRate(rates(region)?.requestsPerSecond)),
-    number("Hit ratio", (region) => formatRatio(report(region)?.hitRatio)),
+    number("Hit ratio", (region) => formatRatio(hitShareOf(report(region)))),
     number("Sent/s", (region) => formatBytes(rates(region)?.bytesPerSecond)),
     number("Origin/s", (region) => formatRate(rates(region)?.originPerSecond)),
     number("Median", (region) => formatMillis(report(region)?.timeToFirstByteMillis.p50)),
@@ -129,7 +130,7 @@ export function regionList({ regions, lostRegions, sample, rates }: PageState): 
           ),
         },
         { name: "Per second", kind: "number", cell: ({ id }) => formatRate(rates[id]?.requestsPerSecond) },
-        { name: "Hit ratio", kind: "number", cell: ({ id }) => formatRatio(reportOf(sample, id)?.hitRatio) },
+        { name: "Hit ratio", kind: "number", cell: ({ id }) => formatRatio(hitShareOf(reportOf(sample, id))) },
       ],
     }),
   );

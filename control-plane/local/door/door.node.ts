@@ -12,7 +12,7 @@ import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { printable } from "../../../config/runtime/printable.ts";
 import { PURGE_NOT_HERE, PURGE_REFUSAL } from "../../../config/runtime/purge-methods.ts";
-import { KiB } from "../../../config/runtime/units.ts";
+import { KiB, type Millis, millis } from "../../../config/runtime/units.ts";
 import { lingerAfterAnswer } from "../link/early-answer.node.ts";
 import { PortInUse } from "../prepare/free-ports.node.ts";
 import type { Gate } from "./gate.node.ts";
@@ -39,8 +39,8 @@ export interface DoorOptions {
   readonly name: string;
   readonly choose: (request: IncomingMessage) => ProxyPassage;
   readonly gate?: Gate | undefined;
-  /** Called with the outcome of each request. */
-  readonly onHanded?: (request: IncomingMessage, handed: Handed) => void;
+  /** Called with the outcome of each request, and its time, which is zero for a WebSocket. */
+  readonly onHanded?: (request: IncomingMessage, handed: Handed, took: Millis) => void;
   /** Called with the door's port for each purge that Node cannot parse, or whose sender has left. */
   readonly onUnseenPurge?: (purge: UnseenPurge, port: number) => void;
   /** Clients' connections at once; DOOR_CONNECTIONS by default. */
@@ -79,13 +79,14 @@ export function createDoor(options: DoorOptions): Server {
         if (passage.kind === "refused") refuse(response, problemOf(name, 400, passage.detail));
         else if (passage.kind === "server") response.writeHead(204, { Allow: METHODS }).end();
         else {
+          const arrivedAt = performance.now();
           const handed = await handThrough(request, response, passage, options);
           if (handed.kind === "refused") {
             const { status, reason, lost } = handed;
             refuse(response, problemOf(name, status, reason, lost && "lost-on-the-way"));
           }
           if (handed.kind === "abandoned") notePurge(abandonedPurge(request));
-          options.onHanded?.(request, handed);
+          options.onHanded?.(request, handed, millis(performance.now() - arrivedAt));
         }
       } catch (error) {
         console.error(printable(`${name}: ${(error as Error).stack}`));
@@ -140,7 +141,7 @@ export function createDoor(options: DoorOptions): Server {
       }
       const handed = await handUpgrade(request, socket, head, passage);
       if (handed.kind === "refused") socket.end(wireOf(problemOf(name, handed.status, handed.reason)));
-      options.onHanded?.(request, handed);
+      options.onHanded?.(request, handed, millis(0));
     } catch (error) {
       console.error(printable(`${name}: ${(error as Error).stack}`));
       socket.destroy();

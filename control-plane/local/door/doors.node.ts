@@ -19,7 +19,7 @@ import { nearestDataCentre } from "../../../config/runtime/world/data-centres.ts
 import { roundTrip } from "../../../config/runtime/world/distance.ts";
 import type { Coordinates, RegionId } from "../../../config/runtime/world/regions.ts";
 import { LOCAL_LIMITS } from "../limits.ts";
-import { createDoor } from "./door.node.ts";
+import { createDoor, type DoorOptions } from "./door.node.ts";
 import type { Gate } from "./gate.node.ts";
 import { type Atlas, type Door, nearestFirst, placeClient } from "./nearest.ts";
 import type { Handed, ProxyField, ProxyTarget } from "./proxy.node.ts";
@@ -60,10 +60,7 @@ const INTERNAL = ["meridian-internal-*"];
  * The front door: leads to the client's nearest data centre, whose edge runs in the process of the nearest live region,
  * and asserts the client's address under the cluster key. `onHanded` is called after each request.
  */
-export function createFrontDoor(
-  surroundings: Surroundings,
-  onHanded?: (request: IncomingMessage, handed: Handed) => void,
-): Server {
+export function createFrontDoor(surroundings: Surroundings, onHanded?: DoorOptions["onHanded"]): Server {
   const clusterKey = createSecretKey(surroundings.clusterKey, "utf8");
   /** Until when each unresponsive port is tried last; at most one entry per region. */
   const silentUntil = new Map<number, number>();

@@ -49,7 +49,12 @@ export interface ProxyPassage {
 
 /** The outcome of a request: the target that answered, or why none did. */
 export type Handed =
-  | { readonly kind: "answered"; readonly target: ProxyTarget; readonly status: number }
+  | {
+      readonly kind: "answered";
+      readonly target: ProxyTarget;
+      readonly status: number;
+      readonly fields?: readonly string[];
+    }
   /**
    * 502: the answer cannot be forwarded, or with `lost` there is none to a request that may have been carried out. 503:
    * no target accepted the request.
@@ -85,7 +90,7 @@ export async function hand(request: IncomingMessage, response: ServerResponse, p
     if (attempt.kind === "answered") {
       noteAnswer(target);
       slot?.answered();
-      return { kind: "answered", target, status: attempt.status };
+      return { ...attempt, target };
     }
     if (abandoned) return { kind: "abandoned" };
     reason = attempt.reason;
@@ -107,7 +112,7 @@ const hasBody = ({ headers }: IncomingMessage): boolean =>
 
 type ProxyAttempt =
   /** The answer is being sent to the client. */
-  | { readonly kind: "answered"; readonly status: number }
+  | { readonly kind: "answered"; readonly status: number; readonly fields: readonly string[] }
   /**
    * `unreached`: there was no connection, so nothing was sent. `unusable`: the answer is not HTTP, or its head is too
    * large.
@@ -180,7 +185,7 @@ const askPooled: Ask = (request, target, passage, response) =>
         const raw = (controller?.rawHeaders ?? []) as Buffer[];
         const fields = raw.map((bytes) => bytes.toString("latin1"));
         homeward = begin(response, target, { status, message, fields });
-        resolve({ kind: "answered", status });
+        resolve({ kind: "answered", status, fields });
       },
       onResponseData(paused, chunk) {
         if (homeward === undefined || homeward.write(chunk)) return;
@@ -236,7 +241,7 @@ const askAlone: Ask = (request, target, passage, response) =>
         const homeward = begin(response, target, { status, message: statusMessage, fields: message.rawHeaders });
         message.on("error", () => homeward.destroy()).on("close", () => message.complete || homeward.destroy());
         message.pipe(homeward);
-        resolve({ kind: "answered", status });
+        resolve({ kind: "answered", status, fields: message.rawHeaders });
       } catch (error) {
         upstream.destroy(error as Error);
         resolve({ kind: "unusable", reason: reasonOf(error as Error) });

@@ -60,8 +60,11 @@ function stamping(stamps: Stamps, entry: string): ResolveHookSync {
   };
 }
 
-/** Loads the file in a new process. If that gives no result, the files are taken to be those of `before`. Never rejects. */
-export function loadSourceAgain(file: string, before: Stamps): Promise<ConfigSource> {
+/**
+ * Loads the file in a new process. If that gives no result, the files are taken to be those of `before`. Undefined if a
+ * further save has ended the load. Never rejects.
+ */
+export function loadSourceAgain(file: string, before: Stamps): Promise<ConfigSource | undefined> {
   const child = fork(moduleFile("control-plane/local/sources/load-main.node.ts"), [file], {
     env: { NODE_COMPILE_CACHE: COMPILE_CACHE, ...ENVIRONMENT },
     serialization: "advanced",
@@ -73,8 +76,12 @@ export function loadSourceAgain(file: string, before: Stamps): Promise<ConfigSou
   const kill = (): void => void child.kill("SIGKILL");
   process.once("exit", kill);
   const watched = new WatchedFiles(new Map(before));
-  const looking = setInterval(() => watched.look().length > 0 && kill(), OUTDATED_MILLIS);
   return new Promise((resolve) => {
+    const looking = setInterval(() => {
+      if (watched.look().length === 0) return;
+      resolve(undefined);
+      kill();
+    }, OUTDATED_MILLIS);
     const fail = (why: string): void => resolve({ kind: "unusable", lines: [`${file} ${why}`], stamps: before });
     child.once("message", (source) => resolve(source as ConfigSource));
     child.on("error", ({ message }) => fail(`cannot be read: ${message}`));

@@ -68,11 +68,15 @@ export class Follower {
     }
   }
 
-  /** `change` returns what it has changed. */
-  async #reload(files: readonly string[], change: (files: readonly string[]) => Promise<string>): Promise<void> {
+  /** `change` returns what it has changed, or undefined if a further save has overtaken it. */
+  async #reload(
+    files: readonly string[],
+    change: (files: readonly string[]) => Promise<string | undefined>,
+  ): Promise<void> {
     if (files.length === 0) return;
     try {
-      this.#say("applied", files, await change(files));
+      const changed = await change(files);
+      if (changed !== undefined) this.#say("applied", files, changed);
     } catch (error) {
       const isServing = this.#run.cluster.listening().length > 0;
       const result = isServing ? "the last good version serves on" : "no region is running";
@@ -86,12 +90,14 @@ export class Follower {
       this.#run.plan.onEvent({ kind: "reload", state, text: `${changesText(names)}: ${what}` });
   }
 
-  async #reloadConfig(files: readonly string[]): Promise<string> {
+  async #reloadConfig(files: readonly string[]): Promise<string | undefined> {
     const run = this.#run;
     // A file that is moved into place keeps the time at which it was written, but not this one.
     const savedAt = Math.max(...files.map((file) => statSync(file, { throwIfNoEntry: false })?.ctimeMs ?? Date.now()));
     const before = run.plan;
-    const plan = { ...settle(this.#optionsFor(await this.#load(), this.#file, before)), declared: before.declared };
+    const source = await this.#load();
+    if (source === undefined) return undefined;
+    const plan = { ...settle(this.#optionsFor(source, this.#file, before)), declared: before.declared };
     const notice = (text: string): void => plan.onEvent({ kind: "notice", text });
     const settings = settingsOf(plan);
     let paths = differences(settingsOf(before), settings).map(({ path }) => path);
@@ -114,11 +120,12 @@ export class Follower {
     return changed.length === 0 ? "no setting has changed" : `changed ${changesText(changed)}`;
   }
 
-  async #load(): Promise<UsableSource> {
+  async #load(): Promise<UsableSource | undefined> {
     // The example serves until `init` has written a configuration.
     const awaitsOwn = this.#file === EXAMPLE_CONFIG && this.#config.stamps.has(DEFAULT_CONFIG);
     if (awaitsOwn) this.#file = ownOrExample();
     const source = await loadSourceAgain(this.#file, this.#config.stamps);
+    if (source === undefined) return undefined;
     if (awaitsOwn) stamp(source.stamps, DEFAULT_CONFIG);
     this.#config.stamps = source.stamps;
     if (source.kind === "unusable") throw new Error(source.lines.join("\n"));

@@ -59,7 +59,7 @@ export const isComparable = (
 ): boolean =>
   method === "GET" &&
   content === undefined &&
-  admitted.route.clientCacheControl === "honour" &&
+  admitted.route.clientCacheControl !== "ignore" &&
   answered.outcome === "hit" &&
   versionOf(fields) !== undefined;
 

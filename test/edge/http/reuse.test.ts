@@ -166,6 +166,15 @@ describe("RFC 9111 section 5.2.1: what the client demands", () => {
     expect(reuse(65, { request, mayServeStale: false }).kind).toBe("revalidate");
   });
 
+  it.each([
+    ["F5", { "cache-control": "max-age=0", accept: "text/html,*/*" }, "fresh"],
+    ["a hard reload", { "cache-control": "no-cache", accept: "text/html,*/*" }, "revalidate"],
+    ["apt", { "cache-control": "max-age=0", accept: "text/*" }, "revalidate"],
+  ])("from %s, on a route with except-reload, is obeyed unless it is F5", (_, request, kind) => {
+    expect(reuse(1, { request, policy: policyWith({ clientCacheControl: "except-reload" }) }).kind).toBe(kind);
+    expect(reuse(1, { request }).kind).toBe("revalidate");
+  });
+
   it("is ignored on routes that say so", () => {
     const policy = policyWith({ clientCacheControl: "ignore" });
     const reloads: Record<string, string>[] = [{ "cache-control": "no-cache" }, { pragma: "no-cache" }];

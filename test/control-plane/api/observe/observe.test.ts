@@ -221,3 +221,17 @@ test("a region's shards can be changed by their number or by weights, and a chan
   expect((await change(257)).status).toBe(422);
   expect((await change(3, "sam")).status).toBe(404);
 });
+
+test("uncached pages lower the hit share but not hitRatio, and an origin's 5xx are its errors", async () => {
+  const world = await Deployment.start();
+  const counters = {
+    "meridian_requests_total|shard|hit|2xx|all": 5,
+    "meridian_requests_total|origin|bypass|2xx|all": 15,
+    "meridian_origin_requests_total|shop|2xx": 13,
+    "meridian_origin_requests_total|shop|5xx": 2,
+  };
+  world.measure("weur", { counters });
+  const { total } = await (await world.request("/v1/stats", { as: "read" })).json();
+  expect(total).toMatchObject({ hitShare: 0.25, hitRatio: 1, originErrors: 2, originFailures: 0 });
+  expect(total.series.at(-1)).toMatchObject({ hitShare: 0.25, hitRatio: 1 });
+});

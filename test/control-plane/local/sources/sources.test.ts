@@ -61,9 +61,9 @@ test("a configuration that exits is a mistake, and stays watched", async () => {
   expect(await loadSourceAgain(file, stamps)).toEqual({ kind: "unusable", lines, stamps });
 }, 60_000);
 
-test("a configuration that hangs is given up at the next save", async () => {
+test("a configuration that hangs is given up at the next save, which is no mistake", async () => {
   const { file, stamps } = watch("hangs.mjs", "for (;;);");
   const loading = loadSourceAgain(file, stamps);
   writeFileSync(file, "while (true);");
-  expect(await loading).toMatchObject({ lines: [`${file} did not finish loading`] });
+  expect(await loading).toBeUndefined();
 });

@@ -1,0 +1,70 @@
+// The lines that `meridian up` prints in a terminal while it runs: one for each request, and own code's `console.log`.
+// Beyond what a person can read, a second's further lines are summed up in one.
+
+import { withoutSignature } from "../../../config/runtime/spelling/signed-url.ts";
+import { formatPlural } from "../../../config/runtime/wording.ts";
+import type { Activity } from "../../local/events.ts";
+import { formatDuration } from "./measures.ts";
+
+export const LINES_IN_A_SECOND = 25;
+const TARGET_CHARACTERS = 100;
+const LOG_CHARACTERS = 2_000;
+
+/** Its text may hold whatever a visitor has sent, so the printer must escape it. */
+export interface ActivityLine {
+  readonly tone: "hit" | "error" | "plain";
+  readonly text: string;
+}
+
+/** `hit`, or why the response is none, by the member of `Cache-Status` that is nearest to the visitor. */
+function outcomeOf(cacheStatus: string | undefined): string {
+  const member = cacheStatus?.split(", ").at(-1) ?? "";
+  if (/;(?:hit|collapsed)\b/.test(member)) return "hit";
+  const [, forwarded] = /;fwd=([\w-]+)/.exec(member) ?? [];
+  const [, detail] = /;detail="?([\w-]+)/.exec(member) ?? [];
+  if (forwarded === undefined) return detail ?? "answered by Meridian";
+  const isNew = forwarded === "uri-miss" && (detail ?? "scout") === "scout";
+  return `miss (${isNew ? "new" : (detail ?? forwarded)})`;
+}
+
+function linesOf(activity: Activity): ActivityLine[] {
+  if (activity.kind === "log") {
+    const lines = activity.text.slice(0, LOG_CHARACTERS).split("\n");
+    return lines.map((line) => ({ tone: "plain", text: `your code: ${line}` }));
+  }
+  const { method, status, took } = activity;
+  const outcome = outcomeOf(activity.cacheStatus);
+  const target = withoutSignature(activity.target).slice(0, TARGET_CHARACTERS);
+  const text = `${status}  ${formatDuration(took).padStart(7)}  ${outcome.padEnd(21)}  ${method} ${target}`;
+  return [{ tone: status >= 500 ? "error" : outcome === "hit" ? "hit" : "plain", text }];
+}
+
+export class ActivityLines {
+  #shown = 0;
+  #omitted = { requests: 0, hits: 0, errors: 0, logs: 0 };
+
+  /** The lines to print at once; none if this second has had enough. */
+  add(activity: Activity): ActivityLine[] {
+    const lines = linesOf(activity);
+    if (this.#shown++ < LINES_IN_A_SECOND) return lines;
+    this.#omitted[activity.kind === "log" ? "logs" : "requests"] += 1;
+    if (lines[0]?.tone === "hit") this.#omitted.hits += 1;
+    if (lines[0]?.tone === "error") this.#omitted.errors += 1;
+    return [];
+  }
+
+  /** Call it once a second. Returns the summary of what that second has left out, if anything. */
+  endSecond(): ActivityLine[] {
+    const { requests, hits, errors, logs } = this.#omitted;
+    this.#shown = 0;
+    this.#omitted = { requests: 0, hits: 0, errors: 0, logs: 0 };
+    const parts = [
+      requests > 0 &&
+        `${formatPlural(requests, "more request")} (${formatPlural(hits, "hit")}, ${formatPlural(errors, "error")})`,
+      logs > 0 && `${formatPlural(logs, "more line")} of your code`,
+    ].filter(Boolean);
+    return parts.length === 0
+      ? []
+      : [{ tone: errors > 0 ? "error" : "plain", text: `... and ${parts.join(", and ")}` }];
+  }
+}

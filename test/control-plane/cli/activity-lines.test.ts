@@ -1,0 +1,39 @@
+// What `meridian up` prints in a terminal for requests and for own code's logs.
+
+import { expect, test } from "vitest";
+import { ActivityLines, LINES_IN_A_SECOND } from "../../../control-plane/cli/text/activity-lines.ts";
+
+const request = (cacheStatus, status = 200) => ({
+  kind: "request",
+  method: "GET",
+  target: "/tea",
+  status,
+  took: 12,
+  cacheStatus,
+});
+
+test.each([
+  ["meridian-edge;hit;ttl=3", "hit"],
+  ["meridian-shard;fwd=uri-miss;collapsed", "hit"],
+  ["meridian-shield;hit, meridian-shard;fwd=uri-miss;stored", "miss (new)"],
+  ["meridian-shard;fwd=uri-miss;fwd-status=200;detail=scout", "miss (new)"],
+  ["meridian-shard;fwd=stale;fwd-status=304", "miss (stale)"],
+  ["meridian-edge;fwd=bypass;fwd-status=200;detail=no-freshness", "miss (no-freshness)"],
+  [undefined, "answered by Meridian"],
+])("a response with %s is shown as %s", (cacheStatus, outcome) => {
+  const [{ text }] = new ActivityLines().add(request(cacheStatus));
+  expect(text.split(/ {2,}/)).toEqual(["200", "12 ms", outcome, "GET /tea"]);
+});
+
+test("each line of a log is marked as own code's, so that it cannot pose as a request", () => {
+  const lines = new ActivityLines().add({ kind: "log", text: "a\n200  hit" });
+  expect(lines.map(({ text }) => text)).toEqual(["your code: a", "your code: 200  hit"]);
+});
+
+test("a flood is summed up once a second, and the next second begins anew", () => {
+  const lines = new ActivityLines();
+  const hits = Array.from({ length: LINES_IN_A_SECOND + 10 }, () => lines.add(request("meridian-edge;hit")));
+  expect([...hits.flat(), ...lines.add(request(undefined, 502))]).toHaveLength(LINES_IN_A_SECOND);
+  expect(lines.endSecond()).toEqual([{ tone: "error", text: "... and 11 more requests (10 hits, 1 error)" }]);
+  expect([lines.add(request("meridian-edge;hit")).length, lines.endSecond()]).toEqual([1, []]);
+});
