@@ -4,7 +4,7 @@
 
 import { randomBytes } from "node:crypto";
 import { cpus } from "node:os";
-import { MEASURING_AGENT } from "../../config/runtime/metrics/measuring-agent.ts";
+import { MEASURING_HEADERS } from "../../config/runtime/metrics/measuring-agent.ts";
 import { coldPath } from "../../config/runtime/spelling/cold-path.ts";
 import { epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import { processClock } from "./clock.node.ts";
@@ -77,7 +77,7 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
   let total = plan.length;
   const make = async (probe: Probe, dueAt?: Millis): Promise<void> => {
     const from = options.places[probe.place]?.from;
-    const headers: Record<string, string> = { "user-agent": MEASURING_AGENT };
+    const headers: Record<string, string> = { ...MEASURING_HEADERS };
     if (options.clients === "placed" && from !== undefined) headers["meridian-from"] = from;
     const target = probe.kind === "cold" ? coldPath(path, `${run}-${probe.sequence}`) : path;
     const result = await (probe.kind === "direct" ? direct : cdn).lend(async (connection) => {
@@ -99,9 +99,7 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
     }
   } else {
     // Every connection is opened before the first counted request, since the others are measured on open ones.
-    await Promise.all(
-      [...toCdn, ...toOrigin].map((connection) => connection.probe(path, { "user-agent": MEASURING_AGENT })),
-    );
+    await Promise.all([...toCdn, ...toOrigin].map((connection) => connection.probe(path, { ...MEASURING_HEADERS })));
     await inLanes(
       plan.filter(({ round }) => round === 0),
       options.concurrency,

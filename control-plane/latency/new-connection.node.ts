@@ -4,7 +4,7 @@
 
 import http from "node:http";
 import https from "node:https";
-import { MEASURING_AGENT } from "../../config/runtime/metrics/measuring-agent.ts";
+import { MEASURING_HEADERS } from "../../config/runtime/metrics/measuring-agent.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import { quantile } from "./compare/quantiles.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
@@ -55,7 +55,7 @@ function connectOnce(url: URL): Promise<PhaseTimes | undefined> {
     const options = {
       // No agent: neither a connection nor a TLS session of an earlier request is used again.
       agent: false,
-      headers: { "user-agent": MEASURING_AGENT },
+      headers: { ...MEASURING_HEADERS },
       timeout: LATENCY_LIMITS.probeTimeoutMillis,
     };
     const request = (url.protocol === "https:" ? https : http).get(url, options, (response) => {

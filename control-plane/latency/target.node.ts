@@ -1,7 +1,7 @@
 // Looks at a target before it is measured: whether it answers at all, and whether it accepts a place from the client. A
 // target that does not answer usefully is reported with its reason, instead of a table without times.
 
-import { MEASURING_AGENT } from "../../config/runtime/metrics/measuring-agent.ts";
+import { MEASURING_HEADERS } from "../../config/runtime/metrics/measuring-agent.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
 import { Prober } from "./probe.node.ts";
 import type { ProbeFailure } from "./summary.ts";
@@ -34,7 +34,7 @@ export async function inspectTarget(
   const results = await Promise.all(
     FAR_APART.map(async (from) => {
       const prober = new Prober(origin, { ...LATENCY_LIMITS, probeTimeoutMillis: timeoutMillis });
-      const result = await prober.probe(path, { "user-agent": MEASURING_AGENT, "meridian-from": from });
+      const result = await prober.probe(path, { ...MEASURING_HEADERS, "meridian-from": from });
       await prober.close();
       return result;
     }),

@@ -4,7 +4,7 @@
 // because no client is served. A refill's query repeats visitors' requests: it has their route and their variant.
 
 import { LIMITS } from "../../config/limits.ts";
-import { FILL_AGENT } from "../../config/runtime/browser-fields.ts";
+import { BROWSER_ACCEPT, destinationOf, FILL_AGENT } from "../../config/runtime/browser-fields.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { after, now } from "../../config/runtime/node/timers.worker.ts";
 import { withTarget } from "../../config/runtime/spelling/normal-url.ts";
@@ -21,6 +21,7 @@ import { canonicalUrls } from "../request/cache-key.ts";
 import { withoutRemoved } from "../request/field-rules.ts";
 import { fieldsToRepeat, isReachable, variesMore } from "../request/repeatable.ts";
 import { newRequestId } from "../request/request-id.worker.ts";
+import { namesFile } from "../request/static-files.ts";
 import { routeNamed } from "../route/match-route.ts";
 import { EdgeRequest } from "./edge-request.ts";
 import { WorkerPorts } from "./ports.worker.ts";
@@ -46,10 +47,12 @@ export async function warm(
   }
   // A body that the caller wants is read here, so it is requested without a coding.
   const fields = query.keep === undefined ? FIRST_VARIANT : { "accept-encoding": "identity" };
-  const first = await warmVariant(env, { ...query, fields }, countryOf);
+  const page = query.keep === undefined ? await warmAsPage(env, query, countryOf) : undefined;
+  const first = page ?? (await warmVariant(env, { ...query, fields }, countryOf));
   if (first.kind !== "answered" || query.keep !== undefined || !isWarm(first)) return first;
   let all = first;
-  for (const fields of first.others.requests) {
+  for (const other of first.others.requests) {
+    const fields = page !== undefined && other.accept === "*/*" ? { ...other, accept: PAGE_VARIANT.accept } : other;
     if (all.took > LIMITS.requestBudgetMillis) return { kind: "failed", detail: "its variants took too long" };
     const next = await warmVariant(env, { ...query, fields }, countryOf);
     // An API may refuse a browser's request for a page.
@@ -61,12 +64,31 @@ export async function warm(
   return { ...all, onlyLanguage: first.others.onlyLanguage };
 }
 
+const PAGE_VARIANT = { ...FIRST_VARIANT, accept: BROWSER_ACCEPT.document[0] };
+
+/** Warms a URL on the route that only browsers' pages take. Undefined if there is none, or if it is no such page. */
+async function warmAsPage(
+  env: Environment,
+  query: WarmQuery,
+  countryOf: (address: string) => string | undefined,
+): Promise<AnsweredVariant | undefined> {
+  const ports = new WorkerPorts(env);
+  const [plain, page] = [FIRST_VARIANT, PAGE_VARIANT].map((fields) => admitted(ports, { ...query, fields }, countryOf));
+  if (plain?.kind !== "admitted" || page?.kind !== "admitted") return undefined;
+  if (plain.route.name === page.route.name || namesFile(page.url)) return undefined;
+  const warmed = await warmVariant(env, { ...query, fields: PAGE_VARIANT }, countryOf);
+  return warmed.kind === "answered" && isWarm(warmed) && warmed.isPage ? warmed : undefined;
+}
+
 /** The URLs under which the responses for a URL are stored, and by which purges find them. */
 export const purgedUrls = (env: Environment, url: string): readonly string[] =>
   canonicalUrls(new WorkerPorts(env).config().routes)(url);
 
 type VariantQuery = WarmQuery & { readonly fields: VariantFields };
-type AnsweredVariant = Extract<Warmed, { kind: "answered" }> & { readonly others: BrowserVariants };
+type AnsweredVariant = Extract<Warmed, { kind: "answered" }> & {
+  readonly others: BrowserVariants;
+  readonly isPage?: boolean;
+};
 
 const isWarm = ({ status, stored }: AnsweredVariant): boolean => status < 400 && stored !== false;
 
@@ -129,6 +151,7 @@ async function warmVariant(
     redirect: location === undefined ? undefined : URL.parse(location, withTarget(asked.url, asked.written))?.href,
     originHosts: originHostsOf(asked),
     others: browserVariants(asked.route, answer.fields),
+    isPage: destinationOf(answer.fields.get("content-type") ?? "") === "document",
     bytes: bytes(length),
     took: millis(now() - arrivedAt),
     content,

@@ -92,6 +92,13 @@ test("pages that nobody had requested become hits", async () => {
   for (const page of UNOBSERVED) expect(await visit(`/${page}`), page).toMatchObject({ status: 200, isHit: true });
 });
 
+test("prefetch and explain take the route that browsers take", async () => {
+  await save(direct, "Keemun", "Smoky");
+  await cdn.command("prefetch", `${cdn.url}/Keemun`);
+  expect((await ask(`${cdn.url}/Keemun`)).isHit).toBe(true);
+  expect(JSON.parse(await cdn.command("explain", `${cdn.url}/Keemun`, "--json")).route).toBe("pages");
+});
+
 test("an editor gets their own pages, and guests never get those", async () => {
   expect(await visit("/_edit/Mate", { cookie: login })).toMatchObject({ status: 200, isHit: false });
   expect((await visit("/_edit/Mate")).status).toBe(307);

@@ -4,3 +4,6 @@
 
 /** The `User-Agent` of its requests. */
 export const MEASURING_AGENT = "meridian-latency";
+
+/** Its requests ask for a page, as a browser's do, because a route may be chosen by that. */
+export const MEASURING_HEADERS = { "user-agent": MEASURING_AGENT, accept: "text/html,*/*;q=0.8" } as const;

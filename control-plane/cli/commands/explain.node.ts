@@ -41,7 +41,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       .option("--live", "ask every region what it has stored, and what the next request would get")
       .option(
         "--header <line>",
-        "a request header, repeatable (default with --live: those of a browser without cookies)",
+        "a request header, repeatable (default: a browser's Accept, and with --live all its headers except cookies)",
         (line: string, lines: readonly string[] = []) => [...lines, line],
       ),
   )
@@ -71,7 +71,7 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
     terminal.out(options.json ? JSON.stringify(found.value) : tracedText(found.value, terminal));
     return terminal.exit(EXIT.done);
   }
-  const { method, from, content, header = options.live ? NAVIGATION_LINES : [] } = options;
+  const { method, from, content, header = options.live ? NAVIGATION_LINES : ["Accept: text/html,*/*;q=0.8"] } = options;
   const live = options.live ? "true" : undefined;
   const fields = header.join("\n") || undefined;
   const query = { url: siteUrl(url, client.api, terminal.folder), method, from, fields, content, live } as const;

@@ -202,7 +202,12 @@ describe("meridian explain", () => {
       address,
     ]);
     const query = new URL(api.asked[0]?.url ?? "", "http://h").searchParams;
-    expect(Object.fromEntries(query)).toEqual({ url: "https://h/a?b=c&d", from: "JP", method: "HEAD" });
+    expect(Object.fromEntries(query)).toEqual({
+      fields: "Accept: text/html,*/*;q=0.8",
+      url: "https://h/a?b=c&d",
+      from: "JP",
+      method: "HEAD",
+    });
   });
 
   it("names the fields that the origin varies on but does not receive", async () => {
