@@ -95,7 +95,7 @@ test("pages that nobody had requested become hits", async () => {
 test("prefetch and explain take the route that browsers take", async () => {
   await save(direct, "Keemun", "Smoky");
   await cdn.command("prefetch", `${cdn.url}/Keemun`);
-  expect((await ask(`${cdn.url}/Keemun`)).isHit).toBe(true);
+  expect((await ask(`${cdn.url}/Keemun`, { "accept-encoding": "gzip, deflate, br, zstd" })).isHit).toBe(true);
   expect(JSON.parse(await cdn.command("explain", `${cdn.url}/Keemun`, "--json")).route).toBe("pages");
 });
 

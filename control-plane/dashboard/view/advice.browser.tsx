@@ -2,7 +2,13 @@
 // shown as text and never as markup.
 
 import { Fragment, type JSX } from "preact";
-import { type Advice, adviceHeading, adviceTerms, type WithheldAdvice, withheldLine } from "../../../config/runtime/advice.ts";
+import {
+  type Advice,
+  adviceHeading,
+  adviceTerms,
+  type WithheldAdvice,
+  withheldLine,
+} from "../../../config/runtime/advice.ts";
 
 /** A list with an item for each piece of advice. */
 export function adviceList(all: readonly Advice[]): JSX.Element {
