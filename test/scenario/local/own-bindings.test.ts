@@ -21,6 +21,8 @@ const env = {
   WRANGLER_REGISTRY_PATH: registry,
   WRANGLER_SEND_METRICS: "false",
   WRANGLER_WRITE_LOGS: "false",
+  // With CI set, the output would have colours.
+  NO_COLOR: "1",
 };
 const port = await freeFrontDoor();
 cpSync(`${ROOT}test/scenario/own-bindings`, folder, { recursive: true });
