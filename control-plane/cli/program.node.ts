@@ -34,7 +34,7 @@ export async function buildProgram(wanted = ""): Promise<Command> {
   }
   for (const [heading, names] of Object.entries(GROUPS))
     for (const command of program.commands) if (names.includes(command.name())) command.helpGroup(heading);
-  program.commandsGroup("Tools:").helpCommand(true);
+  program.commandsGroup("Tools:").helpCommand(true).configureHelp({ formatItemList });
   program.hook("preAction", (_program, command) => {
     refuseUnknownCommand(command);
     refuseOptionsOfParent(command);
@@ -53,6 +53,14 @@ export async function buildProgram(wanted = ""): Promise<Command> {
   };
   prepare(program);
   return program;
+}
+
+/** The groups stay in the one section "Commands:", in which tools look for them. */
+function formatItemList(heading: string, items: string[]): string[] {
+  const headings = Object.keys(GROUPS);
+  if (!headings.includes(heading)) return items.length === 0 ? [] : [heading, ...items, ""];
+  const [before, after] = [heading === headings[0] ? ["Commands:"] : [], heading === headings.at(-1) ? [""] : []];
+  return [...before, ` ${heading}`, ...items, ...after];
 }
 
 /** `latency` does something by itself, and has commands below it. */
