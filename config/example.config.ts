@@ -47,7 +47,7 @@ export default defineConfig({
     {
       name: "pages",
       origin: "shop",
-      key: { query: { except: ["utm_*", "fbclid", "gclid"] } },
+      key: { query: "except-campaigns" },
       ttl: { byStatus: { 404: 5 } },
       clientCacheControl: "except-reload",
       actions: {

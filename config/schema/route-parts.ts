@@ -67,9 +67,16 @@ export const selectingFields = (most: number) =>
 
 /** The cache key's parts, and so the parts of a request that the origin receives. */
 export const keySchema = z.strictObject({
-  /** Which query parameters are in the key: all, none, only these, or all but these (`utm_*` allowed). */
+  /**
+   * Which query parameters are in the key: all, none, only these, or all but these (`utm_*` allowed). `except-campaigns`
+   * leaves out what advertisers add to links: `utm_*`, `fbclid`, `gclid`, `gad_source`, `gbraid`, `wbraid`, `msclkid` and `mc_eid`.
+   */
   query: z
-    .union([z.enum(["all", "none"]), z.strictObject({ only: parameters }), z.strictObject({ except: parameters })])
+    .union([
+      z.enum(["all", "none", "except-campaigns"]),
+      z.strictObject({ only: parameters }),
+      z.strictObject({ except: parameters }),
+    ])
     .default("all"),
   /**
    * `keep`: the order of parameters matters, and the origin gets the client's order. `sort`: they are sorted by name

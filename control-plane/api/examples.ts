@@ -33,6 +33,18 @@ const RECEIPT = {
   },
 };
 
+const FIGURES = {
+  requests: 212,
+  hits: 198,
+  errors: 1,
+  pages: { requests: 52, hits: 38 },
+  files: { requests: 160, hits: 160 },
+  originRequests: 14,
+  originErrors: 1,
+  medianMillis: 3.4,
+  p99Millis: 920,
+};
+
 const REGION = {
   id: "weur",
   name: "Western Europe",
@@ -170,6 +182,29 @@ export const EXAMPLES = {
       },
     ],
     rules: { ttl: { staleWhileRevalidateSeconds: 60 }, key: { query: { only: ["v", "width"] } }, whenCutOff: "serve" },
+  },
+  traffic: {
+    sites: ["https://shop.example"],
+    since: "2026-11-20T10:15:00.000Z",
+    total: FIGURES,
+    spanSeconds: 60,
+    series: [{ at: "2026-11-20T10:15:00.000Z", ...FIGURES }],
+    purges: [RECEIPT.acceptedAt],
+    versions: [],
+    urls: [
+      {
+        url: "https://shop.example/search?",
+        content: "page",
+        status: 200,
+        requests: 12,
+        hits: 0,
+        errors: 1,
+        meanMillis: 910,
+        mainCause: { cause: "no-store", text: "the origin forbids caching it (no-store)" },
+        latestError: { at: "2026-11-20T10:15:07.000Z", status: 500 },
+      },
+    ],
+    missing: [],
   },
   tops: {
     urls: [{ name: "https://shop.example/products/7", requests: 5210, hitRatio: 1, causes: [] }],

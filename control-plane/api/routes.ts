@@ -18,6 +18,7 @@ import { shardsBodySchema } from "./observe/ring-schemas.ts";
 import { tailLineSchema, tailQuerySchema } from "./observe/tail.ts";
 import { topsSchema } from "./observe/top.ts";
 import { tracedRequestSchema } from "./observe/traced.ts";
+import { trafficSchema } from "./observe/traffic.ts";
 import { prefetchBodySchema } from "./prefetch/body.ts";
 import { prefetchLineSchema, prefetchResultSchema } from "./prefetch/lines.ts";
 import { purgeBodySchema } from "./purges/purge-body.ts";
@@ -261,6 +262,15 @@ export const ROUTES = {
     summary: "Traffic, hit ratio and latency, per region and overall",
     access: ["read"],
     responses: { 200: json(statsSchema, "Totals since each meter started, and the last twenty minutes as a series") },
+    problems: [],
+  },
+  traffic: {
+    method: "get",
+    path: "/v1/traffic",
+    summary: "The site's last day or hour: requests, hits, errors and times, overall and by URL",
+    access: ["read"],
+    query: z.object({ hours: z.enum(["1", "24"]).default("24") }),
+    responses: { 200: json(trafficSchema, "The time begins with a whole quarter of an hour") },
     problems: [],
   },
   explain: {

@@ -228,12 +228,17 @@ const hitShare = z.number().min(0).max(1).nullable().optional().meta({
     "Share of all requests served without the origin, which screens call the hit ratio; null without requests",
 });
 
+/** Requests of one kind, and how many of them were served without the origin. */
+export const hitCountsSchema = z.strictObject({ requests: count, hits: count });
+
 const summaryFields = {
   requests: count,
   hitRatio: z.number().min(0).max(1).nullable().meta({
     description: "Share of cacheable requests served without the origin; null without requests",
   }),
   hitShare,
+  pages: hitCountsSchema.optional().meta({ description: "Requests for HTML pages" }),
+  files: hitCountsSchema.optional().meta({ description: "Requests for static files" }),
   hitsFrom: z.strictObject({ edge: count, confirmed: count, region: count }).optional().meta({
     description:
       "Hits by where they were answered: in the client's data centre, there once a shard had confirmed the copy, or in a region",

@@ -194,7 +194,7 @@ function* errorAlerts(series: readonly Span[]): Iterable<Alert> {
     severity: "bad",
     title: "Clients get errors",
     detail: `In the last minute, ${formatCount(errors)} of ${formatCount(requests)} requests (${formatRatio(errors / requests)}) got a status of 500 or higher.`,
-    action: "Listen under Requests with the status 5xx: it shows which URLs fail.",
+    action: "The view Requests lists the URLs that fail.",
     ...sinceOf(first?.at),
   };
 }

@@ -2,51 +2,25 @@
 // the live tail; `app.browser.ts` decides when to repeat other requests. The token is sent in the `Authorization` field
 // only. Without a token, the browser's cookie of Cloudflare Access authenticates the person.
 
-import { NAVIGATION_LINES } from "../../config/runtime/browser-fields.ts";
 import { parseJson } from "../../config/runtime/parse-json.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { type ApiEndpoint, callApi, followApi } from "../client/transport.web.ts";
-import { type AnswerName, faultIn, type Shapes } from "./check.ts";
+import type { AnswerName, Answers } from "./answers.ts";
+import { faultIn, type Shapes } from "./check.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
-import {
-  type AuditList,
-  type ConfigVersions,
-  type DryRun,
-  type PageAnswer,
-  type PageExplanation,
-  type PageProblem,
-  type PageTailEvent,
-  type PageTokenList,
-  type Purge,
-  type PurgePage,
-  problemOf,
-  type RefillResult,
-  type RegionList,
-  type Sample,
-  type TopLists,
-} from "./model.ts";
-import type { FormBody } from "./purge-form.ts";
-import type { ExplainForm } from "./state.ts";
+import { type PageAnswer, type PageProblem, type PageTailEvent, problemOf } from "./model.ts";
 import type { TailFilters } from "./tail.ts";
 
 /** Filled in by the build. */
 declare const SHAPES: Shapes;
 
 export interface ControlApi {
-  regions(): Promise<PageAnswer<RegionList>>;
-  stats(): Promise<PageAnswer<Sample>>;
-  purges(): Promise<PageAnswer<PurgePage>>;
-  receipt(id: string): Promise<PageAnswer<Purge>>;
-  purge(body: FormBody): Promise<PageAnswer<Purge>>;
-  refill(id: string): Promise<PageAnswer<RefillResult>>;
-  dryRun(body: FormBody): Promise<PageAnswer<DryRun>>;
-  setDrained(region: RegionId, drained: boolean): Promise<PageAnswer<unknown>>;
-  tops(): Promise<PageAnswer<TopLists>>;
-  config(): Promise<PageAnswer<ConfigVersions>>;
-  audit(): Promise<PageAnswer<AuditList>>;
-  tokens(): Promise<PageAnswer<PageTokenList>>;
-  /** Also asks every region what it has stored. */
-  explain(form: Pick<ExplainForm, "url" | "from">): Promise<PageAnswer<PageExplanation>>;
+  /** Requests `/v1/` and `path`, with a POST if there is a body. The answer must be one of this name. */
+  ask<Name extends AnswerName>(
+    name: Name,
+    path: string,
+    body?: object,
+    timeoutMillis?: number,
+  ): Promise<PageAnswer<Answers[Name]>>;
   /** Follows the live tail until `signal` aborts. Resolves with a problem if it gives up. */
   tail(filters: TailFilters, signal: AbortSignal, listener: TailListener): Promise<PageProblem | undefined>;
 }
@@ -65,45 +39,25 @@ export function controlApi(token?: string): ControlApi {
     token,
     fetch: (url, sent) => fetch(url, { ...sent, cache: "no-store" }),
   };
-  const ask = <Value>(path: string, name?: AnswerName, body?: object) => request<Value>(endpoint, path, name, body);
   return {
-    regions: () => ask("/v1/regions", "regions"),
-    stats: () => ask("/v1/stats", "stats"),
-    purges: () => ask(`/v1/purges?limit=${DASHBOARD_LIMITS.dashboardPurges}`, "purges"),
-    receipt: (id) => ask(`/v1/purges/${encodeURIComponent(id)}`, "receipt"),
-    purge: (body) => ask("/v1/purges", "receipt", body),
-    refill: (id) => {
-      const body = { purges: [id], refill: DASHBOARD_LIMITS.dashboardRefillUrls };
-      return request(endpoint, "/v1/refills", "refill", body, DASHBOARD_LIMITS.dashboardRefillMillis);
-    },
-    dryRun: (body) => ask("/v1/purges", "dryRun", { ...body, dryRun: true }),
-    setDrained: (region, drained) => ask(`/v1/regions/${region}/${drained ? "drain" : "undrain"}`, undefined, {}),
-    tops: () => ask("/v1/top", "tops"),
-    config: () => ask("/v1/config", "config"),
-    audit: () => ask("/v1/audit", "audit"),
-    tokens: () => ask("/v1/tokens", "tokens"),
-    explain: ({ url, from }) => {
-      const query = { url: url.trim(), from: from.trim(), live: "true", fields: NAVIGATION_LINES.join("\n") };
-      return ask(`/v1/explain?${queryOf(query)}`, "explanation");
-    },
+    ask: (name, path, body, timeoutMillis = DASHBOARD_LIMITS.dashboardAnswerMillis) =>
+      request(endpoint, name, { path: `/v1/${path}`, body, timeoutMillis }),
     tail: (filters, signal, listener) => followTail(endpoint, filters, signal, listener),
   };
 }
 
 /** Empty values are left out. */
-const queryOf = (values: Readonly<Record<string, string>>): string =>
+export const queryOf = (values: Readonly<Record<string, string>>): string =>
   new URLSearchParams(Object.entries(values).filter(([, value]) => value !== "")).toString();
 
-/** `name` selects the expected answer; without one the answer's content is not used. */
 async function request<Value>(
   endpoint: ApiEndpoint,
-  path: string,
-  name?: AnswerName,
-  body?: object,
-  timeoutMillis: number = DASHBOARD_LIMITS.dashboardAnswerMillis,
+  name: AnswerName,
+  call: Parameters<typeof callApi>[1],
 ): Promise<PageAnswer<Value>> {
   const failed = (problem: PageProblem): PageAnswer<Value> => ({ kind: "problem", problem });
-  const outcome = await callApi(endpoint, { path, body, timeoutMillis });
+  const { path } = call;
+  const outcome = await callApi(endpoint, call);
   if (outcome.kind === "unreachable") return failed(NO_ANSWER);
   const { status } = outcome;
   // The API never redirects: this is Cloudflare Access, which sends the person to its login page.
@@ -111,7 +65,7 @@ async function request<Value>(
   const json = outcome.kind === "answer" ? parseJson(outcome.text) : outcome.json;
   if (json === undefined) return failed(invalid(status, `The answer to ${path} is not JSON (SyntaxError).`));
   if (outcome.kind === "refused") return failed(problemOf(status, json));
-  const fault = name && faultIn(json, name, SHAPES);
+  const fault = faultIn(json, name, SHAPES);
   if (fault === undefined) return { kind: "value", value: json as Value };
   return failed(
     invalid(status, `The answer to ${path} does not match this page's version (${fault}). Reload the page.`),

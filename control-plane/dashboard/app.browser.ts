@@ -2,18 +2,20 @@
 // the reducer, and renders. Only one refresh runs at a time, so a slow API is not queried faster than it answers.
 
 import { render } from "preact";
+import { NAVIGATION_LINES } from "../../config/runtime/browser-fields.ts";
 import { epochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { failedRefill } from "../client/refill-result.ts";
-import { type ControlApi, controlApi } from "./api-client.browser.ts";
+import { type ControlApi, controlApi, queryOf } from "./api-client.browser.ts";
 import type { PageControls } from "./controls.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
 import type { PageAnswer, PageProblem, ViewAnswers } from "./model.ts";
 import { bodyOf, listProblem } from "./purge-form.ts";
-import { type Action, type PageState, reduce, SIGNED_OUT } from "./state.ts";
+import { urlFor } from "./site.ts";
+import { type Action, type PageState, reduce, SIGNED_OUT, sitesIn } from "./state.ts";
 import { page } from "./view/page.browser.tsx";
 import { explain as explainProblem } from "./view/problem.browser.ts";
-import { viewNamed } from "./views.ts";
+import { addressOf, linkTo, VIEWS } from "./views.ts";
 
 /** The API token is in this tab's session storage, invisible to other tabs and later visits. */
 const KEY = "meridian-token";
@@ -61,7 +63,9 @@ const controls: PageControls = {
   setDrained,
   purge,
   dryRun,
-  explain,
+  choose,
+  lookUp,
+  purgeOpened,
   listen,
   pause,
 };
@@ -75,14 +79,14 @@ function signIn(token: string): void {
 function begin(used: ControlApi, by: "token" | "access"): void {
   api = used;
   dispatch({ kind: "signed-in", by });
-  void refresh();
+  void load();
 }
 
 /** Without a token: Cloudflare Access may have authenticated the person already. */
 async function signInByCookie(): Promise<void> {
   dispatch({ kind: "checking" });
   const cookies = controlApi();
-  const answer = await cookies.regions();
+  const answer = await cookies.ask("regions", "regions");
   if (state.session.kind !== "checking") return;
   if (answer.kind === "value") begin(cookies, "access");
   else if (answer.problem.status === 401) dispatch({ kind: "signed-out" });
@@ -119,9 +123,9 @@ async function refresh(): Promise<void> {
 
 async function askAll(asked: ControlApi): Promise<void> {
   const [regions, stats, purges, answers] = await Promise.all([
-    asked.regions(),
-    asked.stats(),
-    asked.purges(),
+    asked.ask("regions", "regions"),
+    asked.ask("stats", "stats"),
+    asked.ask("purges", `purges?limit=${DASHBOARD_LIMITS.dashboardPurges}`),
     askForView(asked),
   ]);
   // Signed out, or signed in with another token, while the requests were pending.
@@ -132,22 +136,25 @@ async function askAll(asked: ControlApi): Promise<void> {
   dispatch({ kind: "answered", answers });
 }
 
-/** What only the open view shows. A problem is shown there; what was forbidden is not requested again. */
+/** The traffic, and what only the open view shows. What was forbidden is not requested again. */
 async function askForView(asked: ControlApi): Promise<ViewAnswers> {
-  const { view, answers } = state;
-  const again = <Value>(last: PageAnswer<Value> | undefined, ask: () => Promise<PageAnswer<Value>>) =>
-    last?.kind === "problem" && last.problem.status === 403 ? last : ask();
-  if (view === "caching") return { tops: await again(answers.tops, asked.tops) };
-  if (view === "config") return { config: await again(answers.config, asked.config) };
-  if (view !== "access") return {};
-  const [audit, tokens] = await Promise.all([again(answers.audit, asked.audit), again(answers.tokens, asked.tokens)]);
-  return { audit, tokens };
+  const answers = (["traffic", ...VIEWS[state.address.view].asks] as const).map(async (name) => {
+    const last = state.answers[name];
+    const path = name === "traffic" ? `traffic?hours=${state.choices.hours}` : name;
+    return [name, last?.kind === "problem" && last.problem.status === 403 ? last : await asked.ask(name, path)];
+  });
+  return Object.fromEntries(await Promise.all(answers));
+}
+
+function choose(choice: Parameters<PageControls["choose"]>[0]): void {
+  dispatch({ kind: "chosen", choice });
+  if (choice.hours !== undefined) void refresh();
 }
 
 async function setDrained(region: RegionId, drained: boolean): Promise<void> {
   if (!api) return;
   dispatch({ kind: "drain-sent", region });
-  const answer = await api.setDrained(region, drained);
+  const answer = await api.ask("region", `regions/${region}/${drained ? "drain" : "undrain"}`, {});
   if (answer.kind === "value") await refresh();
   valueIn(answer, (problem) => dispatch({ kind: "drain-failed", region, problem }));
   dispatch({ kind: "drain-done", region });
@@ -166,7 +173,9 @@ async function purge(): Promise<void> {
   const body = bodyOf(state.form);
   if (!body) return;
   const wantsRefill = state.form.refill;
-  const receipt = valueIn(await api.purge(body), (problem) => dispatch({ kind: "purge-failed", problem }));
+  const receipt = valueIn(await api.ask("receipt", "purges", body), (problem) =>
+    dispatch({ kind: "purge-failed", problem }),
+  );
   if (!receipt) return;
   dispatch({ kind: "purge-accepted", purge: receipt });
   void follow(receipt.id, DASHBOARD_LIMITS.dashboardReceiptTries);
@@ -176,7 +185,8 @@ async function purge(): Promise<void> {
 async function refill(id: string): Promise<void> {
   if (!api) return;
   dispatch({ kind: "refill", refill: { id } });
-  const answer = await api.refill(id);
+  const body = { purges: [id], refill: DASHBOARD_LIMITS.dashboardRefillUrls };
+  const answer = await api.ask("refill", "refills", body, DASHBOARD_LIMITS.dashboardRefillMillis);
   const result = answer.kind === "value" ? answer.value : failedRefill(explainProblem(answer.problem));
   dispatch({ kind: "refill", refill: { id, result } });
 }
@@ -185,7 +195,8 @@ async function dryRun(): Promise<void> {
   const body = bodyOf(state.form);
   if (!api || isRefused() || !body) return;
   dispatch({ kind: "purge-sent" });
-  const found = valueIn(await api.dryRun(body), (problem) => dispatch({ kind: "purge-failed", problem }));
+  const answer = await api.ask("dryRun", "purges", { ...body, dryRun: true });
+  const found = valueIn(answer, (problem) => dispatch({ kind: "purge-failed", problem }));
   if (found) dispatch({ kind: "dry-run-done", found });
 }
 
@@ -193,7 +204,7 @@ async function dryRun(): Promise<void> {
 async function follow(id: string, triesLeft: number): Promise<void> {
   await new Promise((resolve) => setTimeout(resolve, DASHBOARD_LIMITS.dashboardReceiptMillis));
   if (!api || triesLeft === 0) return;
-  const answer = await api.receipt(id);
+  const answer = await api.ask("receipt", `purges/${encodeURIComponent(id)}`);
   if (answer.kind === "value") {
     dispatch({ kind: "receipt", purge: answer.value });
     if (answer.value.state === "applied" || answer.value.state === "complete") return;
@@ -201,14 +212,33 @@ async function follow(id: string, triesLeft: number): Promise<void> {
   return follow(id, triesLeft - 1);
 }
 
+function lookUp(text: string, from?: string): void {
+  const link = linkTo({ view: state.address.view, url: text.trim() && urlFor(text, sitesIn(state)), from });
+  if (link === location.hash) void explain();
+  else location.hash = link;
+}
+
+/** Asks every region what it has stored of the open URL, for a browser. */
 async function explain(): Promise<void> {
-  if (!api || state.explain.url.trim() === "") return;
-  dispatch({ kind: "explained", answer: { kind: "sending" } });
-  const answer = await api.explain(state.explain);
-  const explanation = valueIn(answer, (problem) =>
-    dispatch({ kind: "explained", answer: { kind: "failed", problem } }),
-  );
-  if (explanation) dispatch({ kind: "explained", answer: { kind: "found", explanation } });
+  const { address: of } = state;
+  if (!api || of.url === undefined) return;
+  const query = {
+    url: of.url.replace(/\?$/, ""),
+    from: of.from ?? "",
+    live: "true",
+    fields: NAVIGATION_LINES.join("\n"),
+  };
+  dispatch({ kind: "learned", of, news: { explanation: await api.ask("explanation", `explain?${queryOf(query)}`) } });
+}
+
+async function purgeOpened(): Promise<void> {
+  const { address: of, opened } = state;
+  if (!api || of.url === undefined || opened.purge === "sending") return;
+  dispatch({ kind: "learned", of, news: { purge: "sending" } });
+  const scope = of.url.endsWith("?") ? { prefixes: [of.url.slice(0, -1)] } : { urls: [of.url] };
+  const body = { ...scope, wait: "applied", timeoutSeconds: DASHBOARD_LIMITS.dashboardPurgeSeconds };
+  dispatch({ kind: "learned", of, news: { purge: await api.ask("receipt", "purges", body) } });
+  await load();
 }
 
 async function listen(): Promise<void> {
@@ -233,14 +263,19 @@ function pause(): void {
   dispatch({ kind: "tail-stream", stream: { kind: "paused" } });
 }
 
+/** Requests what the address needs. */
+async function load(): Promise<void> {
+  if (state.address.view !== "requests") pause();
+  else if (!listening) void listen();
+  await Promise.all([explain(), refresh()]);
+}
+
 /** Reads the address: a link may carry a token, or name a view. */
 function readAddress(): void {
   const token = findToken();
-  const view = viewNamed(location.hash);
-  if (view !== "requests") pause();
-  dispatch({ kind: "opened", view });
+  dispatch({ kind: "opened", address: addressOf(location.hash) });
   if (token !== undefined && (!api || token.isNew)) signIn(token.text);
-  else if (api) void refresh();
+  else if (api) void load();
   else void signInByCookie();
 }
 

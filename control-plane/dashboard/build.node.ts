@@ -10,13 +10,7 @@ import { build } from "esbuild";
 import * as z from "zod";
 import type { JsonMembers } from "../../config/runtime/parse-json.ts";
 import { worldOutline } from "../../config/runtime/world/world-outline.node.ts";
-import { auditSchema, tokenListSchema } from "../api/access/access-routes.ts";
-import { explanationSchema } from "../api/observe/explanation.ts";
-import { tailLineSchema } from "../api/observe/tail.ts";
-import { topsSchema } from "../api/observe/top.ts";
-import { prefetchResultSchema } from "../api/prefetch/lines.ts";
-import { configStateSchema } from "../api/rollout/schemas.ts";
-import { dryRunSchema, receiptPageSchema, receiptSchema, regionListSchema, statsSchema } from "../api/schemas.ts";
+import { answersSchema } from "./answers.ts";
 import type { Shape, Shapes } from "./check.ts";
 
 const MAP = { width: 960, height: 440 };
@@ -79,21 +73,7 @@ const LEFT_OUT = new Set(
  * implements, and throws on an unknown one, so that no rule is dropped by oversight.
  */
 export function answerShapes(): Shapes {
-  const answers = z.object({
-    regions: regionListSchema,
-    stats: statsSchema,
-    purges: receiptPageSchema,
-    refill: prefetchResultSchema,
-    receipt: receiptSchema,
-    dryRun: dryRunSchema,
-    tops: topsSchema,
-    config: configStateSchema,
-    audit: auditSchema,
-    tokens: tokenListSchema,
-    explanation: explanationSchema,
-    tailLine: tailLineSchema,
-  });
-  const { $defs, properties } = z.toJSONSchema(answers) as unknown as { $defs: JsonMembers; properties: JsonMembers };
+  const { $defs, properties } = z.toJSONSchema(answersSchema) as unknown as Record<"$defs" | "properties", JsonMembers>;
   return { $defs: mapped($defs), answers: mapped(properties) as Shapes["answers"] };
 }
 

@@ -5,6 +5,7 @@
 // fields are accepted, since an older page may meet a newer API.
 
 import { isJsonObject } from "../../config/runtime/parse-json.ts";
+import type { AnswerName } from "./answers.ts";
 
 /** The keywords of JSON Schema that the API's schemas use and the page checks. */
 export interface Shape {
@@ -20,20 +21,6 @@ export interface Shape {
   readonly additionalProperties?: Shape;
   readonly items?: Shape;
 }
-
-export type AnswerName =
-  | "regions"
-  | "stats"
-  | "purges"
-  | "receipt"
-  | "refill"
-  | "dryRun"
-  | "tops"
-  | "config"
-  | "audit"
-  | "tokens"
-  | "explanation"
-  | "tailLine";
 
 /** The schema of each answer; `$defs` has those referred to as `#/$defs/NAME`. */
 export interface Shapes {

@@ -2,6 +2,7 @@
 // state, so every view is a function of the state.
 
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { Choices } from "./site.ts";
 import type { Action } from "./state.ts";
 
 export interface PageControls {
@@ -15,8 +16,12 @@ export interface PageControls {
   purge(): void;
   /** Requests a dry run of the form. */
   dryRun(): void;
-  /** Asks how a request would be served. */
-  explain(): void;
+  /** Changes what the site's panels show. */
+  choose(choice: Partial<Choices>): void;
+  /** Opens the URL that `text` means, for a visitor in `from`. An empty text closes the open one. */
+  lookUp(text: string, from?: string): void;
+  /** Purges the open URL. */
+  purgeOpened(): void;
   /** Shows requests as they happen, by the current filters, until `pause`. */
   listen(): void;
   pause(): void;

@@ -95,3 +95,9 @@ const minutes = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2
 
 /** The time of day without seconds. */
 export const formatMinute = (at: EpochMillis): string => minutes.format(at);
+
+const weekday = new Intl.DateTimeFormat("en", { weekday: "long" });
+
+/** The time of day, after the weekday if that is not today. */
+export const formatMoment = (at: EpochMillis, now: EpochMillis): string =>
+  formatDate(at) === formatDate(now) ? formatMinute(at) : `${weekday.format(at)} ${formatMinute(at)}`;

@@ -1,7 +1,7 @@
 // Limits of the dashboard's page.
 
 export const DASHBOARD_LIMITS = {
-  /** Refresh interval of a visible page: three requests each, well within a token's rate. */
+  /** Refresh interval of a visible page: at most six requests each, well within a token's rate. */
   dashboardRefreshMillis: 2_000,
   /** Request timeout: a later answer would be five refreshes old. */
   dashboardAnswerMillis: 10_000,
@@ -12,8 +12,10 @@ export const DASHBOARD_LIMITS = {
   /** Polls of a receipt after a purge, and their interval: five seconds, by when it is applied or needs attention. */
   dashboardReceiptTries: 20,
   dashboardReceiptMillis: 250,
-  /** Requests that the live tail keeps: some screens full, redrawn every second. */
-  dashboardTailRequests: 200,
+  /** How long the purge of one URL waits to be applied. */
+  dashboardPurgeSeconds: 5,
+  /** Requests that the live tail keeps: two screens full. */
+  dashboardTailRequests: 40,
   /** A silent stream is broken after this: the API sends a line at least every five seconds. */
   dashboardTailSilenceMillis: 15_000,
   /** Reconnections of a stream in a row, and the pause before each. */
@@ -21,6 +23,9 @@ export const DASHBOARD_LIMITS = {
   dashboardTailRetryMillis: 2_000,
   /** Rows in each list of what is requested most: on a telephone each takes a quarter of the screen. */
   topRows: 10,
+  /** Rows of the table of URLs, which has a search for the others, and of the list of versions beside the map. */
+  urlRows: 20,
+  versionRows: 4,
   /** The URLs that the form's refill fetches, and the timeout for its result: the API ends it after a minute. */
   dashboardRefillUrls: 200,
   dashboardRefillMillis: 90_000,

@@ -2,47 +2,31 @@
 // page contains no schema library; `check.ts` validates answers against the same schemas. Values derived from an answer
 // are here too. Instants in answers are from the answering region's clock, in ISO 8601.
 
-import type { z } from "zod";
 import { isJsonObject } from "../../config/runtime/parse-json.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
-import type { auditSchema, tokenListSchema } from "../api/access/access-routes.ts";
-import type { explanationSchema } from "../api/observe/explanation.ts";
-import type { tailLineSchema } from "../api/observe/tail.ts";
-import type { topsSchema } from "../api/observe/top.ts";
-import type { configStateSchema } from "../api/rollout/schemas.ts";
-import type { dryRunSchema, receiptPageSchema, receiptSchema, regionListSchema, statsSchema } from "../api/schemas.ts";
+import type { Answers } from "./answers.ts";
 
-/** `GET /v1/regions`. */
-export type RegionList = z.output<typeof regionListSchema>;
+export type RegionList = Answers["regions"];
 export type Region = RegionList["regions"][number];
 export type LostRegion = NonNullable<RegionList["lostRegions"]>[number];
 export type CutLink = NonNullable<RegionList["cutLinks"]>[number];
-/** `GET /v1/stats`: traffic at one instant. */
-export type Sample = z.output<typeof statsSchema>;
+/** The counters at one instant. */
+export type Sample = Answers["stats"];
 /** One region's traffic since its counters started. */
 export type RegionReport = Sample["regions"][number];
 /** One span of the cluster's series, of `sampleSeconds`. */
 export type Span = Sample["total"]["series"][number];
-/** `GET /v1/purges`. */
-export type PurgePage = z.output<typeof receiptPageSchema>;
-/** A purge's receipt. */
-export type Purge = z.output<typeof receiptSchema>;
+/** The site's last hour or day. */
+export type SiteTraffic = Answers["traffic"];
+export type SpanFigures = SiteTraffic["total"];
+export type UrlRow = SiteTraffic["urls"][number];
+export type Purge = Answers["receipt"];
 export type RefillResult = NonNullable<Purge["refill"]>;
-export type DryRun = z.output<typeof dryRunSchema>;
-
-/** `GET /v1/top`. */
-export type TopLists = z.output<typeof topsSchema>;
-/** `GET /v1/explain`. */
-export type PageExplanation = z.output<typeof explanationSchema>;
-/** A line of `GET /v1/tail`. */
-export type PageTailEvent = z.output<typeof tailLineSchema>;
-
-/** `GET /v1/config`. */
-export type ConfigVersions = z.output<typeof configStateSchema>;
-/** `GET /v1/audit`. */
-export type AuditList = z.output<typeof auditSchema>;
-/** `GET /v1/tokens`. */
-export type PageTokenList = z.output<typeof tokenListSchema>;
+export type DryRun = Answers["dryRun"];
+export type TopLists = Answers["top"];
+export type PageExplanation = Answers["explanation"];
+export type PageTailEvent = Answers["tailLine"];
+export type ConfigVersions = Answers["config"];
 
 /** `drained`: serves no clients, by command. `unreachable`: did not answer. `lost`: answers no other region either. */
 export const HEALTHS = ["live", "drained", "unreachable", "lost"] as const;
@@ -88,13 +72,10 @@ export type PageAnswer<Value> =
   | { readonly kind: "value"; readonly value: Value }
   | { readonly kind: "problem"; readonly problem: PageProblem };
 
-/** The answers that only one view shows. Each is absent until it has arrived. */
-export interface ViewAnswers {
-  readonly tops?: PageAnswer<TopLists>;
-  readonly config?: PageAnswer<ConfigVersions>;
-  readonly audit?: PageAnswer<AuditList>;
-  readonly tokens?: PageAnswer<PageTokenList>;
-}
+/** The answers whose problem is shown in their own panel. Each is absent until it has arrived. */
+export type ViewAnswers = {
+  readonly [Name in "traffic" | "top" | "config" | "audit" | "tokens"]?: PageAnswer<Answers[Name]>;
+};
 
 /**
  * Reads an `application/problem+json` body; anything else, such as a proxy's page, becomes a problem with only the

@@ -1,4 +1,4 @@
-// Derives current rates from cumulative counters: requests and bytes per second, per region and overall. A restarted
+// Derives current rates from cumulative counters: requests per second in each region. A restarted
 // region counts from zero again, which must never yield a negative rate. A region that was silent for a while is
 // compared with its last report, so that nothing is lost or counted twice.
 
@@ -7,20 +7,12 @@ import { DASHBOARD_LIMITS } from "./limits.ts";
 import { instantOf, type RegionReport, reportOf, type Sample } from "./model.ts";
 
 /** Cumulative counters, which restart at zero with their process. */
-const COUNTERS = [
-  "requests",
-  "clientBytes",
-  "originRequests",
-  "originFailures",
-  "originCacheHits",
-  "originFailovers",
-] as const;
+const COUNTERS = ["requests", "originRequests", "originFailures", "originCacheHits", "originFailovers"] as const;
 export type RateTotals = Pick<RegionReport, (typeof COUNTERS)[number]>;
 
 /** Traffic over an interval. */
 export interface Rates {
   readonly requestsPerSecond: number;
-  readonly bytesPerSecond: number;
   readonly originPerSecond: number;
   readonly originFailuresPerSecond: number;
   /** Responses that a cache in front of an origin gave. */
@@ -77,26 +69,10 @@ export function regionRates(recent: Recent): Readonly<Partial<Record<RegionId, R
   return rates;
 }
 
-/** The traffic of all regions together; undefined if no region's is known. */
-export function totalRates(regions: Readonly<Partial<Record<RegionId, Rates>>>): Rates | undefined {
-  const all = Object.values(regions);
-  if (all.length === 0) return undefined;
-  const sum = (pick: (rates: Rates) => number) => all.reduce((total, rates) => total + pick(rates), 0);
-  return {
-    requestsPerSecond: sum((rates) => rates.requestsPerSecond),
-    bytesPerSecond: sum((rates) => rates.bytesPerSecond),
-    originPerSecond: sum((rates) => rates.originPerSecond),
-    originFailuresPerSecond: sum((rates) => rates.originFailuresPerSecond),
-    originCacheHitsPerSecond: sum((rates) => rates.originCacheHitsPerSecond),
-    originFailoversPerSecond: sum((rates) => rates.originFailoversPerSecond),
-  };
-}
-
 const add = (a: RateTotals, b: RateTotals): RateTotals => totalsOf((counter) => a[counter] + b[counter]);
 
 const perSecond = (counted: RateTotals, elapsedSeconds: number): Rates => ({
   requestsPerSecond: counted.requests / elapsedSeconds,
-  bytesPerSecond: counted.clientBytes / elapsedSeconds,
   originPerSecond: counted.originRequests / elapsedSeconds,
   originFailuresPerSecond: counted.originFailures / elapsedSeconds,
   originCacheHitsPerSecond: counted.originCacheHits / elapsedSeconds,

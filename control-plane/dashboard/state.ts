@@ -10,6 +10,7 @@ import {
   type DryRun,
   instantOf,
   type LostRegion,
+  type PageAnswer,
   type PageExplanation,
   type PageProblem,
   type PageTailEvent,
@@ -17,25 +18,20 @@ import {
   type Region,
   type RegionList,
   type Sample,
+  type SiteTraffic,
   type ViewAnswers,
 } from "./model.ts";
 import { EMPTY_FORM, type FormRefill, type ListKind, type PurgeForm } from "./purge-form.ts";
 import { addSample, type Rates, type Recent, regionRates } from "./rates.ts";
+import { type Choices, FIRST_CHOICES } from "./site.ts";
 import { EMPTY_TAIL, type TailFilters, type TailState, withEvents } from "./tail.ts";
-import type { ViewName } from "./views.ts";
+import type { Address } from "./views.ts";
 
-/** The form that explains a request: a URL, the client's place, and the answer. */
-export interface ExplainForm {
-  readonly url: string;
-  /** A country, an IP address or `latitude,longitude`; empty for the place of the person who asks. */
-  readonly from: string;
-  readonly answer:
-    | { readonly kind: "none" | "sending" }
-    | { readonly kind: "failed"; readonly problem: PageProblem }
-    | { readonly kind: "found"; readonly explanation: PageExplanation };
+/** What is known of the URL in the address. */
+interface OpenedUrl {
+  readonly explanation?: PageAnswer<PageExplanation>;
+  readonly purge?: PageAnswer<Purge> | "sending";
 }
-
-const EMPTY_EXPLAIN: ExplainForm = { url: "", from: "", answer: { kind: "none" } };
 
 /**
  * `checking`: the page asks whether it needs a token. `access`: it does not, because Cloudflare Access has
@@ -59,7 +55,8 @@ export type OpenQuestion =
 
 export interface PageState {
   readonly session: Session;
-  readonly view: ViewName;
+  readonly address: Address;
+  readonly choices: Choices;
   readonly connection: ApiConnection;
   /** Absent until the first answer, which differs from an empty list. */
   readonly regions?: readonly Region[];
@@ -75,7 +72,7 @@ export interface PageState {
   /** When the page first saw each current alert, by its id. */
   readonly firstSeen: Readonly<Record<string, EpochMillis>>;
   readonly answers: ViewAnswers;
-  readonly explain: ExplainForm;
+  readonly opened: OpenedUrl;
   readonly tail: TailState;
   readonly form: PurgeForm;
   /** The last refill, which is shown until the next purge. */
@@ -89,7 +86,8 @@ export interface PageState {
 
 export const SIGNED_OUT: PageState = {
   session: { kind: "signed-out" },
-  view: "overview",
+  address: { view: "site" },
+  choices: FIRST_CHOICES,
   connection: { kind: "connecting" },
   lostRegions: [],
   cutLinks: [],
@@ -97,7 +95,7 @@ export const SIGNED_OUT: PageState = {
   rates: {},
   firstSeen: {},
   answers: {},
-  explain: EMPTY_EXPLAIN,
+  opened: {},
   tail: EMPTY_TAIL,
   form: EMPTY_FORM,
   draining: [],
@@ -110,7 +108,8 @@ export type FormEdit = Partial<Pick<PurgeForm, "kind" | "soft" | "keepImmutable"
 export type Action =
   | { readonly kind: "checking" }
   | { readonly kind: "signed-in"; readonly by: "token" | "access" }
-  | { readonly kind: "opened"; readonly view: ViewName }
+  | { readonly kind: "opened"; readonly address: Address }
+  | { readonly kind: "chosen"; readonly choice: Partial<Choices> }
   | { readonly kind: "signed-out"; readonly message?: string }
   | {
       readonly kind: "refreshed";
@@ -133,8 +132,7 @@ export type Action =
   | { readonly kind: "refill"; readonly refill: FormRefill }
   | { readonly kind: "receipt"; readonly purge: Purge }
   | { readonly kind: "answered"; readonly answers: ViewAnswers }
-  | { readonly kind: "explain-edited"; readonly edit: Partial<Omit<ExplainForm, "answer">> }
-  | { readonly kind: "explained"; readonly answer: ExplainForm["answer"] }
+  | { readonly kind: "learned"; readonly of: Address; readonly news: OpenedUrl }
   | { readonly kind: "tail-filtered"; readonly filters: Partial<TailFilters> }
   | { readonly kind: "tail-stream"; readonly stream: TailState["stream"] }
   | { readonly kind: "tail-events"; readonly events: readonly PageTailEvent[] };
@@ -144,16 +142,18 @@ const SESSION_ACTIONS: ReadonlySet<Action["kind"]> = new Set(["checking", "signe
 /** The state after `action`. Answers that arrive after signing out change nothing. */
 export function reduce(state: PageState, action: Action): PageState {
   if (state.session.kind !== "signed-in" && !SESSION_ACTIONS.has(action.kind)) return state;
-  const { view } = state;
+  const { address } = state;
   switch (action.kind) {
     case "checking":
-      return { ...SIGNED_OUT, view, session: { kind: "checking" } };
+      return { ...SIGNED_OUT, address, session: { kind: "checking" } };
     case "signed-in":
-      return { ...SIGNED_OUT, view, session: { kind: "signed-in", by: action.by } };
+      return { ...SIGNED_OUT, address, session: { kind: "signed-in", by: action.by } };
     case "opened":
-      return { ...state, view: action.view, answers: {} };
+      return { ...state, address: action.address, opened: {} };
+    case "chosen":
+      return { ...state, choices: { ...state.choices, ...action.choice } };
     case "signed-out":
-      return { ...SIGNED_OUT, view, session: action };
+      return { ...SIGNED_OUT, address, session: action };
     case "refreshed":
       return refreshed(state, action);
     case "lost":
@@ -198,10 +198,9 @@ export function reduce(state: PageState, action: Action): PageState {
       return withReceipt(state, action.purge);
     case "answered":
       return { ...state, answers: { ...state.answers, ...action.answers } };
-    case "explain-edited":
-      return { ...state, explain: { ...state.explain, ...action.edit } };
-    case "explained":
-      return { ...state, explain: { ...state.explain, answer: action.answer } };
+    case "learned":
+      // Another URL may have been opened meanwhile.
+      return action.of === address ? { ...state, opened: { ...state.opened, ...action.news } } : state;
     case "tail-filtered":
       return { ...state, tail: { ...state.tail, filters: { ...state.tail.filters, ...action.filters } } };
     case "tail-stream":
@@ -232,6 +231,13 @@ function currentAlerts(state: PageState): readonly Alert[] {
   const facts = { regions, lostRegions, cutLinks, expiringWebhooks, rates, reports, purges, series, hubsDifferSince };
   return alertsOf(facts, nowOf(state));
 }
+
+/** The site's traffic, once it is known. */
+export const trafficIn = ({ answers: { traffic } }: PageState): SiteTraffic | undefined =>
+  traffic?.kind === "value" ? traffic.value : undefined;
+
+/** Scheme and host of each site, the main one first. */
+export const sitesIn = (state: PageState): readonly string[] => trafficIn(state)?.sites ?? [];
 
 /** The cluster's time as of the last answer: ages are relative to it, so a wrong browser clock does no harm. */
 export const nowOf = (state: PageState): EpochMillis =>

@@ -1,21 +1,38 @@
-// The dashboard's views, in the order of its navigation. Each has its own address (`#purges`), so that it can be linked
-// and the browser's back button works.
+// The dashboard's views, in the order of its navigation, and their addresses: `#purges`, or `#site?url=…` with a URL
+// that is open above the view. So both can be linked, and the browser's back button works.
 
+/** Each with the answers that only it shows, by the last part of their paths. */
 export const VIEWS = {
-  overview: "Overview",
-  regions: "Regions",
-  origins: "Origins",
-  caching: "Caching",
-  requests: "Requests",
-  purges: "Purges",
-  config: "Versions",
-  access: "Access",
+  site: { title: "Site", asks: [] },
+  caching: { title: "Caching", asks: ["top"] },
+  requests: { title: "Requests", asks: [] },
+  purges: { title: "Purges", asks: [] },
+  network: { title: "Network", asks: ["config"] },
+  access: { title: "Access", asks: ["audit", "tokens"] },
 } as const;
 
 export type ViewName = keyof typeof VIEWS;
 
 export const VIEW_NAMES = Object.keys(VIEWS) as readonly ViewName[];
 
-/** The view that a page's fragment names, with or without `#`; the overview for any other. */
-export const viewNamed = (fragment: string): ViewName =>
-  VIEW_NAMES.find((name) => name === fragment.replace(/^#/, "")) ?? "overview";
+/** Views of releases up to 0.10.0. */
+const IN_NETWORK = ["regions", "origins", "config"];
+
+export interface Address {
+  readonly view: ViewName;
+  readonly url?: string | undefined;
+  /** The place of that URL's visitor: a country, an IP address or `latitude,longitude`. */
+  readonly from?: string | undefined;
+}
+
+/** What a page's fragment names. An unknown view is the site. */
+export function addressOf(fragment: string): Address {
+  const [, name = "", query] = /^#?([^?]*)(.*)/.exec(fragment) ?? [];
+  const { url, from } = Object.fromEntries(new URLSearchParams(query));
+  const view = IN_NETWORK.includes(name) ? "network" : (VIEW_NAMES.find((known) => known === name) ?? "site");
+  return { view, url: url || undefined, from: from || undefined };
+}
+
+/** The fragment of an address. */
+export const linkTo = ({ view, url, from }: Address): string =>
+  url ? `#${view}?${new URLSearchParams({ url, ...(from && { from }) })}` : `#${view}`;

@@ -5,6 +5,7 @@
 //   POST /purges            PurgeCommand   -> Receipt, or a Refusal
 //   GET  /purges?limit&cursor&state&scopes -> ReceiptPage, with "scopes=none" without their scopes, with "few" without those of large purges
 //   GET  /purges/{id}?wait&timeoutSeconds  -> Receipt, or 404, or 410
+//   GET  /purge-times?from&spanMillis      -> the time of the last purge in each span
 //   POST /dry-run           DryRunRequest  -> DryRunResponse (purge/wire.ts), for this hub's region alone
 //   POST /drain             DrainCommand   -> HubState
 //   POST /shards            ShardsCommand  -> HubState

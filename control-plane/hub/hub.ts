@@ -41,7 +41,7 @@ import type { HubPorts, HubSetup } from "./ports.ts";
 import { AppliedPurges } from "./receipts/applied-purges.ts";
 import { LeaseHolders } from "./receipts/lease-holders.ts";
 import { LongLeases } from "./receipts/long-leases.ts";
-import { type PageRequest, readPage } from "./receipts/purge-list.ts";
+import { type PageRequest, purgeTimes, readPage, type TimesRequest } from "./receipts/purge-list.ts";
 import { Receipts } from "./receipts/receipts.ts";
 import { describe, RingKeeper } from "./region-ring.ts";
 import type { KnownVersion } from "./rollout/messages.ts";
@@ -200,6 +200,11 @@ export class HubCore {
       if (events.length > 0) await this.#receipts.follow(events, "applied", this.#ports.now());
       return events.map((event) => this.#receipts.receipt(event));
     });
+  }
+
+  /** When there were purges, for the marks of a chart. */
+  purgeTimes(request: TimesRequest): readonly EpochMillis[] {
+    return purgeTimes(this.#ports.log, request);
   }
 
   /** Drains or undrains a region. Returns once another hub has stored the event, or none is reachable. */

@@ -124,6 +124,7 @@ export class Hub extends NodeObject {
     if (request.method === "GET") {
       if (path === "state") return Response.json("watch" in query ? await this.#core.watch() : this.#core.state());
       if (path === "purges") return this.#list(query);
+      if (path === "purge-times") return this.#purgeTimes(query);
       if (path === "tokens") return responseOf(await this.#core.tokens.list());
       if (path.startsWith("purges/")) return this.#receipt(path.slice("purges/".length), query);
       if (path === "rollout") return Response.json(this.#core.rollout.state());
@@ -201,6 +202,11 @@ export class Hub extends NodeObject {
       receipt.scopes.length > most ? { ...receipt, scopes: [] } : receipt,
     );
     return Response.json({ ...answer, purges });
+  }
+
+  #purgeTimes(query: unknown): Response {
+    const checked = readShape(queries.times, query);
+    return checked.success ? Response.json(this.#core.purgeTimes(checked.data)) : badMessage(checked.error);
   }
 
   async #version(id: string): Promise<Response> {

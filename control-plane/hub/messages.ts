@@ -308,7 +308,7 @@ export const answers = {
   }),
 };
 
-/** The query parameters of `GET /purges` and `GET /purges/{id}`. */
+/** The query parameters of `GET /purges`, `GET /purges/{id}` and `GET /purge-times`. */
 export const queries = {
   list: z.object({
     limit: z.coerce.number().int().min(1).max(LIMITS.receiptsPage).default(50),
@@ -316,6 +316,7 @@ export const queries = {
     state: z.enum(["accepted", "applied", "complete", "partial"]).optional(),
     scopes: z.enum(["all", "few", "none"]).default("all"),
   }),
+  times: z.object({ from: z.coerce.number().transform(epochMillis), spanMillis: z.coerce.number().min(1) }),
   receipt: z.object({
     wait: z.enum(["accepted", "applied", "complete"]).default("accepted"),
     timeoutSeconds: z.coerce.number().min(0).max(LIMITS.purgeWaitSeconds).default(0),

@@ -7,7 +7,6 @@ import { FRAMEWORKS, type Framework, withFramework } from "../../config/schema/f
 import { whyReserved } from "../../config/schema/reserved-fields.ts";
 import type { ConfigInput } from "../../config/schema/schema.ts";
 import { type Route, routeSchema } from "../../config/schema/schema.ts";
-import { CAMPAIGN_PARAMETERS } from "../../edge/advice/forecast.ts";
 import { hasFormToken } from "../../edge/advice/form-token.ts";
 import { FILE_ENDINGS, isFile } from "../site/page-links.ts";
 import { cookieNamesOf, htmlOf, pathOnly, variesBy } from "../site/response.ts";
@@ -50,7 +49,7 @@ const UNSHARED_IN_WORDPRESS: readonly string[] = [
   ]),
 ];
 /** Parameters of campaigns do not change a page. */
-const KEY = { query: { except: CAMPAIGN_PARAMETERS } };
+const KEY = { query: "except-campaigns" } as const;
 
 /** The settings for a site. */
 export function adviceOn(survey: SiteSurvey): Advice {

@@ -9,9 +9,10 @@ import { gone, type PopularUrl } from "../../config/runtime/metrics/popular-urls
 import type { MeterPush, MeterSample, MeterTotals, SeriesKey } from "../../config/runtime/metrics/tally.ts";
 import { halveTops, mergeTops, type Tops } from "../../config/runtime/metrics/tops.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
+import { extendQuarter, type Quarter } from "./history.ts";
 import { METER_LIMITS } from "./limits.ts";
 import { Popularity, type StoredPopularity } from "./popularity.ts";
-import { addSample, summarise } from "./summary.ts";
+import { addSample, emptySample, type SampleCounts, summarise } from "./summary.ts";
 import { addTo, emptyTotals, METER_SERIES, seriesIn, type Totals } from "./totals.ts";
 
 /** How often the counts of what is requested most are halved: the lists show the last ten to twenty minutes. */
@@ -32,6 +33,8 @@ export interface StoredLedger {
   readonly samples: MeterSample[];
   /** What was requested most, and when the counts were last halved. */
   readonly tops?: { readonly names: Tops; readonly halvedAt: EpochMillis };
+  /** The latest quarter of the history. */
+  readonly quarter?: Quarter;
   /** What a refill may fetch. */
   readonly popular?: StoredPopularity;
   /** The isolate that wrote it. */
@@ -65,7 +68,7 @@ export class MeterLedger {
     this.#state = isSameIsolate ? state : { ...state, totals: { ...state.totals, gauges: {} }, gaugesAt: {}, isolate };
   }
 
-  /** Adds a push, unless it was added before. */
+  /** Adds a push, unless it was added before. It drops a `quarter` that is over, so store that first. */
   add(push: MeterPush, now: EpochMillis): Added {
     const { sources, totals, gaugesAt } = this.#state;
     const known = Object.hasOwn(sources, push.source) ? sources[push.source] : undefined;
@@ -74,7 +77,9 @@ export class MeterLedger {
     this.#forgetSources();
     addTo(totals, push.deltas);
     for (const key of Object.keys(push.deltas.gauges)) if (key in totals.gauges) gaugesAt[key] = now;
-    this.#sample(push, now);
+    const counts = summarise(push.deltas);
+    this.#sample(counts, now);
+    this.#state = { ...this.#state, quarter: extendQuarter(this.#state.quarter, { counts, tops: push.tops }, now) };
     if (push.tops !== undefined) this.#addTops(push.tops, now);
     if (push.popular !== undefined) this.#popularity.add(push.popular, now);
     return { kind: "counted" };
@@ -94,6 +99,11 @@ export class MeterLedger {
   /** What was requested most in the last minutes. */
   get tops(): Tops {
     return this.#state.tops?.names ?? {};
+  }
+
+  /** The latest quarter of the history; undefined before the first push. */
+  get quarter(): Quarter | undefined {
+    return this.#state.quarter;
   }
 
   /** The URLs that a refill may fetch, with their weights at `now`. */
@@ -119,12 +129,12 @@ export class MeterLedger {
   /** The state to store. The next `add` changes it, so store or copy it first. */
   stored(): StoredLedger {
     const { popular: _loaded, ...whole } = this.#state;
-    const state = seriesIn(whole.totals) > SERIES_BESIDE_ADVICE ? withoutAdviceLists(whole) : whole;
+    const state = seriesIn(whole.totals) > SERIES_BESIDE_ADVICE ? withoutLongLists(whole) : whole;
     const popular = this.#popularity.stored();
     return popular === undefined ? state : { ...state, popular };
   }
 
-  #addTops(added: Tops, now: EpochMillis): void {
+  #addTops({ paths: _paths, failures: _failures, ...added }: Tops, now: EpochMillis): void {
     const { names, halvedAt } = this.#state.tops ?? { names: {}, halvedAt: now };
     const isDue = now - halvedAt >= TOPS_HALVED_MILLIS;
     const tops = isDue ? { names: halveTops(names), halvedAt: now } : { names, halvedAt };
@@ -132,13 +142,13 @@ export class MeterLedger {
     this.#state = { ...this.#state, tops };
   }
 
-  #sample(push: MeterPush, now: EpochMillis): void {
+  #sample(counts: SampleCounts, now: EpochMillis): void {
     const { samples } = this.#state;
     const at = spanOf(now);
     const last = samples.at(-1);
     // If the clock was set back, the push is added to the last span, so that samples stay in order.
     const current = last !== undefined && last.at >= at ? (samples.pop() as MeterSample) : emptySample(at);
-    samples.push(addSample(current, summarise(push.deltas)));
+    samples.push(addSample(current, counts));
     if (samples.length > LIMITS.meterSamples) samples.splice(0, samples.length - LIMITS.meterSamples);
   }
 
@@ -159,10 +169,11 @@ export class MeterLedger {
   }
 }
 
-/** One row has no room for more series and for the advisor's lists. These then end with the meter's instance. */
+/** One row has no room for more series and for the lists of advice and paths. These then end with the meter's instance. */
 export const SERIES_BESIDE_ADVICE = METER_SERIES / 2;
 
-function withoutAdviceLists(state: StoredLedger): StoredLedger {
+function withoutLongLists({ quarter, ...rest }: StoredLedger): StoredLedger {
+  const state = { ...rest, ...(quarter && { quarter: { ...quarter, tops: {} } }) };
   if (state.tops === undefined) return state;
   const {
     misses: _misses,
@@ -188,16 +199,6 @@ const emptyLedger = (since: EpochMillis): StoredLedger => ({
 
 const spanOf = (now: EpochMillis): EpochMillis =>
   epochMillis(Math.floor(now / LIMITS.meterSampleMillis) * LIMITS.meterSampleMillis);
-
-const emptySample = (at: EpochMillis): MeterSample => ({
-  at,
-  requests: 0,
-  cacheable: 0,
-  hits: 0,
-  errors: 0,
-  clientBytes: 0,
-  originRequests: 0,
-});
 
 // Only spans with traffic are stored; the others are filled in as empty. The last one contains `now`.
 function withoutGaps(samples: readonly MeterSample[], now: EpochMillis): readonly MeterSample[] {

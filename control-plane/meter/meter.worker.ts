@@ -1,5 +1,5 @@
 // A region's meter: the Durable Object around the ledger. It answers POST /add (a push from an isolate), GET /totals,
-// GET /tops, /popular, /tags, POST /popular/forget and POST /trace (edges' responses by id), and passes on live
+// GET /traffic, /tops, /popular, /tags, POST /popular/forget and POST /trace (edges' responses by id), and passes on live
 // requests (/lines, /tail).
 // A shard pushes once; then the meter collects its counts every few seconds, until there are none. So shards need no
 // timers. Counts are written then, and reported only after they are written: so a scraped counter never decreases, and
@@ -22,15 +22,17 @@ import { migrateDatabase } from "../../config/runtime/stored/migrate-database.ts
 import { RecentResponses } from "../../config/runtime/traced-response.ts";
 import { epochMillis, KiB } from "../../config/runtime/units.ts";
 import { shardCount } from "../../config/runtime/world/places.ts";
+import { isOver } from "./history.ts";
 import { MeterLedger, type StoredLedger } from "./ledger.ts";
 import { METER_LIMITS } from "./limits.ts";
 import { MetricExport } from "./metric-export.worker.ts";
 import { OriginHealth } from "./origin-health.ts";
 import { decodePush } from "./push.ts";
+import { StoredQuarters } from "./quarters.worker.ts";
 import { TailBuffer } from "./tail-buffer.ts";
 
-/** A push to a meter: 1,024 series, all lists of `meridian top` with the longest names and misses, and popular URLs. */
-const METER_PUSH_BYTES = 1_024 * KiB;
+/** A push to a meter: 1,024 series, all lists of tops.ts with the longest names and misses, and popular URLs. */
+const METER_PUSH_BYTES = 1_280 * KiB;
 /** Responses of edges that a meter remembers, of each kind (5xx, 4xx, others): about 700 bytes each. */
 const EDGE_RESPONSES = 128;
 /** Timeout for telling a shard. One that misses it hears of the listeners the next time. */
@@ -50,6 +52,7 @@ export class Meter extends NodeObject {
   /** Shards that may have more counts, each with the last push that was counted. */
   readonly #counting = new Map<number, PushId>();
   readonly #tail = new TailBuffer(crypto.randomUUID());
+  readonly #quarters = new StoredQuarters(this.ctx.storage);
   readonly #export = new MetricExport(this.env, this.after);
   /** There are counts that have not been exported. */
   #isUnsent = false;
@@ -61,9 +64,13 @@ export class Meter extends NodeObject {
 
   /** Answers 400 to an invalid push, 413 to one that is too large, and 404 to any other path. */
   protected override async respond(request: Request): Promise<Response> {
-    const { pathname } = new URL(request.url);
+    const { pathname, searchParams } = new URL(request.url);
     if (request.method === "POST" && pathname === "/add") return this.#add(await request.text());
     if (request.method === "GET" && pathname === "/totals") return this.#totals();
+    if (request.method === "GET" && pathname === "/traffic") {
+      const [hours, { quarter }] = [Number(searchParams.get("hours")), await this.#load()];
+      return Response.json(await this.#quarters.traffic(hours, quarter, epochMillis(Date.now())));
+    }
     if (pathname === "/tags") return this.#tags(request);
     if (request.method === "GET" && pathname === "/tops") return Response.json((await this.#load()).tops);
     if (request.method === "GET" && pathname === "/popular") {
@@ -155,6 +162,7 @@ export class Meter extends NodeObject {
   async #count(push: MeterPush): Promise<void> {
     const ledger = await this.#load();
     const now = epochMillis(Date.now());
+    if (ledger.quarter && isOver(ledger.quarter, now)) await this.#quarters.add(ledger.quarter, now);
     if (ledger.add(push, now).kind === "counted") this.#origins.add(push.deltas.counters, now);
     for (const response of push.responses ?? []) this.#responses.add(response);
     if (push.shard !== undefined) this.#counting.set(push.shard, push);

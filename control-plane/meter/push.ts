@@ -2,6 +2,7 @@
 // would be permanently wrong, since its number cannot be sent again.
 
 import * as z from "zod";
+import { LABEL_VALUES } from "../../config/runtime/metrics/metric-catalogue.ts";
 import type { MeterPush } from "../../config/runtime/metrics/tally.ts";
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import { readShape } from "../../config/runtime/read-shape.ts";
@@ -35,6 +36,8 @@ const topCounts = z.object({
   causes: values,
   before: z.number().min(0),
   miss: miss.exactOptional(),
+  millis: z.number().exactOptional(),
+  latest: z.object({ at: instant, status: z.int(), content: z.enum(LABEL_VALUES.content) }).exactOptional(),
 });
 const topNames = z.record(z.string(), topCounts).exactOptional();
 
@@ -92,6 +95,8 @@ const pushSchema = z.object({
       writes: topNames,
       refusals: topNames,
       saves: topNames,
+      paths: topNames,
+      failures: topNames,
     })
     .exactOptional(),
   responses: z.array(edgeResponse).exactOptional(),

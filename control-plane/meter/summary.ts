@@ -5,6 +5,7 @@
 import {
   ANY_BREAKER,
   BREAKER_STATES,
+  HIT_OUTCOMES,
   type MetricName,
   TIME_BUCKETS,
 } from "../../config/runtime/metrics/metric-catalogue.ts";
@@ -15,17 +16,18 @@ import {
   parseSeriesKey,
   seriesKey,
 } from "../../config/runtime/metrics/tally.ts";
-import { type Millis, millis } from "../../config/runtime/units.ts";
+import { type EpochMillis, epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import { addDistributions } from "./totals.ts";
 
+/** A sample without its time. */
+export type SampleCounts = Omit<MeterSample, "at">;
+
 /** The main figures of some totals. */
-export interface Summary extends Required<Omit<MeterSample, "at">> {
+export interface Summary extends Required<SampleCounts> {
   /** Of the hits, those that an edge answered alone, and those whose shard only confirmed an edge's copy. */
   readonly edgeHits: number;
   readonly confirmedHits: number;
   readonly originBytes: number;
-  /** The origins' own responses with 5xx. */
-  readonly originErrors: number;
   /** Responses that a cache in front of an origin gave. */
   readonly originCacheHits: number;
   /** Requests that another origin answered, because the first one failed. */
@@ -35,9 +37,22 @@ export interface Summary extends Required<Omit<MeterSample, "at">> {
   readonly entryBytes: number;
 }
 
+/** The sample of a span without traffic. */
+export const emptySample = (at: EpochMillis): MeterSample => ({
+  at,
+  requests: 0,
+  cacheable: 0,
+  hits: 0,
+  errors: 0,
+  clientBytes: 0,
+  originRequests: 0,
+});
+
+const OPTIONAL_COUNTS = ["originFailures", "originErrors", "pages", "pageHits", "files", "fileHits"] as const;
+
 /** A sample with what was counted later in the same span. */
-export function addSample(sample: MeterSample, more: Omit<MeterSample, "at">): MeterSample {
-  const originFailures = (sample.originFailures ?? 0) + (more.originFailures ?? 0);
+export function addSample(sample: MeterSample, more: SampleCounts): MeterSample {
+  const optional = OPTIONAL_COUNTS.map((name) => [name, (sample[name] ?? 0) + (more[name] ?? 0)] as const);
   const timeToFirstByte = addDistributions(sample.timeToFirstByte ?? EMPTY, more.timeToFirstByte ?? EMPTY);
   return {
     at: sample.at,
@@ -47,9 +62,15 @@ export function addSample(sample: MeterSample, more: Omit<MeterSample, "at">): M
     errors: sample.errors + more.errors,
     clientBytes: sample.clientBytes + more.clientBytes,
     originRequests: sample.originRequests + more.originRequests,
-    ...(originFailures > 0 && { originFailures }),
+    ...Object.fromEntries(optional.filter(([, count]) => count > 0)),
     ...(timeToFirstByte.buckets.some((count) => count > 0) && { timeToFirstByte }),
   };
+}
+
+/** One sample for each span of this length that has any, oldest first. Spans begin at round times in every region. */
+export function sumSamples(samples: readonly MeterSample[], spanMillis: number): MeterSample[] {
+  const spans = Map.groupBy(samples, ({ at }) => epochMillis(Math.floor(at / spanMillis) * spanMillis));
+  return [...spans].map(([at, own]) => own.reduce(addSample, emptySample(at))).sort((a, b) => a.at - b.at);
 }
 
 /** The figures that are the sum of all series of one metric. */
@@ -66,7 +87,7 @@ const SUMMED: Readonly<Partial<Record<MetricName, Exclude<keyof Summary, "timeTo
   meridian_shard_entries: "entries",
   meridian_shard_bytes: "entryBytes",
 };
-const HITS = new Set(["hit", "stale", "collapsed"]);
+const BY_CONTENT = { page: ["pages", "pageHits"], file: ["files", "fileHits"] } as const;
 const NOT_CACHEABLE = new Set(["bypass", "refused"]);
 
 /** Computes the figures from the series. */
@@ -77,6 +98,10 @@ export function summarise(totals: Measurements): Summary {
     hits: 0,
     edgeHits: 0,
     confirmedHits: 0,
+    pages: 0,
+    pageHits: 0,
+    files: 0,
+    fileHits: 0,
     errors: 0,
     clientBytes: 0,
     originRequests: 0,
@@ -96,9 +121,12 @@ export function summarise(totals: Measurements): Summary {
     const figure = SUMMED[series.name];
     if (figure !== undefined) result[figure] += value;
     if (figure === "originRequests" && series.labels.status === "5xx") result.originErrors += value;
+    const { content, hit } = series.labels;
+    if (content === "page" || content === "file")
+      for (const own of BY_CONTENT[content].slice(0, hit === "yes" ? 2 : 1)) result[own] += value;
     if (series.name !== "meridian_requests_total") continue;
     if (!NOT_CACHEABLE.has(series.labels.outcome ?? "")) result.cacheable += value;
-    if (HITS.has(series.labels.outcome ?? "")) result.hits += value;
+    if (HIT_OUTCOMES.has(series.labels.outcome ?? "")) result.hits += value;
     if (series.labels.outcome === "hit" && series.labels.tier === "edge") result.edgeHits += value;
     if (series.labels.status === "5xx" && series.labels.outcome !== "refused") result.errors += value;
   }

@@ -26,6 +26,9 @@ const share = (part: string, whole: string, by = ""): string =>
 const hitRatio = (by = ""): string => share('outcome=~"hit|stale|collapsed"', 'outcome!=""', by);
 const ERROR_RATIO = share('status="5xx",outcome!="refused"', 'outcome!=""');
 
+const byContent = (...selectors: readonly string[]): string =>
+  `sum by (content) (${rate("meridian_content_requests_total", ...selectors)})`;
+
 const timeToFirstByte = (quantile: number, by: string): string =>
   `histogram_quantile(${quantile}, sum by (${by}) (${rate("meridian_time_to_first_byte_seconds_bucket")}))`;
 
@@ -148,18 +151,27 @@ const CLIENTS: readonly PlacelessPanel[] = [
     width: 12,
   }),
   chart({
+    title: "Hit ratio of pages and of files",
+    about: "A page has many files, so the overall ratio can be high although no page is cached.",
+    queries: [
+      { expr: `(${byContent('hit="yes"')} or 0 * ${byContent()}) / (${byContent()} > 0)`, legend: "{{content}}" },
+    ],
+    unit: "percentunit",
+    width: 8,
+  }),
+  chart({
     title: "Hit ratio by route",
     about: "`meridian top` says why requests miss the cache.",
     queries: [{ expr: hitRatio("by (route) "), legend: "{{route}}" }],
     unit: "percentunit",
-    width: 12,
+    width: 8,
   }),
   chart({
     title: "Hit ratio by region",
     about: "A new region, or one that was purged, fills its cache first.",
     queries: [{ expr: hitRatio("by (region) "), legend: "{{region}}" }],
     unit: "percentunit",
-    width: 12,
+    width: 8,
   }),
 ];
 

@@ -12,7 +12,7 @@ import { decideStore } from "../http/store.ts";
 import { policyOf } from "../http/terms.ts";
 import { varyOf } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import { cacheKey } from "../request/cache-key.ts";
+import { CAMPAIGN_PARAMETERS, cacheKey } from "../request/cache-key.ts";
 import { privateByCookies } from "../request/cookies.ts";
 import { withoutCredentials } from "../request/keyed-fields.ts";
 import { isSentByRoute, unlistedIn } from "../request/withheld.ts";
@@ -27,9 +27,6 @@ import { requestOf, responseOf } from "./miss.ts";
 const SHORT_LIFE_MILLIS = 60_000;
 /** Far above all lifetimes that a forecast tells apart. */
 const RETENTION_SECONDS = 86_400;
-
-/** Parameters that advertisers and newsletters add to links. Only scripts in the browser read them. */
-export const CAMPAIGN_PARAMETERS = ["utm_*", "fbclid", "gclid", "gad_source", "gbraid", "wbraid", "msclkid", "mc_eid"];
 
 /** Why a lifetime might do harm. hazards.ts finds the reason, and withheld.ts has each as a sentence. */
 export type Unshared = "development" | "name" | "token" | "own-data" | "written" | "turned-away";

@@ -433,8 +433,8 @@ const DROP_CAMPAIGNS: SettingRemedy = {
   fits: ({ miss, route: { key } }) =>
     campaignParametersIn(miss.url).length > 0 && (typeof key.query === "string" || "except" in key.query),
   settings({ key }, misses) {
-    const except = typeof key.query === "object" && "except" in key.query ? key.query.except : [];
-    return { key: { ...key, query: { except: distinct([...except, ...campaignsOf(misses)]) } } };
+    if (typeof key.query === "string" || "only" in key.query) return { key: { ...key, query: "except-campaigns" } };
+    return { key: { ...key, query: { except: distinct([...key.query.except, ...campaignsOf(misses)]) } } };
   },
   finding: (misses) => `each value of ${campaignsOf(misses).join(", ")} is cached by itself`,
   price: () => "The origin no longer sees these parameters with cached pages. Scripts in the browser still do.",

@@ -36,7 +36,7 @@ const TITLES: Readonly<Record<number, string>> = {
 };
 
 /** Prefix of every problem's `type`, as in the control API. */
-const PROBLEM_TYPE = "urn:meridian:problem:";
+export const PROBLEM_TYPE = "urn:meridian:problem:";
 
 /** The response for a problem: its fields and a JSON body. The sender sets `Content-Length`. */
 export function problem({ status, code, title = TITLES[status], detail, proxyError }: Problem): {

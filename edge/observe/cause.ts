@@ -2,6 +2,7 @@
 // `Cache-Status` has as `detail`. The control API explains each word and says what to do
 // (config/runtime/causes.ts).
 
+import { HIT_OUTCOMES } from "../../config/runtime/metrics/metric-catalogue.ts";
 import { isCollapsedAtEdge } from "../http/cache-status.ts";
 
 /**
@@ -13,7 +14,7 @@ export function causeOf(
   members: readonly string[],
   { hasQuery, isTooLarge }: { readonly hasQuery: () => boolean; readonly isTooLarge: boolean },
 ): string | undefined {
-  if (ANSWERED.has(outcome)) return undefined;
+  if (HIT_OUTCOMES.has(outcome)) return undefined;
   if (isCollapsedAtEdge(members)) return causeOf({ outcome, by }, members.slice(0, -1), { hasQuery, isTooLarge });
   const own = members.at(-1) ?? "";
   // The shield got no response either, and its own member says why.
@@ -32,5 +33,3 @@ export function causeOf(
 }
 
 const detailOf = (member: string): string | undefined => /;detail="?([\w-]+)/.exec(member)?.[1];
-
-const ANSWERED: ReadonlySet<string> = new Set(["hit", "stale", "collapsed"]);

@@ -2,6 +2,7 @@
 
 import { isAdvised } from "../../config/runtime/causes.ts";
 import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
+import { type Content, HIT_OUTCOMES } from "../../config/runtime/metrics/metric-catalogue.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
 import { addTop, type TopCounts, type TopList, type Tops } from "../../config/runtime/metrics/tops.ts";
 import { PURGE_NOT_HERE, reportedMethod, SENT_METHOD_FIELD } from "../../config/runtime/purge-methods.ts";
@@ -15,7 +16,9 @@ import { EDGE_LIMITS } from "../limits.ts";
 import { cookiesIn, cookiesOf } from "../request/cookies.ts";
 import type { Answered } from "../tier/wire.ts";
 import { addCookies } from "./comparison.ts";
+import { contentOf } from "./content.ts";
 import type { PageVerdict } from "./page-reader.ts";
+import { PathSums } from "./path-sums.ts";
 import { keyedUrl, type RecordedResponse, type RequestRecord } from "./record.ts";
 import type { Sampler } from "./sampler.ts";
 
@@ -29,6 +32,7 @@ export const WITHHELD_FIELDS = 16;
 /** Requests that differ only in their bytes. */
 interface RequestGroup {
   readonly like: Pick<RecordedResponse, "route" | "status" | "answered">;
+  readonly content: Content;
   /** The shard counts the origin of their bytes itself. */
   readonly inSegments: boolean;
   /** Where they have waited, if they are collapsed. */
@@ -46,21 +50,26 @@ interface RequestGroup {
 export class RequestSums {
   readonly #tally: Tally;
   readonly #groups = new Map<string, RequestGroup>();
+  readonly #paths: PathSums;
 
   constructor(tally: Tally) {
     this.#tally = tally;
+    this.#paths = new PathSums(tally.tops);
   }
 
   /** Counts a request. Its bytes are counted only if the length is announced. */
-  add({ response, took }: RequestRecord): void {
+  add(record: RequestRecord): void {
+    const { response, took } = record;
     const { route, status, answered, bytes = 0, given } = response;
+    const content = contentOf(record);
+    if (record.mayBeNamedIn(this.#tally.region)) this.#paths.add(record, content);
     const inSegments = given?.facts?.inSegments === true;
     const waitedAt = isCollapsedAtEdge(given?.facts?.cacheStatus) ? "edge" : "shard";
-    const name = `${answered?.outcome} ${answered?.by} ${status} ${inSegments} ${waitedAt} ${route}`;
+    const name = `${answered?.outcome} ${answered?.by} ${status} ${inSegments} ${waitedAt} ${content} ${route}`;
     let group = this.#groups.get(name);
     if (group === undefined) {
       if (this.#groups.size >= REQUEST_GROUPS) this.flush();
-      group = { like: { route, status, answered }, inSegments, waitedAt, requests: 0, confirmed: 0, bytes: 0 };
+      group = { like: { route, status, answered }, content, inSegments, waitedAt, requests: 0, confirmed: 0, bytes: 0 };
       this.#groups.set(name, group);
     }
     group.requests += 1;
@@ -73,15 +82,17 @@ export class RequestSums {
   flush(): void {
     for (const group of this.#groups.values()) count(this.#tally, group);
     this.#groups.clear();
+    this.#paths.flush();
   }
 }
 
-function count(tally: Tally, { like, inSegments, waitedAt, requests, confirmed, bytes }: RequestGroup): void {
+function count(tally: Tally, { like, content, inSegments, waitedAt, requests, confirmed, bytes }: RequestGroup): void {
   const { route, status, answered } = like;
   const tier = answered?.by ?? "none";
   const outcome = answered?.outcome ?? "error";
   const statusClass = `${Math.floor(status / 100)}xx` as "2xx";
   tally.count("meridian_requests_total", { tier, outcome, status: statusClass, route }, requests);
+  tally.count("meridian_content_requests_total", { content, hit: HIT_OUTCOMES.has(outcome) ? "yes" : "no" }, requests);
   if (outcome === "collapsed") tally.count("meridian_coalesced_followers_total", { tier: waitedAt }, requests);
   if (confirmed > 0) tally.count("meridian_confirmed_hits_total", { route }, confirmed);
   tally.count("meridian_client_bytes_total", { route }, bytes);

@@ -108,6 +108,12 @@ export class RequestRecord {
     return this.#line;
   }
 
+  /** Whether the meter of `region` may learn its URL: it has a route, whose residency includes the region. */
+  mayBeNamedIn(region: RegionId): boolean {
+    const { admitted } = this.request;
+    return admitted.kind === "admitted" && admitted.route.residency?.includes(region) !== false;
+  }
+
   /**
    * The response as the meter of `region` keeps it for a look-up by request id. An edge has no address at which it
    * could be asked, so this report travels with the counts. There is none:
@@ -120,7 +126,7 @@ export class RequestRecord {
     const { requestId, received, admitted } = this.request;
     const { answeredAt, route, status, answered, given } = this.response;
     if (answered === undefined || answered.outcome === "hit") return undefined;
-    if (admitted.kind === "refused" || admitted.route.residency?.includes(region) === false) return undefined;
+    if (admitted.kind === "refused" || !this.mayBeNamedIn(region)) return undefined;
     const { cacheStatus = [], timings = {} } = given?.facts ?? {};
     const isAtEdge =
       isCollapsedAtEdge(cacheStatus) ||

@@ -7,6 +7,7 @@ import type { Environment } from "../../config/runtime/node/environment.worker.t
 import { useOwnCode } from "../../origin/own-code.worker.ts";
 import { isForControlHost } from "../serve/control-host.worker.ts";
 import { isOwnRequest } from "../serve/own-requests.worker.ts";
+import { needsProblemPage, problemPage } from "../serve/problem-page.worker.ts";
 import { withBody } from "./decoded.worker.ts";
 import { assertResponse, logFault } from "./fault.worker.ts";
 import { throughHook } from "./fetch-origin.worker.ts";
@@ -116,7 +117,8 @@ async function answerVisitor(
     const result = await visits.run(visit, () => handle(visit.request, env, ctx));
     assertResponse(result);
     if (asOnPlatform) warnOfChangedUrl(visit, result);
-    return forVisitor(visit, result);
+    const response = forVisitor(visit, result);
+    return needsProblemPage(request, response) ? await problemPage(response) : response;
   } catch (fault) {
     // Cloudflare reports an exception by itself, and `ctx.passThroughOnException` needs it.
     if (!asOnPlatform) throw fault;

@@ -247,7 +247,14 @@ function parameterName(text: string): string {
   }
 }
 
+/**
+ * Parameters that advertisers and newsletters add to links. Only scripts in the browser read them. The list is what
+ * `except-campaigns` means, so a change of it would change the keys of stored responses.
+ */
+export const CAMPAIGN_PARAMETERS = ["utm_*", "fbclid", "gclid", "gad_source", "gbraid", "wbraid", "msclkid", "mc_eid"];
+
 function parameterFilter(query: Route["key"]["query"]): (name: string) => boolean {
+  if (query === "except-campaigns") return parameterFilter({ except: CAMPAIGN_PARAMETERS });
   if (query === "all") return () => true;
   if (query === "none") return () => false;
   const patterns = "only" in query ? query.only : query.except;

@@ -8,6 +8,7 @@ import type { Environment } from "../../config/runtime/node/environment.worker.t
 import { verifyMac } from "../../config/runtime/node/peer-signature.worker.ts";
 import { now, withRequestClock } from "../../config/runtime/node/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import { ownHandlers } from "../../origin/own-code.worker.ts";
 import { clientAcceptEncoding } from "../http/accept-encoding.ts";
 import { Fields } from "../http/fields.ts";
 import { withoutInternal } from "../http/forwardable.ts";
@@ -18,6 +19,7 @@ import { headersOf, streamOf } from "../tier/message.worker.ts";
 import type { Delivery } from "./deliver.ts";
 import { EdgeRequest } from "./edge-request.ts";
 import { WorkerPorts } from "./ports.worker.ts";
+import { needsProblemPage, problemPage } from "./problem-page.worker.ts";
 
 /**
  * Answers a client. Never throws: errors become problem documents. `countryOf` returns the country of an address in the
@@ -48,7 +50,11 @@ async function answerClient(
   const arrived = { received, requestId, arrivedAt, cf, assertedAddress, assertedScheme, countryOf };
   const request = new EdgeRequest(ports.edge, ports, arrived);
   try {
-    return responseOf(await request.answer(), sent);
+    const response = responseOf(await request.answer(), sent);
+    // own-worker.worker.ts does that after the team's code.
+    return needsProblemPage(sent, response) && !ownHandlers().includes("fetch")
+      ? await problemPage(response)
+      : response;
   } catch (error) {
     log("error", "the edge failed", { requestId, problem: `${error}` });
     return responseOf(request.fail(), sent);

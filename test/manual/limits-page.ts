@@ -4,6 +4,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import { TOKEN_LIMITS } from "../../config/runtime/json-web-token.worker.ts";
 import { POPULAR_TAGS, POPULAR_URL_CHARACTERS } from "../../config/runtime/metrics/popular-urls.ts";
+import { PATH_CHARACTERS, PATH_LISTS } from "../../config/runtime/metrics/tops.ts";
 import { KiB, MiB } from "../../config/runtime/units.ts";
 import { ACTION_VALUE_CHARACTERS, ERROR_PAGE_CHARACTERS, REDIRECT_PATHS } from "../../config/schema/action-schema.ts";
 import { CONDITION_CHARACTERS } from "../../config/schema/conditions.ts";
@@ -46,6 +47,7 @@ import { LIST_LIMITS } from "../../control-plane/lists/limits.ts";
 import { DOOR_CONNECTIONS } from "../../control-plane/local/door/door.node.ts";
 import { RESTARTS_IN_A_ROW } from "../../control-plane/local/supervision/restart-policy.ts";
 import { VERSIONS_KEPT, VERSIONS_KEPT_CHARACTERS } from "../../control-plane/membership/membership-state.ts";
+import { HISTORY_NAMES } from "../../control-plane/meter/history.ts";
 import { POPULAR_URLS } from "../../control-plane/meter/popularity.ts";
 import { TAIL_LINES_PER_SECOND } from "../../control-plane/meter/tail-buffer.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
@@ -338,6 +340,11 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ],
     ["Path and query in `meridian tail`", characters(LIMITS.tailPathCharacters), "The rest is cut off."],
     ["Names in each list of `meridian top`", count(SHOWN_TOPS), "The others are not shown."],
+    [
+      "URLs that the dashboard counts in a region",
+      `${count(PATH_LISTS.paths)} each quarter of an hour, of ${characters(PATH_CHARACTERS)}`,
+      `Frequent, slow and failing ones stay, and their counts may be too low. Its table has ${count(HISTORY_NAMES.paths)}.`,
+    ],
     ["Log lines that an isolate keeps for a slow receiver", characters(EXPORT_CHARACTERS), "New lines are dropped."],
     [
       "Requests that an isolate traces because of their `traceparent`",

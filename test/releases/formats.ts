@@ -16,6 +16,7 @@ import type {
   Refusal,
   ShardsCommand,
 } from "../../control-plane/hub/commands.ts";
+import type { Quarter, Traffic } from "../../control-plane/meter/history.ts";
 import type { StoredLedger, TagsAnswer } from "../../control-plane/meter/ledger.ts";
 import type { ControlEvent, MembershipEvent, MinVersion, Scope } from "../../control-plane/purge/event.ts";
 import type { Settles } from "../../control-plane/purge/settle.ts";
@@ -53,7 +54,18 @@ import type {
 import type { SlotReport } from "../../origin/lent-slots.ts";
 import { ACCESS_FORMATS, type AccessMessages, grant, request, requested } from "./access-formats.ts";
 import type { Format } from "./format.ts";
-import { measurements, popularUrl, position, sample, tailFilter, tailLine, tops, watch } from "./meter-formats.ts";
+import {
+  measurements,
+  popularUrl,
+  position,
+  quarter,
+  sample,
+  tailFilter,
+  tailLine,
+  tops,
+  traffic,
+  watch,
+} from "./meter-formats.ts";
 import * as rollout from "./rollout-formats.ts";
 
 /** By path; an answer has the name of its request. */
@@ -113,6 +125,8 @@ interface Messages extends AccessMessages, rollout.RolloutMessages {
   "/tail": TailRequest;
   "/tail answer": TailAnswer;
   "/totals answer": MeterTotals;
+  "/traffic answer": Traffic;
+  "stored as a quarter": Quarter;
   "/tops answer": Tops;
   "/popular answer": PopularUrl[];
   "/popular/forget": PopularUrl[];
@@ -599,6 +613,8 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
   "/tail": { v: 1, listener: text, filter: tailFilter, "after?": position },
   "/tail answer": { v: 1, lines: [tailLine], omitted: "number", next: position },
   "/totals answer": { v: 1, since: "instant", totals: measurements, samples: [sample] },
+  "/traffic answer": traffic,
+  "stored as a quarter": quarter,
   "/tops answer": tops,
   "/popular answer": [popularUrl],
   "/popular/forget": [popularUrl],
@@ -611,6 +627,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     sources: { "[text]": { sequence: "number", at: "instant" } },
     samples: [sample],
     "tops?": { names: tops, halvedAt: "instant" },
+    "quarter?": quarter,
     "popular?": { urls: [popularUrl], at: "instant" },
     "isolate?": text,
     "tags?": { none: "", seen: "" },

@@ -48,7 +48,18 @@ const miss = {
   firstAt: "instant",
   lastAt: "instant",
 } as const;
-const names = { "[text]": { requests: "number", causes: numbers, before: "number", "miss?": miss } } as const;
+const latest = { at: "instant", status: "number", content: { page: "", file: "", other: "" } } as const;
+const names = {
+  "[text]": {
+    requests: "number",
+    causes: numbers,
+    before: "number",
+    "miss?": miss,
+    "millis?": "number",
+    "latest?": latest,
+  },
+} as const;
+const paths = { "paths?": names, "failures?": names } as const;
 export const tops = {
   "urls?": names,
   "missed?": names,
@@ -62,6 +73,7 @@ export const tops = {
   "saves?": names,
   "tags?": names,
   "routes?": names,
+  ...paths,
 } as const;
 export const popularUrl = {
   url: text,
@@ -83,5 +95,12 @@ export const sample = {
   clientBytes: "number",
   originRequests: "number",
   "originFailures?": "number",
+  "originErrors?": "number",
+  "pages?": "number",
+  "pageHits?": "number",
+  "files?": "number",
+  "fileHits?": "number",
   "timeToFirstByte?": distribution,
 } as const;
+export const traffic = { samples: [sample], tops: paths } as const;
+export const quarter = { ...traffic, at: "instant" } as const;

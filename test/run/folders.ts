@@ -7,7 +7,7 @@ const platform = (names: string): string[] => below("platform", names);
 const sites = (names: string): string[] => below("sites", names);
 const below = (folder: string, names: string): string[] => names.split(" ").map((name) => `${folder}/${name}`);
 
-const DASHBOARD = scenarios("dashboard dashboard-live dashboard-views");
+const DASHBOARD = scenarios("dashboard dashboard-live dashboard-site dashboard-views");
 
 /** Test files by the beginning of a changed path. A name is a path below `test/`, without its endings. */
 export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {

@@ -43,22 +43,20 @@ describe.skipIf(executable === undefined)(`the dashboard of a running cluster${r
       .filter({ has: watched.page.getByRole("rowheader", { name: new RegExp(`^${id}\\b`) }) });
 
   const verdict = (sentence: string) => watched.page.getByRole("heading", { name: sentence }).waitFor();
-  const open = (view: string) => watched.page.getByRole("link", { name: view }).click();
+  const open = (view: string) => watched.page.getByRole("link", { name: view, exact: true }).click();
 
   it("opens with the link from the start screen, and shows every region as healthy", async () => {
     const { page } = watched;
     await verdict("All 3 regions serve clients");
     expect(page.url()).toBe(`${cdn.cluster.control}/`);
-    await open("Regions");
-    // The overview has a row for each region too, and stays until the browser has handled the new address.
+    await open("Network");
     for (const id of ["weur", "enam", "apac"]) await row(id).filter({ hasText: "live" }).waitFor();
   });
 
   it("shows the traffic that clients make", async () => {
     const { page } = watched;
     await open("Requests");
-    await page.getByRole("button", { name: "Listen" }).click();
-    await page.getByText("Listening. Requests appear within a few seconds.").waitFor();
+    await page.getByText("Listening.", { exact: true }).waitFor();
     const shown = page.getByRole("table", { name: "Live requests" }).getByText("/products/1").first();
     await expect
       .poll(async () => {
@@ -66,26 +64,24 @@ describe.skipIf(executable === undefined)(`the dashboard of a running cluster${r
         return shown.isVisible();
       }, LISTENED)
       .toBe(true);
-    await open("Overview");
-    await page.getByRole("img", { name: /Hit ratio .* now \d/ }).waitFor();
-    await page.getByRole("img", { name: /Time to first byte .* now \d/ }).waitFor();
+    await open("Site");
+    await page.getByRole("img", { name: /Hit ratio over time: \d/ }).waitFor();
+    await page.getByRole("img", { name: /Time to first byte over time: \d/ }).waitFor();
   });
 
   it("explains which region would answer a URL, and what is stored where", async () => {
     const { page } = watched;
-    await open("Requests");
-    await page.getByRole("textbox", { name: "URL", exact: true }).fill(`${cdn.cluster.frontDoor}/products/1`);
-    await page.getByLabel("Client in").fill("JP");
-    await page.getByRole("button", { name: "Explain" }).click();
-    await page.getByText("apac would serve this request").waitFor();
+    await page.getByRole("link", { name: "/products/1" }).click();
+    await page.getByLabel("Visitor in").fill("JP");
+    await page.keyboard.press("Enter");
+    await page.getByText("apac serves this visitor").waitFor();
     await row("apac").getByText("fresh for another").waitFor();
+    await page.getByRole("button", { name: "Close" }).click();
+    await page.getByRole("dialog").waitFor({ state: "hidden" });
   });
 
-  it("lists what is requested most, and the health of origins", async () => {
-    await open("Caching");
-    const requested = watched.page.getByRole("table", { name: "Most requested" });
-    await requested.getByText(`${cdn.cluster.frontDoor}/products/1`).waitFor();
-    await open("Origins");
+  it("shows the health of origins", async () => {
+    await open("Network");
     await watched.page.getByRole("table", { name: "Health of origins" }).getByText("answers").first().waitFor();
   });
 
@@ -121,7 +117,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a running cluster${r
   it("drains a region, whose clients then go elsewhere, and undrains it", async () => {
     const { page } = watched;
     expect(regionOf(await cdn.visit("/", "JP"))).toBe("apac");
-    await open("Regions");
+    await open("Network");
     await page.getByRole("button", { name: "Drain apac" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Drain", exact: true }).click();
     await page.getByRole("button", { name: "Undrain apac" }).waitFor();
@@ -135,8 +131,6 @@ describe.skipIf(executable === undefined)(`the dashboard of a running cluster${r
 
   it("shows a cut link until it is healed", async () => {
     const { page } = watched;
-    await open("Overview");
-    await page.locator(".plot canvas").last().waitFor();
     shiftedBefore = await watched.layoutShift();
     cdn.cluster.cables.cut("weur", "apac", "silent");
     await verdict("The link weur → apac is cut");

@@ -79,15 +79,13 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     await page.locator(`.view-${view}`).waitFor();
     await expect.poll(() => page.getByText("Loading.", { exact: true }).count()).toBe(0);
     expect(await page.locator(".view .error").allInnerTexts()).toEqual([]);
-    if (view === "requests") await ask();
+    if (view === "requests") await page.getByText("GET shop.example/tea?size=2").waitFor();
   }
 
-  async function ask(): Promise<void> {
-    await page.getByRole("textbox", { name: "URL", exact: true }).fill("https://shop.example/img/7.jpg");
-    await page.getByRole("button", { name: "Explain" }).click();
-    await page.getByText("apac would serve this request").waitFor();
-    await page.getByRole("button", { name: "Listen" }).click();
-    await page.getByText("GET shop.example/tea?size=2").waitFor();
+  async function openUrl(): Promise<void> {
+    await show("site");
+    await page.getByRole("link", { name: "/img/7.jpg" }).click();
+    await page.getByText("apac serves this visitor").waitFor();
   }
 
   async function violations(colorScheme: Scheme): Promise<string[]> {
@@ -106,9 +104,11 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
   it.each(SCREENS)("fit %s, and people can use them with any device", async (name, width, schemes) => {
     await open(width);
     await page.evaluate(AXE);
-    for (const view of VIEW_NAMES) {
-      await show(view);
-      const wider = `[...document.querySelectorAll("html, body, main, section, table, td, .why")].filter((box) => box.scrollWidth > box.clientWidth + 1).map((box) => box.tagName + "." + box.className)`;
+    for (const view of [...VIEW_NAMES, "url"] as const) {
+      await (view === "url" ? openUrl() : show(view));
+      const height = await page.evaluate<number>("document.documentElement.scrollHeight");
+      if (name === "a desk") expect([view, height <= 3 * 900]).toEqual([view, true]);
+      const wider = `[...document.querySelectorAll("html, body, main, section, dialog, table, td, .why")].filter((box) => box.scrollWidth > box.clientWidth + 1).map((box) => box.tagName + "." + box.className)`;
       expect([view, await page.evaluate(wider)]).toEqual([view, []]);
       expect([view, await page.evaluate(MISPLACED_DOTS)]).toEqual([view, []]);
       if (view === "purges") {
@@ -125,6 +125,7 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
         await page.screenshot({ path: join(folder, `${view}, ${name}, ${scheme}.png`), fullPage: true });
       }
     }
+    await page.keyboard.press("Escape");
     await page.getByRole("button", { name: "Sign out" }).click();
     await page.getByLabel("API token").waitFor();
     for (const scheme of schemes) expect(await violations(scheme)).toEqual([]);
@@ -136,14 +137,6 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
       await show("requests");
     });
 
-    it("explain who would answer a URL, and what every region has stored", async () => {
-      const table = page.getByRole("table", { name: "What each region has stored" });
-      expect(await table.innerText()).toMatch(
-        /apac\s+fresh for another 58 min, memory\s+The stored response, from memory\./,
-      );
-      expect(api.asked).toContain("GET /v1/explain");
-    });
-
     it("show requests as they happen, as text, until paused", async () => {
       const table = page.getByRole("table", { name: "Live requests" });
       await table.getByText("GET shop.example/<b>coffee</b>").waitFor();
@@ -153,17 +146,17 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
       expect(await table.getByRole("row").count()).toBe(4);
     });
 
-    it("pause when another view opens", async () => {
-      await show("overview");
-      await page.goBack();
-      await page.getByText("Not listening.").waitFor();
+    it("stop listening when another view opens", async () => {
+      const ended = page.waitForEvent("requestfailed", (request) => request.url().includes("/v1/tail"));
+      await show("site");
+      await ended;
     });
   });
 
   it("say once what to do about a cause of misses, however many URLs and routes have it", async () => {
     await open();
     await show("caching");
-    expect(await page.getByText("each query is cached by itself").count()).toBe(3);
+    expect(await page.getByText("each query is cached by itself").count()).toBe(2);
     expect(await page.getByText('See "What would give more hits".').count()).toBe(1);
   });
 
@@ -185,20 +178,17 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     expect(await page.locator(".more-hits code").innerText()).toBe('key: { query: { except: ["gclid"] } },');
   });
 
-  it("tell hits at the edge, confirmed copies and hits in the region apart", async () => {
+  it("say of a URL whether it is cached, and what every region has stored", async () => {
     await open();
-    await show("caching");
-    const rows = await page.locator(".hit-sources tbody tr").allInnerTexts();
-    expect(rows).toEqual([
-      expect.stringMatching(/^at the edge.*\s50/s),
-      expect.stringMatching(/confirmed by its shard.*\s1[23]/s),
-      expect.stringMatching(/^in the region.*\s3[78]/s),
-    ]);
+    await openUrl();
+    await page.getByText("Cached in apac: fresh for another 58 min.").waitFor();
+    const table = page.getByRole("table", { name: "What each region has stored" });
+    expect(await table.innerText()).toMatch(/apac\s+fresh for another 58 min\s+The stored response, from memory\./);
   });
 
   it("say why a region changed its version: with the comment, unless it returned from a failed trial", async () => {
     await open();
-    await show("config");
+    await show("network");
     expect(await page.locator('td[data-name="Why"]').allInnerTexts()).toEqual([
       "images for a day (a trial)",
       "it had only 3 requests",
@@ -212,7 +202,7 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     await page.keyboard.press("Tab");
     await page.keyboard.press("Tab");
     await page.keyboard.press("Enter");
-    await page.locator(".view-regions").waitFor();
+    await page.locator(".view-caching").waitFor();
     const outline = await page.evaluate("getComputedStyle(document.activeElement).outlineStyle");
     expect(outline).toBe("solid");
   });

@@ -55,10 +55,10 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
     await page.goto(api.url + path);
   }
 
-  async function openSignedIn(view = "overview"): Promise<void> {
+  async function openSignedIn(view = "site"): Promise<void> {
     await open(`/#token=${FAKE_TOKEN}`);
     await page.getByText(/ 9 regions serve clients/).waitFor();
-    if (view !== "overview") await page.goto(`${api.url}/#${view}`);
+    if (view !== "site") await page.goto(`${api.url}/#${view}`);
   }
 
   /** Lets time pass until the page has refreshed. */
@@ -131,10 +131,44 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
     });
   });
 
-  describe("the overview", () => {
-    it("shows every region, its traffic, and draws the charts", async () => {
-      api.cluster.drained.add("oc");
+  describe("the site", () => {
+    it("has charts of the day, and of the last hour on request", async () => {
       await openSignedIn();
+      await page
+        .getByRole("img", { name: /^Requests over time: \d+k, errors 90; 0 purges and 1 version marked$/ })
+        .waitFor();
+      await page.getByRole("img", { name: "Hit ratio over time: 90.0 %, pages 60.0 %;" }).waitFor();
+      await page.getByRole("img", { name: "Time to first byte over time: 3.40 ms, p99" }).waitFor();
+      await page.getByRole("img", { name: /^Origin requests over time: [\d.]+k, errors 90;/ }).waitFor();
+      expect(await page.locator(".plot canvas").count()).toBe(4);
+      await page.getByText("Each bar is 15 minutes.").waitFor();
+      await page.getByRole("radio", { name: "Hour" }).check();
+      await page.getByText("Each bar is 1 minute.").waitFor();
+    });
+
+    it("purges a row that stands for all queries by its prefix, and links no URL that is cut off", async () => {
+      await openSignedIn();
+      await page.getByRole("link", { name: "/<b>coffee</b>" }).waitFor();
+      expect(await page.getByText("/a-long-path/").getAttribute("href")).toBeNull();
+      await page.getByRole("link", { name: "/api/stock?…" }).click();
+      await page.getByRole("button", { name: "Purge /api/stock and all below it" }).click();
+      await page.getByText("Purge applied in 0 of 9 regions.").waitFor();
+      expect(api.bodies).toMatchObject([{ prefixes: ["https://shop.example/api/stock"] }]);
+    });
+
+    it("shows why a URL was not purged", async () => {
+      expected = [/403/];
+      await open(`/#token=${FAKE_READER}`);
+      await page.getByRole("link", { name: "/img/7.jpg" }).click();
+      await page.getByRole("button", { name: "Purge this URL" }).click();
+      await page.getByRole("dialog").getByText("The token lacks the scope purge.").waitFor();
+    });
+  });
+
+  describe("the network", () => {
+    it("shows every region and its traffic", async () => {
+      api.cluster.drained.add("oc");
+      await openSignedIn("regions");
       await refresh();
       await page.getByRole("heading", { name: "8 of 9 regions serve clients (drained: oc)" }).waitFor();
       for (const id of NINE_REGIONS) await row(id).waitFor();
@@ -145,13 +179,6 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
           name: "World map with 9 regions: 8 live, 1 drained, 0 unreachable, 0 lost; no link is cut",
         })
         .waitFor();
-      await page.getByRole("img", { name: /^Requests over time, now 1\.\d\dk per second$/ }).waitFor();
-      await page.getByRole("img", { name: /^Hit ratio over time, now \d\d\.\d % in the last minute$/ }).waitFor();
-      await page
-        .getByRole("img", { name: /^Time to first byte over time, now 3\.40 ms median, p99 [\d.]+ ms$/ })
-        .waitFor();
-      await page.getByRole("img", { name: /^Origin requests over time, now [\d.]+ per second, 0 fail$/ }).waitFor();
-      expect(await page.locator(".plot canvas").count()).toBe(4);
     });
 
     it("does not shift while data arrives and changes", async () => {
@@ -163,7 +190,7 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
       expect(await watched.layoutShift(), await watched.moved()).toBeLessThan(0.005);
     });
 
-    it.each(["overview", "regions"])("moves nothing in the view %s when alerts come and go", async (view) => {
+    it.each(["site", "network"])("moves nothing in the view %s when alerts come and go", async (view) => {
       const { cluster } = api;
       await openSignedIn(view);
       // Rates need two samples.
@@ -189,7 +216,7 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
       const { cluster } = api;
       cluster.down.add("afr");
       cluster.failingOrigin.add("enam");
-      await openSignedIn();
+      await openSignedIn("network");
       await refresh();
       await verdict().getByRole("heading", { name: "afr does not answer" }).waitFor();
       await verdict()
@@ -213,7 +240,7 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
       cluster.down.add("afr");
       cluster.lost.set("afr", 180);
       cluster.cut.set(["weur", "apac"], 12);
-      await openSignedIn();
+      await openSignedIn("network");
       await refresh();
       await verdict().getByRole("heading", { name: "afr is lost" }).waitFor();
       await verdict().getByText("1 more alert: The link weur → apac is cut").click();
@@ -227,23 +254,18 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
       await page.getByRole("img", { name }).waitFor();
       expect(await page.locator(".map .link .line").count()).toBe(1);
       expect(await page.locator(".map .marker.lost .cross").count()).toBe(1);
-      await page.getByRole("link", { name: "Regions" }).click();
-      await page.getByRole("table", { name: "Cut links" }).waitFor();
       expect(await row("afr").innerText()).toMatch(/lost\s+heard 3 min ago/);
-      expect(await page.getByRole("table", { name: "Cut links" }).innerText()).toMatch(/weur\s+apac\s+1[24] s/);
       cluster.down.clear();
       cluster.lost.clear();
       cluster.cut.clear();
       await refresh(20);
       await refresh(20);
       await well().waitFor();
-      await page.getByText("Every region reaches every other one that is up.").waitFor();
-      await page.getByRole("link", { name: "Overview" }).click();
       expect(await page.locator(".map .link").count()).toBe(0);
     });
 
     it("explains an invalid API response, and keeps the picture", async () => {
-      await openSignedIn();
+      await openSignedIn("network");
       api.cluster.cut.set(["weur", "moon" as "apac"], 12);
       await refresh();
       await verdict()
@@ -257,7 +279,7 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
 
     it("shows since when the API has been silent, keeps the picture, and recovers", async () => {
       expected = [/502/];
-      await openSignedIn();
+      await openSignedIn("network");
       api.broken = 502;
       await refresh();
       await verdict().getByText("The control API does not answer").waitFor();
@@ -274,7 +296,7 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
       for (const id of NINE_REGIONS) api.cluster.restart(id);
       api.cluster.advance(1300);
       await openSignedIn();
-      await page.getByText("No requests yet. Send one through the front door").waitFor();
+      await page.getByText("there were no requests.").waitFor();
       await page.getByRole("link", { name: "Purges" }).click();
       await page.getByText("No purges yet.").waitFor();
     });

@@ -19,6 +19,10 @@ export const LABEL_VALUES = {
    * the client's or the deployment's rules, or waiting by them; `error`: no answer was possible.
    */
   outcome: ["hit", "partial", "stale", "revalidated", "miss", "collapsed", "bypass", "refused", "error"],
+  /** What a request was for: an HTML page, a static file, or anything else, such as an API's data or a form. */
+  content: ["page", "file", "other"],
+  /** Whether the outcome was `hit`, `stale` or `collapsed`. */
+  hit: ["yes", "no"],
   /** The source of a body's bytes: this region's store, or a fetch. */
   source: ["stored", "fetched"],
   status: ["1xx", "2xx", "3xx", "4xx", "5xx"],
@@ -49,6 +53,11 @@ export const LABEL_VALUES = {
   /** The state that a breaker went to. */
   to: ["closed", "open", "half-open"],
 } as const;
+
+export type Content = (typeof LABEL_VALUES.content)[number];
+
+/** The outcomes that every screen counts as hits: the request has caused none to the origin. */
+export const HIT_OUTCOMES: ReadonlySet<string> = new Set(["hit", "stale", "collapsed"]);
 
 /** The values of `meridian_origin_breaker_state`: a state's index is its value. */
 export const BREAKER_STATES = ["closed", "half-open", "open"] as const;
@@ -82,6 +91,11 @@ export const METRICS = {
     kind: "counter",
     labels: ["tier", "outcome", "status", "route"],
     help: "Client requests, each counted once, by the answering tier and the outcome.",
+  },
+  meridian_content_requests_total: {
+    kind: "counter",
+    labels: ["content", "hit"],
+    help: "Client requests for pages, for static files and for anything else, by whether they were hits.",
   },
   meridian_confirmed_hits_total: {
     kind: "counter",

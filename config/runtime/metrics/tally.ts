@@ -87,7 +87,7 @@ export interface MeterAcknowledgement {
   readonly watch?: TailWatch;
 }
 
-/** Traffic in one span of `LIMITS.meterSampleMillis`, for a chart of the last minutes. */
+/** Traffic in one span of time, for a chart. */
 export interface MeterSample {
   /** When the span began. */
   readonly at: EpochMillis;
@@ -99,8 +99,15 @@ export interface MeterSample {
   readonly errors: number;
   readonly clientBytes: number;
   readonly originRequests: number;
-  /** Absent if there were none, like the times. */
+  /** Absent if there were none, like all that follow. */
   readonly originFailures?: number;
+  /** The origins' own responses with 5xx. */
+  readonly originErrors?: number;
+  /** Requests for pages and for files, and their hits. */
+  readonly pages?: number;
+  readonly pageHits?: number;
+  readonly files?: number;
+  readonly fileHits?: number;
   readonly timeToFirstByte?: Distribution;
 }
 
@@ -149,7 +156,7 @@ export function bucketOf(seconds: number): number {
 /** Counts of one isolate for one region. `source` is random and never used by another isolate. */
 export class Tally {
   readonly #source: string;
-  readonly #region: RegionId;
+  readonly region: RegionId;
   /** What was requested most since the last push. */
   readonly tops: Tops = {};
   readonly popular = new PopularUrls(TALLIED_POPULAR);
@@ -165,7 +172,7 @@ export class Tally {
 
   constructor(source: string, region: RegionId) {
     this.#source = source;
-    this.#region = region;
+    this.region = region;
   }
 
   /** Adds `by` to a counter; anything but a positive number is ignored. */
@@ -215,7 +222,8 @@ export class Tally {
       return this.#unacknowledged.to === to ? this.#unacknowledged.push : undefined;
     if (!this.dirty) return undefined;
     this.#sequence += 1;
-    const counters = taken(this.#counters, most);
+    // A busy edge always has more counters than fit, so some room is kept for its times.
+    const counters = taken(this.#counters, most - Math.min(this.#distributions.size, Math.floor(most / 3)));
     const distributions = taken(this.#distributions, most - counters.length);
     const gauges = taken(this.#gauges, most - counters.length - distributions.length);
     const tops = takeTops(this.tops, Math.ceil(most / 3));
@@ -223,7 +231,7 @@ export class Tally {
     const popular = this.popular.take(most * POPULAR_CHARACTERS_PER_SERIES);
     const push: MeterPush = {
       v: 1,
-      region: this.#region,
+      region: this.region,
       source: this.#source,
       sequence: this.#sequence,
       deltas: {

@@ -4,10 +4,18 @@
 // `requests + before`. Lists are plain data, because they travel with counts from edges through shards to meters
 // (tally.ts), and each of them adds them up in the same way.
 
+import type { EpochMillis } from "../units.ts";
+import type { Content } from "./metric-catalogue.ts";
 import { joinMisses, type Miss } from "./miss.ts";
 
 /** Characters of a name; longer ones count as one if they begin alike. */
 export const TOP_NAME_CHARACTERS = 192;
+/** The same in the lists of paths, whose names are opened and purged. A Cyrillic letter takes six characters. */
+export const PATH_CHARACTERS = 512;
+/** Names in those lists, at an edge and in a quarter of an hour at a meter. */
+export const PATH_LISTS = { paths: 200, failures: 32 } as const;
+/** Each such time that visitors have waited weighs like a request, so that a slow path stays in its list. */
+export const SLOW_MILLIS = 100;
 /** Causes that are counted for one name; a new one replaces the rarest. */
 export const TOP_CAUSES = 8;
 
@@ -20,6 +28,10 @@ export interface TopCounts {
   readonly before: number;
   /** In the list `misses`: what its requests were like. */
   readonly miss?: Miss;
+  /** In the list `paths`: the sum of the times to first byte. */
+  readonly millis?: number;
+  /** In the lists `paths` and `failures`: the latest response. */
+  readonly latest?: { readonly at: EpochMillis; readonly status: number; readonly content: Content };
 }
 
 /**
@@ -29,7 +41,8 @@ export interface TopCounts {
  * cookies that sent requests to the origin, with a `CookieCount` for each cause. `setCookies`: cookies that responses
  * have set. Both are named by `cookieEntry`. `misses`: what the advisor needs of misses, named by a hash, with the
  * verdicts on their bodies as causes. `writes` and `refusals`: URLs, with the kinds of hazard.ts as causes. `saves`:
- * URLs of writes, with the kinds of edge/advice/saves.ts.
+ * URLs of writes, with the kinds of edge/advice/saves.ts. `paths`: URLs without their queries, all requests. `failures`:
+ * the same, only those with a 5xx. Meters keep the last two for a day, and do not halve them.
  */
 const TOP_LISTS = [
   "urls",
@@ -44,6 +57,8 @@ const TOP_LISTS = [
   "writes",
   "refusals",
   "saves",
+  "paths",
+  "failures",
 ] as const;
 export type TopList = (typeof TOP_LISTS)[number];
 export type Tops = Readonly<Partial<Record<TopList, Readonly<Record<string, TopCounts>>>>>;
@@ -78,7 +93,8 @@ export function parseCookieEntry(entry: string): { readonly route: string; reado
   return { route: entry.slice(0, Math.max(0, at)), name: entry.slice(at + 1) };
 }
 
-const weightOf = ({ requests, before }: TopCounts): number => requests + before;
+const weightOf = ({ requests, before, millis = 0 }: TopCounts): number =>
+  requests + before + Math.floor(millis / SLOW_MILLIS);
 
 /**
  * Adds `counts` to a name, in place. The name is shortened, and other characters than ASCII are replaced, because it
@@ -87,10 +103,10 @@ const weightOf = ({ requests, before }: TopCounts): number => requests + before;
 export function addTop(tops: GrowingTops, list: TopList, name: string, counts: TopCounts, most: number): void {
   const names = tops[list] ?? {};
   tops[list] = names;
-  const key = name.slice(0, TOP_NAME_CHARACTERS).replace(/[^ -~]/g, "_");
+  const key = name.slice(0, list in PATH_LISTS ? PATH_CHARACTERS : TOP_NAME_CHARACTERS).replace(/[^ -~]/g, "_");
   const known = Object.hasOwn(names, key) ? names[key] : undefined;
   let before = known?.before ?? 0;
-  if (known === undefined && Object.keys(names).length >= most) {
+  if (known === undefined && Number.isFinite(most) && Object.keys(names).length >= most) {
     const rarest = rarestOf(names);
     before = rarest.weight;
     delete names[rarest.name];
@@ -98,7 +114,10 @@ export function addTop(tops: GrowingTops, list: TopList, name: string, counts: T
   const causes = sumOf(known?.causes ?? {}, counts.causes);
   const miss = known?.miss && counts.miss ? joinMisses(known.miss, counts.miss) : counts.miss;
   const requests = (known?.requests ?? 0) + counts.requests;
-  names[key] = { requests, causes, before: before + counts.before, ...(miss && { miss }) };
+  const millis = (known?.millis ?? 0) + (counts.millis ?? 0);
+  const latest = (known?.latest?.at ?? 0) > (counts.latest?.at ?? 0) ? known?.latest : counts.latest;
+  const more = { ...(miss && { miss }), ...(millis > 0 && { millis }), ...(latest && { latest }) };
+  names[key] = { requests, causes, before: before + counts.before, ...more };
 }
 
 function rarestOf(names: Readonly<Record<string, TopCounts>>): { readonly name: string; readonly weight: number } {
@@ -149,6 +168,10 @@ export function takeTops(tops: GrowingTops, most: number): Tops | undefined {
 /** A list's names, the most frequent first. */
 export const mostFrequent = (names: Readonly<Record<string, TopCounts>>): [string, TopCounts][] =>
   Object.entries(names).sort(([, a], [, b]) => weightOf(b) - weightOf(a));
+
+/** The most frequent cause of a name's misses; undefined without any. */
+export const mainCauseOf = (counts: TopCounts | undefined): string | undefined =>
+  Object.entries(counts?.causes ?? {}).sort(([, a], [, b]) => b - a)[0]?.[0];
 
 /** Lists whose names stay with less than one request. Logins and writes are rare, so those stay until replaced. */
 const LEAST_REQUESTS: Readonly<Partial<Record<TopList, number>>> = {

@@ -33,5 +33,5 @@ export const HUB_DATABASE: DatabaseFormat = { name: "the hub's database", firstT
  */
 export const SHARD_DATABASE: DatabaseFormat = { name: "the shard's database", migrations: [] };
 
-/** The key `ledger` (control-plane/meter/ledger.ts). */
+/** The keys `ledger` (control-plane/meter/ledger.ts) and `quarter TIME`, which releases up to 0.10.0 neither have nor read. */
 export const METER_DATABASE: DatabaseFormat = { name: "the meter's database", migrations: [] };

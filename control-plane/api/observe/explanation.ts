@@ -151,6 +151,9 @@ export const explanationSchema = z
     live: z.array(liveRegionSchema).optional().meta({
       description: "With `live=true`: what each region has stored now, and what the next request there would get",
     }),
+    recentCause: z.string().optional().meta({
+      description: "With `live=true`: the main cause of the last minutes' misses of its path, if it had any",
+    }),
     advice: adviceListSchema,
     rules: z.strictObject({
       ttl: z.record(z.string(), z.unknown()),

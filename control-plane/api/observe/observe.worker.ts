@@ -4,6 +4,7 @@
 import type { z } from "zod";
 import { LIMITS } from "../../../config/limits.ts";
 import type { Measurements, MeterTotals } from "../../../config/runtime/metrics/tally.ts";
+import { mainCauseOf } from "../../../config/runtime/metrics/tops.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
@@ -21,13 +22,15 @@ import { advisedTops } from "./advice.worker.ts";
 import { drainedBy, hubStates } from "./regions.worker.ts";
 import { statsAnswer, withheldOn } from "./stats.ts";
 import { topsAnswer, topsSchema } from "./top.ts";
+import { trafficAnswer, trafficSchema } from "./traffic.ts";
+import { trafficFacts } from "./traffic.worker.ts";
 
 /** The maximum age of a cached health answer: it is public, and must not cost the hub a request each time. */
 const HEALTH_MILLIS = 1_000;
 
 type Health = z.output<typeof healthSchema>;
 
-/** Mounts /v1/health, /v1/stats, /v1/top, /v1/explain and /metrics. */
+/** Mounts /v1/health, /v1/stats, /v1/traffic, /v1/top, /v1/explain and /metrics. */
 export function mountObservation(on: Mount): void {
   const { ports } = on;
   let lastHealth: { readonly at: EpochMillis; readonly health: Health } | undefined;
@@ -44,6 +47,10 @@ export function mountObservation(on: Mount): void {
       answer.kind === "answer" ? { region: answer.region, totals: answer.body } : { region: answer.region },
     );
     return jsonResponse(statsSchema, statsAnswer(regions, ports.now()));
+  });
+  mount(on, ROUTES.traffic, async ({ query, token }) => {
+    const hours = Number(query.hours);
+    return jsonResponse(trafficSchema, trafficAnswer(await trafficFacts(ports, hours), token, hours, ports.now()));
   });
   mount(on, ROUTES.top, async ({ token }) =>
     jsonResponse(topsSchema, topsAnswer(await advisedTops(ports, token), token)),
@@ -65,13 +72,15 @@ export function mountObservation(on: Mount): void {
       return problemResponse(problem("malformed-query", `${explained.parameter}: ${explained.detail}`));
     }
     const { explanation } = explained;
-    const [meters, { advice }] = await Promise.all([
+    const [meters, { advice, tops }] = await Promise.all([
       askAll<MeterTotals>(ports, ports.meter, { path: "/totals" }),
       advisedTops(ports, token, explanation.url),
     ]);
     const counted = answersIn(meters).bodies.map(({ totals }) => totals);
     const varyWithheld = withheldOn(explanation.route, counted);
-    const whole = { ...explanation, ...(varyWithheld.length > 0 && { varyWithheld }), advice };
+    const [path = ""] = explanation.url.split("?", 1);
+    const recentCause = isLive ? mainCauseOf(tops.missed?.[path]) : undefined;
+    const whole = { ...explanation, ...(varyWithheld.length > 0 && { varyWithheld }), recentCause, advice };
     return new Response(JSON.stringify(whole), { headers: { "content-type": "application/json" } });
   });
   mount(

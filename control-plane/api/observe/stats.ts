@@ -14,7 +14,7 @@ import {
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { healthOf } from "../../meter/origin-health.ts";
-import { addSample, breakersOf, quantileOf, ratio, summarise } from "../../meter/summary.ts";
+import { breakersOf, quantileOf, ratio, type SampleCounts, summarise, sumSamples } from "../../meter/summary.ts";
 import { emptyTotals, mergeTotals } from "../../meter/totals.ts";
 import { instant } from "../purges/receipts.ts";
 import type { statsSchema } from "../schemas.ts";
@@ -30,12 +30,16 @@ export interface RegionTotals {
 /** The answer for these regions at `now`. */
 export function statsAnswer(regions: readonly RegionTotals[], now: EpochMillis): StatsAnswer {
   const measured = regions.flatMap(({ totals }) => (totals === undefined ? [] : [totals]));
+  const samples = sumSamples(
+    measured.flatMap((region) => region.samples),
+    LIMITS.meterSampleMillis,
+  );
   return {
     at: instant(now),
     sampleSeconds: LIMITS.meterSampleMillis / 1000,
     total: {
       ...summary(mergeTotals(measured.map(({ totals }) => totals))),
-      series: seriesOf(addSamples(measured.flatMap(({ samples }) => samples))),
+      series: seriesOf(samples.slice(-LIMITS.meterSamples)),
     },
     regions: regions.map(({ region, totals }) => ({
       region,
@@ -55,13 +59,15 @@ function originsOf(totals: Measurements): Pick<StatsAnswer["regions"][number], "
 }
 
 function summary(totals: Measurements): Omit<StatsAnswer["total"], "series"> {
-  const { cacheable, hits, edgeHits, confirmedHits, errors, timeToFirstByte, ...counts } = summarise(totals);
+  const { cacheable, hits, edgeHits, confirmedHits, errors, timeToFirstByte, pageHits, fileHits, ...counts } =
+    summarise(totals);
   const fromOrigin = totals.distributions[seriesKey("meridian_time_to_first_byte_seconds", { tier: "origin" })];
   const originMedianMillis = fromOrigin === undefined ? null : quantileOf(fromOrigin, 0.5);
   return {
     ...counts,
     hitRatio: ratio(hits, cacheable),
     hitShare: ratio(hits, counts.requests),
+    ...contentHitsOf({ ...counts, pageHits, fileHits }),
     // An edge sends a few series at a time, so the confirmations may arrive before their hits.
     hitsFrom: { edge: edgeHits, confirmed: confirmedHits, region: Math.max(0, hits - edgeHits - confirmedHits) },
     errorRatio: ratio(errors, counts.requests),
@@ -70,6 +76,15 @@ function summary(totals: Measurements): Omit<StatsAnswer["total"], "series"> {
   };
 }
 
+type ContentCounts = Pick<SampleCounts, "pages" | "pageHits" | "files" | "fileHits">;
+type ContentHits = Required<Pick<StatsAnswer["total"], "pages" | "files">>;
+
+/** The requests and hits of pages and of files. */
+export const contentHitsOf = ({ pages = 0, pageHits = 0, files = 0, fileHits = 0 }: ContentCounts): ContentHits => ({
+  pages: { requests: pages, hits: pageHits },
+  files: { requests: files, hits: fileHits },
+});
+
 const quantilesOf = (times: Distribution): StatsAnswer["total"]["timeToFirstByteMillis"] => ({
   p50: quantileOf(times, 0.5),
   p90: quantileOf(times, 0.9),
@@ -77,25 +92,17 @@ const quantilesOf = (times: Distribution): StatsAnswer["total"]["timeToFirstByte
 });
 
 const seriesOf = (samples: readonly MeterSample[]): StatsAnswer["total"]["series"] =>
-  samples.map(({ at, cacheable, hits, originFailures = 0, timeToFirstByte, ...counts }) => ({
+  samples.map(({ at, requests, cacheable, hits, errors, clientBytes, timeToFirstByte, ...origin }) => ({
     at: instant(at),
-    ...counts,
+    requests,
     hitRatio: ratio(hits, cacheable),
-    hitShare: ratio(hits, counts.requests),
-    originFailures,
+    hitShare: ratio(hits, requests),
+    errors,
+    clientBytes,
+    originRequests: origin.originRequests,
+    originFailures: origin.originFailures ?? 0,
     timeToFirstByteMillis: timeToFirstByte && quantilesOf(timeToFirstByte),
   }));
-
-// Meters' spans start at round times, so spans with the same start are added; clock skew shifts them by whole spans at
-// most.
-function addSamples(samples: readonly MeterSample[]): readonly MeterSample[] {
-  const byStart = new Map<EpochMillis, MeterSample>();
-  for (const sample of samples) {
-    const before = byStart.get(sample.at);
-    byStart.set(sample.at, before === undefined ? sample : addSample(before, sample));
-  }
-  return [...byStart.values()].sort((a, b) => a.at - b.at).slice(-LIMITS.meterSamples);
-}
 
 /** The request fields counted as withheld on a route, sorted. */
 export function withheldOn(route: string, totals: readonly Pick<Measurements, "counters">[]): string[] {

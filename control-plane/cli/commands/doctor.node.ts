@@ -4,13 +4,12 @@
 
 import type { Command } from "commander";
 import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
-import { formatPlural } from "../../../config/runtime/wording.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { Diagnosis } from "../../api/observe/diagnosis.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { allRoutes, openOrigins } from "../../deploy/platform-settings.ts";
 import { checkCdn, checkOwnCode, checkReach, checkRefusedPurges, checkWebhooks } from "../../doctor/cdn-checks.ts";
-import type { CheckResult, CheckSeverity } from "../../doctor/check-result.ts";
+import type { CheckResult } from "../../doctor/check-result.ts";
 import { checkConfiguration } from "../../doctor/configuration-checks.ts";
 import { checkMachine } from "../../doctor/machine-checks.ts";
 import { checkOrigins } from "../../doctor/origin-checks.ts";
@@ -30,12 +29,13 @@ import { fetchResponse } from "../../site/fetch-response.node.ts";
 import { addCommonOptions, type CommonOptions, connect } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
-import { drawTable } from "../text/table.node.ts";
+import { doctorText } from "../text/doctor-text.node.ts";
 
 interface DoctorOptions extends CommonOptions {
   readonly config?: string;
   readonly url?: string;
   readonly cookie?: string;
+  readonly verbose?: boolean;
 }
 
 const NO_CDN: SiteFacts = {
@@ -53,10 +53,8 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       .description("check this machine, the configuration and a running CDN, and compare the site with its origin")
       .option("--config <file>", `configuration file (default: ${CONFIG_NAME})`)
       .option("--url <url>", "the first page to compare, as a URL or a path (default: where init looked, or /)")
-      .option(
-        "--cookie <name=value>",
-        "also compare as the user whose login cookie this is (default: MERIDIAN_COOKIE)",
-      ),
+      .option("--cookie <name=value>", "also compare as the user whose login cookie this is (default: MERIDIAN_COOKIE)")
+      .option("--verbose", "also show what each check that is in order has found"),
   )
     .addHelpText(
       "after",
@@ -150,7 +148,9 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
       : [...site, checkReach(answer.failure, isNamed)]),
   ];
   const diagnosis = answer.kind === "answer" ? { diagnosis: answer.value } : {};
-  terminal.out(options.json ? JSON.stringify({ results, advice, ...diagnosis }) : doctorText(results, terminal));
+  terminal.out(
+    options.json ? JSON.stringify({ results, advice, ...diagnosis }) : doctorText(results, options, terminal),
+  );
   const missing = (options.url ?? cookies) === undefined ? undefined : whatWasNotCompared(visited);
   const reason = visited.kind === "not-compared" ? `: ${visited.reason}` : "";
   if (missing !== undefined)
@@ -194,23 +194,4 @@ function isDeployment(api: string, { edge }: Diagnosis): boolean {
 function liveRun(folder: string): RunRecord | undefined {
   const run = readRun(folder);
   return run !== undefined && isAlive(run.launcherPid) ? run : undefined;
-}
-
-/** Formats the results of `meridian doctor`: a row for each check, and under it what to do. */
-function doctorText(results: readonly CheckResult[], terminal: Terminal): string {
-  const { colours } = terminal;
-  const tone = { ok: colours.green, warning: colours.yellow, problem: colours.red } as const;
-  const rows = results.flatMap(({ severity, check, detail, advice }) => [
-    [tone[severity](severity), check, detail],
-    ...(advice?.split("\n") ?? []).map((line, index) => ["", "", colours.dim(`${index === 0 ? "->" : "  "} ${line}`)]),
-  ]);
-  const table = drawTable(["RESULT", "CHECK", "FOUND"], rows, terminal);
-  return `${table}\n\n${countText(results)}`;
-}
-
-function countText(results: readonly CheckResult[]): string {
-  const count = (severity: CheckSeverity): number => results.filter((result) => result.severity === severity).length;
-  const [problems, warnings] = [count("problem"), count("warning")];
-  if (problems + warnings === 0) return "Everything is in order.";
-  return `${formatPlural(problems, "problem")}, ${formatPlural(warnings, "warning")}.`;
 }

@@ -1,6 +1,6 @@
-// `meridian explain URL`: the region, shard and rules that would serve a URL to a client at a given place, and why.
-// With `--live` also what each region has stored. Instead of a URL it takes the id of a recent request, and shows how
-// that was answered. It calls the API, which asks no origin and stores nothing for it.
+// `meridian explain URL`: whether a URL is cached, and why not. `--live` adds what each region has stored, and
+// `--verbose` the request's way and the route's rules. Instead of a URL it takes the id of a recent request, and shows
+// how that was answered. It calls the API, which asks no origin and stores nothing for it.
 
 import type { Command } from "commander";
 import { NAVIGATION_LINES } from "../../../config/runtime/browser-fields.ts";
@@ -24,24 +24,26 @@ interface ExplainOptions extends CommonOptions {
   readonly method: string;
   readonly content?: string;
   readonly live?: boolean;
+  readonly verbose?: boolean;
   readonly header?: readonly string[];
 }
 
-const FOR_URLS = ["from", "method", "content", "live", "header"] as const;
+const FOR_URLS = ["from", "method", "content", "live", "verbose", "header"] as const;
 
 /** Adds `explain`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   addCommonOptions(
     program
       .command("explain <url-or-request-id>")
-      .description("show which region, shard and rules would serve a URL, or how a recent request was answered")
+      .description("say whether a URL is cached and why not, or how a recent request was answered")
       .option("--from <place>", "the client's place: a country (JP), an IP address or latitude,longitude")
       .option("--method <method>", "the request's method", (text) => text.toUpperCase(), "GET")
       .option("--content <text>", "the request's content, for a QUERY or a POST that is cached by it")
-      .option("--live", "ask every region what it has stored, and what the next request would get")
+      .option("--live", "list what each region has stored, and what the next request there would get")
+      .option("--verbose", "show the request's way through edge, shard and shield, its cache key and the route's rules")
       .option(
         "--header <line>",
-        "a request header, repeatable (default: a browser's Accept, and with --live all its headers except cookies)",
+        "a request header, repeatable (default: a browser's without cookies; with --json but no --live, only its Accept)",
         (line: string, lines: readonly string[] = []) => [...lines, line],
       ),
   )
@@ -49,8 +51,8 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       "after",
       `
 Examples:
-  npx meridian explain /products/7 --from DE      (of the local run)
-  npx meridian explain /products/7 --live
+  npx meridian explain /products/7      (of the local run)
+  npx meridian explain /products/7 --from DE --verbose
   npx meridian explain "https://shop.example/a.jpg?v=2" --live --header "Accept: image/avif" --json
   npx meridian explain 5f0c8a2be1d94c7fa3b6e2d81c0947aa    (a response's Meridian-Request-Id)
 
@@ -71,11 +73,15 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
     terminal.out(options.json ? JSON.stringify(found.value) : tracedText(found.value, terminal));
     return terminal.exit(EXIT.done);
   }
-  const { method, from, content, header = options.live ? NAVIGATION_LINES : ["Accept: text/html,*/*;q=0.8"] } = options;
-  const live = options.live ? "true" : undefined;
+  const isLive = options.live || !options.json;
+  const { method, from, content, header = isLive ? NAVIGATION_LINES : ["Accept: text/html,*/*;q=0.8"] } = options;
   const fields = header.join("\n") || undefined;
-  const query = { url: siteUrl(url, client.api, terminal.folder), method, from, fields, content, live } as const;
-  const answer = await client.ask(ROUTES.explain, { query });
+  const query = { url: siteUrl(url, client.api, terminal.folder), method, from, fields, content };
+  let answer = await client.ask(ROUTES.explain, { query: { ...query, live: isLive ? "true" : undefined } });
+  // A limited token may see the route of any URL, but not what is stored for it.
+  const isForbidden =
+    answer.kind === "failed" && "problem" in answer.failure && answer.failure.problem.code === "host-not-allowed";
+  if (isForbidden && !options.live) answer = await client.ask(ROUTES.explain, { query });
   // Lost regions and cut links explain why a region is not the first. The explanation is useful without them.
   const regions = answer.kind === "failed" || options.json ? undefined : await client.ask(ROUTES.regions, {});
   await client.close();
@@ -85,10 +91,10 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
   const silent = (answer.value.live ?? []).filter(({ state }) => state === "silent").map(({ region }) => region);
   if (silent.length > 0) terminal.err(`Without ${silent.join(", ")}, which did not answer.`);
   const now = Date.now();
-  terminal.out(options.json ? JSON.stringify(answer.value) : explanationText(answer.value, now, terminal));
+  terminal.out(options.json ? JSON.stringify(answer.value) : explanationText(answer.value, options, now, terminal));
   const links = regions?.kind === "answer" ? findingLines(regions.value, now, terminal) : [];
   if (links.length > 0) terminal.out(["", ...links].join("\n"));
-  terminal.exit(isIgnored || silent.length > 0 ? EXIT.partial : EXIT.done);
+  terminal.exit(isIgnored || (options.live && silent.length > 0) ? EXIT.partial : EXIT.done);
 }
 
 const COLUMNS = [

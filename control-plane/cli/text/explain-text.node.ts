@@ -1,22 +1,65 @@
-// Formats an explanation: from the client's place to the edge, the region, the shard, the shield and the origin, then the cache
-// key and the rules that apply. It computes nothing: the edge has.
+// Formats an explanation: the verdict and what to do. On request, what each region has stored, and the way from the
+// client's place to the origin with the cache key and the rules that apply. It computes nothing: the edge has.
 
-import type { Advice } from "../../../config/runtime/advice.ts";
-import { explainCause, generalRemedyOf } from "../../../config/runtime/causes.ts";
+import { generalRemedyOf } from "../../../config/runtime/causes.ts";
 import type { LiveRegion, StoredVariant } from "../../../config/runtime/explanation.ts";
 import { bytes, millis } from "../../../config/runtime/units.ts";
 import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { ApiExplanation } from "../../api/observe/explanation.ts";
+import { urlVerdictOf } from "../../api/observe/url-verdict.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { whatToDo } from "./advice-text.node.ts";
+import { withOwnColoursOnly } from "./colours.node.ts";
 import { formatAge, formatBytes, formatCount, formatDuration, formatPlace } from "./measures.ts";
 import { drawTable, right } from "./table.node.ts";
 
-export function explanationText(explanation: ApiExplanation, now: number, terminal: Terminal): string {
+/** The parts beyond the verdict. */
+interface Details {
+  readonly live?: boolean;
+  readonly verbose?: boolean;
+}
+
+const MORE = "--live lists what each region has stored, and --verbose shows the way and the rules.";
+
+type Step = readonly [name: string, text: string];
+
+export function explanationText(
+  explanation: ApiExplanation,
+  details: Details,
+  now: number,
+  terminal: Terminal,
+): string {
   const { colours } = terminal;
-  const { client, regions, shard, shield, origin, otherOrigins = [], excluded = [], rules, cause } = explanation;
-  const [first, ...others] = regions;
-  const steps: [string, string][] = [
+  const { method, url, live = [], advice } = explanation;
+  const { tone, sentence, remedy } = urlVerdictOf(explanation, (seconds) => formatAge(millis(seconds * 1000)));
+  const paint = { good: colours.green, warn: colours.yellow, bad: colours.red }[tone];
+  const steps = details.verbose ? wayOf(explanation, now, terminal) : outlineOf(explanation);
+  const remedies = [
+    remedy,
+    ...(details.live ? live : []).map(({ next: { cause } }) => cause && generalRemedyOf(cause)),
+  ];
+  return [
+    withOwnColoursOnly(colours.bold(paint(sentence))),
+    "",
+    `${method} ${url}`,
+    ...[...steps, ...caveatsOf(explanation, terminal)].map(step(terminal)),
+    ...(details.verbose ? ruleText(explanation, now, terminal) : []),
+    ...(details.live && live.length > 0 ? ["", ...storedText(live, terminal)] : []),
+    ...whatToDo(advice, [...new Set(remedies.flatMap((one) => one || []))], terminal),
+    ...(details.live || details.verbose ? [] : ["", colours.dim(MORE)]),
+  ].join("\n");
+}
+
+function outlineOf({ route, origin, shard, client }: ApiExplanation): Step[] {
+  const visitor = client.country === undefined ? "this visitor" : `a visitor in ${client.country}`;
+  const region: Step[] = shard ? [["region", `${shard.region}, for ${visitor}`]] : [];
+  return [["route", route], ...region, ["origin", `${origin.name}, ${origin.url}`]];
+}
+
+function wayOf(explanation: ApiExplanation, now: number, { colours }: Terminal): Step[] {
+  const { client, regions, shard, shield, origin, otherOrigins = [], cause } = explanation;
+  const [first] = regions;
+  const steps: Step[] = [
     [
       "client",
       `${formatPlace(client.coordinates)}${client.country === undefined ? "" : `, ${client.country}`} (known from: ${client.source})${client.dataCentre === undefined ? "" : `, arrives at ${client.dataCentre}`}`,
@@ -26,15 +69,6 @@ export function explanationText(explanation: ApiExplanation, now: number, termin
       `${explanation.route}, ${explanation.mode === "cache" || cause !== undefined ? "which caches" : "which forwards everything and stores nothing"}`,
     ],
   ];
-  if (cause !== undefined) {
-    const why = `${cause}: ${explainCause(cause).text}. ${generalRemedyOf(cause) ?? ""}`;
-    steps.push(["private", colours.yellow(why.trimEnd())]);
-  }
-  const { edgeAnswer } = explanation;
-  if (edgeAnswer !== undefined) {
-    const { status, reason, text } = edgeAnswer;
-    steps.push(["answer", colours.yellow(`${status} from the edge itself (${reason}): ${text}`)]);
-  }
   // The control API leaves the shard out if no cache can answer.
   const isDirect = first !== undefined && shard === undefined;
   if (explanation.edge !== undefined && !isDirect) steps.push(["edge", explanation.edge.text]);
@@ -66,22 +100,33 @@ export function explanationText(explanation: ApiExplanation, now: number, termin
   if (explanation.originPath !== undefined) steps.push(["rewritten", explanation.originPath]);
   for (const other of otherOrigins) steps.push(["if it fails", `${other.name}, ${other.url}`]);
   steps.push(["key", explanation.key ?? "none: it is never stored"]);
+  return steps;
+}
+
+/** What may make the verdict wrong. */
+function caveatsOf(explanation: ApiExplanation, { colours }: Terminal): Step[] {
+  const steps: Step[] = [];
   if (explanation.varyWithheld) {
     const fields = explanation.varyWithheld.join(", ");
     const what = `${fields}: responses of this route vary by it, but the origin does not receive it.`;
     steps.push(["withheld", colours.yellow(what)]);
   }
   for (const handler of explanation.ownCode ?? []) steps.push(["own code", colours.yellow(OWN_CODE[handler])]);
-  const lines = [`${explanation.method} ${colours.bold(explanation.url)}`, "", ...steps.map(step(terminal))];
-  if (explanation.live) return [...lines, "", storedText(explanation.live, explanation.advice, terminal)].join("\n");
+  return steps;
+}
+
+/** The further regions, and the route's rules. */
+function ruleText({ regions, shard, excluded = [], rules }: ApiExplanation, now: number, terminal: Terminal): string[] {
+  const [first, ...others] = regions;
+  const isDirect = first !== undefined && shard === undefined;
+  const lines: string[] = [];
   if (others.length > 0 && !isDirect) {
     const rows = others.map((region) => [region.region, distance(region), why(region, now, "the next nearest")]);
     lines.push("", "If that region is lost, in this order:", drawTable(["REGION", "AWAY", "WHY"], rows, terminal));
   }
   if (excluded.length > 0 && !isDirect)
     lines.push("", ...excluded.map(({ region, because }) => EXCLUDED[because](region)));
-  lines.push("", "Rules of the route:", ...ruleLines(rules).map(step(terminal)));
-  return [...lines, ...whatToDo(explanation.advice, [], terminal)].join("\n");
+  return [...lines, "", "Rules of the route:", ...ruleLines(rules).map(step(terminal))];
 }
 
 const OWN_CODE = {
@@ -91,7 +136,7 @@ const OWN_CODE = {
 
 const step =
   ({ colours }: Terminal) =>
-  ([name, text]: readonly [string, string]): string =>
+  ([name, text]: Step): string =>
     `  ${colours.dim(name.padEnd(12))}${text}`;
 
 const distance = ({ distanceKm, rttMillis, rttSource }: ApiExplanation["regions"][number]): string =>
@@ -159,16 +204,11 @@ const COLUMNS = [
 /** Tags in the table; `--json` has all of them. */
 const SHOWN_TAGS = 3;
 
-/** No shard takes part in these, so none remembers them. */
-const PASSING: readonly LiveRegion["next"]["outcome"][] = ["bypass", "edge"];
-const WHY_NOT_STORED =
-  "If clients have requested it, a response's Meridian-Request-Id tells why it was not stored: npx meridian explain ID";
-
 /**
  * Formats what each region has stored for a URL: a table with a row for each stored response, the purges that affect
  * them, and what the next request to each region would get.
  */
-function storedText(live: readonly LiveRegion[], advice: readonly Advice[] | undefined, terminal: Terminal): string {
+function storedText(live: readonly LiveRegion[], terminal: Terminal): string[] {
   const { colours } = terminal;
   const rows = live.flatMap((region) => {
     const name = [region.region, region.drained ? `${region.state}, drained` : region.state];
@@ -177,8 +217,6 @@ function storedText(live: readonly LiveRegion[], advice: readonly Advice[] | und
   });
   const width = Math.max(...live.map(({ region }) => region.length));
   const next = live.map(({ region, next }) => `  ${colours.bold(region.padEnd(width))}  ${next.text}`);
-  const remedies = new Set(live.flatMap(({ next: { cause } }) => (cause && generalRemedyOf(cause)) ?? []));
-  const toDo = whatToDo(advice, [...remedies], terminal);
   const learned = live.flatMap(({ region, learned }) =>
     learnedLines(learned).map((line) => `  ${region.padEnd(width)}  ${line}`),
   );
@@ -189,13 +227,8 @@ function storedText(live: readonly LiveRegion[], advice: readonly Advice[] | und
     "The next request would get:",
     ...next,
     ...(learned.length === 0 ? [] : ["", "Cookies and credentials, compared with the shared response:", ...learned]),
-    ...toDo,
-    ...(toDo.length > 0 ||
-    live.some(({ stored, next }) => stored.length > 0 || next.cause !== undefined || PASSING.includes(next.outcome))
-      ? []
-      : ["", WHY_NOT_STORED]),
     ...(purges.length === 0 ? [] : ["", "Purges that match a stored response:", ...purges]),
-  ].join("\n");
+  ];
 }
 
 const LEARNED = { harmless: "no difference", suspect: "another response", compared: "still being compared" } as const;
@@ -224,6 +257,8 @@ function purgeLines(live: readonly LiveRegion[]): string[] {
   const found = new Map<string, { readonly name: string; readonly older: Set<string>; readonly newer: Set<string> }>();
   for (const { region, stored } of live) {
     for (const { id, scope, soft, known } of stored.flatMap(({ purges }) => purges)) {
+      // Every region purges everything when it first joins.
+      if (known && scope === "everything") continue;
       const name = `${id} (${soft ? "soft, " : ""}${scope})`;
       const lists = found.get(name) ?? { name, older: new Set(), newer: new Set() };
       found.set(name, lists);

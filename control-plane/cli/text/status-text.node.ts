@@ -1,5 +1,5 @@
-// Formats the state of the whole deployment on one screen: its regions with their traffic, whether the hubs agree, and
-// the latest purges.
+// Formats the state of the whole deployment on one screen: what the cache saves the site, the regions with their
+// traffic, what is wrong, and the latest purges.
 
 import type { z } from "zod";
 import { bytes, millis } from "../../../config/runtime/units.ts";
@@ -85,7 +85,7 @@ export function statusText(status: Status, now: number, terminal: Terminal): str
   }
   if (earlierDefaults) lines.push(...earlierDefaultsLines(earlierDefaults).map(terminal.colours.yellow));
   if (undeployedProtection) lines.push(...undeployedLines(undeployedProtection, cdn).map(terminal.colours.yellow));
-  lines.push(...(traffic ? hitLines(traffic.total) : []), agreementText(regions.regions), "");
+  lines.push(...(traffic ? hitLines(traffic.total) : []), ...disagreementLines(regions.regions), "");
   lines.push(
     "kind" in purges ? `No purges: ${describeFailure(purges).join(" ")}` : receiptListText(purges, now, terminal),
   );
@@ -165,7 +165,17 @@ function totalText(total: z.output<typeof statsSchema>["total"]): string {
     originFailovers > 0 && ` For ${formatCount(originFailovers)}, another origin answered.`,
   ];
   const saved = `${formatCount(requests)} requests in total, ${formatShare(hitShareOf(total))} of them served without the origin`;
-  return `${saved}; the origin answered ${formatCount(originRequests)}.${faults.filter(Boolean).join("")}`;
+  return `${saved}; the origin answered ${formatCount(originRequests)}.${faults.filter(Boolean).join("")}${contentText(total)}`;
+}
+
+/** The hits of pages and of files, in a line of its own. Releases up to 0.10.0 do not tell them apart. */
+function contentText({ pages, files }: z.output<typeof statsSchema>["total"]): string {
+  const parts = Object.entries({ pages, files }).flatMap(([name, counts]) =>
+    counts?.requests
+      ? `${formatShare(counts.hits / counts.requests)} of ${formatCount(counts.requests)} for ${name}`
+      : [],
+  );
+  return parts.length === 0 ? "" : `\nHits were ${parts.join(", and ")}.`;
 }
 
 /** Where hits were answered; no line without any. */
@@ -191,11 +201,8 @@ function stateText(region: ListedRegion, { colours }: Terminal): string {
   }
 }
 
-/** Whether the hubs that answered have the same events, and which lack how many. */
-export function agreementText(regions: readonly ListedRegion[]): string {
-  const hubs = regions.filter(({ hub }) => hub);
-  if (hubs.length === 0) return "No hub answered.";
+/** Which regions lack how many events of the others; no line if all that answered agree. */
+export function disagreementLines(regions: readonly ListedRegion[]): string[] {
   const behind = regionsBehind(regions).map(({ id, lacks }) => `${id} lacks ${formatPlural(lacks, "event")}`);
-  if (behind.length > 0) return `The hubs do not have the same events yet: ${behind.join(", ")}.`;
-  return hubs.length === 1 ? "One hub answered." : `The ${hubs.length} hubs that answered have the same events.`;
+  return behind.length === 0 ? [] : [`Not every region has all purges and changes yet: ${behind.join(", ")}.`];
 }

@@ -2,13 +2,14 @@
 
 import type { JSX } from "preact";
 import { someOf } from "../../../config/runtime/wording.ts";
+import type { Answers } from "../answers.ts";
 import { formatAgo, formatDate } from "../format.ts";
-import { type AuditList, instantOf, type PageTokenList } from "../model.ts";
+import { instantOf } from "../model.ts";
 import { nowOf, type PageState } from "../state.ts";
 import { answered, panel, table } from "./table.browser.tsx";
 
-type AuditRow = AuditList["entries"][number];
-type TokenRow = PageTokenList["tokens"][number];
+type AuditRow = Answers["audit"]["entries"][number];
+type TokenRow = Answers["tokens"]["tokens"][number];
 
 /** The view. */
 export function accessView(state: PageState): readonly JSX.Element[] {

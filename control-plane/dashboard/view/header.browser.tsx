@@ -26,8 +26,8 @@ export function header(state: PageState, controls: PageControls): JSX.Element {
       <h1>{wordmark()}</h1>
       <nav aria-label="Views">
         {VIEW_NAMES.map((name) => (
-          <a key={name} href={`#${name}`} aria-current={name === state.view ? "page" : undefined}>
-            {VIEWS[name]}
+          <a key={name} href={`#${name}`} aria-current={name === state.address.view ? "page" : undefined}>
+            {VIEWS[name].title}
           </a>
         ))}
       </nav>

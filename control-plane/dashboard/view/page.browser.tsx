@@ -1,23 +1,26 @@
-// The whole page: the sign-in card, or the header, the verdict and one view. Views are functions of the state. The page
+// The whole page: the sign-in card, or the site, the verdict and one view. Views are functions of the state. The page
 // is redrawn every two seconds, and Preact's diff preserves focus, scroll position and half-typed text. A new view needs
 // a name in ../views.ts and a case here; test/scenario/dashboard-views.test.ts then checks its accessibility.
 
 import type { JSX } from "preact";
 import type { PageControls } from "../controls.ts";
-import type { PageState } from "../state.ts";
+import { type PageState, trafficIn } from "../state.ts";
 import { accessView } from "./access.browser.tsx";
 import { cachingView } from "./caching.browser.tsx";
-import { configView } from "./config.browser.tsx";
+import { submitted } from "./fields.browser.tsx";
 import { header, wordmark } from "./header.browser.tsx";
-import { originsView } from "./origins.browser.tsx";
-import { figures } from "./overview/figures.browser.tsx";
-import { mapPanel } from "./overview/map.browser.tsx";
+import { mapPanel } from "./network/map.browser.tsx";
+import { originsPanel } from "./network/origins.browser.tsx";
+import { regionsPanel } from "./network/regions.browser.tsx";
+import { versionsPanel } from "./network/versions.browser.tsx";
 import { purgeFormPanel } from "./purges/purge-form.browser.tsx";
 import { purgeListPanel } from "./purges/purge-list.browser.tsx";
 import { questionDialog } from "./question.browser.tsx";
-import { regionList, regionsView } from "./regions.browser.tsx";
-import { explainPanel } from "./requests/explain.browser.tsx";
-import { tailPanel } from "./requests/tail.browser.tsx";
+import { errorsPanel, tailPanel } from "./requests.browser.tsx";
+import { figuresPanel } from "./site/figures.browser.tsx";
+import { summaryPanel } from "./site/summary.browser.tsx";
+import { urlDialog } from "./site/url.browser.tsx";
+import { urlsPanel } from "./site/urls.browser.tsx";
 import { verdict } from "./verdict.browser.tsx";
 
 /** The page for `state`. */
@@ -28,32 +31,30 @@ export function page(state: PageState, controls: PageControls): JSX.Element | nu
     <div class={`page ${state.connection.kind === "lost" ? "stale" : ""}`}>
       {header(state, controls)}
       <main aria-busy={state.regions ? "false" : "true"}>
+        {summaryPanel(state, controls)}
         {verdict(state, controls)}
-        <div key={state.view} class={`view view-${state.view}`}>
+        <div key={state.address.view} class={`view view-${state.address.view}`}>
           {view(state, controls)}
         </div>
       </main>
+      {urlDialog(state, controls)}
       {questionDialog(state, controls)}
     </div>
   );
 }
 
-function view(state: PageState, controls: PageControls): readonly JSX.Element[] {
-  switch (state.view) {
-    case "overview":
-      return [...figures(state), mapPanel(state), regionList(state)];
-    case "regions":
-      return regionsView(state, controls);
-    case "origins":
-      return originsView(state);
+function view(state: PageState, controls: PageControls): readonly (JSX.Element | false)[] {
+  switch (state.address.view) {
+    case "site":
+      return [urlsPanel(state, controls), figuresPanel(trafficIn(state))];
     case "caching":
       return cachingView(state);
     case "requests":
-      return [explainPanel(state, controls), tailPanel(state, controls)];
+      return [errorsPanel(state), tailPanel(state, controls)];
     case "purges":
       return [purgeFormPanel(state, controls), purgeListPanel(state)];
-    case "config":
-      return configView(state);
+    case "network":
+      return [mapPanel(state), originsPanel(state), versionsPanel(state), regionsPanel(state, controls)];
     case "access":
       return accessView(state);
   }
@@ -64,11 +65,7 @@ function view(state: PageState, controls: PageControls): readonly JSX.Element[] 
  * shown nor suggested. `message` says why a new token is needed.
  */
 function signIn(message: string | undefined, controls: PageControls): JSX.Element {
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault();
-    const field = (event.currentTarget as HTMLFormElement).elements.namedItem("token") as HTMLInputElement;
-    controls.signIn(field.value.trim());
-  };
+  const submit = submitted((values) => controls.signIn(`${values.get("token")}`.trim()));
   return (
     <main class="sign-in">
       <form class="panel" onSubmit={submit}>

@@ -1,10 +1,9 @@
-// Asks for confirmation of an action that affects all clients. The browser's own modal dialog keeps the focus inside,
-// closes on Escape and returns the focus; the safe answer comes first and has the focus.
+// Asks for confirmation of an action that affects all clients. The safe answer comes first and has the focus.
 
 import type { JSX } from "preact";
-import { useEffect, useRef } from "preact/hooks";
 import type { PageControls } from "../controls.ts";
 import type { OpenQuestion, PageState } from "../state.ts";
+import { Modal } from "./fields.browser.tsx";
 
 interface Wording {
   readonly title: string;
@@ -35,42 +34,29 @@ function wordingOf(question: OpenQuestion): Wording {
 
 /** The dialog, if there is a question. */
 export function questionDialog({ question }: PageState, controls: PageControls): JSX.Element | false {
-  return question !== undefined && <QuestionDialog question={question} controls={controls} />;
-}
-
-function QuestionDialog({
-  question,
-  controls,
-}: {
-  readonly question: OpenQuestion;
-  readonly controls: PageControls;
-}): JSX.Element {
-  const dialog = useRef<HTMLDialogElement>(null);
-  useEffect(() => dialog.current?.showModal(), []);
+  if (question === undefined) return false;
   const { title, text, yes } = wordingOf(question);
-  const agree = () => {
+  const agree = (close: () => void): void => {
     // Close first: the browser returns the focus to the button that opened it, which the answer then relabels.
-    dialog.current?.close();
+    close();
     if (question.kind === "purge-everything") controls.purge();
     else controls.setDrained(question.region, question.kind === "drain");
   };
   return (
-    <dialog
-      ref={dialog}
-      aria-labelledby="question-title"
-      aria-describedby="question-text"
-      onClose={() => controls.dispatch({ kind: "question-closed" })}
-    >
-      <h2 id="question-title">{title}</h2>
-      <p id="question-text">{text}</p>
-      <div class="buttons">
-        <button type="button" onClick={() => dialog.current?.close()}>
-          Cancel
-        </button>
-        <button type="button" class="primary" onClick={agree}>
-          {yes}
-        </button>
-      </div>
-    </dialog>
+    <Modal id="question" title={title} onClose={() => controls.dispatch({ kind: "question-closed" })}>
+      {(close) => (
+        <>
+          <p id="question-text">{text}</p>
+          <div class="buttons">
+            <button type="button" onClick={close}>
+              Cancel
+            </button>
+            <button type="button" class="primary" onClick={() => agree(close)}>
+              {yes}
+            </button>
+          </div>
+        </>
+      )}
+    </Modal>
   );
 }

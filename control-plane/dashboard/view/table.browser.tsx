@@ -12,6 +12,8 @@ export interface PageColumn<Row> {
   /** `number` is aligned to the right; `wide` takes the remaining width and wraps; `name` wraps if it is long. */
   readonly kind?: "number" | "wide" | "name";
   readonly cell: (row: Row) => ComponentChildren;
+  /** Its heading sorts the rows. `now` is their order, if they are sorted by this column. */
+  readonly sort?: { readonly now: "ascending" | "descending" | undefined; readonly choose: () => void };
 }
 
 interface TableOf<Row> {
@@ -34,9 +36,15 @@ export function table<Row>({ label, columns, rows, keyOf, classOf, empty }: Tabl
     <table role="table" aria-label={label}>
       <thead role="rowgroup">
         <tr role="row">
-          {columns.map(({ name, kind }) => (
-            <th key={name} role="columnheader" scope="col" class={kind}>
-              {name}
+          {columns.map(({ name, kind, sort }) => (
+            <th key={name} role="columnheader" scope="col" class={kind} aria-sort={sort?.now}>
+              {sort ? (
+                <button type="button" onClick={sort.choose}>
+                  {name}
+                </button>
+              ) : (
+                name
+              )}
             </th>
           ))}
         </tr>
@@ -63,6 +71,15 @@ export function table<Row>({ label, columns, rows, keyOf, classOf, empty }: Tabl
 function contentOf<Row>({ kind, cell }: PageColumn<Row>, row: Row): ComponentChildren {
   return kind === "name" ? <span>{cell(row)}</span> : cell(row);
 }
+
+/** A state in a cell, with a dot in the colour of its row. */
+export const withDot = (text: string, remark?: string): JSX.Element => (
+  <>
+    <span class="dot" aria-hidden="true" />
+    {text}
+    {remark !== undefined && <small>{remark}</small>}
+  </>
+);
 
 /** What to show for an answer: its value, why there is none, or that it is awaited. */
 export function answered<Value>(

@@ -1,4 +1,4 @@
-// The first thing on every view: whether all is well, and if not, what is wrong, since when and what to do. A new
+// Beside the site on every view: whether all is well, and if not, what is wrong, since when and what to do. A new
 // sentence is announced politely; the details change too often for that. The panel's height is fixed for the usual
 // texts, so that an alert moves nothing; further alerts open on demand.
 

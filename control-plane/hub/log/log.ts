@@ -117,6 +117,8 @@ export interface EventLog {
    * `AUDIT_ENTRIES` of each `ENTRY_KINDS` are kept.
    */
   trail(limit: number, position?: LogPosition): readonly AuditedEvent[];
+  /** The time of the newest purge before this one; undefined if there is none. It reads no event. */
+  purgeTimeBefore(at: EpochMillis): EpochMillis | undefined;
   /** When the purge at `dot` was applied in this hub's region; undefined if it is not known to be. */
   appliedAt(dot: Dot): EpochMillis | undefined;
   /** Records that purges are applied. A purge that was already marked keeps its instant. */

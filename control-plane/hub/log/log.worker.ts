@@ -223,6 +223,11 @@ export class SqlLog implements EventLog {
     return this.#trail.read(limit, position);
   }
 
+  purgeTimeBefore(before: EpochMillis): EpochMillis | undefined {
+    const query = "SELECT at FROM events WHERE kind = 'purge' AND at < ? ORDER BY at DESC LIMIT 1";
+    return this.#sql.exec<{ at: EpochMillis }>(query, before).toArray()[0]?.at;
+  }
+
   appliedAt(dot: Dot): EpochMillis | undefined {
     const [row] = this.#sql
       .exec<{ at: number | null }>(

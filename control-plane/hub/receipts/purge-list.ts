@@ -2,7 +2,7 @@
 // hub shares, so paging can continue at any hub. With a filter by state each page scans a bounded number of purges, so
 // it may be short or empty and still have a cursor.
 
-import { epochMillis } from "../../../config/runtime/units.ts";
+import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeEvent } from "../../purge/event.ts";
 import type { LogPosition } from "../../purge/log-order.ts";
 import { formatDot, parseDot } from "../../purge/vector.ts";
@@ -27,6 +27,26 @@ export function parseCursor(text: string): LogPosition | undefined {
   const [at = "", dotText = ""] = text.split("~");
   const dot = parseDot(dotText);
   return dot === undefined || !/^[0-9]{1,15}$/.test(at) ? undefined : { at: epochMillis(Number(at)), dot };
+}
+
+/** Spans in one answer: more than the quarters of a day. */
+const MARKED_SPANS = 128;
+
+/** Which purges a chart marks. */
+export interface TimesRequest {
+  readonly from: EpochMillis;
+  readonly spanMillis: number;
+}
+
+/** The time of the last purge in each span that has one, newest first. It reads one row of an index for each. */
+export function purgeTimes(log: EventLog, { from, spanMillis }: TimesRequest): EpochMillis[] {
+  const times: EpochMillis[] = [];
+  let at = log.purgeTimeBefore(epochMillis(Number.MAX_SAFE_INTEGER));
+  while (at !== undefined && at >= from && times.length < MARKED_SPANS) {
+    times.push(at);
+    at = log.purgeTimeBefore(epochMillis(Math.floor(at / spanMillis) * spanMillis));
+  }
+  return times;
 }
 
 /** Reads one page. `receiptsOf` returns the current receipts of purges. */

@@ -28,6 +28,7 @@ import type {
   ShardsCommand,
 } from "../../../control-plane/hub/commands.ts";
 import type { RingState } from "../../../control-plane/hub/region-ring.ts";
+import { sumTraffic } from "../../../control-plane/meter/history.ts";
 import { MeterLedger } from "../../../control-plane/meter/ledger.ts";
 import { TailBuffer } from "../../../control-plane/meter/tail-buffer.ts";
 import { canonicalUrls } from "../../../edge/request/cache-key.ts";
@@ -84,6 +85,7 @@ export class FakeHub implements Node {
     }
     const facts = answerFacts(pathname, this.#world) ?? (await this.#world.registry.answer(pathname, command));
     if (facts !== undefined) return facts;
+    if (pathname === "/purge-times") return Response.json(this.receipts.map(({ acceptedAt }) => acceptedAt));
     if (pathname === "/dry-run") return Response.json({ v: 1, entries: 2, bytes: 1000 });
     if (pathname === "/purges" && init.method === "POST") {
       if (this.mood === "not-durable") return refusal("not-durable", 503, "weur.abcd12.9");
@@ -182,6 +184,7 @@ export class FakeMeter implements Node {
       return Response.json({ v: 1 });
     }
     if (pathname === "/popular") return Response.json(this.ledger.popular(this.#world.time));
+    if (pathname === "/traffic") return Response.json(sumTraffic([this.ledger.quarter ?? []].flat(), this.#world.time));
     if (pathname === "/tops") return Response.json(this.ledger.tops);
     if (pathname === "/totals") return Response.json(this.ledger.totals(this.#world.time));
     if (pathname === "/tail") return Response.json(this.tail.read(JSON.parse(init.body as string), this.#world.time));

@@ -218,6 +218,8 @@ const CASES: readonly Case[] = [
   { ...originTimes, as: "read", status: 403 },
   { ...probes, as: "admin", body: { urls: [] }, status: 200 },
   { ...probes, as: "read", body: { urls: [] }, status: 403 },
+  { method: "get", path: "/v1/traffic", ask: "/v1/traffic?hours=1", as: "read", status: 200 },
+  { method: "get", path: "/v1/traffic", ask: "/v1/traffic?hours=2", as: "read", status: 400 },
   {
     method: "get",
     path: "/v1/top",
@@ -329,6 +331,7 @@ describe("the document", () => {
       "GET /v1/tail",
       "GET /v1/tokens",
       "GET /v1/top",
+      "GET /v1/traffic",
       "POST /v1/config/preview",
       "POST /v1/config/rollback",
       "POST /v1/config/versions",

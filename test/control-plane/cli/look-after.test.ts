@@ -9,7 +9,7 @@ import { EXAMPLES } from "../../../control-plane/api/examples.ts";
 import { register as registerExplain } from "../../../control-plane/cli/commands/explain.node.ts";
 import { register as registerRegion, replacementOf } from "../../../control-plane/cli/commands/region.node.ts";
 import { register as registerStatus } from "../../../control-plane/cli/commands/status.node.ts";
-import { agreementText } from "../../../control-plane/cli/text/status-text.node.ts";
+import { disagreementLines } from "../../../control-plane/cli/text/status-text.node.ts";
 import { FILLED_VERSIONS } from "../../fixtures/filled-versions.ts";
 import { type Answering, EXPLANATION, FakeApi, problemReply, RECEIPT, REGION_LIST, STATS } from "./fake-api.ts";
 import { runCommand } from "./run-command.ts";
@@ -41,12 +41,12 @@ describe("meridian region drain", () => {
 });
 
 describe("meridian status", () => {
-  it("shows each region's place, state, shards and traffic, the hubs' agreement and the latest purges", async () => {
+  it("shows each region's place, state, shards and traffic, and the latest purges", async () => {
     const run = await runCommand(registerStatus, ["status", "--api", await api.start(healthy)]);
     expect(run.exit).toBe(0);
     expect(run.out).toMatch(/enam +Ashburn, US +live +4 +1,234 +90\.0 % +12 ms +7 +1\.5 KiB/);
     expect(run.out).toMatch(/weur +Amsterdam, NL +live, drained +4 +- +- +- +- +-/);
-    expect(run.out).toContain("The 2 hubs that answered have the same events.");
+    expect(run.out).not.toMatch(/hubs|events/);
     expect(run.out).toContain("weur.k3f9x2.17");
   });
 
@@ -184,7 +184,7 @@ describe("meridian status", () => {
     const [enam, weur] = REGION_LIST.regions;
     if (!enam?.hub || !weur) throw new Error("the fixture has two regions with hubs");
     const behind = { ...enam, hub: { ...enam.hub, vector: { "weur.k3f9x2": 15 } } };
-    expect(agreementText([behind, weur])).toContain("enam lacks 4 events");
+    expect(disagreementLines([behind, weur]).join()).toContain("enam lacks 4 events");
   });
 });
 
@@ -198,6 +198,7 @@ describe("meridian explain", () => {
       "JP",
       "--method",
       "head",
+      "--json",
       "--api",
       address,
     ]);
@@ -213,13 +214,13 @@ describe("meridian explain", () => {
   it("names the fields that the origin varies on but does not receive", async () => {
     const body = { ...EXPLANATION, varyWithheld: ["next-url", "rsc"] };
     const address = await api.start(() => ({ status: 200, body }));
-    const { out } = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--api", address]);
+    const { out } = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--verbose", "--api", address]);
     expect(out).toMatch(/withheld +next-url, rsc: responses of this route vary by it/);
   });
 
   it("shows the path from the client to the origin, with reasons", async () => {
     const address = await api.start(() => ({ status: 200, body: EXPLANATION }));
-    const run = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--api", address]);
+    const run = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--verbose", "--api", address]);
     expect(run.exit).toBe(0);
     const order = [
       "35.7 N, 139.7 E, JP",
@@ -258,7 +259,7 @@ describe("meridian explain", () => {
       status: 200,
       body: url.startsWith("/v1/regions") ? list : { ...EXPLANATION, regions, excluded },
     }));
-    const { out } = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--api", address]);
+    const { out } = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--verbose", "--api", address]);
     expect(out).toMatch(/apac .* asked last for 2 min by the edge that explains this, because it did not answer/);
     expect(out).toContain("weur gets no requests: it is drained");
     expect(out).toContain("enam gets no requests: the route's residency excludes it.");
@@ -269,14 +270,14 @@ describe("meridian explain", () => {
   it("reports that no region may serve the URL", async () => {
     const { shard: _shard, ...rest } = EXPLANATION;
     const address = await api.start(() => ({ status: 200, body: { ...rest, regions: [] } }));
-    const run = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--api", address]);
+    const run = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--verbose", "--api", address]);
     expect(run.out).toContain("none may serve it");
   });
 
   it("shows that a request which no cache can answer passes no region", async () => {
     const { shard: _shard, shield: _shield, key: _key, ...rest } = EXPLANATION;
     const address = await api.start(() => ({ status: 200, body: { ...rest, mode: "bypass" } }));
-    const { out } = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--api", address]);
+    const { out } = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--verbose", "--api", address]);
     expect(out).toMatch(/region +none: the edge sends it straight to the origin\n +origin +shop/);
     expect(out).not.toContain("If that region is lost");
   });
@@ -297,18 +298,33 @@ describe("meridian explain", () => {
     expect(out).toContain("weur.k3f9x2.17 (tag product-7): older than the response in apac");
   });
 
-  it("says where to learn why nothing is stored, and omits rules that are off", async () => {
-    const next = { outcome: "elsewhere", text: "A new response from the origin." };
+  it("begins with the verdict of the running CDN, and keeps the way and the rules for --verbose", async () => {
+    const next = { outcome: "fetched", text: "A new response from the origin." };
     const live = [{ region: "weur", state: "alive", drained: false, shard: 0, stored: [], next }];
     const rules = { ...EXPLANATION.rules, key: { query: "none", country: false, headers: [] } };
     const address = await api.start(({ url }) => ({
       status: 200,
-      body: url.includes("live=") ? { ...EXPLANATION, live } : { ...EXPLANATION, rules },
+      body: url.includes("live=") ? { ...EXPLANATION, rules, live, recentCause: "no-store" } : EXPLANATION,
     }));
     const explain = async (...args: string[]) =>
       (await runCommand(registerExplain, ["explain", EXPLANATION.url, ...args, "--api", address])).out;
-    expect(await explain("--live")).toContain("why it was not stored: npx meridian explain ID");
-    expect(await explain()).toMatch(/key +query none\n/);
+    expect(await explain()).toMatch(/^Not cached: the origin forbids caching it/);
+    expect(await explain()).not.toMatch(/ring|km|Rules/);
+    expect(await explain("--verbose")).toMatch(/^Not cached.*ring.*key +query none\n/s);
+  });
+
+  it("keeps its exit code without --live, for a silent region and for a token that may not see the store", async () => {
+    const next = { outcome: "elsewhere", text: "Nothing." };
+    const live = [{ region: "weur", state: "silent", drained: false, shard: 0, stored: [], next }];
+    const address = await api.start(({ url }) =>
+      url.includes("bank") && url.includes("live=")
+        ? problemReply("host-not-allowed", "the token is limited")
+        : { status: 200, body: { ...EXPLANATION, live } },
+    );
+    const exitOf = async (...args: string[]) =>
+      (await runCommand(registerExplain, ["explain", ...args, "--api", address])).exit;
+    expect([await exitOf("https://shop/"), await exitOf("https://shop/", "--live")]).toEqual([0, 3]);
+    expect([await exitOf("https://bank/"), await exitOf("https://bank/", "--live")]).toEqual([0, 1]);
   });
 
   it("shows how a recent request was answered, by its id", async () => {

@@ -2,11 +2,14 @@
 
 import { describe, expect, it } from "vitest";
 import { EXAMPLES } from "../../../control-plane/api/examples.ts";
+import { trafficSchema } from "../../../control-plane/api/observe/traffic.ts";
 import { dryRunSchema, receiptPageSchema, regionListSchema, statsSchema } from "../../../control-plane/api/schemas.ts";
+import type { AnswerName } from "../../../control-plane/dashboard/answers.ts";
 import { answerShapes } from "../../../control-plane/dashboard/build.node.ts";
-import { type AnswerName, faultIn, type Shapes } from "../../../control-plane/dashboard/check.ts";
+import { faultIn, type Shapes } from "../../../control-plane/dashboard/check.ts";
 import { healthOf, problemOf, type RegionList, reportOf, scopesOf } from "../../../control-plane/dashboard/model.ts";
 import { FakeCluster } from "../../fixtures/fake-cluster.ts";
+import { fakeTraffic } from "../../fixtures/fake-traffic.ts";
 
 const shapes = answerShapes();
 const check = (value: unknown, name: AnswerName) => faultIn(value, name, shapes);
@@ -41,6 +44,8 @@ describe("answers that fit the API's schemas", () => {
     ["regions", EXAMPLES.regionList],
     ["stats", stats],
     ["stats", EXAMPLES.stats],
+    ["traffic", EXAMPLES.traffic],
+    ["traffic", trafficSchema.parse(fakeTraffic(cluster, 24))],
     ["purges", { purges: [receipt] }],
     ["purges", EXAMPLES.receiptPage],
     ["receipt", EXAMPLES.receipt],

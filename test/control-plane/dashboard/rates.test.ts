@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DASHBOARD_LIMITS } from "../../../control-plane/dashboard/limits.ts";
 import { instantOf, type Sample } from "../../../control-plane/dashboard/model.ts";
-import { addSample, increments, type Recent, regionRates, totalRates } from "../../../control-plane/dashboard/rates.ts";
+import { addSample, increments, type Recent, regionRates } from "../../../control-plane/dashboard/rates.ts";
 import { countersOf, sampleOf } from "./samples.ts";
 
 const recentOf = (...samples: Sample[]): Recent => samples.reduce<Recent>(addSample, []);
@@ -28,7 +28,6 @@ describe("increments", () => {
       originFailures: counter,
       originCacheHits: counter,
       originFailovers: counter,
-      clientBytes: counter,
     });
     fc.assert(
       fc.property(any, any, (before, next) => {
@@ -41,14 +40,12 @@ describe("increments", () => {
 describe("rates", () => {
   it("are unknown from one report, which may cover days", () => {
     expect(regionRates(recentOf(sampleOf(0, { weur: countersOf(5000) })))).toEqual({});
-    expect(totalRates({})).toBeUndefined();
   });
 
   it("divide the counts by the elapsed time", () => {
     const recent = recentOf(sampleOf(0, { weur: countersOf(100, 10) }), sampleOf(4000, { weur: countersOf(300, 30) }));
     expect(regionRates(recent).weur).toEqual({
       requestsPerSecond: 50,
-      bytesPerSecond: 50_000,
       originPerSecond: 5,
       originFailuresPerSecond: 0,
       originCacheHitsPerSecond: 0,
@@ -101,13 +98,5 @@ describe("rates", () => {
     const recent = recentOf(sampleOf(0, { weur: countersOf(0) }), sampleOf(600_000, { weur: countersOf(600) }));
     expect(recent).toHaveLength(2);
     expect(regionRates(recent).weur?.requestsPerSecond).toBe(1);
-  });
-
-  it("of all regions are the sum", () => {
-    const recent = recentOf(
-      sampleOf(0, { weur: countersOf(0), enam: countersOf(0, 0) }),
-      sampleOf(1000, { weur: countersOf(10, 1), enam: countersOf(30, 3) }),
-    );
-    expect(totalRates(regionRates(recent))).toMatchObject({ requestsPerSecond: 40, originPerSecond: 4 });
   });
 });

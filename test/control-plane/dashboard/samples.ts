@@ -22,10 +22,9 @@ const EMPTY = {
   timeToFirstByteMillis: { p50: null, p90: null, p99: null },
 };
 
-/** The counters of a region. Each request is a thousand bytes. */
+/** The counters of a region. */
 export const countersOf = (requests: number, originRequests = 0): RateTotals => ({
   requests,
-  clientBytes: requests * 1000,
   originRequests,
   originFailures: 0,
   originCacheHits: 0,

@@ -191,6 +191,18 @@ describe("a purge", () => {
   });
 });
 
+it("drops what it learns of a URL after another one was opened", () => {
+  const [first, second] = [
+    { view: "site", url: "https://a/1" } as const,
+    { view: "site", url: "https://a/2" } as const,
+  ];
+  const opened = stateAfter(signedIn, { kind: "opened", address: first }, { kind: "opened", address: second });
+  expect(reduce(opened, { kind: "learned", of: first, news: { purge: "sending" } }).opened).toEqual({});
+  expect(reduce(opened, { kind: "learned", of: second, news: { purge: "sending" } }).opened).toEqual({
+    purge: "sending",
+  });
+});
+
 describe("draining", () => {
   it("is confirmed first, then pending, then done", () => {
     const asked = stateAfter(signedIn, { kind: "asked", question: { kind: "drain", region: "weur" } });

@@ -3,6 +3,7 @@
 
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { EventLog, LogBase } from "../../../control-plane/hub/log/log.ts";
+import { purgeTimes } from "../../../control-plane/hub/receipts/purge-list.ts";
 import type { ControlEvent, JoinEvent, PurgeEvent } from "../../../control-plane/purge/event.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 
@@ -170,6 +171,9 @@ export const LOG_SUITE: readonly LogCase[] = [
       for (const [index, position] of all.entries()) {
         equal(ids(log.newestPurges(2, position)), order.slice(index + 1, index + 3), `after ${index}`);
       }
+      const timesFrom = (from: number) => purgeTimes(log, { from: epochMillis(from), spanMillis: 20 });
+      equal(timesFrom(0), [40, 30], "the last of each span");
+      equal([timesFrom(40), timesFrom(41)], [[40], []], "from a time on");
     },
   },
   {

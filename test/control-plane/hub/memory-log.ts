@@ -142,6 +142,10 @@ export class MemoryLog implements EventLog {
       .slice(0, limit);
   }
 
+  purgeTimeBefore(before: EpochMillis): EpochMillis | undefined {
+    return this.#purges().find(({ at }) => at < before)?.at;
+  }
+
   appliedAt(dot: Dot): EpochMillis | undefined {
     return this.#content.applied.get(formatDot(dot));
   }

@@ -18,7 +18,7 @@ import {
   type MeterPush,
   Tally,
 } from "../../../config/runtime/metrics/tally.ts";
-import { TOP_CAUSES, TOP_NAME_CHARACTERS } from "../../../config/runtime/metrics/tops.ts";
+import { PATH_CHARACTERS, PATH_LISTS, TOP_CAUSES, TOP_NAME_CHARACTERS } from "../../../config/runtime/metrics/tops.ts";
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import { ROW_BYTES } from "../../../control-plane/hub/log/parts.worker.ts";
 import {
@@ -199,6 +199,15 @@ test.each(
       before: number,
       causes: many(kinds.length, (index) => kinds[index] ?? "", number),
     });
+  const latest = { at: T0, status: 200, content: "other" } as const;
+  const paths = (most: number) =>
+    many(most, (index) => `${index}`.padEnd(PATH_CHARACTERS, "p"), {
+      requests: number,
+      before: number,
+      millis: number,
+      causes,
+      latest,
+    });
   const ofCookies = { cookies: names, setCookies: names };
   const tops = {
     urls: names,
@@ -212,6 +221,8 @@ test.each(
     writes: hazards(["write", "create", "member-write", "editor"]),
     refusals: hazards(["denial", "redirect"]),
     saves: hazards(SAVE_KINDS),
+    paths: paths(PATH_LISTS.paths),
+    failures: paths(PATH_LISTS.failures),
   };
 
   const ledger = new MeterLedger(structuredClone(BUSY), T0, "isolate");

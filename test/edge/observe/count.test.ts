@@ -22,6 +22,7 @@ test("requests of every kind are counted once, with their bytes and times", () =
   expect(counters).toEqual({
     "meridian_requests_total|edge|hit|2xx|pages": 3,
     "meridian_requests_total|edge|hit|2xx|images": 1,
+    "meridian_content_requests_total|other|yes": 4,
     "meridian_client_bytes_total|pages": 300,
     "meridian_client_bytes_total|images": 100,
     "meridian_body_bytes_total|pages|stored": 300,

@@ -23,18 +23,18 @@ import {
   summaryOf,
 } from "../../purge-form.ts";
 import type { FormEdit, PageState } from "../../state.ts";
+import { submitted, tabs } from "../fields.browser.tsx";
 import { explain } from "../problem.browser.ts";
 import { regionDots } from "./purge-list.browser.tsx";
 
 /** The panel with the form. */
 export function purgeFormPanel({ form, refill }: PageState, controls: PageControls): JSX.Element {
   const ready = (bodyOf(form) ?? listProblem(form)) !== undefined && form.submission.kind !== "sending";
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault();
+  const submit = submitted(() => {
     if (!ready) return;
     if (form.kind === "everything") controls.dispatch({ kind: "asked", question: { kind: "purge-everything" } });
     else controls.purge();
-  };
+  });
   const errors = form.submission.kind === "failed" ? fieldErrors(form, form.submission.problem) : [];
   return (
     <section class="panel purge" aria-labelledby="purge-title">
@@ -156,24 +156,13 @@ const KINDS: Readonly<Record<ScopeKind, { readonly name: string; readonly hint: 
 
 const edit = (controls: PageControls, change: FormEdit) => controls.dispatch({ kind: "form-edited", edit: change });
 
-/** Selects the kind of scope: radio buttons styled as tabs, so that arrow keys work. */
+/** Selects the kind of scope. The others show how many lines they have. */
 function kindChoice(form: PurgeForm, controls: PageControls): JSX.Element {
-  return (
-    <fieldset class="kinds">
-      <legend class="unseen">What to purge</legend>
-      {(Object.keys(KINDS) as ScopeKind[]).map((kind) => {
-        const chosen = form.kind === kind;
-        const count = kind === "everything" || chosen ? 0 : countLines(form.text[kind]);
-        return (
-          <label key={kind} class={chosen ? "chosen" : ""}>
-            <input type="radio" name="kind" value={kind} checked={chosen} onChange={() => edit(controls, { kind })} />
-            {KINDS[kind].name}
-            {count > 0 && <span class="count">{count}</span>}
-          </label>
-        );
-      })}
-    </fieldset>
-  );
+  const options = (Object.keys(KINDS) as ScopeKind[]).map((kind) => {
+    const count = kind === "everything" || kind === form.kind ? 0 : countLines(form.text[kind]);
+    return [kind, [KINDS[kind].name, count > 0 && <span class="count">{count}</span>]] as const;
+  });
+  return tabs("What to purge", options, form.kind, (kind) => edit(controls, { kind }));
 }
 
 /** The list of the selected kind. Errors of other kinds appear here too, with their name. */

@@ -36,7 +36,7 @@ export function mapPanel(state: PageState): JSX.Element {
   return (
     <section class="panel map" aria-labelledby="map-title">
       <div class="title">
-        <h2 id="map-title">Regions</h2>
+        <h2 id="map-title">Map</h2>
         <ul class="legend" aria-hidden="true">
           {([...HEALTHS, "cut link"] as const).map(legendItem)}
         </ul>

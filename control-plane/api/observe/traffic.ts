@@ -1,0 +1,187 @@
+// The answer of `GET /v1/traffic`: the site's last hour or day, as totals, as a series, and by URL, with the times of
+// purges and versions. The figures are exact. The counts of a URL are exact on a site with a few hundred of them in
+// use, and otherwise too low (config/runtime/metrics/tops.ts).
+
+import * as z from "zod";
+import { explainCause } from "../../../config/runtime/causes.ts";
+import { LABEL_VALUES } from "../../../config/runtime/metrics/metric-catalogue.ts";
+import type { MeterSample } from "../../../config/runtime/metrics/tally.ts";
+import { mainCauseOf, PATH_CHARACTERS, type TopCounts } from "../../../config/runtime/metrics/tops.ts";
+import { pathStart } from "../../../config/runtime/spelling/normal-url.ts";
+import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
+import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import type { ActivationSummary } from "../../hub/rollout/messages.ts";
+import { MINUTE_MILLIS, QUARTER_MILLIS, startOfHistory, type Traffic } from "../../meter/history.ts";
+import { addSample, emptySample, quantileOf, sumSamples } from "../../meter/summary.ts";
+import type { TokenRecord } from "../access/access.ts";
+import { mayRead } from "../access/token-limits.ts";
+import { EXAMPLES } from "../examples.ts";
+import { instant } from "../purges/receipts.ts";
+import { hitCountsSchema } from "../schemas.ts";
+import { contentHitsOf } from "./stats.ts";
+
+/** Spans in the shortest series, so that the first request does not fill a chart. */
+const LEAST_SPANS = 15;
+
+const count = z.number().min(0);
+const at = z.iso.datetime();
+
+const figures = {
+  requests: count,
+  hits: count,
+  errors: count.meta({ description: "Requests answered with 5xx, without visitors who wait in a waiting room" }),
+  pages: hitCountsSchema,
+  files: hitCountsSchema,
+  originRequests: count.meta({ description: "Requests to origins, also those that got no response" }),
+  originErrors: count.meta({ description: "Those of them that got a 5xx or no response" }),
+  medianMillis: count.nullable().meta({ description: "Time to first byte; null without requests" }),
+  p99Millis: count.nullable(),
+};
+
+const causeSchema = z.strictObject({ cause: z.string(), text: z.string() });
+
+const urlSchema = z.strictObject({
+  url: z.string().meta({ description: "It ends with `?` if it stands for all queries, and with `…` if it is cut off" }),
+  content: z.enum(LABEL_VALUES.content),
+  status: z.int().meta({ description: "Of the latest response" }),
+  requests: count,
+  hits: count,
+  errors: count,
+  meanMillis: count.meta({ description: "Time to first byte" }),
+  mainCause: causeSchema.optional().meta({ description: "Of its misses; absent without any" }),
+  latestError: z.strictObject({ at, status: z.int(), mainCause: causeSchema.optional() }).optional(),
+});
+
+export const trafficSchema = z
+  .strictObject({
+    sites: z.array(z.string()).meta({
+      description:
+        "Scheme and host of each site, the most requested first. Without requests, those in the configuration",
+    }),
+    since: at.meta({ description: "When the first span with traffic began, or else the time that was asked for" }),
+    total: z.strictObject(figures),
+    spanSeconds: z.number().meta({ description: "60 if all traffic is in the last hour, and otherwise 900" }),
+    series: z.array(z.strictObject({ at, ...figures })).meta({
+      description: "Consecutive spans, oldest first. The last one is still growing",
+    }),
+    purges: z.array(at).meta({ description: "When the last purge of each span was accepted, newest first" }),
+    versions: z.array(z.strictObject({ at, version: z.string() })).meta({
+      description: "When a region began to use another version of the configuration, newest first",
+    }),
+    urls: z.array(urlSchema).meta({
+      description: "The most requested first. A token limited to hosts gets only their URLs",
+    }),
+    missing: z.array(z.enum(REGION_IDS)).meta({ description: "Regions that did not answer" }),
+  })
+  .meta({ id: "Traffic", example: EXAMPLES.traffic });
+
+export type TrafficAnswer = z.output<typeof trafficSchema>;
+type UrlTraffic = TrafficAnswer["urls"][number];
+
+/** The times of a series. */
+export interface Spans {
+  readonly from: EpochMillis;
+  readonly spanMillis: number;
+}
+
+/** What the nodes have reported. */
+export interface TrafficFacts {
+  /** Of all regions together. */
+  readonly traffic: Traffic;
+  readonly missing: readonly RegionId[];
+  readonly purges: readonly EpochMillis[];
+  readonly activations: readonly ActivationSummary[];
+  /** The sites that the configuration names. */
+  readonly sites: readonly string[];
+}
+
+const firstRequestsOf = ({ samples }: Traffic): MeterSample | undefined => samples.find(({ requests }) => requests > 0);
+
+/** The series omits the time before the first request. */
+export function spansOf(traffic: Traffic, now: EpochMillis): Spans {
+  const first = firstRequestsOf(traffic);
+  const spanMillis = first !== undefined && first.at < startOfHistory(now, 1) ? QUARTER_MILLIS : MINUTE_MILLIS;
+  const from = Math.min(first?.at ?? now, now - (LEAST_SPANS - 1) * spanMillis);
+  return { from: epochMillis(Math.floor(from / spanMillis) * spanMillis), spanMillis };
+}
+
+/** What a token may see of the last `hours`. */
+export function trafficAnswer(facts: TrafficFacts, token: TokenRecord, hours: number, now: EpochMillis): TrafficAnswer {
+  const { samples, tops } = facts.traffic;
+  const { from, spanMillis } = spansOf(facts.traffic, now);
+  const empty = Array.from({ length: Math.floor((now - from) / spanMillis) + 1 }, (_, index) =>
+    emptySample(epochMillis(from + index * spanMillis)),
+  );
+  const urls = urlsOf(tops).filter(({ url }) => mayRead(token, url.replace(/[?…]$/, "")));
+  const requested = sitesOf(urls);
+  const configured = new Set(facts.sites.filter((site) => mayRead(token, `${site}/`)));
+  return {
+    sites: requested.length > 0 ? requested : [...configured],
+    since: instant(firstRequestsOf(facts.traffic)?.at ?? startOfHistory(now, hours)),
+    total: figuresOf(samples.reduce(addSample, emptySample(from))),
+    spanSeconds: spanMillis / 1000,
+    series: sumSamples([...empty, ...samples.filter((sample) => sample.at >= from)], spanMillis).map((span) => ({
+      at: instant(span.at),
+      ...figuresOf(span),
+    })),
+    purges: facts.purges.map((purgedAt) => instant(purgedAt)),
+    versions: facts.activations
+      .filter((one) => one.at >= from)
+      .map((one) => ({ at: instant(one.at), version: one.version })),
+    urls,
+    missing: [...facts.missing],
+  };
+}
+
+function figuresOf(sample: MeterSample): TrafficAnswer["total"] {
+  const { requests, hits, errors, originRequests, originErrors = 0, originFailures = 0, timeToFirstByte } = sample;
+  const quantile = (share: number): number | null => (timeToFirstByte ? quantileOf(timeToFirstByte, share) : null);
+  return {
+    requests,
+    hits,
+    errors,
+    ...contentHitsOf(sample),
+    originRequests: originRequests + originFailures,
+    originErrors: originErrors + originFailures,
+    medianMillis: quantile(0.5),
+    p99Millis: quantile(0.99),
+  };
+}
+
+/** A path that has failed has a row, even if the list of paths has dropped it or some of its requests. */
+function urlsOf({ paths = {}, failures = {} }: Traffic["tops"]): UrlTraffic[] {
+  const rows = Object.entries({ ...failures, ...paths }).flatMap(([name, counts]): UrlTraffic[] => {
+    const { requests, causes, millis = 0, latest } = counts;
+    const failed = failures[name];
+    if (latest === undefined) return [];
+    const misses = Object.values(causes).reduce((sum, some) => sum + some, 0);
+    const row = {
+      url: name.length < PATH_CHARACTERS ? name : `${name}…`,
+      content: latest.content,
+      status: latest.status,
+      requests: Math.max(requests, failed?.requests ?? 0),
+      hits: Math.max(0, requests - misses),
+      errors: failed?.requests ?? 0,
+      meanMillis: requests > 0 ? millis / requests : 0,
+      mainCause: causeOf(counts),
+    };
+    if (failed?.latest === undefined) return [row];
+    const { at: failedAt, status } = failed.latest;
+    return [{ ...row, latestError: { at: instant(failedAt), status, mainCause: causeOf(failed) } }];
+  });
+  return rows.sort((a, b) => b.requests - a.requests);
+}
+
+function causeOf(counts: TopCounts): UrlTraffic["mainCause"] {
+  const cause = mainCauseOf(counts);
+  return cause === undefined ? undefined : { cause, text: explainCause(cause).text };
+}
+
+/** A client can send any host, so one counts only if a request for it has succeeded. */
+function sitesOf(urls: readonly UrlTraffic[]): string[] {
+  const served = urls.filter(({ status }) => status < 300 || status === 304);
+  const requestsIn = (own: readonly UrlTraffic[]): number => own.reduce((sum, { requests }) => sum + requests, 0);
+  return [...Map.groupBy(served, ({ url }) => url.slice(0, pathStart(url)))]
+    .sort(([, a], [, b]) => requestsIn(b) - requestsIn(a))
+    .map(([site]) => site);
+}

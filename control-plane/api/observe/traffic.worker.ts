@@ -1,0 +1,30 @@
+// Gathers the facts for `GET /v1/traffic` from every meter and from one hub. Without a hub, only the marks are missing.
+
+import type { EpochMillis } from "../../../config/runtime/units.ts";
+import type { RolloutState } from "../../hub/rollout/messages.ts";
+import { sumTraffic, type Traffic } from "../../meter/history.ts";
+import { answersIn, askAll, askHubs } from "../nodes.worker.ts";
+import type { ControlPorts } from "../ports.worker.ts";
+import { spansOf, type TrafficFacts } from "./traffic.ts";
+
+/** What the nodes know of the last `hours`. */
+export async function trafficFacts(ports: ControlPorts, hours: number): Promise<TrafficFacts> {
+  const [meters, rollout] = await Promise.all([
+    askAll<Traffic>(ports, ports.meter, { path: `/traffic?hours=${hours}` }),
+    askHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" }),
+  ]);
+  const { bodies, missing } = answersIn(meters);
+  const traffic = sumTraffic(bodies, ports.now());
+  const facts = { traffic, missing, sites: configuredSites(ports) };
+  if (rollout.kind !== "answer") return { ...facts, purges: [], activations: [] };
+  const { from, spanMillis } = spansOf(traffic, ports.now());
+  const path = `/purge-times?from=${from}&spanMillis=${spanMillis}`;
+  const purges = await askHubs<EpochMillis[]>(ports, rollout.region, { path });
+  return { ...facts, purges: purges.kind === "answer" ? purges.body : [], activations: rollout.body.activations };
+}
+
+/** The local run makes its ports aliases of the front door, which therefore comes first. */
+function configuredSites({ config: { aliases, routes }, localMode }: ControlPorts): string[] {
+  const hosts = [...Object.values(aliases), ...routes.flatMap(({ match }) => match.hosts ?? [])];
+  return hosts.filter((host) => !host.includes("*")).map((host) => `${localMode ? "http" : "https"}://${host}`);
+}

@@ -1,0 +1,61 @@
+// Answers "is this URL cached, and if not, why?" in a sentence, from its explanation. `meridian explain` and the
+// dashboard both begin with it. Only types are imported from the schemas, so the dashboard contains no schema library.
+
+import { explainCause, generalRemedyOf } from "../../../config/runtime/causes.ts";
+import type { ApiExplanation } from "./explanation.ts";
+
+export interface UrlVerdict {
+  /** `good`: the next request in some region is a hit, or needs no cache. */
+  readonly tone: "good" | "warn" | "bad";
+  readonly sentence: string;
+  /** What helps on every site. The advisor's own advice is in the explanation. */
+  readonly remedy?: string | undefined;
+}
+
+/** Causes that every cacheable URL has now and then, and that say nothing about its next request. */
+const PASSING_CAUSES: ReadonlySet<string> = new Set(["new", "scout", "query", "at-shield", "stale", "request"]);
+
+const isLasting = (cause: string | undefined): cause is string => cause !== undefined && !PASSING_CAUSES.has(cause);
+
+const notCached = (cause: string): UrlVerdict => ({
+  tone: "warn",
+  sentence: `Not cached: ${explainCause(cause).text}.`,
+  remedy: generalRemedyOf(cause),
+});
+
+/** The verdict. `formatSeconds` words a length of time. */
+export function urlVerdictOf(explanation: ApiExplanation, formatSeconds: (seconds: number) => string): UrlVerdict {
+  const { edgeAnswer, regions, cause, mode, route, method, key, live, recentCause } = explanation;
+  if (edgeAnswer !== undefined) {
+    const { status, text } = edgeAnswer;
+    return { tone: status < 400 ? "good" : "warn", sentence: `Meridian itself answers with ${status}: ${text}` };
+  }
+  if (regions.length === 0)
+    return {
+      tone: "bad",
+      sentence: "Not served: residency and drains exclude every region, so visitors get an error.",
+    };
+  if (cause !== undefined) return notCached(cause);
+  if (mode === "bypass" || key === undefined)
+    return { tone: "warn", sentence: `Never cached: the route ${route} sends such a ${method} to the origin.` };
+  if (live === undefined) return { tone: "warn", sentence: `The route ${route} caches it if the origin allows that.` };
+
+  const holders = live.filter(({ next }) => next.outcome === "hit" || next.outcome === "stale");
+  if (holders.length > 0) {
+    const fresh = Math.max(...holders.flatMap(({ stored }) => stored.map(({ freshSeconds }) => freshSeconds)));
+    const until = fresh > 0 ? `fresh for another ${formatSeconds(fresh)}` : "stale, and served while it is renewed";
+    return { tone: "good", sentence: `Cached in ${holders.map(({ region }) => region).join(", ")}: ${until}.` };
+  }
+  const known = live.map(({ next }) => next.cause).find(isLasting);
+  if (known !== undefined) return notCached(known);
+  const former = live.find(({ stored, next }) => stored.length > 0 || next.outcome === "error");
+  if (former !== undefined) {
+    const { region, next } = former;
+    const gets = next.text.charAt(0).toLowerCase() + next.text.slice(1);
+    return { tone: "warn", sentence: `No hit at the moment. The next request in ${region} gets ${gets}` };
+  }
+  if (isLasting(recentCause)) return notCached(recentCause);
+  if (live.some(({ state }) => state === "silent"))
+    return { tone: "warn", sentence: "Not cached in the regions that answer." };
+  return { tone: "warn", sentence: "Not cached at the moment. The next requests cache it, if the origin allows that." };
+}

@@ -1,0 +1,58 @@
+// What the page says of the site: its name, what the cache saves it, and which URLs the table shows in which order.
+
+import { pathStart } from "../../config/runtime/spelling/normal-url.ts";
+import { formatCount, formatRatio } from "./format.ts";
+import type { SiteTraffic, UrlRow } from "./model.ts";
+
+/** What the person has chosen to see. */
+export interface Choices {
+  readonly hours: "1" | "24";
+  readonly content: "all" | "page" | "file";
+  readonly search: string;
+  readonly order: keyof typeof WORST_FIRST;
+}
+
+export const FIRST_CHOICES: Choices = { hours: "24", content: "all", search: "", order: "requests" };
+
+/** The highest value comes first. */
+const WORST_FIRST = {
+  requests: (row: UrlRow): number => row.requests,
+  misses: (row: UrlRow): number => -row.hits / row.requests,
+  errors: (row: UrlRow): number => row.errors,
+  time: (row: UrlRow): number => row.meanMillis,
+} as const;
+
+/** The rows that match the choices, in their order. */
+export function chosenUrls({ urls }: SiteTraffic, { content, search, order }: Choices): readonly UrlRow[] {
+  const wanted = readable(search.trim()).toLowerCase();
+  return urls
+    .filter((row) => (content === "all" || row.content === content) && readable(row.url).toLowerCase().includes(wanted))
+    .sort((a, b) => WORST_FIRST[order](b) - WORST_FIRST[order](a));
+}
+
+/** Decodes the letters and digits of other scripts. Spaces and control characters stay escaped. */
+const readable = (url: string): string =>
+  url.replace(/(?:%[89a-f][0-9a-f])+/gi, (escaped) => {
+    const text = new URLSearchParams(`=${escaped}`).get("") ?? "";
+    return /^[\p{L}\p{M}\p{N}]+$/u.test(text) ? text : escaped;
+  });
+
+/** A URL for people: the path alone if it is of the main site. */
+export const nameOfUrl = (url: string, [site]: readonly string[]): string =>
+  readable(url.slice(0, pathStart(url)) === site ? url.slice(site.length) : url).replace(/\?$/, "?…");
+
+/** The URL that a person means by a path, by a site's host and a path, or by a whole URL. */
+export function urlFor(text: string, sites: readonly string[]): string {
+  const written = text.trim().replace(/\?…$/, "?");
+  if (/^https?:\/\//i.test(written)) return written;
+  const site = sites.find((one) => `${written}/`.startsWith(`${new URL(one).host}/`));
+  return site ? `${new URL(site).protocol}//${written}` : `${sites[0] ?? ""}/${written.replace(/^\//, "")}`;
+}
+
+/** The share of hits among some requests. */
+export const formatHits = ({ hits, requests }: Pick<UrlRow, "hits" | "requests">): string =>
+  formatRatio(requests > 0 ? hits / requests : null);
+
+/** What the cache saves, as the end of a sentence. */
+export const savingsOf = ({ total }: SiteTraffic): string =>
+  `the cache answered ${formatCount(total.hits)} of ${formatCount(total.requests)} requests (${formatHits(total)}), and ${formatCount(total.originRequests)} went to your origin.`;

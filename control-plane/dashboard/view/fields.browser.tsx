@@ -1,0 +1,74 @@
+// Parts that several views have: a text field, a choice among a few values, and a modal dialog.
+
+import type { ComponentChildren, JSX } from "preact";
+import { useEffect, useRef } from "preact/hooks";
+
+interface FieldOf {
+  readonly id: string;
+  readonly name: string;
+  readonly value: string;
+  readonly example: string;
+  readonly wide?: true;
+}
+
+/** A labelled text field in a row of fields. Without `onInput`, `value` is only its first text. */
+export const field = ({ id, name, value, example, wide }: FieldOf, onInput?: (value: string) => void): JSX.Element => (
+  <div class={wide ? "field wide" : "field"}>
+    <label for={id}>{name}</label>
+    <input
+      id={id}
+      name={id}
+      type="text"
+      {...(onInput ? { value } : { defaultValue: value })}
+      placeholder={example}
+      autocomplete="off"
+      spellcheck={false}
+      onInput={(event: Event) => onInput?.((event.currentTarget as HTMLInputElement).value)}
+    />
+  </div>
+);
+
+/** A handler for a form's submission, which the browser must not send itself. */
+export const submitted =
+  (handle: (values: FormData) => void) =>
+  (event: SubmitEvent): void => {
+    event.preventDefault();
+    handle(new FormData(event.currentTarget as HTMLFormElement));
+  };
+
+/** Radio buttons styled as tabs, so that arrow keys work. */
+export const tabs = <Value extends string>(
+  legend: string,
+  options: readonly (readonly [Value, ComponentChildren])[],
+  chosen: Value,
+  choose: (value: Value) => void,
+): JSX.Element => (
+  <fieldset class="tabs">
+    <legend class="unseen">{legend}</legend>
+    {options.map(([value, name]) => (
+      <label key={value} class={value === chosen ? "chosen" : ""}>
+        <input type="radio" name={legend} checked={value === chosen} onChange={() => choose(value)} />
+        {name}
+      </label>
+    ))}
+  </fieldset>
+);
+
+interface ModalProps {
+  readonly id: string;
+  readonly title: string;
+  readonly onClose: () => void;
+  readonly children: (close: () => void) => ComponentChildren;
+}
+
+/** The browser's own modal dialog, which keeps the focus inside, closes on Escape and returns the focus. */
+export function Modal({ id, title, onClose, children }: ModalProps): JSX.Element {
+  const dialog = useRef<HTMLDialogElement>(null);
+  useEffect(() => dialog.current?.showModal(), []);
+  return (
+    <dialog ref={dialog} class={id} aria-labelledby={`${id}-title`} aria-describedby={`${id}-text`} onClose={onClose}>
+      <h2 id={`${id}-title`}>{title}</h2>
+      {children(() => dialog.current?.close())}
+    </dialog>
+  );
+}

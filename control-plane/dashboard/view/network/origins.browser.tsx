@@ -1,0 +1,40 @@
+// The health of each origin, as the regions that contact it see it.
+
+import type { JSX } from "preact";
+import { type OriginVerdict, verdictsOf } from "../../../api/observe/findings.ts";
+import { formatCount } from "../../format.ts";
+import { type PageState, trafficIn } from "../../state.ts";
+import { panel, table, withDot } from "../table.browser.tsx";
+
+type OriginRow = OriginVerdict & { readonly regions: readonly string[] };
+
+const STATES = {
+  up: { tone: "good", text: "answers" },
+  errors: { tone: "warn", text: "gives errors" },
+  down: { tone: "bad", text: "is down" },
+} as const;
+
+/** The panel, with a row for each verdict on an origin. */
+export function originsPanel(state: PageState): JSX.Element {
+  const verdicts = (state.sample?.regions ?? []).flatMap((report) =>
+    verdictsOf(report).map((verdict) => ({ ...verdict, region: report.region })),
+  );
+  const rows = [...Map.groupBy(verdicts, ({ origin, health }) => `${origin} ${health}`).values()].flatMap((same) =>
+    same.slice(0, 1).map((first) => ({ ...first, regions: same.map(({ region }) => region) })),
+  );
+  const { originRequests, originErrors } = trafficIn(state)?.total ?? {};
+  const list = table<OriginRow>({
+    label: "Health of origins",
+    rows: state.sample && rows.sort((a, b) => a.origin.localeCompare(b.origin)),
+    keyOf: ({ origin, health }) => `${origin} ${health}`,
+    classOf: ({ health }) => STATES[health].tone,
+    empty: "No origin was contacted in the last minutes.",
+    columns: [
+      { name: "Origin", kind: "name", cell: ({ origin }) => origin },
+      { name: "Now", cell: ({ health }) => withDot(STATES[health].text) },
+      { name: "Seen from", kind: "wide", cell: ({ regions }) => regions.join(", ") },
+    ],
+  });
+  const note = `${formatCount(originErrors)} of the period's ${formatCount(originRequests)} requests got a 5xx or no answer.`;
+  return panel("origins", "Origins", list, note);
+}

@@ -1,0 +1,62 @@
+// One row for each region: its state, its traffic, its version, and a button to drain or undrain it.
+
+import type { ComponentChildren, JSX } from "preact";
+import { hitShareOf } from "../../../api/observe/findings.ts";
+import type { PageControls } from "../../controls.ts";
+import { formatBytes, formatFor, formatMillis, formatRate, formatRatio } from "../../format.ts";
+import { healthOf, instantOf, type Region, reportOf } from "../../model.ts";
+import { nowOf, type PageState } from "../../state.ts";
+import { type PageColumn, panel, table, withDot } from "../table.browser.tsx";
+import { versionIn } from "./versions.browser.tsx";
+
+/** The panel. */
+export function regionsPanel(state: PageState, controls: PageControls): JSX.Element {
+  const report = ({ id }: Region) => reportOf(state.sample, id);
+  const number = (name: string, cell: PageColumn<Region>["cell"]): PageColumn<Region> => ({
+    name,
+    kind: "number",
+    cell,
+  });
+  const list = table<Region>({
+    label: "Regions",
+    rows: state.regions,
+    keyOf: ({ id }) => id,
+    classOf: (region) => healthOf(region, state.lostRegions),
+    empty: "There are no regions.",
+    columns: [
+      { name: "Region", cell: ({ id, name }) => [id, <small key="name">{name}</small>] },
+      { name: "State", cell: (region) => stateCell(state, region) },
+      { name: "Version", cell: ({ id }) => versionIn(id, state) },
+      number("Requests/s", ({ id }) => formatRate(state.rates[id]?.requestsPerSecond)),
+      number("Origin/s", ({ id }) => formatRate(state.rates[id]?.originPerSecond)),
+      number("Hit ratio", (region) => formatRatio(hitShareOf(report(region)))),
+      number("Median", (region) => formatMillis(report(region)?.timeToFirstByteMillis.p50)),
+      number("p99", (region) => formatMillis(report(region)?.timeToFirstByteMillis.p99)),
+      number("Stored", (region) => formatBytes(report(region)?.entryBytes)),
+      number("Shards", ({ shards, ring }) => (ring?.next ? `${shards} → ${ring.next.length}` : String(shards))),
+      number("Action", (region) => drainButton(state, region, controls)),
+    ],
+  });
+  return panel("regions", "Regions", list, "Rates are current. Hit ratio and times are since a region began to count.");
+}
+
+function stateCell(state: PageState, region: Region): ComponentChildren {
+  const health = healthOf(region, state.lostRegions);
+  const isAway = health === "lost" || health === "unreachable";
+  const { heardAt } = state.lostRegions.find((lost) => lost.region === region.id) ?? {};
+  const heard = heardAt && `heard ${formatFor(instantOf(heardAt), nowOf(state))} ago`;
+  const remark = region.status === "joining" ? "accepts no purges yet" : heard;
+  return withDot(isAway && region.drained ? `${health}, drained` : health, remark);
+}
+
+function drainButton({ draining }: PageState, { id, drained }: Region, controls: PageControls): JSX.Element {
+  const busy = draining.includes(id);
+  const kind = drained ? "undrain" : "drain";
+  const verb = drained ? "Undrain" : "Drain";
+  const ask = () => busy || controls.dispatch({ kind: "asked", question: { kind, region: id } });
+  return (
+    <button type="button" class="small" aria-disabled={busy} onClick={ask} aria-label={`${verb} ${id}`}>
+      {busy ? "Wait" : verb}
+    </button>
+  );
+}

@@ -1,0 +1,50 @@
+// Which version of the configuration each region uses, and which it used before. `meridian config` applies and rolls
+// back versions.
+
+import type { ComponentChildren, JSX } from "preact";
+import { formatAgo } from "../../format.ts";
+import { DASHBOARD_LIMITS } from "../../limits.ts";
+import { type ConfigVersions, instantOf } from "../../model.ts";
+import { nowOf, type PageState } from "../../state.ts";
+import { answered, panel, table } from "../table.browser.tsx";
+
+type VersionChange = ConfigVersions["changes"][number];
+
+/** A region's version, with a remark unless it is simply in force. */
+export function versionIn(id: string, { answers: { config } }: PageState): ComponentChildren {
+  const { regions = [], trial } = config?.kind === "value" ? config.value : {};
+  const { version = "–", state = "in-force", reason } = regions.find(({ region }) => region === id) ?? {};
+  const remarks = [id === trial?.region && "on trial", (state === "changing" || state === "kept") && (reason ?? state)];
+  return [version === "0" ? "deployed" : version, <small key="remark">{remarks.filter(Boolean).join(", ")}</small>];
+}
+
+/** The panel with the latest changes. */
+export function versionsPanel(state: PageState): JSX.Element {
+  const list = answered(state.answers.config, ({ changes, versions }) =>
+    table<VersionChange>({
+      label: "Changes of the configuration",
+      rows: changes.slice(0, DASHBOARD_LIMITS.versionRows),
+      keyOf: ({ at, region, version }) => `${at} ${region} ${version}`,
+      empty: "Every region uses the deployed configuration.",
+      columns: [
+        { name: "When", cell: ({ at }) => <span title={at}>{formatAgo(instantOf(at), nowOf(state))}</span> },
+        { name: "Region", cell: ({ region }) => region },
+        { name: "Version", kind: "name", cell: ({ version, by }) => [version, <small key="by">{by}</small>] },
+        { name: "Why", kind: "wide", cell: (change) => whyOf(change, changes, versions) },
+      ],
+    }),
+  );
+  return panel("versions", "Versions", list, "The latest changes. `npx meridian config history` has more.");
+}
+
+/** The version's comment, and what the hub says of the change. */
+function whyOf(change: VersionChange, changes: readonly VersionChange[], versions: ConfigVersions["versions"]): string {
+  const { region, version, reason, isTrial } = change;
+  const before = changes.slice(changes.indexOf(change) + 1).find((earlier) => earlier.region === region);
+  // After a failed trial the region returns to an old version, whose comment does not say why.
+  const isReturn = before?.isTrial === true && before.version !== version && reason !== undefined;
+  const comment = isReturn ? undefined : versions.find(({ id }) => id === version)?.comment;
+  const remark = reason ?? (isTrial ? "a trial" : undefined);
+  if (comment === undefined) return remark ?? "applied without a comment";
+  return remark === undefined ? comment : `${comment} (${remark})`;
+}

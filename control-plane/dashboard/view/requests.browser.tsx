@@ -1,0 +1,115 @@
+// The latest errors, and clients' requests as they happen. Those are too fast to be announced, so screen readers hear
+// only whether the page listens.
+
+import type { JSX } from "preact";
+import { explainCause } from "../../../config/runtime/causes.ts";
+import { HIT_TEXTS } from "../../../config/runtime/metrics/hit-source.ts";
+import type { PageControls } from "../controls.ts";
+import { formatAgo, formatClock, formatCount, formatMillis } from "../format.ts";
+import { DASHBOARD_LIMITS } from "../limits.ts";
+import { instantOf } from "../model.ts";
+import { nowOf, type PageState, trafficIn } from "../state.ts";
+import type { PageTailRequest, TailFilters, TailState } from "../tail.ts";
+import { field, submitted } from "./fields.browser.tsx";
+import { explain } from "./problem.browser.ts";
+import { urlLink } from "./site/urls.browser.tsx";
+import { panel, table } from "./table.browser.tsx";
+
+const FILTERS: readonly (readonly [keyof TailFilters, name: string, example: string])[] = [
+  ["status", "Status", "404,5xx"],
+  ["outcome", "Outcome", "miss,bypass"],
+  ["host", "Host", "www.example.com"],
+  ["path", "Path begins with", "/products/"],
+  ["region", "Region", "weur"],
+];
+
+/** The panel with each failing URL's latest error. */
+export function errorsPanel(state: PageState): JSX.Element {
+  const failed = trafficIn(state)?.urls.flatMap(({ url, errors, latestError }) =>
+    latestError ? { url, errors, ...latestError } : [],
+  );
+  const list = table({
+    label: "Latest errors",
+    rows: failed?.sort((a, b) => b.at.localeCompare(a.at)).slice(0, DASHBOARD_LIMITS.topRows),
+    keyOf: ({ url }) => url,
+    classOf: () => "bad",
+    empty: "No request got a 5xx in this period.",
+    columns: [
+      { name: "URL", kind: "wide", cell: ({ url }) => urlLink(url, state) },
+      { name: "Latest", cell: ({ at }) => <span title={at}>{formatAgo(instantOf(at), nowOf(state))}</span> },
+      { name: "Status", cell: ({ status }) => <span class="status">{status}</span> },
+      { name: "Errors", kind: "number", cell: ({ errors }) => formatCount(errors) },
+      { name: "Why", kind: "wide", cell: ({ mainCause }) => mainCause?.text },
+    ],
+  });
+  return panel("failures", "Latest errors", list);
+}
+
+/** The panel with the filters and the requests. */
+export function tailPanel({ tail }: PageState, controls: PageControls): JSX.Element {
+  const { stream, filters, requests } = tail;
+  const isOn = stream.kind === "listening" || stream.kind === "connecting";
+  return panel(
+    "tail",
+    "Live requests",
+    <>
+      <form class="row" onSubmit={submitted(controls.listen)}>
+        {FILTERS.map(([id, name, example]) =>
+          field({ id: `tail-${id}`, name, value: filters[id], example }, (value) =>
+            controls.dispatch({ kind: "tail-filtered", filters: { [id]: value } }),
+          ),
+        )}
+        <button type="submit" class="primary">
+          {isOn ? "Apply" : "Listen"}
+        </button>
+        <button type="button" aria-disabled={isOn ? undefined : "true"} onClick={() => controls.pause()}>
+          Pause
+        </button>
+      </form>
+      <p class="note" role="status">
+        {streamText(tail)}
+      </p>
+      {table<PageTailRequest>({
+        label: "Live requests",
+        rows: requests,
+        keyOf: ({ requestId }) => requestId,
+        classOf: ({ status }) => (status >= 500 ? "bad" : ""),
+        empty: "Requests appear here within a few seconds.",
+        columns: [
+          { name: "Time", cell: ({ at }) => formatClock(instantOf(at)) },
+          { name: "Region", cell: ({ region }) => region },
+          { name: "Status", cell: ({ status }) => <span class="status">{status}</span> },
+          { name: "Outcome", cell: ({ outcome }) => outcome },
+          {
+            name: "Request",
+            kind: "wide",
+            cell: ({ method, host, path }) => <span class="id">{`${method} ${host}${path}`}</span>,
+          },
+          { name: "First byte", kind: "number", cell: ({ tookMillis }) => formatMillis(tookMillis) },
+          {
+            name: "Why",
+            kind: "wide",
+            cell: ({ cause = "", hitFrom }) => (hitFrom ? HIT_TEXTS[hitFrom] : explainCause(cause).text),
+          },
+          { name: "From", cell: ({ country = "" }) => country },
+        ],
+      })}
+    </>,
+  );
+}
+
+function streamText({ stream, silent, omitted }: TailState): string {
+  switch (stream.kind) {
+    case "paused":
+      return "Not listening. Several values for one filter are separated by commas.";
+    case "connecting":
+      return "Connecting.";
+    case "failed":
+      return explain(stream.problem);
+    case "listening": {
+      const without = silent.length > 0 ? ` ${silent.join(", ")} did not answer.` : "";
+      const more = omitted > 0 ? ` ${formatCount(omitted)} more were too many to show.` : "";
+      return `Listening.${without}${more}`;
+    }
+  }
+}

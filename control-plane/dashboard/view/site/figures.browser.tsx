@@ -1,0 +1,75 @@
+// The four figures of the chosen period, each with its chart: requests, hit ratio, time and the origin's load.
+
+import type { JSX } from "preact";
+import { formatPlural } from "../../../../config/runtime/wording.ts";
+import { formatCount, formatMillis, formatRatio } from "../../format.ts";
+import type { SiteTraffic, SpanFigures } from "../../model.ts";
+import { Chart, type ChartLine } from "./chart.browser.tsx";
+
+interface Figure {
+  readonly title: string;
+  /** The first line's total is the figure, and the second's stands beside it. */
+  readonly lines: readonly [ChartLine, ChartLine];
+  readonly format: (value: number | undefined) => string;
+  readonly isCount?: true;
+}
+
+const line = (name: string, tone: ChartLine["tone"], valueIn: ChartLine["valueIn"]): ChartLine => ({
+  name,
+  tone,
+  valueIn,
+});
+const share = ({ hits, requests }: SpanFigures["pages"]): number | null => (requests > 0 ? hits / requests : null);
+
+const FIGURES: readonly Figure[] = [
+  {
+    title: "Requests",
+    lines: [line("all", "main", (span) => span.requests), line("errors", "failed", (span) => span.errors)],
+    format: formatCount,
+    isCount: true,
+  },
+  {
+    title: "Hit ratio",
+    lines: [line("all", "main", share), line("pages", "faint", (span) => share(span.pages))],
+    format: formatRatio,
+  },
+  {
+    title: "Time to first byte",
+    lines: [line("median", "main", (span) => span.medianMillis), line("p99", "faint", (span) => span.p99Millis)],
+    format: formatMillis,
+  },
+  {
+    title: "Origin requests",
+    lines: [line("all", "main", (span) => span.originRequests), line("errors", "failed", (span) => span.originErrors)],
+    format: formatCount,
+    isCount: true,
+  },
+];
+
+/** The panel. It keeps its size while `traffic` is unknown. */
+export const figuresPanel = (traffic: SiteTraffic | undefined): JSX.Element => (
+  <section key="figures" class="panel figures" aria-label="History">
+    {traffic && FIGURES.map((figure) => figureOf(figure, traffic))}
+    <ul class="legend">
+      {traffic && <li>{`Each bar is ${formatPlural(traffic.spanSeconds / 60, "minute")}.`}</li>}
+      <li class="faint mark">purge</li>
+      <li class="main mark">new version</li>
+    </ul>
+  </section>
+);
+
+function figureOf({ title, lines, format, isCount }: Figure, traffic: SiteTraffic): JSX.Element {
+  const [value, beside] = lines.map(({ valueIn }) => format(valueIn(traffic.total) ?? undefined));
+  const marks = `${formatPlural(traffic.purges.length, "purge")} and ${formatPlural(traffic.versions.length, "version")} marked`;
+  const label = `${title} over time: ${value}, ${lines[1].name} ${beside}; ${marks}`;
+  return (
+    <div key={title} class="figure">
+      <h2>{title}</h2>
+      <p class="legend">
+        <strong>{value}</strong>
+        <span class={lines[1].tone}>{`${lines[1].name} ${beside}`}</span>
+      </p>
+      <Chart {...{ traffic, lines, format, label, isCount }} most={format === formatRatio ? 1 : undefined} />
+    </div>
+  );
+}

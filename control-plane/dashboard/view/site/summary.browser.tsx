@@ -1,0 +1,45 @@
+// The first panel of every view: the site's name, and what the cache saves it.
+
+import type { JSX } from "preact";
+import { formatPlural } from "../../../../config/runtime/wording.ts";
+import type { PageControls } from "../../controls.ts";
+import { formatMoment } from "../../format.ts";
+import { instantOf, type SiteTraffic } from "../../model.ts";
+import { formatHits, savingsOf } from "../../site.ts";
+import { nowOf, type PageState, sitesIn } from "../../state.ts";
+import { tabs } from "../fields.browser.tsx";
+import { answered } from "../table.browser.tsx";
+
+const HOURS = Object.entries({ 1: "Hour", 24: "Day" }) as ["1" | "24", string][];
+
+/** The panel. */
+export function summaryPanel(state: PageState, { choose }: PageControls): JSX.Element {
+  const [site = "Your site", ...others] = sitesIn(state).map((one) => new URL(one).host);
+  return (
+    <section class="panel summary" aria-labelledby="site-title">
+      <div class="title">
+        <h2 id="site-title" title={[site, ...others].join(", ")}>
+          {site}
+          {others.length > 0 && <small>{` and ${formatPlural(others.length, "other")}`}</small>}
+        </h2>
+        {tabs("Period", HOURS, state.choices.hours, (hours) => choose({ hours }))}
+      </div>
+      {answered(state.answers.traffic, (traffic) => savings(traffic, state))}
+    </section>
+  );
+}
+
+function savings(traffic: SiteTraffic, state: PageState): JSX.Element {
+  const { requests, pages, files } = traffic.total;
+  const since = `${traffic.missing.length > 0 ? `Without ${traffic.missing.join(", ")}, and since` : "Since"} ${formatMoment(instantOf(traffic.since), nowOf(state))}`;
+  if (requests === 0) return <p>{`${since}, there were no requests. A new one appears within half a minute.`}</p>;
+  return (
+    <>
+      <p>{`${since}, ${savingsOf(traffic)}`}</p>
+      <p class="muted">
+        Hits of files: <strong>{formatHits(files)}</strong>. Of pages: <strong>{formatHits(pages)}</strong>.{" "}
+        {pages.hits < pages.requests / 2 && <a href="#caching">Why so few?</a>}
+      </p>
+    </>
+  );
+}

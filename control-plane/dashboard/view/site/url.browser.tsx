@@ -1,0 +1,101 @@
+// One URL, above any view: whether it is cached, where and for how long, why not, and a button that purges it.
+
+import type { JSX } from "preact";
+import { epochMillis } from "../../../../config/runtime/units.ts";
+import { urlVerdictOf } from "../../../api/observe/url-verdict.ts";
+import type { PageControls } from "../../controls.ts";
+import { formatCount, formatFor, formatMillis } from "../../format.ts";
+import type { PageExplanation, UrlRow } from "../../model.ts";
+import { progressOf } from "../../purge-form.ts";
+import { formatHits, nameOfUrl } from "../../site.ts";
+import { type PageState, sitesIn, trafficIn } from "../../state.ts";
+import { adviceList } from "../advice.browser.tsx";
+import { field, Modal, submitted } from "../fields.browser.tsx";
+import { prose } from "../prose.browser.tsx";
+import { answered, table } from "../table.browser.tsx";
+
+type Live = NonNullable<PageExplanation["live"]>[number];
+
+/** The dialog, if the address has a URL. One that ends with `?` stands for all queries, which only a prefix purges. */
+export function urlDialog(state: PageState, controls: PageControls): JSX.Element | false {
+  const { url, from = "" } = state.address;
+  if (url === undefined) return false;
+  const { explanation, purge } = state.opened;
+  const row = trafficIn(state)?.urls.find((one) => one.url === url);
+  const name = nameOfUrl(url, sitesIn(state));
+  const hasQueries = url.endsWith("?");
+  const lookUp = submitted((values) => controls.lookUp(`${values.get("url")}`, `${values.get("from")}`.trim()));
+  return (
+    <Modal id="opened" title={name} onClose={() => controls.lookUp("")}>
+      {(close) => (
+        <>
+          <div id="opened-text" role="status">
+            {answered(explanation, (found) => verdict(found, row, hasQueries))}
+            {purge && purge !== "sending" && answered(purge, (receipt) => <p>{`Purge ${progressOf(receipt)}.`}</p>)}
+          </div>
+          <div class="buttons">
+            <button type="button" onClick={close}>
+              Close
+            </button>
+            <button type="button" class="primary" aria-disabled={purge === "sending"} onClick={controls.purgeOpened}>
+              {hasQueries ? `Purge ${name.slice(0, -2)} and all below it` : "Purge this URL"}
+            </button>
+          </div>
+          {explanation?.kind === "value" && details(explanation.value)}
+          <form key={url} class="row" onSubmit={lookUp}>
+            {field({ id: "url", name: "URL", value: url, example: "/products/1", wide: true })}
+            {field({ id: "from", name: "Visitor in", value: from, example: "JP" })}
+            <button type="submit">Look up</button>
+          </form>
+        </>
+      )}
+    </Modal>
+  );
+}
+
+const formatSeconds = (seconds: number): string => formatFor(epochMillis(0), epochMillis(1000 * seconds));
+
+/** The row knows the cause for longer than the explanation does. */
+function verdict(found: PageExplanation, row: UrlRow | undefined, hasQueries: boolean): JSX.Element {
+  const recentCause = found.recentCause ?? row?.mainCause?.cause;
+  const { tone, sentence, remedy } = urlVerdictOf({ ...found, recentCause }, formatSeconds);
+  const counts =
+    row &&
+    `Requests: ${formatCount(row.requests)}. Hits: ${formatHits(row)}. Errors: ${formatCount(row.errors)}. Time: ${formatMillis(row.meanMillis)}.`;
+  return (
+    <>
+      <p class={`sentence ${tone}`}>{sentence}</p>
+      {hasQueries && <p>That is the path without a query. Add one below to look it up.</p>}
+      {remedy && <p>{prose(remedy)}</p>}
+      {counts && <p class="muted">{counts}</p>}
+    </>
+  );
+}
+
+function details({ advice, live = [], regions: [first], route, origin, key }: PageExplanation): JSX.Element {
+  const facts = `Route ${route}, origin ${origin.name} (${origin.url}).${first ? ` ${first.region} serves this visitor.` : ""}`;
+  return (
+    <>
+      {table<Live>({
+        label: "What each region has stored",
+        rows: live,
+        keyOf: ({ region }) => region,
+        empty: "No region was asked.",
+        columns: [
+          { name: "Region", cell: ({ region }) => region },
+          { name: "Stored", cell: ({ stored, state }) => (state === "alive" ? storedText(stored) : state) },
+          { name: "The next request gets", kind: "wide", cell: ({ next }) => next.text },
+        ],
+      })}
+      {advice && adviceList(advice)}
+      <p class="note">{prose(key === undefined ? facts : `${facts} Cache key: \`${key}\``)}</p>
+    </>
+  );
+}
+
+/** The variant for the request, which is first; others do not answer it. */
+function storedText([first, ...others]: Live["stored"]): string {
+  if (first === undefined) return "nothing";
+  if (!first.matches) return `${others.length + 1} for other requests`;
+  return `${first.freshSeconds >= 0 ? "fresh for another" : "stale for"} ${formatSeconds(Math.abs(first.freshSeconds))}`;
+}

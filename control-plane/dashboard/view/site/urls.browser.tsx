@@ -1,0 +1,86 @@
+// The table of URLs, which can be searched and sorted. Each row opens its URL, and so does the search field for one that
+// has no row. URLs come from clients: they are shown as text and never as markup.
+
+import type { JSX } from "preact";
+import type { PageControls } from "../../controls.ts";
+import { formatCount, formatMillis } from "../../format.ts";
+import { DASHBOARD_LIMITS } from "../../limits.ts";
+import type { SiteTraffic, UrlRow } from "../../model.ts";
+import { type Choices, chosenUrls, formatHits, nameOfUrl } from "../../site.ts";
+import { type PageState, sitesIn } from "../../state.ts";
+import { linkTo } from "../../views.ts";
+import { field, submitted, tabs } from "../fields.browser.tsx";
+import { answered, type PageColumn, panel, table } from "../table.browser.tsx";
+
+const CONTENTS = Object.entries({ all: "All", page: "Pages", file: "Files" }) as [Choices["content"], string][];
+
+/** Every cached URL has a few misses, and their cause would only distract from those that matter. */
+const USUAL_HITS = 0.9;
+
+/** A link that opens a URL above the present view. One that is cut off would open another. */
+export function urlLink(url: string, state: PageState): JSX.Element {
+  const href = url.endsWith("…") ? undefined : linkTo({ view: state.address.view, url });
+  return (
+    <a class="id" href={href}>
+      {nameOfUrl(url, sitesIn(state))}
+    </a>
+  );
+}
+
+/** The panel. */
+export function urlsPanel(state: PageState, controls: PageControls): JSX.Element {
+  const { search, content } = state.choices;
+  const searched = { id: "search", name: "Search, or look up a path", value: search, example: "/products/1" };
+  return panel("urls", "URLs", [
+    <form key="search" class="row" onSubmit={submitted(() => controls.lookUp(search))}>
+      {field({ ...searched, wide: true }, (text) => controls.choose({ search: text }))}
+      <button type="submit">Look up</button>
+      {tabs("Content", CONTENTS, content, (value) => controls.choose({ content: value }))}
+    </form>,
+    answered(state.answers.traffic, (traffic) => rowsOf(traffic, state, controls)),
+  ]);
+}
+
+function rowsOf(traffic: SiteTraffic, state: PageState, { choose }: PageControls): JSX.Element {
+  const rows = chosenUrls(traffic, state.choices);
+  const sorted = (name: string, order: Choices["order"], cell: PageColumn<UrlRow>["cell"]): PageColumn<UrlRow> => {
+    const direction = order === "misses" ? "ascending" : "descending";
+    const sort = {
+      now: order === state.choices.order ? direction : undefined,
+      choose: () => choose({ order }),
+    } as const;
+    return { name, kind: "number", cell, sort };
+  };
+  const more = rows.length - DASHBOARD_LIMITS.urlRows;
+  return (
+    <>
+      {table<UrlRow>({
+        label: "URLs",
+        rows: rows.slice(0, DASHBOARD_LIMITS.urlRows),
+        keyOf: ({ url }) => url,
+        classOf: ({ errors }) => (errors > 0 ? "bad" : ""),
+        empty: "No such URL was requested. Look one up to see whether it is cached.",
+        columns: [
+          {
+            name: "URL",
+            kind: "wide",
+            cell: ({ url, status }) => [
+              urlLink(url, state),
+              status >= 300 && status !== 304 && <small>{status}</small>,
+            ],
+          },
+          sorted("Requests", "requests", ({ requests }) => formatCount(requests)),
+          sorted("Hits", "misses", formatHits),
+          sorted("Errors", "errors", ({ errors }) => <span class="status">{formatCount(errors)}</span>),
+          sorted("Time", "time", ({ meanMillis }) => formatMillis(meanMillis)),
+          {
+            name: "Why it misses",
+            kind: "wide",
+            cell: (row) => row.hits < USUAL_HITS * row.requests && row.mainCause?.text,
+          },
+        ],
+      })}
+      <p class="note">Time is the average until the first byte. {more > 0 && `Search or sort to see ${more} more.`}</p>
+    </>
+  );
+}

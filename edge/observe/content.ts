@@ -1,0 +1,18 @@
+// Tells pages from files in the counts. One hit ratio would hide that no page is cached, because a page has many files.
+
+import type { Content } from "../../config/runtime/metrics/metric-catalogue.ts";
+import { namesFile } from "../request/static-files.ts";
+import type { RequestRecord } from "./record.ts";
+
+const PAGE_TYPE = /^(?:text\/html|application\/xhtml)/i;
+const FILE_TYPE = /^(?:image\/|font\/|audio\/|video\/|text\/css|(?:text|application)\/javascript)/i;
+
+/** What a request was for. A 304, a redirect and an error do not have the type of that, so the request's Accept decides. */
+export function contentOf({ request: { received }, response: { status, given } }: RequestRecord): Content {
+  if (received.method !== "GET" && received.method !== "HEAD") return "other";
+  const sent = status < 300 ? given?.fields.get("content-type") : undefined;
+  if (sent !== undefined && PAGE_TYPE.test(sent)) return "page";
+  const type = sent ?? received.fields.get("accept") ?? "";
+  if (namesFile(received.url) || FILE_TYPE.test(type)) return "file";
+  return PAGE_TYPE.test(type) ? "page" : "other";
+}

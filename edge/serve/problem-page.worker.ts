@@ -1,0 +1,40 @@
+// Shows Meridian's own 5xx as a page to a person who opens a URL in a browser. It happens last, so a team's own code
+// still gets the problem document, and a route's `errorPages` have precedence. Accept alone does not show a person:
+// test clients and prefetchers send a browser's. Browsers add one of two other headers to a navigation.
+
+import { isJsonObject, parseJson } from "../../config/runtime/parse-json.ts";
+import { PROBLEM_TYPE } from "../http/problem.ts";
+
+/** Whether a browser would show this response's JSON. An origin's own problem document has no Proxy-Status. */
+export const needsProblemPage = ({ method, headers: asked }: Request, { status, headers }: Response): boolean =>
+  status >= 500 &&
+  method !== "HEAD" &&
+  headers.get("content-type") === "application/problem+json" &&
+  (headers.get("proxy-status")?.startsWith("meridian") ?? false) &&
+  (asked.get("accept")?.startsWith("text/html") ?? false) &&
+  (asked.get("sec-fetch-mode") === "navigate" || asked.has("upgrade-insecure-requests"));
+
+/** The response with a page as its body, and the same status and explaining headers. */
+export async function problemPage(response: Response): Promise<Response> {
+  const text = await response.text();
+  const problem = parseJson(text);
+  if (!isJsonObject(problem) || !`${problem.type}`.startsWith(PROBLEM_TYPE)) return new Response(text, response);
+  const { status } = response;
+  const headers = new Headers(response.headers);
+  headers.set("content-type", "text/html; charset=utf-8");
+  headers.delete("content-length");
+  const page = `<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="color-scheme" content="light dark">
+<title>This page is not available</title>
+<style>body{font:17px/1.5 system-ui,sans-serif;max-width:34em;margin:18vh auto 0;padding:0 1.2em}small{opacity:.75;overflow-wrap:anywhere}</style>
+<h1>This page is not available</h1>
+<p>The site cannot answer at the moment. Please try again in a minute.</p>
+<p><small>${escaped(problem.detail)}<br>Error ${status}, <code>${escaped(problem.code)}</code>. Request <code>${escaped(headers.get("meridian-request-id"))}</code>.</small></p>
+`;
+  return new Response(page, { status, headers });
+}
+
+const escaped = (value: unknown): string => `${value ?? ""}`.replace(/[&<>]/g, (sign) => `&#${sign.charCodeAt(0)};`);

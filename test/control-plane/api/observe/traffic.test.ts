@@ -1,0 +1,111 @@
+// GET /v1/traffic: all regions together, as totals, as a series without gaps, and by URL.
+
+import { expect, test } from "vitest";
+import { sha256 } from "../../../../config/runtime/digest.worker.ts";
+import { PATH_CHARACTERS, type TopCounts } from "../../../../config/runtime/metrics/tops.ts";
+import { epochMillis } from "../../../../config/runtime/units.ts";
+import type { TrafficAnswer } from "../../../../control-plane/api/observe/traffic.ts";
+import { Deployment, TOKENS } from "../deployment.ts";
+
+const traffic = async (world: Deployment): Promise<TrafficAnswer> =>
+  (await (await world.request("/v1/traffic", { as: "read" })).json()) as TrafficAnswer;
+
+const counts = (world: Deployment, requests: number, status = 200, more: Partial<TopCounts> = {}): TopCounts => ({
+  requests,
+  causes: {},
+  before: 0,
+  latest: { at: world.time, status, content: "page" },
+  ...more,
+});
+
+test("regions are added up, pages and files stay apart, and an origin's 5xx are its errors", async () => {
+  const world = await Deployment.start();
+  const url = "https://shop.example/a";
+  const counters = {
+    "meridian_requests_total|edge|hit|2xx|all": 6,
+    "meridian_requests_total|origin|bypass|5xx|all": 4,
+    "meridian_content_requests_total|file|yes": 6,
+    "meridian_content_requests_total|page|no": 4,
+    "meridian_origin_requests_total|site|5xx": 3,
+    "meridian_origin_failures_total|site|connect": 1,
+  };
+  const causes = { "origin-error": 3, new: 1 };
+  const tops = {
+    paths: { [url]: counts(world, 5, 500, { causes, millis: 1_000 }) },
+    failures: { [url]: counts(world, 4, 500, { causes }) },
+  };
+  for (const region of ["weur", "enam"] as const) world.measure(region, { counters }, tops);
+  world.meter("apac").reachable = false;
+  const answer = await traffic(world);
+  expect(answer.total).toMatchObject({ requests: 20, hits: 12, errors: 8, originRequests: 8, originErrors: 8 });
+  expect([answer.total.pages, answer.total.files]).toEqual([
+    { requests: 8, hits: 0 },
+    { requests: 12, hits: 12 },
+  ]);
+  expect(answer.urls).toMatchObject([
+    {
+      url,
+      requests: 10,
+      hits: 2,
+      errors: 8,
+      meanMillis: 200,
+      mainCause: { cause: "origin-error" },
+      latestError: { status: 500 },
+    },
+  ]);
+  expect(answer.missing).toEqual(["apac"]);
+});
+
+test("the series has minutes at first, and quarters once the traffic is older than an hour", async () => {
+  const world = await Deployment.start();
+  world.measure("weur", { counters: { "meridian_requests_total|edge|hit|2xx|all": 6 } });
+  const requestsAfter = async (minutes: number) => {
+    world.time = epochMillis(world.time + minutes * 60_000);
+    const { spanSeconds, series } = await traffic(world);
+    return [spanSeconds, series.length, series.findIndex(({ requests }) => requests === 6)];
+  };
+  expect(await requestsAfter(0)).toEqual([60, 15, 14]);
+  expect(await requestsAfter(30)).toEqual([60, 31, 0]);
+  expect(await requestsAfter(570)).toEqual([900, 41, 0]);
+});
+
+test("a failing URL has a row although the list of paths has dropped it, and a cut name is marked", async () => {
+  const world = await Deployment.start();
+  const long = "https://shop.example/".padEnd(2 * PATH_CHARACTERS, "a");
+  world.measure(
+    "weur",
+    {},
+    { paths: { [long]: counts(world, 9) }, failures: { "https://shop.example/b": counts(world, 2, 502) } },
+  );
+  expect((await traffic(world)).urls).toMatchObject([
+    { url: `${long.slice(0, PATH_CHARACTERS)}…` },
+    { url: "https://shop.example/b", requests: 2, errors: 2 },
+  ]);
+});
+
+test("the site is the host with the most requests that succeeded", async () => {
+  const world = await Deployment.start();
+  const paths = {
+    "https://scanner.example/": counts(world, 99, 404),
+    "https://blog.example/": counts(world, 5),
+    "https://shop.example/a": counts(world, 3),
+    "https://shop.example/b": counts(world, 3, 304),
+  };
+  world.measure("weur", {}, { paths });
+  expect((await traffic(world)).sites).toEqual(["https://shop.example", "https://blog.example"]);
+});
+
+test("a token limited to hosts learns of no other host's URLs", async () => {
+  const reader = {
+    name: "reader",
+    sha256: await sha256(TOKENS.read),
+    scopes: ["read"],
+    hosts: ["shop.example"],
+  } as const;
+  const world = await Deployment.start({ tokens: [reader] });
+  const paths = { "https://shop.example/a?": counts(world, 1), "https://bank.example/b": counts(world, 2) };
+  world.measure("weur", {}, { paths, failures: paths });
+  const answer = await traffic(world);
+  expect(answer.urls.map(({ url }) => url)).toEqual(["https://shop.example/a?"]);
+  expect(JSON.stringify(answer)).not.toContain("bank");
+});

@@ -1,0 +1,40 @@
+// The sentence with which `meridian explain` and the dashboard answer "is this URL cached?".
+
+import { expect, test } from "vitest";
+import { EXAMPLES } from "../../../../control-plane/api/examples.ts";
+import { explanationSchema } from "../../../../control-plane/api/observe/explanation.ts";
+import { urlVerdictOf } from "../../../../control-plane/api/observe/url-verdict.ts";
+
+const CACHED = explanationSchema.parse(EXAMPLES.explanation);
+const [stored] = CACHED.live?.[0]?.stored ?? [];
+const next = (answer: object, region: object = {}) => ({
+  live: [
+    { ...CACHED.live?.[0], stored: [], next: { outcome: "fetched", text: "A new response.", ...answer }, ...region },
+  ],
+});
+
+test.each<[string, object, RegExp]>([
+  ["a stored response", {}, /^Cached in apac: fresh for another \d+ s\.$/],
+  ["a stale one", next({ outcome: "stale" }, { stored: [{ ...stored, freshSeconds: -5 }] }), /^Cached in apac: stale/],
+  ["a purged one", next({ cause: "scout" }, { stored: [stored] }), /^No hit at the moment\. .* gets a new response\.$/],
+  [
+    "a page that its shard knows to be private",
+    next({ cause: "private" }),
+    /^Not cached: the origin marks it as private\.$/,
+  ],
+  ["a new page", { ...next({ cause: "scout" }), recentCause: "new" }, /^Not cached at the moment/],
+  [
+    "a failing page",
+    { ...next({ cause: "scout" }), recentCause: "origin-error" },
+    /^Not cached: the origin answers with an error/,
+  ],
+  ["a page that was repaired", { recentCause: "origin-error" }, /^Cached in apac/],
+  ["a silent region", next({ outcome: "elsewhere" }, { state: "silent" }), /^Not cached in the regions that answer/],
+  ["a login", { mode: "bypass", cause: "bypass-cookie" }, /^Not cached: requests have a login/],
+  ["a route that bypasses", { mode: "bypass" }, /^Never cached: the route images sends such a GET/],
+  ["a redirect", { edgeAnswer: { status: 301, reason: "redirect", text: "Redirects to /b" } }, /301: Redirects to \/b/],
+  ["no region", { regions: [] }, /^Not served/],
+  ["a CDN that says nothing of its store", { live: undefined }, /^The route images caches it if/],
+])("%s", (_, change, sentence) => {
+  expect(urlVerdictOf({ ...CACHED, ...change }, (seconds) => `${seconds} s`).sentence).toMatch(sentence);
+});

@@ -1,0 +1,28 @@
+// What `meridian doctor` says first.
+
+import { stripVTControlCharacters } from "node:util";
+import { expect, test } from "vitest";
+import { processTerminal } from "../../../control-plane/cli/terminal.node.ts";
+import { doctorText } from "../../../control-plane/cli/text/doctor-text.node.ts";
+
+const RESULTS = [
+  { severity: "ok", check: "clock", detail: "0 of 18 stand still" },
+  { severity: "warning", check: "site", detail: "no page is cached", advice: "Add this route" },
+  { severity: "ok", check: "memory", detail: "enough" },
+  { severity: "problem", check: "origin", detail: "it does not answer", advice: "Start it" },
+] as const;
+
+const text = (results: readonly (typeof RESULTS)[number][], verbose = false) =>
+  stripVTControlCharacters(doctorText(results, { verbose }, processTerminal()));
+
+test("problems come first, then warnings, and what is in order takes one line", () => {
+  expect(text(RESULTS)).toMatch(
+    /^1 problem, 1 warning\..*does not answer.*Start it.*no page.*In order: clock, memory\./s,
+  );
+  expect(text(RESULTS)).not.toContain("stand still");
+  expect(text([RESULTS[0]])).toMatch(/^Everything is in order\.\n\nIn order: clock\./);
+});
+
+test("--verbose shows every check's finding, after the problems", () => {
+  expect(text(RESULTS, true)).toMatch(/does not answer.*no page.*stand still.*enough$/s);
+});

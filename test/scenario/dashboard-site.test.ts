@@ -1,0 +1,177 @@
+// An owner's four questions, in a real browser and with a real CDN: is my site cached, is it fast, does anything fail,
+// and why not this page? The site has an uncached page, a slow search and a failing API. Nobody listens while its
+// visitors come, and the regions restart before the owner looks.
+
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Browser, Page } from "playwright-core";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
+import type { TrafficAnswer } from "../../control-plane/api/observe/traffic.ts";
+import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
+import { startBrowser, watchedPage } from "../fixtures/browser.node.ts";
+import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
+
+const executable = findBrowser();
+const reason = executable === undefined ? " (skipped: no chromium or chrome on this machine)" : "";
+
+const HTML = { "content-type": "text/html" };
+const CACHED = { "cache-control": "public, max-age=3600" };
+let [originRequests, slowestOther] = [0, 0];
+
+const origin = createServer(async ({ url = "" }, response) => {
+  originRequests += 1;
+  if (url === "/api/stock") return void response.writeHead(500, { "content-type": "application/json" }).end("{}");
+  if (url === "/site.css") return void response.writeHead(200, { "content-type": "text/css", ...CACHED }).end("p{}");
+  // It is the slowest however busy the machine is.
+  if (url.startsWith("/search")) await sleep(slowestOther + 300);
+  const isCached = url === "/" || url.startsWith("/products/");
+  response.writeHead(200, { ...HTML, ...(isCached && CACHED) }).end("<p>Tea</p>");
+});
+
+describe.skipIf(executable === undefined)(`the dashboard of a site with faults${reason}`, () => {
+  let cdn: Running;
+  let browser: Browser;
+  let page: Page;
+  /** What the visitors counted, by the row's name. */
+  const counted = new Map<string, { requests: number; hits: number; errors: number }>();
+  const sumOf = (figure: "requests" | "hits" | "errors") =>
+    [...counted.values()].reduce((sum, row) => sum + row[figure], 0);
+  const traffic = async () => (await cdn.api("/v1/traffic")).json as TrafficAnswer;
+
+  async function visit(path: string, times: number, headers: Record<string, string> = {}): Promise<void> {
+    const name = path.replace(/\?.*/, "?…");
+    const row = counted.get(name) ?? { requests: 0, hits: 0, errors: 0 };
+    counted.set(name, row);
+    for (let turn = 0; turn < times; turn += 1) {
+      const began = performance.now();
+      const answer = await cdn.prime(path, "DE", { headers });
+      if (name !== "/search?…") slowestOther = Math.max(slowestOther, performance.now() - began);
+      row.requests += 1;
+      if (HIT.test(cacheStatusOf(answer))) row.hits += 1;
+      if (answer.status >= 500) row.errors += 1;
+    }
+  }
+
+  beforeAll(async () => {
+    await new Promise<void>((resolve) => origin.listen(0, "127.0.0.1", resolve));
+    const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
+    const input = { regions: { weur: {} }, origins: { site: { url } }, routes: [{ name: "all", origin: "site" }] };
+    [cdn, browser] = await Promise.all([startCdn({ input, regions: ["weur"] }), startBrowser(executable ?? "")]);
+    await visit("/site.css", 300);
+    await visit("/", 12);
+    await visit("/products/1", 6);
+    await visit("/about", 9);
+    await visit("/api/stock", 4, { accept: "application/json" });
+    for (const secret of ["green", "black"]) await visit(`/search?q=${secret}`, 1);
+    const allCounted = async () => {
+      const { urls: rows, total } = await traffic();
+      expect(rows.reduce((sum, row) => sum + row.requests, 0)).toBe(sumOf("requests"));
+      expect(total).toMatchObject({ requests: sumOf("requests"), originRequests });
+    };
+    await vi.waitFor(allCounted, { timeout: 100_000, interval: 250 });
+    // A meter writes its counts before it reports its totals.
+    await cdn.api("/v1/stats");
+    await cdn.cluster.stopRegion("weur");
+    await cdn.cluster.startRegion("weur");
+    ({ page } = await watchedPage(browser));
+    page.setDefaultTimeout(60_000);
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await cdn?.end();
+    origin.close();
+  });
+  beforeEach(async () => {
+    await page.goto("about:blank");
+    await page.goto(`${cdn.cluster.control}/#token=${cdn.cluster.token}`);
+    await urls().waitFor();
+  });
+
+  const urls = () => page.getByRole("table", { name: "URLs" });
+  const names = () => urls().getByRole("link").allInnerTexts();
+  const cellsOf = (name: string) =>
+    urls()
+      .getByRole("row")
+      .filter({ has: page.getByRole("link", { name, exact: true }) })
+      .getByRole("cell")
+      .allInnerTexts();
+  const percent = (hits: number, requests: number) =>
+    hits === 0 ? "0 %" : `${((100 * hits) / requests).toFixed(1)} %`;
+
+  it("names the site, and its figures are those that the visitors and the origin counted", async () => {
+    const summary = page.getByRole("region", { name: new URL(cdn.cluster.frontDoor).host });
+    const [hits, requests] = [sumOf("hits"), sumOf("requests")];
+    expect(hits).toBeGreaterThan(300);
+    expect(await summary.innerText()).toContain(
+      `the cache answered ${hits} of ${requests} requests (${percent(hits, requests)}), and ${originRequests} went to your origin.`,
+    );
+    const fileHits = counted.get("/site.css")?.hits ?? 0;
+    expect(await summary.innerText()).toContain(
+      `Hits of files: ${percent(fileHits, 300)}. Of pages: ${percent(hits - fileHits, 29)}.`,
+    );
+    for (const [name, row] of counted)
+      expect([name, ...(await cellsOf(name)).slice(0, 3)]).toEqual([
+        name,
+        `${row.requests}`,
+        percent(row.hits, row.requests),
+        `${row.errors}`,
+      ]);
+    await page.getByRole("img", { name: `Origin requests over time: ${originRequests}, errors 4;` }).waitFor();
+  });
+
+  it("keeps no query", async () => {
+    expect(JSON.stringify(await traffic())).not.toMatch(/green|black|q=/);
+  });
+
+  it("says with one click why a page is not cached, and what would help", async () => {
+    expect((await cellsOf("/about")).at(-1)).toContain("no lifetime");
+    await urls().getByRole("link", { name: "/about" }).click();
+    const dialog = page.getByRole("dialog", { name: "/about" });
+    await dialog.getByText("Not cached: the origin gives it no lifetime").waitFor();
+    await dialog.getByText("Gain:").waitFor();
+    await page.goBack();
+    await dialog.waitFor({ state: "hidden" });
+  });
+
+  it("shows the slowest page with one click", async () => {
+    await urls().getByRole("button", { name: "Time" }).click();
+    await expect.poll(async () => (await names())[0]).toBe("/search?…");
+  });
+
+  it("shows the failing API with one click, in the table and among the latest errors", async () => {
+    await urls().getByRole("button", { name: "Errors" }).click();
+    await expect.poll(async () => (await names())[0]).toBe("/api/stock");
+    await page.getByRole("link", { name: "Requests" }).click();
+    const errors = page.getByRole("table", { name: "Latest errors" });
+    expect(await errors.getByRole("row").last().innerText()).toMatch(
+      /^\/api\/stock.*\s500\s+4\s+the origin answers with an error/s,
+    );
+  });
+
+  it("searches the table, tells pages from files, and looks up a path that has no row", async () => {
+    await page.getByRole("radio", { name: "Files" }).check();
+    await expect.poll(names).toEqual(["/site.css"]);
+    await page.getByRole("radio", { name: "All" }).check();
+    await page.getByLabel("Search, or look up a path").fill("/PRODUCTS");
+    await expect.poll(names).toEqual(["/products/1"]);
+    await page.getByLabel("Search, or look up a path").fill("/products/2");
+    await page.keyboard.press("Enter");
+    await page.getByRole("dialog", { name: "/products/2" }).getByText("Not cached at the moment.").waitFor();
+  });
+
+  it("purges a page from its row, and marks that in the charts", async () => {
+    await expect.poll(async () => cacheStatusOf(await cdn.prime("/products/1", "DE"))).toMatch(HIT);
+    await urls().getByRole("link", { name: "/products/1" }).click();
+    const dialog = page.getByRole("dialog", { name: "/products/1" });
+    await dialog.getByText(/^Cached in weur: fresh for another \d+ min\.$/).waitFor();
+    await dialog.getByRole("button", { name: "Purge this URL" }).click();
+    await dialog.getByText("Purge applied in 1 of 1 region.").waitFor();
+    await dialog.getByText("Cached in weur").waitFor({ state: "hidden" });
+    const [{ id }] = ((await cdn.api("/v1/purges")).json as { purges: [{ id: string }] }).purges;
+    await cdn.api(`/v1/purges/${id}?wait=complete`);
+    expect(cacheStatusOf(await cdn.visit("/products/1", "DE"))).not.toMatch(HIT);
+    await page.keyboard.press("Escape");
+    await page.getByRole("img", { name: /^Requests over time: .* 1 purge and 0 versions marked$/ }).waitFor();
+  });
+});
