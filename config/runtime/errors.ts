@@ -98,7 +98,11 @@ export const ORIGIN_ERRORS: ErrorTexts = {
 export const REQUEST_ERRORS: ErrorTexts = {
   "no-route": [404, "no route matches the host, path and method", "Add a last route without match."],
   "bad-url": [400, "the URL is not valid", CLIENT],
-  "bad-host": [400, "the Host header is not a host name", CLIENT],
+  "bad-host": [
+    400,
+    "the Host header contains a space or one of / ? # @ \\. Other invalid hosts give bad-url or bad-request",
+    CLIENT,
+  ],
   "bad-field": [400, "a header has a control character", CLIENT],
   "bad-meridian-from": [
     400,

@@ -40,7 +40,7 @@ export function verdictOf(state: PageState, silence: string): PageVerdict {
     return {
       tone: "good",
       sentence: serving,
-      detail: "Every region answers, no link is cut, all purges are applied and no origin fails.",
+      detail: "Every region answers, no link is cut, all purges are applied and no origin is down.",
       others: [],
     };
   }

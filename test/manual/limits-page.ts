@@ -151,7 +151,11 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       rate(SHELF_WRITE_BURST, SHELF_WRITES_PER_SECOND),
       "They are cached in memory only.",
     ],
-    ["Body of which an edge keeps a copy", size(EDGE_LIMITS.copyBytes), "The region answers each request."],
+    [
+      "Body of which an edge keeps a copy",
+      size(EDGE_LIMITS.copyBytes),
+      "It is kept in segments if it has a strong `ETag`. Otherwise the region answers each request.",
+    ],
     [
       "Text that Meridian compresses",
       `${size(EDGE_LIMITS.compressFromBytes)} to ${size(COMPRESS_TO_BYTES)}`,

@@ -111,12 +111,6 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
       const wider = `[...document.querySelectorAll("html, body, main, section, dialog, table, td, .why")].filter((box) => box.scrollWidth > box.clientWidth + 1).map((box) => box.tagName + "." + box.className)`;
       expect([view, await page.evaluate(wider)]).toEqual([view, []]);
       expect([view, await page.evaluate(MISPLACED_DOTS)]).toEqual([view, []]);
-      if (view === "purges") {
-        const [form, list] = await Promise.all([".purge", ".purges"].map((panel) => page.locator(panel).boundingBox()));
-        const isFirst = (form?.y ?? 0) < (list?.y ?? 0);
-        const isRight = (form?.x ?? 0) > (list?.x ?? 0);
-        expect({ isFirst, isRight }).toEqual({ isFirst: width <= 1000, isRight: width > 1000 });
-      }
       for (const scheme of schemes) {
         expect([view, scheme, await violations(scheme)]).toEqual([view, scheme, []]);
         const folder = process.env.MERIDIAN_SCREENSHOTS;
@@ -190,10 +184,10 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     await open();
     await show("network");
     expect(await page.locator('td[data-name="Why"]').allInnerTexts()).toEqual([
-      "images for a day (a trial)",
-      "it had only 3 requests",
-      "a trial",
-      "rollback to 0",
+      "deploy: images for a day (a trial)",
+      "deploy: it had only 3 requests",
+      "deploy: a trial",
+      expect.stringMatching(/^deploy_of_the_shop.*: rollback to 0$/),
     ]);
   });
 

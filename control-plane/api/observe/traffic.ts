@@ -112,7 +112,7 @@ export function trafficAnswer(facts: TrafficFacts, token: TokenRecord, hours: nu
   const empty = Array.from({ length: Math.floor((now - from) / spanMillis) + 1 }, (_, index) =>
     emptySample(epochMillis(from + index * spanMillis)),
   );
-  const urls = urlsOf(tops).filter(({ url }) => mayRead(token, url.replace(/[?…]$/, "")));
+  const urls = urlsOf(tops).filter(({ url }) => mayRead(token, url.replace(/[?\u2026]$/, "")));
   const requested = sitesOf(urls);
   const configured = new Set(facts.sites.filter((site) => mayRead(token, `${site}/`)));
   return {

@@ -124,7 +124,7 @@ describe("an invalid shape", () => {
     [withRoute({ mode: "cach" }), /^routes\[0\]\.mode: must be one of "cache", "bypass"$/],
     [
       withRoute({ key: { query: {} } }),
-      /^routes\[0\]\.key\.query: must be one of "all", "none" or an object with only or/,
+      /^routes\[0\]\.key\.query: must be one of "all", "none", "except-campaigns" or an object with only or/,
     ],
     [withRoute({ key: { query: { only: "v" } } }), /^routes\[0\]\.key\.query\.only: must be a list/],
     [withRoute({ residency: [] }), /^routes\[0\]\.residency: must be a list of 1 or more$/],

@@ -404,6 +404,7 @@ describe("the document", () => {
       "TokenRotation",
       "Tops",
       "TracedRequest",
+      "Traffic",
       "Version",
     ]);
     for (const [name, schema] of schemas) {

@@ -1,6 +1,9 @@
 // Runs one command in this process, with a terminal that records all output and the exit code. Usage errors become exit
 // code 2 as in main.node.ts.
 
+import { mkdirSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { Readable } from "node:stream";
 import { Command, CommanderError } from "commander";
 import pc from "picocolors";
@@ -24,14 +27,15 @@ export interface Surroundings {
   readonly onOut?: (line: string) => void;
 }
 
-/** A folder without `.meridian` in it or above it. */
-const NOWHERE = "/nonexistent-folder-of-a-test";
+/** A folder with an empty `.meridian`. Without one, a command would take the token that `npm start` has left in the clone. */
+const NOWHERE = join(tmpdir(), "meridian-test-without-a-run");
 
 export async function runCommand(
   register: (program: Command, terminal: Terminal) => void,
   args: readonly string[],
   surroundings: Surroundings = {},
 ): Promise<CommandRun> {
+  mkdirSync(join(NOWHERE, ".meridian"), { recursive: true });
   const out: string[] = [];
   const err: string[] = [];
   let exit: number | undefined;

@@ -339,7 +339,7 @@ test("a query is dropped only if campaigns add it, and unique queries get no lif
   for (let count = 0; count < 25; count++) {
     for (const path of ["/app.js?v=", "/search?q=", "/?fbclid="]) await cdn.get(path + count, BROWSER);
   }
-  expect(linesOf(adviceOn(cdn))).toBe('key: { query: { except: ["fbclid"] } },');
+  expect(linesOf(adviceOn(cdn))).toBe('key: { query: "except-campaigns" },');
 });
 
 test("a rarely requested private page gets advice only if somebody asks about it", async () => {

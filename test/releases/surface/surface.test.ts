@@ -80,7 +80,8 @@ describe.each(readdirSync(here).filter((name) => name.endsWith(".json")))("the r
 
   test.each([
     ["status", status, "requests in total"],
-    ["explain https://shop.example/a", explain, "round trip, by distance"],
+    ["explain https://shop.example/a", explain, "weur"],
+    ["explain https://shop.example/a --verbose", explain, "round trip, by distance"],
     ["purge --tag a", purge, "weur"],
   ])("can be operated with meridian %s", async (line, register, text) => {
     const run = await runCommand(register, [...line.split(" "), "--api", await replay(), "--token", "t"]);

@@ -27,10 +27,12 @@ export function versionsPanel(state: PageState): JSX.Element {
       keyOf: ({ at, region, version }) => `${at} ${region} ${version}`,
       empty: "Every region uses the deployed configuration.",
       columns: [
-        { name: "When", cell: ({ at }) => <span title={at}>{formatAgo(instantOf(at), nowOf(state))}</span> },
-        { name: "Region", cell: ({ region }) => region },
-        { name: "Version", kind: "name", cell: ({ version, by }) => [version, <small key="by">{by}</small>] },
-        { name: "Why", kind: "wide", cell: (change) => whyOf(change, changes, versions) },
+        {
+          name: "When",
+          cell: ({ at, region }) => [formatAgo(instantOf(at), nowOf(state)), <small key="in">{region}</small>],
+        },
+        { name: "Version", cell: ({ version }) => <span class="id">{version}</span> },
+        { name: "Why", kind: "wide", cell: (change) => `${change.by}: ${whyOf(change, changes, versions)}` },
       ],
     }),
   );

@@ -12,6 +12,7 @@ interface Figure {
   readonly lines: readonly [ChartLine, ChartLine];
   readonly format: (value: number | undefined) => string;
   readonly isCount?: true;
+  readonly most?: number;
 }
 
 const line = (name: string, tone: ChartLine["tone"], valueIn: ChartLine["valueIn"]): ChartLine => ({
@@ -32,6 +33,7 @@ const FIGURES: readonly Figure[] = [
     title: "Hit ratio",
     lines: [line("all", "main", share), line("pages", "faint", (span) => share(span.pages))],
     format: formatRatio,
+    most: 1,
   },
   {
     title: "Time to first byte",
@@ -49,7 +51,7 @@ const FIGURES: readonly Figure[] = [
 /** The panel. It keeps its size while `traffic` is unknown. */
 export const figuresPanel = (traffic: SiteTraffic | undefined): JSX.Element => (
   <section key="figures" class="panel figures" aria-label="History">
-    {traffic && FIGURES.map((figure) => figureOf(figure, traffic))}
+    {FIGURES.map((figure) => figureOf(figure, traffic))}
     <ul class="legend">
       {traffic && <li>{`Each bar is ${formatPlural(traffic.spanSeconds / 60, "minute")}.`}</li>}
       <li class="faint mark">purge</li>
@@ -58,9 +60,10 @@ export const figuresPanel = (traffic: SiteTraffic | undefined): JSX.Element => (
   </section>
 );
 
-function figureOf({ title, lines, format, isCount }: Figure, traffic: SiteTraffic): JSX.Element {
-  const [value, beside] = lines.map(({ valueIn }) => format(valueIn(traffic.total) ?? undefined));
-  const marks = `${formatPlural(traffic.purges.length, "purge")} and ${formatPlural(traffic.versions.length, "version")} marked`;
+function figureOf({ title, lines, format, isCount, most }: Figure, traffic: SiteTraffic | undefined): JSX.Element {
+  const [value, beside] = lines.map(({ valueIn }) => format((traffic && valueIn(traffic.total)) ?? undefined));
+  const { purges = [], versions = [] } = traffic ?? {};
+  const marks = `${formatPlural(purges.length, "purge")} and ${formatPlural(versions.length, "version")} marked`;
   const label = `${title} over time: ${value}, ${lines[1].name} ${beside}; ${marks}`;
   return (
     <div key={title} class="figure">
@@ -69,7 +72,7 @@ function figureOf({ title, lines, format, isCount }: Figure, traffic: SiteTraffi
         <strong>{value}</strong>
         <span class={lines[1].tone}>{`${lines[1].name} ${beside}`}</span>
       </p>
-      <Chart {...{ traffic, lines, format, label, isCount }} most={format === formatRatio ? 1 : undefined} />
+      {traffic ? <Chart {...{ traffic, lines, format, label, isCount, most }} /> : <div class="plot" />}
     </div>
   );
 }
