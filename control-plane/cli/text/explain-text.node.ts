@@ -50,10 +50,11 @@ export function explanationText(
   ].join("\n");
 }
 
-function outlineOf({ route, origin, shard, client }: ApiExplanation): Step[] {
+function outlineOf({ route, origin, originPath, shard, client }: ApiExplanation): Step[] {
   const visitor = client.country === undefined ? "this visitor" : `a visitor in ${client.country}`;
   const region: Step[] = shard ? [["region", `${shard.region}, for ${visitor}`]] : [];
-  return [["route", route], ...region, ["origin", `${origin.name}, ${origin.url}`]];
+  const rewritten: Step[] = originPath === undefined ? [] : [["rewritten", originPath]];
+  return [["route", route], ...region, ["origin", `${origin.name}, ${origin.url}`], ...rewritten];
 }
 
 function wayOf(explanation: ApiExplanation, now: number, { colours }: Terminal): Step[] {
