@@ -4,13 +4,13 @@
 // one Durable Object instance: its waiting requests wake each other, which the runtime does not allow between requests
 // of a stateless Worker.
 
+import { boundAs, type Environment, secretNamed } from "../config/node/environment.worker.ts";
+import { configOf, ownRegion } from "../config/node/nodes.worker.ts";
+import { linkedBinding } from "../config/node/reload.ts";
 import { bucketRedirect } from "../config/runtime/bucket-redirect.ts";
 import { isEventStream } from "../config/runtime/event-stream.ts";
-import { boundAs, type Environment, secretNamed } from "../config/runtime/node/environment.worker.ts";
-import { configOf, ownRegion } from "../config/runtime/node/nodes.worker.ts";
-import { linkedBinding } from "../config/runtime/node/reload.ts";
-import { now } from "../config/runtime/node/timers.worker.ts";
 import type { After } from "../config/runtime/timers.ts";
+import { now } from "../config/runtime/timers.worker.ts";
 import { millis, seconds, toMillis } from "../config/runtime/units.ts";
 import { originBinding } from "../config/schema/origin-binding.ts";
 import { readsAs } from "../config/schema/reserved-fields.ts";

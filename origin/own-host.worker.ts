@@ -4,10 +4,10 @@
 // signed field. If one returns to an edge, which is in the zone, the edge sends it on unchanged and without the field.
 // It can therefore return only once, and no client can use the field to get past a route's rules.
 
-import { deployedAs } from "../config/deployment/own-environment.worker.ts";
 import { coversHost, hostPattern } from "../config/deployment/public-routes.ts";
-import type { Environment } from "../config/runtime/node/environment.worker.ts";
-import { makeMac, verifyMac } from "../config/runtime/node/peer-signature.worker.ts";
+import type { Environment } from "../config/node/environment.worker.ts";
+import { deployedAs } from "../config/node/own-environment.worker.ts";
+import { makeMac, verifyMac } from "../config/node/peer-signature.worker.ts";
 import { isLoopback } from "../config/runtime/spelling/loopback.ts";
 import { INTERNAL_PREFIX } from "../config/schema/reserved-fields.ts";
 import type { Origin } from "../config/schema/schema.ts";

@@ -2,8 +2,8 @@
 // computes it with the same functions that serve requests; the control API only forwards it, so the type is here.
 // Nothing is fetched from an origin or stored for an explanation.
 
-import type { VersionContent, VersionId } from "../version/version.ts";
 import type { Kilometres, Millis } from "./units.ts";
+import type { VersionContent, VersionId } from "./version.ts";
 import type { TripSource } from "./world/expected-trip.ts";
 import type { Coordinates, RegionId } from "./world/regions.ts";
 

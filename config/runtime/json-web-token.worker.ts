@@ -13,7 +13,7 @@ import {
   type LocalJWKSet,
 } from "jose";
 import { log } from "./log.worker.ts";
-import { after, within } from "./node/timers.worker.ts";
+import { after, within } from "./timers.worker.ts";
 import { type Bucket, takeFrom } from "./token-bucket.ts";
 import { epochMillis, millis } from "./units.ts";
 import { USER_AGENT } from "./user-agent.ts";

@@ -31,3 +31,10 @@ export const toSeconds = (value: Millis): Seconds => seconds(value / 1000);
 
 export const KiB = 1024;
 export const MiB = 1024 * 1024;
+
+/** An instant in ISO 8601, UTC; undefined stays so. */
+export function instant(at: EpochMillis): string;
+export function instant(at: EpochMillis | undefined): string | undefined;
+export function instant(at: EpochMillis | undefined): string | undefined {
+  return at === undefined ? undefined : new Date(at).toISOString();
+}

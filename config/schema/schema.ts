@@ -4,9 +4,9 @@
 
 import * as z from "zod";
 import { LIMITS } from "../limits.ts";
+import type { HandledUnder, VersionId } from "../runtime/version.ts";
 import { CONTINENTS, preferenceOf } from "../runtime/world/continents.ts";
 import { countryPlace } from "../runtime/world/country-places.ts";
-import type { HandledUnder, VersionId } from "../version/version.ts";
 import { actionsSchema } from "./action-schema.ts";
 import { controlAccessSchema } from "./control-access.ts";
 import { FRAMEWORK_NAMES } from "./frameworks.ts";

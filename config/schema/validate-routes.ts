@@ -2,9 +2,9 @@
 // and no route is hidden by an earlier one.
 
 import { spellPart } from "../runtime/spelling/normal-url.ts";
-import { regionsOf } from "../runtime/world/places.ts";
 import { longLeaseOf } from "./edge-lease.ts";
 import { withFramework } from "./frameworks.ts";
+import { regionsOf } from "./places.ts";
 import type { Report } from "./rules.ts";
 import type { Config, Route } from "./schema.ts";
 import { checkActions, checkErrorPagesTogether } from "./validate-actions.ts";

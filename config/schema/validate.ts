@@ -3,15 +3,15 @@
 // not check again. Every error names the field and what it must be. All errors are reported at once, but rules between
 // fields only apply if the shape is right.
 
-import { upgradeSettings } from "../legacy/settings.ts";
 import { whyNoBudget } from "../runtime/memory-budget.ts";
 import { readShape } from "../runtime/read-shape.ts";
 import { normalHost } from "../runtime/spelling/normal-host.ts";
-import { configuredShields, regionsOf } from "../runtime/world/places.ts";
 import type { RegionId } from "../runtime/world/regions.ts";
+import { upgradeSettings } from "./earlier-settings.ts";
 import { withFramework } from "./frameworks.ts";
 import { lostCharacters } from "./lost-characters.ts";
 import { originGroup } from "./origin-group.ts";
+import { configuredShields, regionsOf } from "./places.ts";
 import type { Report } from "./rules.ts";
 import { type Config, configSchema } from "./schema.ts";
 import { type ConfigError, describeIssues } from "./schema-errors.ts";

@@ -1,4 +1,4 @@
-// What the bundler of the Worker (control-plane/local/prepare/bundle.node.ts) hands over as values.
+// What the bundler of the Worker (control-plane/local/bundle/bundle.node.ts) hands over as values.
 declare module "*.mmdb" {
   const data: ArrayBuffer;
   export default data;

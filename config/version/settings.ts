@@ -7,13 +7,13 @@ import { LIMITS } from "../limits.ts";
 import { shortHash } from "../runtime/hash.ts";
 import { parseJson } from "../runtime/parse-json.ts";
 import { migrateSettings, withFormat } from "../runtime/stored/applied-settings.ts";
+import { COMPILED, type VersionContent, type VersionId } from "../runtime/version.ts";
 import { originGroup } from "../schema/origin-group.ts";
 import type { Config, ConfigInput, Route } from "../schema/schema.ts";
 import type { ConfigError } from "../schema/schema-errors.ts";
 import { sentSecrets } from "../schema/secrets.ts";
 import { type Validation, validateStored } from "../schema/validate.ts";
 import { tooLarge, utf8Length } from "./size.ts";
-import { COMPILED, type VersionContent, type VersionId } from "./version.ts";
 
 /** The part of a configuration that can change at run time, as it is written. */
 export type Settings = Pick<ConfigInput, "origins" | "routes">;

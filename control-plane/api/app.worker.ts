@@ -4,14 +4,13 @@
 
 import { Hono } from "hono";
 import type { Bucket } from "../../config/runtime/token-bucket.ts";
+import { withoutSecret } from "../access/webhook.ts";
 import { RefusalSampler } from "../hub/audit/refusal-sampler.ts";
 import { mountAudit, noteRefusal } from "./access/audit.worker.ts";
 import { CreatedTokens } from "./access/created-tokens.worker.ts";
 import { PurgeQuota } from "./access/purge-quota.ts";
 import { rateLimitFields } from "./access/rate-limit-fields.ts";
 import { limitsApplied } from "./access/request-facts.worker.ts";
-import { mountTokens } from "./access/tokens.worker.ts";
-import { withoutSecret } from "./access/webhook.ts";
 import { mountCloudflare } from "./compat/cloudflare.worker.ts";
 import { mountFastly } from "./compat/fastly.worker.ts";
 import { mountDiagnosis } from "./observe/diagnosis.worker.ts";
@@ -28,6 +27,7 @@ import { TagWarning } from "./purges/tag-warning.worker.ts";
 import { mountWebhooks } from "./purges/webhooks.worker.ts";
 import { mountRollout } from "./rollout/rollout.worker.ts";
 import { type ControlApp, type ControlEnv, type Mount, problemResponse } from "./route.worker.ts";
+import { mountTokens } from "./tokens.worker.ts";
 
 /**
  * Refused requests of one name that an isolate reports to a hub at once, and how often afterwards. Later entries

@@ -3,13 +3,13 @@
 // command to the same hub. A purge that a lost hub accepted after all is then purged twice, which is harmless.
 
 import { LIMITS } from "../../config/limits.ts";
-import type { Node } from "../../config/runtime/node/ports.worker.ts";
+import type { Node } from "../../config/node/ports.worker.ts";
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import { storageFault, storageRefusal } from "../../config/runtime/storage-fault.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import { greatCircle } from "../../config/runtime/world/distance.ts";
-import { regionPlace, regionsOf } from "../../config/runtime/world/places.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { regionPlace, regionsOf } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { Refusal } from "../hub/commands.ts";
 import { API_LIMITS } from "./limits.ts";

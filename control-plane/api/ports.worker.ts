@@ -1,19 +1,19 @@
 // The control API's dependencies: the configuration, the nodes, a clock and the tokens. The Worker provides them from
 // its bindings, tests from values; the API uses nothing else.
 
+import type { NodeFacts } from "../../config/node/node-facts.ts";
+import type { Node } from "../../config/node/ports.worker.ts";
+import type { OriginTimes, ProbedUrl, ProbeFacts } from "../../config/node/probe-facts.ts";
 import type { Explained, ExplainQuery } from "../../config/runtime/explanation.ts";
 import type { LogDetails } from "../../config/runtime/log-line.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
-import type { NodeFacts } from "../../config/runtime/node/node-facts.ts";
-import type { Node } from "../../config/runtime/node/ports.worker.ts";
-import type { OriginTimes, ProbedUrl, ProbeFacts } from "../../config/runtime/node/probe-facts.ts";
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
 import type { Warmed, WarmQuery } from "../../config/runtime/warming.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
 import type { ConfigError } from "../../config/schema/schema-errors.ts";
 import type { FixedSettings } from "../../config/version/fixed-settings.ts";
-import type { TokenRecord } from "./access/access.ts";
+import type { TokenRecord } from "../access/access.ts";
 import type { CheckToken } from "./access/team-member.worker.ts";
 import type { ReceiptSigner } from "./purges/receipt-signer.worker.ts";
 

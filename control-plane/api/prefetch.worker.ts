@@ -3,9 +3,9 @@
 // request for the rest, and warm URLs then cost the origin nothing.
 
 import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
-import type { TokenRecord } from "./access/access.ts";
+import type { TokenRecord } from "../access/access.ts";
+import { limitsOf, mayRead } from "../access/token-limits.ts";
 import { noteStart } from "./access/audit.worker.ts";
-import { limitsOf, mayRead } from "./access/token-limits.ts";
 import { readBody } from "./body.worker.ts";
 import { answerLines } from "./json-lines.worker.ts";
 import type { ControlPorts } from "./ports.worker.ts";

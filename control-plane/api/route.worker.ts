@@ -5,10 +5,10 @@
 import type { Context, Hono, MiddlewareHandler } from "hono";
 import * as z from "zod";
 import { readShape } from "../../config/runtime/read-shape.ts";
-import { regionsOf } from "../../config/runtime/world/places.ts";
 import type { AccessScope } from "../../config/schema/control-access.ts";
+import { regionsOf } from "../../config/schema/places.ts";
+import { bearerToken, type TokenRecord } from "../access/access.ts";
 import type { RefusalSampler } from "../hub/audit/refusal-sampler.ts";
-import { bearerToken, type TokenRecord } from "./access/access.ts";
 import { type Admitting, admit } from "./access/admission.worker.ts";
 import type { PurgeQuota } from "./access/purge-quota.ts";
 import type { AppliedLimit } from "./access/rate-limit-fields.ts";

@@ -3,20 +3,20 @@
 
 import DASHBOARD_PAGE from "meridian:dashboard";
 import { deployedFaults } from "../../config/deployment/origin-reach.ts";
-import { deployedAs } from "../../config/deployment/own-environment.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { isolateName, nodeFacts } from "../../config/node/node-facts.worker.ts";
+import { configOf, nodesOf, ownRegion, warmerOf, writtenConfigOf } from "../../config/node/nodes.worker.ts";
+import { deployedAs } from "../../config/node/own-environment.worker.ts";
 import { TokenChecker } from "../../config/runtime/json-web-token.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import { Tally } from "../../config/runtime/metrics/tally.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { isolateName, nodeFacts } from "../../config/runtime/node/node-facts.worker.ts";
-import { configOf, nodesOf, ownRegion, warmerOf, writtenConfigOf } from "../../config/runtime/node/nodes.worker.ts";
-import { after, sleep } from "../../config/runtime/node/timers.worker.ts";
+import { after, sleep } from "../../config/runtime/timers.worker.ts";
 import { epochMillis } from "../../config/runtime/units.ts";
 import { dataCentre } from "../../config/runtime/world/data-centres.ts";
 import { nearestRegion } from "../../config/runtime/world/expected-trip.ts";
-import { regionsOf } from "../../config/runtime/world/places.ts";
+import { regionsOf } from "../../config/schema/places.ts";
 import { secretsNeeded } from "../../config/schema/secrets.ts";
-import { parseTokens, type TokenRecord } from "./access/access.ts";
+import { parseTokens, type TokenRecord } from "../access/access.ts";
 import { controlApp } from "./app.worker.ts";
 import type { ControlPorts } from "./ports.worker.ts";
 import { receiptSigner } from "./purges/receipt-signer.worker.ts";

@@ -4,7 +4,7 @@
 import { writeFile } from "node:fs/promises";
 import { processClock } from "../latency/clock.node.ts";
 import { compareRuns } from "../latency/compare/compare.ts";
-import { exceeding, isChecked, isMachineToBlame } from "../latency/compare/gate.ts";
+import { exceeding, isChecked, isMachineToBlame } from "../latency/compare/slowdown-limit.ts";
 import { historyLine } from "../latency/history/history.ts";
 import { appendToHistory, historyFile } from "../latency/history/history-file.node.ts";
 import { type MeasureOptions, measure } from "../latency/measure.node.ts";

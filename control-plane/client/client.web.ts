@@ -4,6 +4,7 @@
 
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import type { PrefetchLine } from "../api/prefetch/lines.ts";
+import { bodyOf, listedUrls, PrefetchRun, partsOf } from "../api/prefetch/prefetch-run.ts";
 import type { ROUTES } from "../api/routes.ts";
 import {
   faultOfServiceToken,
@@ -25,7 +26,6 @@ import type {
   Receipt,
   RegionList,
 } from "./messages.ts";
-import { bodyOf, listedUrls, PrefetchRun, partsOf } from "./prefetch-run.ts";
 import { failedRefill, faultOfRefill } from "./refill-result.ts";
 import { type ApiCall, type CallAnswer, type CallFailure, callApi, jsonLinesOf } from "./transport.web.ts";
 

@@ -3,7 +3,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import type { PrefetchResult } from "../api/prefetch/lines.ts";
-import { PrefetchRun } from "./prefetch-run.ts";
+import { PrefetchRun } from "../api/prefetch/prefetch-run.ts";
 
 /** Why this is no number of URLs for a refill. Check it before the purge, so that bad input changes nothing. */
 export const faultOfRefill = (count: number): string | undefined =>

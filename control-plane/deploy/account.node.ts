@@ -5,12 +5,12 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { EnvHttpProxyAgent } from "undici";
 import * as z from "zod";
+import { fileOf, type PlatformSettings } from "../../config/deployment/platform-settings.ts";
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import { USER_AGENT } from "../../config/runtime/user-agent.ts";
 import { readTextLeniently } from "../input/read-text.node.ts";
 import { OPERATION_LIMITS } from "../operations/limits.ts";
 import { connectionFault } from "../site/connection-faults.ts";
-import { fileOf, type PlatformSettings } from "./platform-settings.ts";
 import { runWrangler, WRANGLER_CACHE } from "./wrangler.node.ts";
 
 /** A call's result. `codes` are Cloudflare's; there are none if it did not answer. */

@@ -2,10 +2,10 @@
 // that wrangler.toml no longer lists. wrangler does that only while the file lists another one of the same kind.
 
 import * as z from "zod";
+import { type PlatformSettings, publicRoutes } from "../../config/deployment/platform-settings.ts";
 import { hostPattern, isWithin, type PublicRoute } from "../../config/deployment/public-routes.ts";
 import type { Account, PlatformAnswer } from "./account.node.ts";
 import { type AccountHosts, type Attachment, leftOver } from "./attachments.ts";
-import { type PlatformSettings, publicRoutes } from "./platform-settings.ts";
 
 const zonesShape = z.array(
   z.object({ id: z.string(), name: z.string(), status: z.string().optional(), paused: z.boolean().optional() }),

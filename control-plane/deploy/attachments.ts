@@ -3,6 +3,7 @@
 // read everything (wrangler's own cannot read DNS records), so only what was found counts here.
 // side-effects.node.ts deals with the custom domains that this leaves open.
 
+import { type PlatformSettings, publicRoutes } from "../../config/deployment/platform-settings.ts";
 import {
   coversHost,
   hostPattern,
@@ -10,7 +11,6 @@ import {
   type PublicRoute,
   pathPattern,
 } from "../../config/deployment/public-routes.ts";
-import { type PlatformSettings, publicRoutes } from "./platform-settings.ts";
 
 /** A route or a custom domain in the account. */
 export interface Attachment extends PublicRoute {

@@ -4,9 +4,9 @@
 
 import * as z from "zod";
 import { HOOK_VARIABLE } from "../../config/deployment/deployment-check.ts";
+import { entrancesOf, type PlatformSettings } from "../../config/deployment/platform-settings.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { Account } from "./account.node.ts";
-import { entrancesOf, type PlatformSettings } from "./platform-settings.ts";
 import type { LiveWorker } from "./what-is-live.ts";
 
 const NONE = "none";

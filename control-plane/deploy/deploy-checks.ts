@@ -8,14 +8,6 @@ import {
   sendsOwnHost,
   whyNoCertificate,
 } from "../../config/deployment/origin-reach.ts";
-import { hostPattern, isRoutable } from "../../config/deployment/public-routes.ts";
-import { regionsOf } from "../../config/runtime/world/places.ts";
-import { REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
-import { noMajorityWarning } from "../../config/schema/majority.ts";
-import { originBinding } from "../../config/schema/origin-binding.ts";
-import type { Config, Origin } from "../../config/schema/schema.ts";
-import { isExampleOrigin } from "../local/prepare/effective-config.ts";
-import { missingPlaces } from "./missing-place.ts";
 import {
   allRoutes,
   entrancesOf,
@@ -23,7 +15,15 @@ import {
   originKind,
   type PlatformSettings,
   sectionOf,
-} from "./platform-settings.ts";
+} from "../../config/deployment/platform-settings.ts";
+import { hostPattern, isRoutable } from "../../config/deployment/public-routes.ts";
+import { REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
+import { noMajorityWarning } from "../../config/schema/majority.ts";
+import { originBinding } from "../../config/schema/origin-binding.ts";
+import { regionsOf } from "../../config/schema/places.ts";
+import type { Config, Origin } from "../../config/schema/schema.ts";
+import { isExampleOrigin } from "../local/prepare/effective-config.ts";
+import { missingPlaces } from "./missing-place.ts";
 
 export interface Finding {
   /**

@@ -4,12 +4,13 @@
 // prints what is left to do, and checks that the Worker builds.
 
 import { join } from "node:path";
+import { allRoutes, fileOf, openOrigins, type PlatformSettings } from "../../config/deployment/platform-settings.ts";
 import { printable } from "../../config/runtime/printable.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { checkOrigins, type OriginFacts } from "../doctor/origin-checks.ts";
 import { originFacts } from "../doctor/origin-facts.node.ts";
-import { hookDigest, withVariables } from "../local/own-code/own-build.node.ts";
-import { ownWorkerOf } from "../local/prepare/bundle.node.ts";
+import { ownWorkerOf } from "../local/bundle/bundle.node.ts";
+import { hookDigest, withVariables } from "../local/bundle/own-build.node.ts";
 import { CONFIG_NAME, PROJECT } from "../package/locations.node.ts";
 import { otherApi } from "./account.node.ts";
 import { isHere } from "./arrival.node.ts";
@@ -20,7 +21,6 @@ import { lacksHosts } from "./host-proposal.ts";
 import { localSecrets } from "./local-secrets.node.ts";
 import { describeLocalSecrets, type LocalSecret } from "./missing-secrets.ts";
 import { checkPlatform } from "./platform-checks.ts";
-import { allRoutes, fileOf, openOrigins, type PlatformSettings } from "./platform-settings.ts";
 import { type DeployOutcome, publish, wranglerOptions } from "./publish.node.ts";
 import { selectedSettings } from "./read-settings.node.ts";
 import { runWrangler } from "./wrangler.node.ts";

@@ -2,6 +2,7 @@
 // writes it after a yes. It changes nothing in the account, and asks nothing about a Worker that is already deployed.
 // `wrangler login` cannot read DNS, so a request to the site then shows whether Cloudflare proxies it.
 
+import { entrancesOf, type PlatformSettings, sectionOf } from "../../config/deployment/platform-settings.ts";
 import { CONTROL_HOST_VARIABLE } from "../../config/deployment/public-routes.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { Dialogue } from "../init/place-question.ts";
@@ -25,7 +26,6 @@ import {
 import { askForHosts } from "./host-question.ts";
 import { describeUnread, liveWorker } from "./live-worker.node.ts";
 import { checkPlatform } from "./platform-checks.ts";
-import { entrancesOf, type PlatformSettings, sectionOf } from "./platform-settings.ts";
 import { writeHosts } from "./write-hosts.node.ts";
 
 interface Wanted {

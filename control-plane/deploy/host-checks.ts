@@ -4,6 +4,16 @@
 
 import type { Entrances } from "../../config/deployment/origin-reach.ts";
 import {
+  allRoutes,
+  entrancesOf,
+  fileOf,
+  namedHosts,
+  originKind,
+  type PlatformSettings,
+  publicRoutes,
+  sectionOf,
+} from "../../config/deployment/platform-settings.ts";
+import {
   CONTROL_HOST_VARIABLE,
   coversHost,
   hostPattern,
@@ -16,16 +26,6 @@ import {
 import { whyNoControlHost } from "../../config/schema/rules.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { error, type Finding, warning } from "./deploy-checks.ts";
-import {
-  allRoutes,
-  entrancesOf,
-  fileOf,
-  namedHosts,
-  originKind,
-  type PlatformSettings,
-  publicRoutes,
-  sectionOf,
-} from "./platform-settings.ts";
 
 /** The size of a variable of a Worker, which the platform limits to 5 KB. */
 const VARIABLE_BYTES = 5_000;

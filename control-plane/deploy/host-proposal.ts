@@ -3,6 +3,13 @@
 // custom domain or a route that it knows of. What it could not check is part of the proposal.
 
 import {
+  entrancesOf,
+  namedHosts,
+  openOrigins,
+  type PlatformSettings,
+  publicRoutes,
+} from "../../config/deployment/platform-settings.ts";
+import {
   coversHost,
   hostPattern,
   isRoutable,
@@ -13,7 +20,6 @@ import {
 import { whyNoControlHost } from "../../config/schema/rules.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { AccountHosts, Attachment } from "./attachments.ts";
-import { entrancesOf, namedHosts, openOrigins, type PlatformSettings, publicRoutes } from "./platform-settings.ts";
 
 /** How many names are tried for the control host. Each costs a call of the API. */
 const CONTROL_NAMES = 5;

@@ -2,8 +2,8 @@
 // this before and after wrangler runs, because wrangler activates the code before it sets the routes.
 
 import * as z from "zod";
+import type { PlatformSettings } from "../../config/deployment/platform-settings.ts";
 import { type Account, LOG_IN, type PlatformAnswer } from "./account.node.ts";
-import type { PlatformSettings } from "./platform-settings.ts";
 import type { LiveWorker } from "./what-is-live.ts";
 
 /** The codes by which wrangler recognizes a Worker that does not exist. */

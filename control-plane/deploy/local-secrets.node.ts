@@ -4,12 +4,12 @@
 
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
+import type { PlatformSettings } from "../../config/deployment/platform-settings.ts";
+import { ownWorkerOf } from "../local/bundle/bundle.node.ts";
 import { mentionedNames } from "../local/own-code/mentioned-names.node.ts";
-import { ownWorkerOf } from "../local/prepare/bundle.node.ts";
 import { PROJECT, shown } from "../package/locations.node.ts";
 import { wranglerFile } from "../package/wrangler-file.node.ts";
 import type { LocalSecret } from "./missing-secrets.ts";
-import type { PlatformSettings } from "./platform-settings.ts";
 import { dotenvFiles, readDotenv } from "./wrangler-variables.node.ts";
 
 /** The local secrets of the code in `ownFile` that are no variable or binding of this environment. */

@@ -1,10 +1,10 @@
 // Finds the origins whose shield is an accident: they have neither `place` nor `shield`, so the first region in a fixed
 // order fetches for all others. `deploy`, `doctor` and `latency` report that in the same words, and never as an error.
 
-import { shieldedOrigins } from "../../config/runtime/world/places.ts";
+import { originKind, type PlatformSettings } from "../../config/deployment/platform-settings.ts";
 import { REGIONS } from "../../config/runtime/world/regions.ts";
+import { shieldedOrigins } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import { originKind, type PlatformSettings } from "./platform-settings.ts";
 
 /** A `place` that is missing. `detail` continues a sentence that begins with `path`. */
 export interface MissingPlace {

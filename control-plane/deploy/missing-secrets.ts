@@ -1,8 +1,8 @@
 // Says which secrets a deployment lacks, and the commands that set them. Pure. A command names its environment, so it
 // acts on the same Worker in any shell.
 
+import { environmentOption, type PlatformSettings, sectionOf } from "../../config/deployment/platform-settings.ts";
 import { REQUIRED_SECRETS } from "../../config/schema/secrets.ts";
-import { environmentOption, type PlatformSettings, sectionOf } from "./platform-settings.ts";
 
 /** A name that the team's own code reads, and the file on this machine that gives it a value. */
 export interface LocalSecret {

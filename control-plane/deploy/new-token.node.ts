@@ -1,7 +1,7 @@
 // Makes a token for a deployment's secret API_TOKENS. Tokens that are created at run time are made by the control API.
 
 import { createHash, randomBytes } from "node:crypto";
-import type { TokenRecord } from "../api/access/access.ts";
+import type { TokenRecord } from "../access/access.ts";
 
 /** A new token and its record. */
 export function makeToken(record: Omit<TokenRecord, "sha256">): {

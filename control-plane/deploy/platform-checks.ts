@@ -1,11 +1,11 @@
 // Settings of wrangler.toml under which Meridian's promises would not hold on the platform. Pure: deploy.node.ts reads
 // the file.
 
+import { fileOf, originBindings, type PlatformSettings, sectionOf } from "../../config/deployment/platform-settings.ts";
 import { originBinding } from "../../config/schema/origin-binding.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { error, type Finding, warning } from "./deploy-checks.ts";
 import { checkHosts } from "./host-checks.ts";
-import { fileOf, originBindings, type PlatformSettings, sectionOf } from "./platform-settings.ts";
 
 /** What origin fetches need to bypass the platform's cache, and the dates from which it is the default. */
 const CACHE_FLAGS = [

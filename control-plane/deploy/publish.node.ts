@@ -6,6 +6,14 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
 import { whyNoCertificate } from "../../config/deployment/origin-reach.ts";
+import {
+  entrancesOf,
+  fileOf,
+  namedHosts,
+  originKind,
+  type PlatformSettings,
+  publicRoutes,
+} from "../../config/deployment/platform-settings.ts";
 import { type PublicRoute, ROUTES_VARIABLE, siteRoutes } from "../../config/deployment/public-routes.ts";
 import { REQUIRED_SECRETS, secretsNeeded } from "../../config/schema/secrets.ts";
 import { isAttended } from "../input/attended.ts";
@@ -23,14 +31,6 @@ import { routesVariable } from "./host-checks.ts";
 import { describeUnread, keptVariables, liveWorker } from "./live-worker.node.ts";
 import { describeMissingSecrets, type LocalSecret } from "./missing-secrets.ts";
 import { makeToken } from "./new-token.node.ts";
-import {
-  entrancesOf,
-  fileOf,
-  namedHosts,
-  originKind,
-  type PlatformSettings,
-  publicRoutes,
-} from "./platform-settings.ts";
 import { whyDomainsAreUnsafe, whyWorkersDevOpens } from "./side-effects.node.ts";
 import { reportShields } from "./time-origins.node.ts";
 import { upload } from "./upload.node.ts";

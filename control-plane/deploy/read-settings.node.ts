@@ -8,9 +8,9 @@ import {
   unstable_convertConfigBindingsToStartWorkerBindings,
   unstable_readConfig,
 } from "wrangler";
+import type { BuildSettings, PlatformSettings } from "../../config/deployment/platform-settings.ts";
 import { PROJECT, shown } from "../package/locations.node.ts";
 import { whyWranglerMisreads, wranglerFile } from "../package/wrangler-file.node.ts";
-import type { BuildSettings, PlatformSettings } from "./platform-settings.ts";
 import { selectionFor } from "./wrangler-variables.node.ts";
 
 /**

@@ -4,11 +4,11 @@
 // Nothing here changes the account.
 
 import * as z from "zod";
+import { type PlatformSettings, publicRoutes, sectionOf } from "../../config/deployment/platform-settings.ts";
 import { hostPattern } from "../../config/deployment/public-routes.ts";
 import type { Account } from "./account.node.ts";
 import { type AccountHosts, describeRecord, leftOver, uncheckedDomains } from "./attachments.ts";
 import { WORKERS_DEV_CHOICE } from "./host-checks.ts";
-import { type PlatformSettings, publicRoutes, sectionOf } from "./platform-settings.ts";
 
 const changesShape = z.object({
   updated: z.array(z.object({ hostname: z.string(), modified: z.boolean().optional() })),

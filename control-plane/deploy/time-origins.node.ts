@@ -2,7 +2,7 @@
 // away. That needs an admin token. A token goes only to a control host that is known to reach this deployment. Nothing
 // here fails the deployment, and whatever was not measured is said.
 
-import { shieldedOrigins } from "../../config/runtime/world/places.ts";
+import { shieldedOrigins } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { ROUTES } from "../api/routes.ts";
 import { isTokenText } from "../client/cloudflare-access.ts";

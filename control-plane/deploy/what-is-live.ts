@@ -1,7 +1,7 @@
 // Says what is live after a deployment, and how to go back. Pure. It compares the Worker before and after, and never
 // claims more than that shows.
 
-import { environmentOption, type PlatformSettings } from "./platform-settings.ts";
+import { environmentOption, type PlatformSettings } from "../../config/deployment/platform-settings.ts";
 
 /** A Worker as it is deployed. One that does not exist has nothing. */
 export interface LiveWorker {

@@ -6,6 +6,12 @@ import { randomUUID } from "node:crypto";
 import { accessSync, constants, rmSync, writeFileSync } from "node:fs";
 import { dirname, extname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import {
+  entrancesOf,
+  type PlatformSettings,
+  publicRoutes,
+  sectionOf,
+} from "../../config/deployment/platform-settings.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { editedBytes } from "../input/edit-text.node.ts";
 import { loadConfiguration } from "../local/prepare/configuration.node.ts";
@@ -20,7 +26,6 @@ import {
   writtenRoute,
 } from "./host-edits.ts";
 import type { HostProposal } from "./host-proposal.ts";
-import { entrancesOf, type PlatformSettings, publicRoutes, sectionOf } from "./platform-settings.ts";
 import { readSettings } from "./read-settings.node.ts";
 
 /** The files that were written with the configuration that they now give, or the lines that say what to write by hand. */

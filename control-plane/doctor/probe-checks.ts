@@ -1,9 +1,8 @@
-// Judges a deployment's probes of its platform (config/runtime/node/probe-facts.ts). Each check settles one thing that the
+// Judges a deployment's probes of its platform (config/node/probe-facts.ts). Each check settles one thing that the
 // platform's documentation leaves open. If the observations allow two explanations, the check says that it could not be
 // settled, and why. That is a warning, never `ok`.
 
 import { LIMITS } from "../../config/limits.ts";
-import { lossText, lostFields } from "../../config/runtime/lost-fields.ts";
 import {
   PROBE_REQUESTS,
   type ProbedClock,
@@ -12,7 +11,8 @@ import {
   type ProbedUrl,
   type ProbeFault,
   type UrlProbe,
-} from "../../config/runtime/node/probe-facts.ts";
+} from "../../config/node/probe-facts.ts";
+import { lossText, lostFields } from "../../config/runtime/lost-fields.ts";
 import type { Origin } from "../../config/schema/schema.ts";
 import type { Probes } from "../api/observe/diagnosis.ts";
 import { type CommandFailure, describeFailure, OLDER_RELEASE } from "../operations/failure.ts";

@@ -2,8 +2,8 @@
 // requests to the origin itself, so that the platform's changes can be told from the origin's own behaviour.
 
 import { LIMITS } from "../../config/limits.ts";
+import { PROBE_REQUESTS, type ProbedReply, type ProbedUrl } from "../../config/node/probe-facts.ts";
 import { FILL_AGENT } from "../../config/runtime/browser-fields.ts";
-import { PROBE_REQUESTS, type ProbedReply, type ProbedUrl } from "../../config/runtime/node/probe-facts.ts";
 import { ROUTES } from "../api/routes.ts";
 import type { ApiClient } from "../operations/client.node.ts";
 import { OPERATION_LIMITS } from "../operations/limits.ts";

@@ -12,8 +12,8 @@ import {
   seconds,
   toMillis,
 } from "../../config/runtime/units.ts";
+import type { VersionId } from "../../config/runtime/version.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import type { VersionId } from "../../config/version/version.ts";
 import { shardsOf } from "../membership/membership-state.ts";
 import type { ControlEvent } from "../purge/event.ts";
 import { purgesIn } from "../purge/purge-set.ts";
@@ -31,6 +31,7 @@ import type {
 import { Acceptance, type RefusedCommand, refused } from "./acceptance.ts";
 import { ChangeLog } from "./change-log.ts";
 import type { DrainCommand, HubState, PurgeCommand, Receipt, ReceiptPage, ShardsCommand } from "./commands.ts";
+import { LongLeases } from "./leases/long-leases.ts";
 import { HUB_LIMITS } from "./limits.ts";
 import { FoldNotes } from "./log/fold-notes.ts";
 import { Ledger } from "./log/ledger.ts";
@@ -40,7 +41,6 @@ import { catchUp, Peers, type PeersEvents } from "./peers/peers.ts";
 import type { HubPorts, HubSetup } from "./ports.ts";
 import { AppliedPurges } from "./receipts/applied-purges.ts";
 import { LeaseHolders } from "./receipts/lease-holders.ts";
-import { LongLeases } from "./receipts/long-leases.ts";
 import { type PageRequest, purgeTimes, readPage, type TimesRequest } from "./receipts/purge-list.ts";
 import { Receipts } from "./receipts/receipts.ts";
 import { describe, RingKeeper } from "./region-ring.ts";

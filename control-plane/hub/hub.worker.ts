@@ -4,21 +4,21 @@
 
 import type { z } from "zod";
 import { LIMITS } from "../../config/limits.ts";
+import { askNode, type NodeMessage } from "../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { answerFacts } from "../../config/node/node-facts.worker.ts";
+import { NodeObject } from "../../config/node/node-object.worker.ts";
+import { configOf, nodesOf, parseObjectName } from "../../config/node/nodes.worker.ts";
+import type { Node } from "../../config/node/ports.worker.ts";
 import { sha256 } from "../../config/runtime/digest.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
-import { askNode, type NodeMessage } from "../../config/runtime/node/ask-node.worker.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { answerFacts } from "../../config/runtime/node/node-facts.worker.ts";
-import { NodeObject } from "../../config/runtime/node/node-object.worker.ts";
-import { configOf, nodesOf, parseObjectName } from "../../config/runtime/node/nodes.worker.ts";
-import type { Node } from "../../config/runtime/node/ports.worker.ts";
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import { readShape } from "../../config/runtime/read-shape.ts";
 import { STORAGE_FAILED_STATUS } from "../../config/runtime/storage-fault.ts";
 import type { After } from "../../config/runtime/timers.ts";
 import { epochMillis, type Millis } from "../../config/runtime/units.ts";
-import { regionsOf } from "../../config/runtime/world/places.ts";
 import { permittedLeaseOf } from "../../config/schema/edge-lease.ts";
+import { regionsOf } from "../../config/schema/places.ts";
 import { parseDot } from "../purge/vector.ts";
 import { type RefusedCommand, refused } from "./acceptance.ts";
 import type { Refusal } from "./commands.ts";

@@ -15,7 +15,7 @@
 //    on again.
 
 import { type EpochMillis, type Millis, millis, seconds, toMillis } from "../../config/runtime/units.ts";
-import { weightsOf } from "../../config/runtime/world/places.ts";
+import { weightsOf } from "../../config/schema/places.ts";
 import type { ShardsEvent } from "../purge/event.ts";
 import type { RegionRing } from "../purge/wire.ts";
 import type { EventLog } from "./log/log.ts";

@@ -4,8 +4,8 @@
 // answers for no token.
 
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import { recordOf } from "../api/access/access.ts";
-import { rightsBeyond } from "../api/access/token-limits.ts";
+import { recordOf } from "../access/access.ts";
+import { rightsBeyond } from "../access/token-limits.ts";
 import { nameAsRead, type StandingToken } from "../membership/tokens.ts";
 import type { RequestEvent, RevokeEvent, TokenEvent } from "../purge/event.ts";
 import { type Dot, formatDot, parseDot } from "../purge/vector.ts";

@@ -3,7 +3,6 @@
 
 import { roundTrip } from "../../config/runtime/world/distance.ts";
 import { parseMeridianFrom } from "../../config/runtime/world/meridian-from.ts";
-import { CLEARLY_NEARER } from "../../config/runtime/world/places.ts";
 import {
   type Coordinates,
   isRegionId,
@@ -11,6 +10,7 @@ import {
   REGIONS,
   type RegionId,
 } from "../../config/runtime/world/regions.ts";
+import { CLEARLY_NEARER } from "../../config/schema/places.ts";
 import { inline } from "../../config/schema/written-route.ts";
 
 /** A value of an origin's `place`. */

@@ -10,8 +10,8 @@ import { isDeepStrictEqual } from "node:util";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { Waits } from "../../config/runtime/waits.ts";
 import { countryPlace } from "../../config/runtime/world/country-places.ts";
-import { regionPlace } from "../../config/runtime/world/places.ts";
 import { isRegionId, type RegionId } from "../../config/runtime/world/regions.ts";
+import { regionPlace } from "../../config/schema/places.ts";
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
 import { compiledText } from "../../config/version/compiled.ts";
@@ -20,7 +20,17 @@ import { asWritten, type WrittenSettings } from "../operations/written-settings.
 import { makeStateFolder } from "../package/locations.node.ts";
 import { createAdmin } from "./admin.node.ts";
 import { sendToken } from "./ask-region.node.ts";
+import {
+  type BundleOptions,
+  bundleProject,
+  COMPATIBILITY,
+  LOCAL_ENTRY,
+  ownWorkerOf,
+  type Script,
+} from "./bundle/bundle.node.ts";
+import { withVariables } from "./bundle/own-build.node.ts";
 import { Cluster } from "./cluster.node.ts";
+import { Gate } from "./door/barrier.node.ts";
 import { openOn } from "./door/door.node.ts";
 import {
   createControlDoor,
@@ -29,7 +39,6 @@ import {
   type DirectOrigin,
   type Surroundings,
 } from "./door/doors.node.ts";
-import { Gate } from "./door/gate.node.ts";
 import { GEO_DATABASE, openGeoDatabase } from "./door/geo-database.node.ts";
 import type { Handed } from "./door/proxy.node.ts";
 import { purgeNotices } from "./door/refused-purges.node.ts";
@@ -40,28 +49,11 @@ import { BindingServer } from "./own-code/binding-server.node.ts";
 import { EMPTIED, prepareCacheFor } from "./own-code/cached-by-hook.node.ts";
 import { NO_BINDINGS, type ReadBindings, readBindings } from "./own-code/declared-bindings.node.ts";
 import { type GivenBindings, givenBindings, type Variables } from "./own-code/given-bindings.ts";
-import { withVariables } from "./own-code/own-build.node.ts";
 import { isOwnLog, OwnLines } from "./own-code/own-lines.node.ts";
 import { type Stubs, wire } from "./own-code/wiring.node.ts";
 import { cannotLaunch, clearLeftovers, holdPorts } from "./prepare/before-start.node.ts";
-import {
-  type BundleOptions,
-  bundleProject,
-  COMPATIBILITY,
-  LOCAL_ENTRY,
-  ownWorkerOf,
-  type Script,
-} from "./prepare/bundle.node.ts";
-import { CannotLaunch } from "./prepare/cannot-launch.ts";
 import { checkOrigins, recheckOrigins } from "./prepare/check-origins.node.ts";
-import {
-  effectiveConfig,
-  isExampleOrigin,
-  type RunSettings,
-  type StartedFrom,
-  startedFrom,
-  unservableRoutes,
-} from "./prepare/effective-config.ts";
+import { effectiveConfig, isExampleOrigin, startedFrom, unservableRoutes } from "./prepare/effective-config.ts";
 import { type EmulatedOrigin, emulatedOrigin } from "./prepare/emulated-origin.ts";
 import { HeldPorts, holdFreePort, PortInUse } from "./prepare/free-ports.node.ts";
 import { DEFAULT_FRONT_DOOR, type PortPlan, portPlan } from "./prepare/ports.ts";
@@ -69,10 +61,12 @@ import { settingsName } from "./prepare/settings-name.ts";
 import { withLocalShelves } from "./prepare/shelf-size.ts";
 import { LocalRegion, type LocalRegionPorts } from "./region.node.ts";
 import { withLocalLog } from "./request-log.node.ts";
+import { CannotLaunch } from "./state/cannot-launch.ts";
 import { migrateFolder } from "./state/folder-format.node.ts";
 import { importTokens } from "./state/import-tokens.node.ts";
 import { mendDatabases } from "./state/mend-databases.node.ts";
 import { shrinkShelves } from "./state/shrink-shelves.node.ts";
+import type { RunSettings, StartedFrom } from "./state/state-files.ts";
 import { DEFAULT_STATE_FOLDER, StateFolder } from "./state/state-folder.node.ts";
 import { lossNotices } from "./supervision/loss-notices.node.ts";
 

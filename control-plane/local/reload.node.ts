@@ -4,12 +4,12 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { LINKS_PATH, linkKey, RENEW_PATH } from "../../config/runtime/node/reload.ts";
+import { LINKS_PATH, linkKey, RENEW_PATH } from "../../config/node/reload.ts";
+import type { VersionId } from "../../config/runtime/version.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { CompiledConfig } from "../../config/version/compiled.ts";
 import { settingsText, withSettings } from "../../config/version/settings.ts";
 import { whyTooLarge } from "../../config/version/size.ts";
-import type { VersionId } from "../../config/version/version.ts";
 import { sendReload } from "./ask-region.node.ts";
 import type { Cluster } from "./cluster.node.ts";
 import {

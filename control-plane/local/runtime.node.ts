@@ -13,9 +13,9 @@ import {
   type V4WorkerOptions,
 } from "miniflare";
 import { packageFile } from "../package/locations.node.ts";
+import { COMPATIBILITY, type Script } from "./bundle/bundle.node.ts";
 import { LOCAL_LIMITS } from "./limits.ts";
 import type { Emulated, Variables } from "./own-code/given-bindings.ts";
-import { COMPATIBILITY, type Script } from "./prepare/bundle.node.ts";
 import { PortInUse } from "./prepare/free-ports.node.ts";
 import { LogFile } from "./state/log-file.node.ts";
 import { watchChildren } from "./supervision/processes.node.ts";

@@ -4,15 +4,13 @@
 // three continue, and the two get no leases.
 
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionSet } from "../purge/wire.ts";
 
 /** The number of regions that is more than half of `regions`. */
 export const majorityOf = (regions: number): number => Math.floor(regions / 2) + 1;
 
 /** The fewest hubs of which one belongs to every majority: at least half of them. */
 export const quorumOf = (regions: number): number => Math.ceil(regions / 2);
-
-/** A set of regions as text, so that hubs can compare theirs: the ids in alphabetical order, with commas. */
-export type RegionSet = string;
 
 export const regionSet = (regions: readonly RegionId[]): RegionSet => [...regions].sort().join();
 

@@ -3,8 +3,8 @@
 // event but no longer has its fact, the fact is void, even if the other hub still has it.
 
 import { type EpochMillis, epochMillis, MiB } from "../../config/runtime/units.ts";
+import type { VersionId } from "../../config/runtime/version.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import type { VersionId } from "../../config/version/version.ts";
 import type {
   ActivationEvent,
   ControlEvent,

@@ -7,21 +7,21 @@
 // meter costs nothing.
 
 import { LIMITS } from "../../config/limits.ts";
+import { collectMillis } from "../../config/node/count-pace.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { answerFacts, isolateName } from "../../config/node/node-facts.worker.ts";
+import { NodeObject } from "../../config/node/node-object.worker.ts";
+import { configOf, nodesOf, parseObjectName } from "../../config/node/nodes.worker.ts";
 import { remembered } from "../../config/runtime/memoized.ts";
-import { collectMillis } from "../../config/runtime/metrics/pace.worker.ts";
 import type { PopularUrl } from "../../config/runtime/metrics/popular-urls.ts";
 import type { TailRequest, TailWatch } from "../../config/runtime/metrics/tail.ts";
 import type { MeterAcknowledgement, MeterPush, MeterTotals, PushId } from "../../config/runtime/metrics/tally.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { answerFacts, isolateName } from "../../config/runtime/node/node-facts.worker.ts";
-import { NodeObject } from "../../config/runtime/node/node-object.worker.ts";
-import { configOf, nodesOf, parseObjectName } from "../../config/runtime/node/nodes.worker.ts";
-import { within } from "../../config/runtime/node/timers.worker.ts";
 import { METER_DATABASE } from "../../config/runtime/stored/databases.ts";
 import { migrateDatabase } from "../../config/runtime/stored/migrate-database.ts";
+import { within } from "../../config/runtime/timers.worker.ts";
 import { RecentResponses } from "../../config/runtime/traced-response.ts";
 import { epochMillis, KiB } from "../../config/runtime/units.ts";
-import { shardCount } from "../../config/runtime/world/places.ts";
+import { shardCount } from "../../config/schema/places.ts";
 import { isOver } from "./history.ts";
 import { MeterLedger, type StoredLedger } from "./ledger.ts";
 import { METER_LIMITS } from "./limits.ts";

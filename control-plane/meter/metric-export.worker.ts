@@ -3,14 +3,14 @@
 // misses is in the next message.
 
 import { LIMITS } from "../../config/limits.ts";
+import { askNode } from "../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { configOf, nodesOf } from "../../config/node/nodes.worker.ts";
+import { post } from "../../config/node/telemetry-post.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import type { MeterTotals } from "../../config/runtime/metrics/tally.ts";
-import { askNode } from "../../config/runtime/node/ask-node.worker.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { configOf, nodesOf } from "../../config/runtime/node/nodes.worker.ts";
 import { Backoff } from "../../config/runtime/telemetry/backoff.ts";
 import { OTLP } from "../../config/runtime/telemetry/otlp.ts";
-import { post } from "../../config/runtime/telemetry/post.worker.ts";
 import type { After } from "../../config/runtime/timers.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";

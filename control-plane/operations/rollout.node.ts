@@ -1,7 +1,7 @@
 // The steps of `config apply` around the API's call: whether a version needs a trial, and the wait for its rollout.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { SAVED_COMMENT } from "../../config/version/version.ts";
+import { SAVED_COMMENT } from "../../config/runtime/version.ts";
 import type { ConfigState } from "../api/rollout/schemas.ts";
 import { ROUTES } from "../api/routes.ts";
 import type { ApiAnswer, ApiClient, FailedAnswer } from "./client.node.ts";

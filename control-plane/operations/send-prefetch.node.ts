@@ -2,9 +2,9 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import type { PrefetchResult } from "../api/prefetch/lines.ts";
+import { bodyOf, type PrefetchPart, PrefetchRun } from "../api/prefetch/prefetch-run.ts";
 import type { Given } from "../api/route.ts";
 import { ROUTES } from "../api/routes.ts";
-import { bodyOf, type PrefetchPart, PrefetchRun } from "../client/prefetch-run.ts";
 import type { Listed } from "../lists/read-list.ts";
 import type { ApiClient } from "./client.node.ts";
 import type { CommandFailure } from "./failure.ts";

@@ -3,8 +3,8 @@
 // its format's version. A hub keeps events of a later version and forwards them, without reading them.
 
 import type { EpochMillis, Seconds } from "../../config/runtime/units.ts";
+import type { VersionContent, VersionId } from "../../config/runtime/version.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import type { VersionContent, VersionId } from "../../config/version/version.ts";
 
 import type { Dot, HubId } from "./vector.ts";
 

@@ -4,9 +4,8 @@
 // would otherwise claim to know purges that it never got.
 
 import type { Bytes, EpochMillis, Millis } from "../../config/runtime/units.ts";
+import type { ActiveVersions } from "../../config/runtime/version.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import type { ActiveVersions } from "../../config/version/version.ts";
-import type { RegionSet } from "../membership/majority.ts";
 import type { ChangeCount, RegionChanges } from "./changes.ts";
 import type { ControlEvent, MembershipEvent, Scope } from "./event.ts";
 import type { Settles } from "./settle.ts";
@@ -326,3 +325,6 @@ export interface DryRunResponse {
   /** With `keepImmutable`: the number of entries that it would spare. */
   readonly spared?: number;
 }
+
+/** A set of regions as text, so that hubs can compare theirs: the ids in alphabetical order, with commas. */
+export type RegionSet = string;

@@ -5,8 +5,8 @@ import { once } from "node:events";
 import { type IncomingMessage, request as sendHttp } from "node:http";
 import { pipeline, Readable, type Transform } from "node:stream";
 import { createBrotliDecompress, createUnzip } from "node:zlib";
+import { SCHEME_FIELD } from "../../config/node/client-assertion.ts";
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE } from "../../config/runtime/browser-fields.ts";
-import { SCHEME_FIELD } from "../../config/runtime/node/client-assertion.ts";
 import { MiB } from "../../config/runtime/units.ts";
 
 /** Unless the test gives its own. Node 20 cannot decode zstd. */

@@ -1,10 +1,10 @@
 // The actions' ports in workerd: the isolate's rate buckets, a waiting room's turns, and HMAC with a secret of the
 // environment. The platform's `verify` compares in constant time.
 
+import { boundAs, type Environment, secretNamed } from "../../config/node/environment.worker.ts";
+import { makeMac, verifyMac } from "../../config/node/peer-signature.worker.ts";
 import type { TokenChecker } from "../../config/runtime/json-web-token.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
-import { boundAs, type Environment, secretNamed } from "../../config/runtime/node/environment.worker.ts";
-import { makeMac, verifyMac } from "../../config/runtime/node/peer-signature.worker.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { BeforePorts } from "./before.ts";
 import type { RateTable } from "./rate-limit.ts";

@@ -1,10 +1,10 @@
 // Turns in workerd: the shard that gives them, and the edge that asks for one. **Decided: each visitor's request asks
 // for itself.** One request for several visitors would be lost for all of them if the first one disconnects.
 
-import { askNode } from "../../config/runtime/node/ask-node.worker.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
-import { after, now } from "../../config/runtime/node/timers.worker.ts";
+import { askNode } from "../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { nodesOf } from "../../config/node/nodes.worker.ts";
+import { after, now } from "../../config/runtime/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
 import { EDGE_LIMITS } from "../limits.ts";

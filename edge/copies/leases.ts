@@ -5,8 +5,8 @@
 
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
+import { COMPILED } from "../../config/runtime/version.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import { COMPILED } from "../../config/version/version.ts";
 import type { Admitted } from "../request/admit.ts";
 import type { DataCentreStore, StoreRecord } from "../store/data-centre-store.ts";
 import type { LeaseGrant } from "../tier/wire.ts";

@@ -3,7 +3,7 @@
 // request first reads the record for its coding, which is the copy or names the other fields that select one.
 
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
-import { COMPILED } from "../../config/version/version.ts";
+import { COMPILED } from "../../config/runtime/version.ts";
 import { isCredential } from "../http/credentials.ts";
 import { Fields } from "../http/fields.ts";
 import { ttlOf } from "../http/terms.ts";

@@ -1,7 +1,7 @@
 // Work that a request causes, and that continues after its response: what it needs, and a timer to gather it.
 
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { sleep } from "../../config/runtime/node/timers.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { sleep } from "../../config/runtime/timers.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 
 /** How late a timer may be that several requests share, before another request starts a new one. */

@@ -4,12 +4,12 @@
 // Only a request starts a timer: after the last one, nothing is repeated.
 
 import { LIMITS } from "../../config/limits.ts";
+import { boundAs, type Environment } from "../../config/node/environment.worker.ts";
+import { type Delivery, gzip, post } from "../../config/node/telemetry-post.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
-import { boundAs, type Environment } from "../../config/runtime/node/environment.worker.ts";
-import { after, sleep, within } from "../../config/runtime/node/timers.worker.ts";
 import { Backoff } from "../../config/runtime/telemetry/backoff.ts";
 import { OTLP } from "../../config/runtime/telemetry/otlp.ts";
-import { type Delivery, gzip, post } from "../../config/runtime/telemetry/post.worker.ts";
+import { after, sleep, within } from "../../config/runtime/timers.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { RequestLogSettings, TracesSettings } from "../../config/schema/telemetry-schema.ts";
 import { type Background, BatchTimer } from "./background.worker.ts";

@@ -1,12 +1,12 @@
 // Asks a region's hub now and then for its complete purges, and checks the next responses against them
 // (purge-check.ts). No request waits for that.
 
+import { askNode } from "../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { configOf, nodesOf } from "../../config/node/nodes.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import { addTop } from "../../config/runtime/metrics/tops.ts";
-import { askNode } from "../../config/runtime/node/ask-node.worker.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { configOf, nodesOf } from "../../config/runtime/node/nodes.worker.ts";
-import { after, now } from "../../config/runtime/node/timers.worker.ts";
+import { after, now } from "../../config/runtime/timers.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { isImmutable } from "../http/immutable.ts";
 import { EDGE_LIMITS } from "../limits.ts";

@@ -3,12 +3,12 @@
 // of some milliseconds are recorded together. That takes a fraction of the time, because all of this code is then in
 // the processor's caches.
 
+import { configOf, ownRegion } from "../../config/node/nodes.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import { MEASURING_AGENT } from "../../config/runtime/metrics/measuring-agent.ts";
-import { configOf, ownRegion } from "../../config/runtime/node/nodes.worker.ts";
-import { now } from "../../config/runtime/node/timers.worker.ts";
-import { regionsOf } from "../../config/runtime/world/places.ts";
+import { now } from "../../config/runtime/timers.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { regionsOf } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { Body } from "../body/source.ts";
 import { decodedText } from "../sharing/content.worker.ts";

@@ -2,13 +2,13 @@
 // shards' answers. A request never waits for a report: lines are collected, and sent later in the background. Without
 // listeners, a request costs one comparison.
 
+import { askNode } from "../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { isolateName } from "../../config/node/node-facts.worker.ts";
+import { nodesOf } from "../../config/node/nodes.worker.ts";
 import type { TailPace, TailReport, TailWatch } from "../../config/runtime/metrics/tail.ts";
 import { matchesFilter } from "../../config/runtime/metrics/tail.ts";
-import { askNode } from "../../config/runtime/node/ask-node.worker.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { isolateName } from "../../config/runtime/node/node-facts.worker.ts";
-import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
-import { after, sleep } from "../../config/runtime/node/timers.worker.ts";
+import { after, sleep } from "../../config/runtime/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Background } from "./background.worker.ts";

@@ -7,13 +7,13 @@
 //   edge --(after 20 s without a request: push)--> meter
 
 import { LIMITS } from "../../config/limits.ts";
+import { collectMillis, quietMillis } from "../../config/node/count-pace.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { pushTally } from "../../config/node/meter-push.worker.ts";
+import { nodesOf } from "../../config/node/nodes.worker.ts";
 import { remembered } from "../../config/runtime/memoized.ts";
-import { pushTally } from "../../config/runtime/metrics/meter-push.worker.ts";
-import { collectMillis, quietMillis } from "../../config/runtime/metrics/pace.worker.ts";
 import { type MeterAcknowledgement, type MeterPush, type PushId, Tally } from "../../config/runtime/metrics/tally.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
-import { sleep } from "../../config/runtime/node/timers.worker.ts";
+import { sleep } from "../../config/runtime/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { COUNTS_FIELD } from "../tier/wire.ts";

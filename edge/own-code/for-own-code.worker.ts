@@ -3,10 +3,10 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { types } from "node:util";
-import { CLIENT_FIELD } from "../../config/runtime/node/client-assertion.ts";
-import { DATA_CENTRE_FIELD } from "../../config/runtime/node/emulated-edges.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { after } from "../../config/runtime/node/timers.worker.ts";
+import { CLIENT_FIELD } from "../../config/node/client-assertion.ts";
+import { DATA_CENTRE_FIELD } from "../../config/node/emulated-edges.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { after } from "../../config/runtime/timers.worker.ts";
 import { decoded, type View, withUrl } from "./decoded.worker.ts";
 import { encoded, rewritePlainly } from "./encoded.worker.ts";
 import { withOwnSite } from "./plain-fetch.worker.ts";

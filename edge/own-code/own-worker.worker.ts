@@ -2,8 +2,8 @@
 // gets only the sites' requests: the control API has its own port in the local run, so a login that hid it would go
 // unnoticed until the deployment.
 
+import type { Environment } from "../../config/node/environment.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { useOwnCode } from "../../origin/own-code.worker.ts";
 import { isForControlHost } from "../serve/control-host.worker.ts";
 import { isOwnRequest } from "../serve/own-requests.worker.ts";

@@ -2,8 +2,8 @@
 // answer for a key. All of it is a hint: if it is wrong, responses take longer but still arrive.
 
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
-import { regionsOf } from "../../config/runtime/world/places.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { regionsOf } from "../../config/schema/places.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";

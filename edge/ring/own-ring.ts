@@ -4,6 +4,8 @@
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { RegionRing } from "../../control-plane/purge/wire.ts";
+import type { CancelSignal } from "../../origin/ports.ts";
+import type { ShardReply, TierRequest } from "../tier/tier.ts";
 import { type Ring, ringOf, ringWith } from "./ring.ts";
 
 interface ShardSetup {
@@ -87,3 +89,10 @@ const configuredRing = ({ config, region, shard }: ShardSetup): Ring =>
   config.regions[region] === undefined
     ? ringWith(region, [...new Array<number>(shard).fill(0), 1])
     : ringOf(config, region);
+
+/** The other shards of a shard's region. */
+export interface OtherShards {
+  readonly ring: OwnRing;
+  /** Sends a request to another shard of the region. `signal` cancels it. Never rejects. */
+  readonly ask: (shard: number, request: TierRequest, signal?: CancelSignal) => Promise<ShardReply>;
+}

@@ -7,8 +7,8 @@
 
 import { hash32, mix32, shortHash } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
-import { weightsOf } from "../../config/runtime/world/places.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { weightsOf } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
 
 /**

@@ -9,8 +9,8 @@
 import { preferenceOf } from "../../config/runtime/world/continents.ts";
 import { roundTrip } from "../../config/runtime/world/distance.ts";
 import type { Trip } from "../../config/runtime/world/expected-trip.ts";
-import { regionPlace, regionsOf } from "../../config/runtime/world/places.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { regionPlace, regionsOf } from "../../config/schema/places.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
 import type { Place } from "./geo/place.ts";
 import { towardsShield } from "./towards-shield.ts";

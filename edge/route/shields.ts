@@ -4,8 +4,8 @@
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { roundTrip } from "../../config/runtime/world/distance.ts";
-import { configuredShields, originPlace, regionPlace, regionsOf } from "../../config/runtime/world/places.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { configuredShields, originPlace, regionPlace, regionsOf } from "../../config/schema/places.ts";
 import type { Config, Origin } from "../../config/schema/schema.ts";
 
 /** The first shield and one fallback, unless the origin names more. Each costs every change a message. */

@@ -20,7 +20,7 @@ import type { HeadAnswer } from "../tier/reply.ts";
 import type { TierRequest, UpstreamAnswer, UpstreamFailure, UpstreamResult } from "../tier/tier.ts";
 import type { ResponseFacts } from "../tier/wire.ts";
 import { assemble, type Need, type OpenedSegment, type Pace, SegmentError } from "./assemble.ts";
-import { segmentIn, segmentRequest, withContent } from "./head.ts";
+import { segmentIn, segmentRequest, withContent } from "./manifest.ts";
 import type { NearSegments } from "./near-segments.ts";
 import { type AskForPart, resuming } from "./resume.ts";
 import { SEGMENT_REPLACED } from "./segments.ts";

@@ -1,11 +1,11 @@
 // The edge's way to the owners of a large object's segments: shards of the region that sent the head, chosen by each
 // segment's own key.
 
-import { NODE_URL } from "../../config/runtime/node/ask-node.worker.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
-import type { Node } from "../../config/runtime/node/ports.worker.ts";
-import { after, now, within } from "../../config/runtime/node/timers.worker.ts";
+import { NODE_URL } from "../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { nodesOf } from "../../config/node/nodes.worker.ts";
+import type { Node } from "../../config/node/ports.worker.ts";
+import { after, now, within } from "../../config/runtime/timers.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { edgeTally, pushWhenQuiet } from "../observe/tally.worker.ts";

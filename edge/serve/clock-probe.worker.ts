@@ -1,11 +1,11 @@
 // Probes an object's clock for `meridian doctor`. Meridian relies on two things when a timer is late: the event after
 // the timer's callback has the true time, and so has a reading after an overdue timer was cleared
-// (config/runtime/timers.ts, config/runtime/node/request-clock.ts). A computation makes two timers late, and calls to another
+// (config/runtime/timers.ts, config/runtime/request-clock.ts). A computation makes two timers late, and calls to another
 // object then show how much time has really passed. It observes, and judges nothing.
 
-import { keepBusy } from "../../config/runtime/node/node-facts.worker.ts";
-import type { ProbedClock } from "../../config/runtime/node/probe-facts.ts";
-import { NATIVE_TIMERS } from "../../config/runtime/node/timers.worker.ts";
+import { keepBusy } from "../../config/node/node-facts.worker.ts";
+import type { ProbedClock } from "../../config/node/probe-facts.ts";
+import { NATIVE_TIMERS } from "../../config/runtime/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 
 /** One slow call must not decide the result. */

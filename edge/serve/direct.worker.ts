@@ -2,9 +2,9 @@
 // a gate and a breaker of its own for these requests.** The platform may end a Worker's request at any time, so the
 // gate has no queue: it only bounds the isolate. The origin's `maxConcurrent` limits what shields send.
 
+import type { Environment } from "../../config/node/environment.worker.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { after, bodyTimers, now } from "../../config/runtime/node/timers.worker.ts";
+import { after, bodyTimers, now } from "../../config/runtime/timers.worker.ts";
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
 import type { Origin } from "../../config/schema/schema.ts";
 import { originSender, type WorkerOriginClient } from "../../origin/fetch.worker.ts";

@@ -2,11 +2,11 @@
 // any number of edges.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import { regionsOf } from "../../config/runtime/world/places.ts";
+import type { VersionId } from "../../config/runtime/version.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { longLeaseOf } from "../../config/schema/edge-lease.ts";
+import { regionsOf } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import type { VersionId } from "../../config/version/version.ts";
 import { Crowds } from "../coalescing/crowds.ts";
 import { EdgeCache } from "../copies/edge-cache.ts";
 import type { LeaseKey } from "../copies/leases.ts";

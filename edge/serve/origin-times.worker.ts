@@ -2,15 +2,15 @@
 // `meridian doctor` and `meridian deploy` judge the times. Regions take turns, because concurrent requests would wait
 // for each other at a small origin. The caller chooses no URL and no region: both follow from the configuration.
 
-import { deployedAs } from "../../config/deployment/own-environment.worker.ts";
 import { coversHost, hostPattern, siteRoutes } from "../../config/deployment/public-routes.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { ownRegion } from "../../config/runtime/node/nodes.worker.ts";
-import type { OriginTimes, RegionTimes } from "../../config/runtime/node/probe-facts.ts";
-import { now } from "../../config/runtime/node/timers.worker.ts";
-import { shieldedOrigins } from "../../config/runtime/world/places.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { ownRegion } from "../../config/node/nodes.worker.ts";
+import { deployedAs } from "../../config/node/own-environment.worker.ts";
+import type { OriginTimes, RegionTimes } from "../../config/node/probe-facts.ts";
+import { now } from "../../config/runtime/timers.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { originBinding } from "../../config/schema/origin-binding.ts";
+import { shieldedOrigins } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { shieldRegions } from "../route/shields.ts";
 import { WorkerPorts } from "./ports.worker.ts";

@@ -1,15 +1,15 @@
 // The effects of one request at an edge in workerd: messages to shards, fetches from origins, the data centre's store and
 // the record. It decides nothing.
 
+import { askNode } from "../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { configOf, nodesOf, ownRegion } from "../../config/node/nodes.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
-import { askNode } from "../../config/runtime/node/ask-node.worker.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { configOf, nodesOf, ownRegion } from "../../config/runtime/node/nodes.worker.ts";
-import { after } from "../../config/runtime/node/timers.worker.ts";
 import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { after } from "../../config/runtime/timers.worker.ts";
+import type { VersionContent, VersionId } from "../../config/runtime/version.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import type { VersionContent, VersionId } from "../../config/version/version.ts";
 import type { SlotReport } from "../../origin/lent-slots.ts";
 import type { BeforePorts } from "../action/before.ts";
 import { actionPorts } from "../action/ports.worker.ts";

@@ -4,11 +4,11 @@
 // because no client is served. A refill's query repeats visitors' requests: it has their route and their variant.
 
 import { LIMITS } from "../../config/limits.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
 import { BROWSER_ACCEPT, destinationOf, FILL_AGENT } from "../../config/runtime/browser-fields.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { after, now } from "../../config/runtime/node/timers.worker.ts";
 import { withTarget } from "../../config/runtime/spelling/normal-url.ts";
 import { listOf } from "../../config/runtime/structured.ts";
+import { after, now } from "../../config/runtime/timers.worker.ts";
 import { bytes, millis } from "../../config/runtime/units.ts";
 import type { Chunks, Warmed, WarmQuery } from "../../config/runtime/warming.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";

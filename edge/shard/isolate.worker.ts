@@ -1,9 +1,9 @@
 // The state that all shards in an isolate share, and that outlives their Durable Objects. A shard that the platform has
 // evicted finds its entries here again, unless it has run in another isolate in between (`dropIfMoved`).
 
+import { isolateName } from "../../config/node/node-facts.worker.ts";
 import { sharesOf } from "../../config/runtime/memory-budget.ts";
 import { LABEL_VALUES } from "../../config/runtime/metrics/metric-catalogue.ts";
-import { isolateName } from "../../config/runtime/node/node-facts.worker.ts";
 import { bytes } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";

@@ -10,15 +10,15 @@
 import { LIMITS } from "../../config/limits.ts";
 import { shortHash } from "../../config/runtime/hash.ts";
 import { type EpochMillis, epochMillis, KiB } from "../../config/runtime/units.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
-import type { Config } from "../../config/schema/schema.ts";
 import {
   type ActiveVersions,
   COMPILED,
   type HandledUnder,
   type VersionId,
   versionIn,
-} from "../../config/version/version.ts";
+} from "../../config/runtime/version.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { Config } from "../../config/schema/schema.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { mayBeStored, readingRoutes } from "../request/cache-key.ts";

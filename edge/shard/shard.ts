@@ -21,7 +21,8 @@ import {
 import type { Outcome } from "../http/cache-status.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { canonicalUrls, keyOf, routeOfRequest } from "../request/cache-key.ts";
-import { withBodies } from "../segments/head.ts";
+import type { OtherShards } from "../ring/own-ring.ts";
+import { withBodies } from "../segments/manifest.ts";
 import { presentOf } from "../sharing/predictor.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 import { factsOf } from "../store/release.ts";
@@ -48,7 +49,7 @@ import { Reloads, reloadOf } from "./request/reloads.ts";
 import { type ShardRequest, shardRequestOf, timeLeft, withBudget } from "./request/shard-request.ts";
 import { LargeObjects } from "./segments/large-objects.ts";
 import { segmentResponse } from "./segments/segment-answer.ts";
-import { askOwner, behindEarlierOwners, type OtherShards } from "./upstream/moved-keys.ts";
+import { askOwner, behindEarlierOwners } from "./upstream/moved-keys.ts";
 
 /** The memory that a request takes until its response begins, including its edge's part in the same isolate. */
 export const REQUEST_BYTES = 32 * KiB;

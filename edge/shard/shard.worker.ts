@@ -8,17 +8,17 @@
 //   meter)
 
 import { LIMITS } from "../../config/limits.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { answerFacts, isolateName } from "../../config/node/node-facts.worker.ts";
+import { NodeObject } from "../../config/node/node-object.worker.ts";
+import { configOf, ownRegion, parseObjectName } from "../../config/node/nodes.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import type { TailWatch } from "../../config/runtime/metrics/tail.ts";
 import type { MeterPush } from "../../config/runtime/metrics/tally.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { answerFacts, isolateName } from "../../config/runtime/node/node-facts.worker.ts";
-import { NodeObject } from "../../config/runtime/node/node-object.worker.ts";
-import { configOf, ownRegion, parseObjectName } from "../../config/runtime/node/nodes.worker.ts";
-import { now } from "../../config/runtime/node/timers.worker.ts";
 import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { SHARD_DATABASE } from "../../config/runtime/stored/databases.ts";
 import { migrateDatabase } from "../../config/runtime/stored/migrate-database.ts";
+import { now } from "../../config/runtime/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
@@ -37,8 +37,9 @@ import { SHARD_LIMITS } from "../limits.ts";
 import type { CookieComparison } from "../observe/comparison.ts";
 import { learnWatch } from "../observe/tail.worker.ts";
 import { addCounts, addSentAlong, announce, collected, countComparison, shardTally } from "../observe/tally.worker.ts";
+import type { OtherShards } from "../ring/own-ring.ts";
 import { OwnRing } from "../ring/own-ring.ts";
-import { takesHead } from "../segments/head.ts";
+import { takesHead } from "../segments/manifest.ts";
 import { decodedText, digesterWith } from "../sharing/content.worker.ts";
 import type { EntryStore } from "../store/entries.ts";
 import { releaseFailure } from "../store/release.ts";
@@ -69,7 +70,6 @@ import { ShardVersions, type VersionRules } from "./shard-versions.ts";
 import { deleteShelf, ShelfShell } from "./shelf/shelf.worker.ts";
 import { addedBy, countPurged, countSpared, dryRun } from "./store/count-purged.ts";
 import { ShardStore } from "./store/shard-store.ts";
-import type { OtherShards } from "./upstream/moved-keys.ts";
 import { type ShardParts, UpstreamShell } from "./upstream/upstream.worker.ts";
 
 export class Shard extends NodeObject {

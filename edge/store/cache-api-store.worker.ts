@@ -5,10 +5,10 @@
 // waits for one read's header and one write at a time, and a call that hangs is its last of that kind.
 
 import { LRUCache } from "lru-cache";
+import type { Environment } from "../../config/node/environment.worker.ts";
 import type { LABEL_VALUES } from "../../config/runtime/metrics/metric-catalogue.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { after, now } from "../../config/runtime/node/timers.worker.ts";
 import type { After } from "../../config/runtime/timers.ts";
+import { after, now } from "../../config/runtime/timers.worker.ts";
 import { type EpochMillis, KiB, MiB, type Millis, millis } from "../../config/runtime/units.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import { waitFor } from "../body/in-flight.ts";

@@ -3,7 +3,10 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { type PurgeTarget, purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
+import { once } from "../body/body-parts.ts";
+import { type Body, NO_BODY } from "../body/source.ts";
 import { isImmutable } from "../http/immutable.ts";
+import type { ByteRange } from "../http/range.ts";
 import type { StoredResponse } from "../http/terms.ts";
 import { purgeTagsOf } from "../request/purge-tags.ts";
 
@@ -56,4 +59,12 @@ export const segmentsOfHead = ({ segments, target }: Head): SegmentSet => ({
 export function purgeTargetOf(url: string, response: Pick<StoredResponse, "status" | "fields">): PurgeTarget {
   const target = purgeTarget(url, purgeTagsOf(url, response));
   return isImmutable(response) ? { ...target, isImmutable: true } : target;
+}
+
+/** An entry's body as it is stored; a part's body starts at its offset. Call it only after `answersFromPart`. */
+export function bodyOf({ body, part }: Entry): Body {
+  if (part === undefined) return body === undefined ? NO_BODY : { kind: "bytes", bytes: body };
+  const bytes = body ?? new Uint8Array();
+  const openAt = ({ first, last }: ByteRange) => once(bytes.subarray(first - part.first, last + 1 - part.first));
+  return { kind: "stream", length: part.total, open: () => once(new Uint8Array()), openAt };
 }

@@ -3,10 +3,10 @@
 // breaker and retries belong to the clients (origin/origin.ts) that the caller passes, and failover is decided in
 // origin/failover.ts. A visitor on plain HTTP passes none of them (request/plain-http.ts).
 
+import type { Environment } from "../../config/node/environment.worker.ts";
 import { FILL_AGENT } from "../../config/runtime/browser-fields.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { epochMillis, millis } from "../../config/runtime/units.ts";
 import { originGroup } from "../../config/schema/origin-group.ts";
 import type { Config, Origin, Route } from "../../config/schema/schema.ts";

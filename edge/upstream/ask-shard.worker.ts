@@ -2,11 +2,11 @@
 // and each other. The callers decide whom to ask, in which order and with what. A shard that has more requests than it
 // can process is not sent any (shedding.ts).
 
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { configOf, nodesOf } from "../../config/node/nodes.worker.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { configOf, nodesOf } from "../../config/runtime/node/nodes.worker.ts";
-import { now } from "../../config/runtime/node/timers.worker.ts";
 import { STORAGE_FAILED_STATUS, storageFault } from "../../config/runtime/storage-fault.ts";
+import { now } from "../../config/runtime/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 import { sendAlong } from "../observe/tally.worker.ts";
 import type { ShardId } from "../ring/known-rings.ts";

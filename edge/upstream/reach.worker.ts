@@ -7,11 +7,11 @@
 // nor asked again.
 
 import { LIMITS } from "../../config/limits.ts";
-import { NODE_URL } from "../../config/runtime/node/ask-node.worker.ts";
-import type { Node } from "../../config/runtime/node/ports.worker.ts";
-import { within } from "../../config/runtime/node/timers.worker.ts";
+import { NODE_URL } from "../../config/node/ask-node.worker.ts";
+import type { Node } from "../../config/node/ports.worker.ts";
 import { isOverloaded, sendAgain } from "../../config/runtime/object-fault.ts";
 import type { After } from "../../config/runtime/timers.ts";
+import { within } from "../../config/runtime/timers.worker.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { EDGE_LIMITS } from "../limits.ts";

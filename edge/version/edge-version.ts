@@ -9,12 +9,12 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
+import { COMPILED, type HandledUnder, type VersionContent, type VersionId } from "../../config/runtime/version.ts";
 import { dataCentre } from "../../config/runtime/world/data-centres.ts";
 import { nearestRegion } from "../../config/runtime/world/expected-trip.ts";
-import { regionsOf } from "../../config/runtime/world/places.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { regionsOf } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import { COMPILED, type HandledUnder, type VersionContent, type VersionId } from "../../config/version/version.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { VersionAsked, VersionTold } from "../tier/wire.ts";
 import { type HostStore, RecordWriter, readRecord, type VersionRecord } from "./version-record.ts";

@@ -1,14 +1,14 @@
 // Gets a version of the configuration from a region's hub. Versions never change, so each isolate reads one at most
 // once.
 
+import { askNode } from "../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { configOf, nodesOf } from "../../config/node/nodes.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
-import { askNode } from "../../config/runtime/node/ask-node.worker.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { configOf, nodesOf } from "../../config/runtime/node/nodes.worker.ts";
 import type { After } from "../../config/runtime/timers.ts";
+import { type VersionContent, type VersionId, versionContent } from "../../config/runtime/version.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import { type VersionContent, type VersionId, versionContent } from "../../config/version/version.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import type { WholeVersion } from "./known-versions.ts";
 

@@ -3,15 +3,15 @@
 // version here.
 
 import { setLatest } from "../../config/runtime/set-latest.ts";
-import { regionsOf } from "../../config/runtime/world/places.ts";
-import type { Config } from "../../config/schema/schema.ts";
 import {
   type ActiveVersions,
   COMPILED,
   type VersionContent,
   type VersionId,
   versionIn,
-} from "../../config/version/version.ts";
+} from "../../config/runtime/version.ts";
+import { regionsOf } from "../../config/schema/places.ts";
+import type { Config } from "../../config/schema/schema.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { canonicalUrls } from "../request/cache-key.ts";
 

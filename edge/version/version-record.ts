@@ -4,7 +4,7 @@
 
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { type EpochMillis, KiB, millis } from "../../config/runtime/units.ts";
-import type { VersionContent, VersionId } from "../../config/version/version.ts";
+import type { VersionContent, VersionId } from "../../config/runtime/version.ts";
 import { type DataCentreStore, STORE_RECORD_BYTES } from "../store/data-centre-store.ts";
 
 const NAME = "version";

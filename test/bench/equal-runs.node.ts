@@ -4,8 +4,8 @@
 //   npm run bench -- alarms run-*.json
 
 import { compareRuns } from "../../control-plane/latency/compare/compare.ts";
-import { exceeding, isMachineToBlame, parseSlowdownLimit } from "../../control-plane/latency/compare/gate.ts";
 import { readSavedRun } from "../../control-plane/latency/compare/saved-run.node.ts";
+import { exceeding, isMachineToBlame, parseSlowdownLimit } from "../../control-plane/latency/compare/slowdown-limit.ts";
 
 const LIMITS = ["p50+10%", "p50+25%", "p90+10%", "p90+25%"];
 

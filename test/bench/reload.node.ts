@@ -7,8 +7,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
 import type { ConfigInput } from "../../config/schema/schema.ts";
+import { ownWorkerOf } from "../../control-plane/local/bundle/bundle.node.ts";
 import { closeDoor, openOn } from "../../control-plane/local/door/door.node.ts";
-import { ownWorkerOf } from "../../control-plane/local/prepare/bundle.node.ts";
 import { configText, startLocalRun } from "./local-run.node.ts";
 import { quantile } from "./ratios.ts";
 

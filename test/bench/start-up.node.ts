@@ -8,7 +8,7 @@ import Table from "cli-table3";
 import { convertV4MiniflareOptions, Miniflare, NoOpLog } from "miniflare";
 import example from "../../config/example.config.ts";
 import { compiledText } from "../../config/version/compiled.ts";
-import { bundleWorker, COMPATIBILITY } from "../../control-plane/local/prepare/bundle.node.ts";
+import { bundleWorker, COMPATIBILITY } from "../../control-plane/local/bundle/bundle.node.ts";
 import { freePort } from "../../control-plane/local/prepare/free-ports.node.ts";
 import { listProcesses } from "../../control-plane/local/supervision/processes.node.ts";
 import { moduleFile } from "../../control-plane/package/locations.node.ts";

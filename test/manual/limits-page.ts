@@ -11,7 +11,7 @@ import { CONDITION_CHARACTERS } from "../../config/schema/conditions.ts";
 import { ACCESS_GRANTS } from "../../config/schema/control-access.ts";
 import { ERROR_PAGES_CHARACTERS } from "../../config/schema/validate-actions.ts";
 import { SETTINGS_BYTES } from "../../config/version/size.ts";
-import { MOST_API_TOKENS } from "../../control-plane/api/access/access.ts";
+import { MOST_API_TOKENS } from "../../control-plane/access/access.ts";
 import {
   CREATED_TOKEN_LIMITS,
   TOKEN_OVERLAP_SECONDS,
@@ -24,7 +24,6 @@ import {
   API_SCOPES_PER_SECOND,
   API_SETTLE_WINDOWS,
 } from "../../control-plane/api/access/purge-quota.ts";
-import { CREATED_TOKEN_CHARACTERS } from "../../control-plane/api/access/tokens.worker.ts";
 import { API_BODY_BYTES } from "../../control-plane/api/body.worker.ts";
 import { API_LIMITS } from "../../control-plane/api/limits.ts";
 import { SHOWN_TOPS } from "../../control-plane/api/observe/top.ts";
@@ -35,6 +34,7 @@ import { INDEX_DEPTH, MOST_SITEMAPS } from "../../control-plane/api/prefetch/sit
 import { IDEMPOTENCY_KEY_CHARACTERS, REASON_CHARACTERS } from "../../control-plane/api/purges/purge-body.ts";
 import { REFILL_VARIANTS } from "../../control-plane/api/refill/choice.ts";
 import { API_SETTINGS_BODY_BYTES } from "../../control-plane/api/rollout/rollout.worker.ts";
+import { CREATED_TOKEN_CHARACTERS } from "../../control-plane/api/tokens.worker.ts";
 import { FAULT_SECONDS, MOST_PER_SECOND } from "../../control-plane/cli/commands/chaos.node.ts";
 import { LATENCY_PER_SECOND } from "../../control-plane/cli/commands/latency.node.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";

@@ -1,8 +1,8 @@
 // What an exception of a Worker that is bound as an origin means.
 
 import { expect, test } from "vitest";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { after } from "../../config/runtime/node/timers.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { after } from "../../config/runtime/timers.worker.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { FAILURES } from "../../origin/failure.ts";
 import { originSender } from "../../origin/fetch.worker.ts";

@@ -3,7 +3,7 @@
 import { fileURLToPath } from "node:url";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { bundleWorker, COMPATIBILITY } from "../../control-plane/local/prepare/bundle.node.ts";
+import { bundleWorker, COMPATIBILITY } from "../../control-plane/local/bundle/bundle.node.ts";
 
 let miniflare: Miniflare;
 beforeAll(async () => {

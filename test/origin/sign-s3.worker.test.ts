@@ -2,8 +2,8 @@
 // request").
 
 import { expect, test } from "vitest";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { after } from "../../config/runtime/node/timers.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { after } from "../../config/runtime/timers.worker.ts";
 import { USER_AGENT } from "../../config/runtime/user-agent.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import type { Origin } from "../../config/schema/schema.ts";

@@ -2,10 +2,10 @@
 // A late timer for that delay holds the clock back, unless the script does something about it.
 
 import { LIMITS } from "../../config/limits.ts";
-import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { NodeObject } from "../../config/runtime/node/node-object.worker.ts";
-import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
-import { after, now } from "../../config/runtime/node/timers.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { NodeObject } from "../../config/node/node-object.worker.ts";
+import { nodesOf } from "../../config/node/nodes.worker.ts";
+import { after, now } from "../../config/runtime/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 import { serve } from "../../edge/serve/serve.worker.ts";
 import script from "./fixture/patient.worker.ts";

@@ -12,7 +12,7 @@ import { Tally } from "../../config/runtime/metrics/tally.ts";
 import { compiledText } from "../../config/version/compiled.ts";
 import { API_REQUEST_BURST } from "../../control-plane/api/access/admission.worker.ts";
 import { receiptSigner } from "../../control-plane/api/purges/receipt-signer.worker.ts";
-import { bundleWorker, COMPATIBILITY } from "../../control-plane/local/prepare/bundle.node.ts";
+import { bundleWorker, COMPATIBILITY } from "../../control-plane/local/bundle/bundle.node.ts";
 import { checkSignature } from "../../control-plane/operations/receipt-signature.node.ts";
 
 const TOKEN = "scenario-admin-token";

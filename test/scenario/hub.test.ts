@@ -9,7 +9,7 @@ import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { compiledText } from "../../config/version/compiled.ts";
 import type { HubState, Receipt, ReceiptPage } from "../../control-plane/hub/commands.ts";
-import { bundleWorker } from "../../control-plane/local/prepare/bundle.node.ts";
+import { bundleWorker } from "../../control-plane/local/bundle/bundle.node.ts";
 import { LOG_SUITE } from "../control-plane/hub/log-suite.ts";
 
 const CONFIG = {

@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { COMPATIBILITY } from "../../control-plane/local/prepare/bundle.node.ts";
+import { COMPATIBILITY } from "../../control-plane/local/bundle/bundle.node.ts";
 import { startCdn } from "../../control-plane/testing/cdn.node.ts";
 
 /** A module with the function add(a, b). */

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { storageFault } from "../../config/runtime/storage-fault.ts";
-import { bundleWorker, COMPATIBILITY } from "../../control-plane/local/prepare/bundle.node.ts";
+import { bundleWorker, COMPATIBILITY } from "../../control-plane/local/bundle/bundle.node.ts";
 
 const SECOND = { version: 2, notes: 1000, first: 1, migrations: 1 };
 const THIRD = { version: 3, notes: 1000, first: 2, migrations: 2 };

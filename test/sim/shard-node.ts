@@ -3,9 +3,9 @@
 // its releases and origin fetches pass the checks.
 
 import { bytes, millis } from "../../config/runtime/units.ts";
+import type { VersionId } from "../../config/runtime/version.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, Origin as OriginConfig, Route } from "../../config/schema/schema.ts";
-import type { VersionId } from "../../config/version/version.ts";
 import type { KnownVersion } from "../../control-plane/hub/rollout/messages.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
@@ -36,7 +36,6 @@ import { SHARD_LIMITS } from "../../edge/limits.ts";
 import { KnownRings, type ShardId } from "../../edge/ring/known-rings.ts";
 import { OwnRing } from "../../edge/ring/own-ring.ts";
 import { RegionHealth } from "../../edge/route/region-health.ts";
-import { Negotiation } from "../../edge/shard/coding/negotiation.ts";
 import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
@@ -45,6 +44,7 @@ import { Frequencies } from "../../edge/shard/shelf/frequencies.ts";
 import { Shelf } from "../../edge/shard/shelf/shelf.ts";
 import { ShardStore } from "../../edge/shard/store/shard-store.ts";
 import { ShieldAsker, type ShieldPorts } from "../../edge/shard/upstream/ask-shield.ts";
+import { Negotiation } from "../../edge/shard/upstream/negotiation.ts";
 import { FillAllowance } from "../../edge/sharing/fill-allowance.ts";
 import { Predictor } from "../../edge/sharing/predictor.ts";
 import { EntryStore } from "../../edge/store/entries.ts";

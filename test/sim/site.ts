@@ -3,7 +3,7 @@
 // timeouts of its fetches in production.
 
 import { LIMITS } from "../../config/limits.ts";
-import { RequestClock } from "../../config/runtime/node/request-clock.ts";
+import { RequestClock } from "../../config/runtime/request-clock.ts";
 import { type After, Timers } from "../../config/runtime/timers.ts";
 import { type EpochMillis, epochMillis, millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
@@ -31,7 +31,7 @@ export interface Surroundings {
 export interface NodeClock {
   readonly now: () => EpochMillis;
   readonly after: After;
-  /** An object awaits this before it takes a message, like `config/runtime/node/node-object.worker.ts`. */
+  /** An object awaits this before it takes a message, like `config/node/node-object.worker.ts`. */
   readonly caughtUp: () => Promise<void> | undefined;
 }
 

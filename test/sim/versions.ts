@@ -1,6 +1,7 @@
 // Versions of the configuration in the simulation. A version lets some objects bypass the cache, or closes them. Hubs
 // log and spread it by the production code, which shards and edges run too.
 
+import { COMPILED, type VersionContent, type VersionId } from "../../config/runtime/version.ts";
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
 import {
   configOfVersion,
@@ -9,7 +10,6 @@ import {
   settingsText,
   withSettings,
 } from "../../config/version/settings.ts";
-import { COMPILED, type VersionContent, type VersionId } from "../../config/version/version.ts";
 import type { HubCore } from "../../control-plane/hub/hub.ts";
 import type { WholeVersion } from "../../edge/version/known-versions.ts";
 import { pathOf } from "./origin.ts";

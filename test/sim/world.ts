@@ -6,11 +6,11 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { millis, seconds } from "../../config/runtime/units.ts";
+import type { VersionId } from "../../config/runtime/version.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
 import { withAddresses } from "../../config/version/settings.ts";
-import type { VersionId } from "../../config/version/version.ts";
 import { GOSSIP_REPAIR_MOST_MILLIS } from "../../control-plane/hub/gossip/fan-out.ts";
 import type { HubCore, PurgeOutcome } from "../../control-plane/hub/hub.ts";
 import { messages } from "../../control-plane/hub/messages.ts";

@@ -215,12 +215,12 @@ const FETCHES = "origin/fetch.worker.ts";
  * telemetry.
  */
 const OTHER_FETCHES = [
-  "config/runtime/node/node-facts.worker.ts",
+  "config/node/node-facts.worker.ts",
   "config/runtime/json-web-token.worker.ts",
-  "config/runtime/telemetry/post.worker.ts",
+  "config/node/telemetry-post.worker.ts",
 ];
 
-const TIMERS = "config/runtime/node/timers.worker.ts";
+const TIMERS = "config/runtime/timers.worker.ts";
 
 /** The local run's clock is never held. The control API runs in no object, and no promise depends on its clock. */
 const WITH_OWN_TIMERS = [TIMERS, "edge/local/", "control-plane/api/serve.worker.ts"];
@@ -266,7 +266,7 @@ const OTHER_READERS = [
   "control-plane/dashboard/build.node.ts",
   "control-plane/cli/program.node.ts",
   "control-plane/latency/report-html.node.ts",
-  "control-plane/local/prepare/bundle.node.ts",
+  "control-plane/local/bundle/bundle.node.ts",
   // Bytes, and the system's own files.
   "control-plane/local/state/append-lines.node.ts",
   "control-plane/local/door/geo-database.node.ts",

@@ -2,10 +2,9 @@
 // stored once and can be purged under any of its names. The local run uses it for its many ports. Hosts come from
 // clients, and may be `constructor`: only own properties of the configuration count.
 
-import type { Config } from "../../schema/schema.ts";
 import { normaliseUrl, pathStart } from "./normal-url.ts";
 
-type Aliases = Config["aliases"];
+type Aliases = Readonly<Record<string, string>>;
 
 const siteOf = (aliases: Aliases, host: string): string | undefined =>
   Object.hasOwn(aliases, host) ? aliases[host] : undefined;

@@ -2,18 +2,17 @@
 // log no event of their own. docs/api.md says what is logged, and for how long.
 
 import type { Context } from "hono";
-import { epochMillis } from "../../../config/runtime/units.ts";
-import { regionsOf } from "../../../config/runtime/world/places.ts";
+import { epochMillis, instant } from "../../../config/runtime/units.ts";
+import { regionsOf } from "../../../config/schema/places.ts";
+import { isLimited } from "../../access/token-limits.ts";
+import { withoutSecret } from "../../access/webhook.ts";
 import { AUDIT_LIMITS } from "../../hub/audit/limits.ts";
 import type { AuditPage, AuditQuery, RequestCommand } from "../../hub/commands.ts";
 import { askHubs, problemOf } from "../nodes.worker.ts";
 import { type ApiProblem, problem } from "../problems.ts";
-import { instant } from "../purges/receipts.ts";
 import { jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
 import { ACCESS_ROUTES, auditSchema } from "./access-routes.ts";
 import { requesterOf } from "./request-facts.worker.ts";
-import { isLimited } from "./token-limits.ts";
-import { withoutSecret } from "./webhook.ts";
 
 /** Mounts /v1/audit. */
 export function mountAudit(on: Mount): void {

@@ -4,12 +4,12 @@
 // token is accepted; the deployment's own are.
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
+import type { TokenRecord } from "../../access/access.ts";
 import type { TokenList } from "../../hub/commands.ts";
 import type { StandingToken } from "../../membership/tokens.ts";
 import { API_LIMITS } from "../limits.ts";
 import { askHubs, type NodeFailure } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
-import type { TokenRecord } from "./access.ts";
 
 export type CreatedTokensAnswer =
   | { readonly kind: "tokens"; readonly tokens: readonly StandingToken[] }

@@ -2,9 +2,9 @@
 // the requester, for the audit log.
 
 import type { Context } from "hono";
+import type { TokenRecord } from "../../access/access.ts";
 import type { Requested } from "../../purge/event.ts";
 import type { ControlPorts } from "../ports.worker.ts";
-import type { TokenRecord } from "./access.ts";
 import type { AppliedLimit } from "./rate-limit-fields.ts";
 
 export const limitsApplied = (context: Context): readonly AppliedLimit[] => context.get("limits") ?? [];

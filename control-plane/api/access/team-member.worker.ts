@@ -6,8 +6,8 @@ import type { Context } from "hono";
 import type { CheckedToken, TokenIssuer } from "../../../config/runtime/json-web-token.worker.ts";
 import { isPlain } from "../../../config/runtime/printable.ts";
 import type { Config } from "../../../config/schema/schema.ts";
+import type { TokenRecord } from "../../access/access.ts";
 import { type ApiProblem, problem } from "../problems.ts";
-import type { TokenRecord } from "./access.ts";
 
 export type TeamMember =
   | { readonly kind: "admitted"; readonly token: TokenRecord }

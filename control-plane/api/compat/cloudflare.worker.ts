@@ -3,7 +3,7 @@
 // the formats differ. The zone is ignored: a deployment is one zone. A purge that no hub accepted is never a success.
 
 import type { Context } from "hono";
-import { bearerToken } from "../access/access.ts";
+import { bearerToken } from "../../access/access.ts";
 import { admit } from "../access/admission.worker.ts";
 import { readBody } from "../body.worker.ts";
 import { type ApiProblem, problem } from "../problems.ts";

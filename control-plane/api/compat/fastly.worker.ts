@@ -3,7 +3,7 @@
 // ignored: a deployment is one service. A purge that no hub accepted is never `ok`.
 
 import type { Context } from "hono";
-import { bearerToken } from "../access/access.ts";
+import { bearerToken } from "../../access/access.ts";
 import { admit } from "../access/admission.worker.ts";
 import { readBodyIfAny } from "../body.worker.ts";
 import { type ApiProblem, problem } from "../problems.ts";

@@ -2,10 +2,10 @@
 // the formats can differ. Those are the caller's.
 
 import type { Context } from "hono";
+import type { TokenRecord } from "../../access/access.ts";
+import { mayPurge } from "../../access/token-limits.ts";
 import { absoluteUrls } from "../../purge/scope.ts";
-import type { TokenRecord } from "../access/access.ts";
 import { admit } from "../access/admission.worker.ts";
-import { mayPurge } from "../access/token-limits.ts";
 import { type Result, refusedFor } from "../problems.ts";
 import type { PurgeBody, PurgeRequest } from "../purges/purge-body.ts";
 import { receiptStatus } from "../purges/receipts.ts";

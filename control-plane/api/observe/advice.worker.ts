@@ -4,12 +4,12 @@
 import { mergeTops, type Tops } from "../../../config/runtime/metrics/tops.ts";
 import { advise } from "../../../edge/advice/advisor.ts";
 import { withheldAdvice } from "../../../edge/advice/withheld.ts";
+import type { TokenRecord } from "../../access/access.ts";
+import { isLimited } from "../../access/token-limits.ts";
 import type { ReceiptPage } from "../../hub/commands.ts";
-import type { TokenRecord } from "../access/access.ts";
-import { isLimited } from "../access/token-limits.ts";
 import { answersIn, askAll, askHubs } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
-import { presentConfig } from "../rollout/present-version.worker.ts";
+import { presentConfig } from "../present-version.worker.ts";
 import type { AdvisedTops } from "./top.ts";
 import { trafficEvidence } from "./traffic-evidence.ts";
 

@@ -4,11 +4,11 @@
 // POST /v1/diagnosis/probes: has the edge probe the platform in the API's own region.
 // POST /v1/diagnosis/origins: has the edge time the origins from every region.
 
-import type { NodeFacts, NodeTime } from "../../../config/runtime/node/node-facts.ts";
-import type { Node } from "../../../config/runtime/node/ports.worker.ts";
+import type { NodeFacts, NodeTime } from "../../../config/node/node-facts.ts";
+import type { Node } from "../../../config/node/ports.worker.ts";
 import { millis } from "../../../config/runtime/units.ts";
-import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { regionsOf } from "../../../config/schema/places.ts";
 import { readAs } from "../body.worker.ts";
 import { ask, type NodeFailure, type RegionNode } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";

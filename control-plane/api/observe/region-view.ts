@@ -2,12 +2,12 @@
 // whose hub is silent is unreachable, regardless of what other hubs heard last.
 
 import type { z } from "zod";
-import { weightsOf } from "../../../config/runtime/world/places.ts";
+import { instant } from "../../../config/runtime/units.ts";
 import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import { weightsOf } from "../../../config/schema/places.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import type { HubState } from "../../hub/commands.ts";
 import type { RingState } from "../../hub/region-ring.ts";
-import { instant } from "../purges/receipts.ts";
 import type { regionSchema } from "../schemas.ts";
 
 export type RegionView = z.output<typeof regionSchema>;

@@ -2,18 +2,18 @@
 // Drains come from one hub, the own region's if it answers; others learn of them by gossip within moments.
 
 import type { Millis } from "../../../config/runtime/units.ts";
-import { regionsOf, shardCount, weightsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { regionsOf, shardCount, weightsOf } from "../../../config/schema/places.ts";
+import { isLimited } from "../../access/token-limits.ts";
 import type { DrainCommand, HubState, ShardsCommand } from "../../hub/commands.ts";
 import type { Requested } from "../../purge/event.ts";
 import { requesterOf } from "../access/request-facts.worker.ts";
-import { isLimited } from "../access/token-limits.ts";
 import { readAs } from "../body.worker.ts";
 import { linksOf } from "../links.ts";
 import { ask, askAll, askHubs, type NodeAnswer, problemOf, reasonOf } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
+import { presentConfig } from "../present-version.worker.ts";
 import { expiringWebhooks } from "../purges/webhooks.worker.ts";
-import { presentConfig } from "../rollout/present-version.worker.ts";
 import { type Call, jsonResponse, type Mount, mount, noSuchRegion, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
 import { regionListSchema, regionSchema } from "../schemas.ts";

@@ -12,11 +12,11 @@ import {
   seriesKey,
 } from "../../../config/runtime/metrics/tally.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
+import { instant } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { healthOf } from "../../meter/origin-health.ts";
 import { breakersOf, quantileOf, ratio, type SampleCounts, summarise, sumSamples } from "../../meter/summary.ts";
 import { emptyTotals, mergeTotals } from "../../meter/totals.ts";
-import { instant } from "../purges/receipts.ts";
 import type { statsSchema } from "../schemas.ts";
 
 export type StatsAnswer = z.output<typeof statsSchema>;

@@ -10,11 +10,10 @@ import { LABEL_VALUES } from "../../../config/runtime/metrics/metric-catalogue.t
 import type { TailAnswer, TailFilter, TailPosition, TailRequest } from "../../../config/runtime/metrics/tail.ts";
 import { parseJson } from "../../../config/runtime/parse-json.ts";
 import { readShape } from "../../../config/runtime/read-shape.ts";
-import { type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import { type EpochMillis, instant, type Millis, millis } from "../../../config/runtime/units.ts";
 import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
-import type { TokenRecord } from "../access/access.ts";
-import { hostAllowed, isLimited } from "../access/token-limits.ts";
-import { instant } from "../purges/receipts.ts";
+import type { TokenRecord } from "../../access/access.ts";
+import { hostAllowed, isLimited } from "../../access/token-limits.ts";
 
 /** How often a listener's stream asks each region's meter for requests. */
 const TAIL_PAUSE_MILLIS = 1_000;

@@ -3,8 +3,8 @@
 
 import type { TailAnswer } from "../../../config/runtime/metrics/tail.ts";
 import { millis } from "../../../config/runtime/units.ts";
-import { regionsOf } from "../../../config/runtime/world/places.ts";
-import { limitsOf } from "../access/token-limits.ts";
+import { regionsOf } from "../../../config/schema/places.ts";
+import { limitsOf } from "../../access/token-limits.ts";
 import { answerLines } from "../json-lines.worker.ts";
 import { ask } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";

@@ -3,9 +3,9 @@
 import * as z from "zod";
 import { explainCause } from "../../../config/runtime/causes.ts";
 import type { TracedResponse } from "../../../config/runtime/traced-response.ts";
+import { instant } from "../../../config/runtime/units.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { EXAMPLES } from "../examples.ts";
-import { instant } from "../purges/receipts.ts";
 import { adviceListSchema } from "./advice-schema.ts";
 
 /** From the client to the origin. */

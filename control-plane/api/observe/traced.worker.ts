@@ -3,8 +3,8 @@
 import { LIMITS } from "../../../config/limits.ts";
 import type { TracedResponse } from "../../../config/runtime/traced-response.ts";
 import { millis } from "../../../config/runtime/units.ts";
-import { regionsOf } from "../../../config/runtime/world/places.ts";
-import { mayRead } from "../access/token-limits.ts";
+import { regionsOf } from "../../../config/schema/places.ts";
+import { mayRead } from "../../access/token-limits.ts";
 import { ask } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { problem } from "../problems.ts";

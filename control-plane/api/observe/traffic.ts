@@ -8,15 +8,14 @@ import { LABEL_VALUES } from "../../../config/runtime/metrics/metric-catalogue.t
 import type { MeterSample } from "../../../config/runtime/metrics/tally.ts";
 import { mainCauseOf, PATH_CHARACTERS, type TopCounts } from "../../../config/runtime/metrics/tops.ts";
 import { pathStart } from "../../../config/runtime/spelling/normal-url.ts";
-import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
+import { type EpochMillis, epochMillis, instant } from "../../../config/runtime/units.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import type { TokenRecord } from "../../access/access.ts";
+import { mayRead } from "../../access/token-limits.ts";
 import type { ActivationSummary } from "../../hub/rollout/messages.ts";
 import { MINUTE_MILLIS, QUARTER_MILLIS, startOfHistory, type Traffic } from "../../meter/history.ts";
 import { addSample, emptySample, quantileOf, sumSamples } from "../../meter/summary.ts";
-import type { TokenRecord } from "../access/access.ts";
-import { mayRead } from "../access/token-limits.ts";
 import { EXAMPLES } from "../examples.ts";
-import { instant } from "../purges/receipts.ts";
 import { hitCountsSchema } from "../schemas.ts";
 import { contentHitsOf } from "./stats.ts";
 

@@ -3,15 +3,15 @@
 // purges nothing.
 
 import { millis } from "../../../config/runtime/units.ts";
-import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { regionsOf } from "../../../config/schema/places.ts";
+import type { TokenRecord } from "../../access/access.ts";
+import { maySee } from "../../access/token-limits.ts";
 import type { Receipt, ReceiptPage, Refusal } from "../../hub/commands.ts";
 import { parseDot } from "../../purge/vector.ts";
 import type { DryRunRequest, DryRunResponse } from "../../purge/wire.ts";
-import type { TokenRecord } from "../access/access.ts";
 import { noteStart } from "../access/audit.worker.ts";
 import { addLimit } from "../access/request-facts.worker.ts";
-import { maySee } from "../access/token-limits.ts";
 import { readAs, readBody } from "../body.worker.ts";
 import { API_LIMITS } from "../limits.ts";
 import { answersIn, ask, askAll, askHubs, type NodeAnswer, problemOf, reasonOf } from "../nodes.worker.ts";

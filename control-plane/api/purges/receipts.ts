@@ -2,7 +2,7 @@
 // requested state. It never claims a later state than the hub reported.
 
 import type { z } from "zod";
-import type { EpochMillis } from "../../../config/runtime/units.ts";
+import { instant } from "../../../config/runtime/units.ts";
 import type { PurgeCommand, Receipt, ReceiptState } from "../../hub/commands.ts";
 import type { Scope } from "../../purge/event.ts";
 import { SCOPE_FIELDS, textOf } from "../../purge/scope.ts";
@@ -10,13 +10,6 @@ import type { receiptSchema } from "../schemas.ts";
 
 /** The API's receipt without its signature. */
 export type UnsignedReceipt = Omit<z.output<typeof receiptSchema>, "signature">;
-
-/** An instant in ISO 8601, UTC; undefined stays so. */
-export function instant(at: EpochMillis): string;
-export function instant(at: EpochMillis | undefined): string | undefined;
-export function instant(at: EpochMillis | undefined): string | undefined {
-  return at === undefined ? undefined : new Date(at).toISOString();
-}
 
 /** Scopes by kind, in the order given. */
 export function groupScopes(scopes: readonly Scope[]): UnsignedReceipt["scopes"] {

@@ -2,13 +2,13 @@
 // guarantees cannot differ between them. It reads no body and formats no answer.
 
 import type { Context } from "hono";
-import { pushPaced } from "../../../config/runtime/metrics/meter-push.worker.ts";
+import { pushPaced } from "../../../config/node/meter-push.worker.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { TokenRecord } from "../../access/access.ts";
+import { limitsOf, mayPurge } from "../../access/token-limits.ts";
 import type { PurgeCommand, Receipt } from "../../hub/commands.ts";
-import type { TokenRecord } from "../access/access.ts";
 import { addLimit, requesterOf } from "../access/request-facts.worker.ts";
-import { limitsOf, mayPurge } from "../access/token-limits.ts";
 import { askHubs, problemOf } from "../nodes.worker.ts";
 import { type ApiProblem, problem, type Result, refusedFor } from "../problems.ts";
 import type { Mount } from "../route.worker.ts";

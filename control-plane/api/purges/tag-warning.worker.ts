@@ -3,8 +3,8 @@
 // none (control-plane/meter/ledger.ts). A meter that is silent, late or unsure prevents the warning, never the purge.
 
 import { millis } from "../../../config/runtime/units.ts";
-import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { regionsOf } from "../../../config/schema/places.ts";
 import type { TagsAnswer } from "../../meter/ledger.ts";
 import type { Scope } from "../../purge/event.ts";
 import { hostOfPagesTag } from "../../purge/purge-target.ts";

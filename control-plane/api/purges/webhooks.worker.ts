@@ -3,11 +3,11 @@
 
 import { LIMITS } from "../../../config/limits.ts";
 import { millis } from "../../../config/runtime/units.ts";
+import { isWebhook, scopesOfLimits } from "../../access/webhook.ts";
 import type { TokenList } from "../../hub/commands.ts";
 import type { OwedChange, OwedResponse } from "../../purge/wire.ts";
 import { ACCESS_ROUTES, webhookAnswerSchema } from "../access/access-routes.ts";
 import { admit } from "../access/admission.worker.ts";
-import { isWebhook, scopesOfLimits } from "../access/webhook.ts";
 import { discardBody } from "../body.worker.ts";
 import { askHubs, problemOf } from "../nodes.worker.ts";
 import { problem } from "../problems.ts";

@@ -1,9 +1,9 @@
 // Warns that a purge has made its hub replace older scopes by wider ones (control-plane/purge/fold.ts). The purge does
 // all that it should, but the origin will get requests for pages that nobody has named.
 
+import type { TokenRecord } from "../../access/access.ts";
+import { mayPurge } from "../../access/token-limits.ts";
 import type { Scope } from "../../purge/event.ts";
-import type { TokenRecord } from "../access/access.ts";
-import { mayPurge } from "../access/token-limits.ts";
 import type { UnsignedReceipt } from "./receipts.ts";
 
 /** A token learns only the names of hosts that it may purge. */

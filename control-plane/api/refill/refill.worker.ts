@@ -4,14 +4,14 @@
 // Popular URLs are visitors' data: a token gets only those within its limits, and their queries only with `read`.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { COUNTS_DEPLOYED_MILLIS } from "../../../config/runtime/metrics/pace.worker.ts";
+import { COUNTS_DEPLOYED_MILLIS } from "../../../config/node/count-pace.worker.ts";
 import { gone, type PopularUrl } from "../../../config/runtime/metrics/popular-urls.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import type { Warmed, WarmOrder, WarmQuery } from "../../../config/runtime/warming.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { authorize, type TokenRecord } from "../../access/access.ts";
+import { isLimited, mayRead } from "../../access/token-limits.ts";
 import type { Receipt } from "../../hub/commands.ts";
-import { authorize, type TokenRecord } from "../access/access.ts";
-import { isLimited, mayRead } from "../access/token-limits.ts";
 import { ask, askAll, type NodeFailure } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import type { PrefetchResult } from "../prefetch/lines.ts";

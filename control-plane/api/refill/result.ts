@@ -5,9 +5,9 @@
 import { explainCause } from "../../../config/runtime/causes.ts";
 import type { Warmed } from "../../../config/runtime/warming.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { PrefetchRun } from "../../client/prefetch-run.ts";
 import type { PrefetchLine, PrefetchResult } from "../prefetch/lines.ts";
 import { countIn, lineOf } from "../prefetch/prefetch.ts";
+import { PrefetchRun } from "../prefetch/prefetch-run.ts";
 
 interface Skip {
   readonly reason: "gone" | "moved" | "private" | "changed" | "route";

@@ -1,11 +1,11 @@
 // The answer of `GET /v1/config`, put together from the hubs' answers. The hub of the region that tries a version knows
 // the trial's counts; everything else is the same at all of them.
 
+import { instant } from "../../../config/runtime/units.ts";
+import { type VersionId, versionIn } from "../../../config/runtime/version.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { type VersionId, versionIn } from "../../../config/version/version.ts";
 import type { RolloutState } from "../../hub/rollout/messages.ts";
 import type { RequestCounts } from "../../hub/rollout/trial.ts";
-import { instant } from "../purges/receipts.ts";
 import type { ConfigState } from "./schemas.ts";
 
 /** A hub's answer, or why there is none. */

@@ -2,7 +2,7 @@
 // them with the functions that serve requests. No origin is asked, and nothing is stored.
 
 import type { Explained, ExplainQuery, Explanation } from "../../../config/runtime/explanation.ts";
-import type { VersionContent, VersionId } from "../../../config/version/version.ts";
+import type { VersionContent, VersionId } from "../../../config/runtime/version.ts";
 import type { Preview } from "./schemas.ts";
 
 type Identified = VersionContent & { readonly id: VersionId };

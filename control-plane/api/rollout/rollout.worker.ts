@@ -4,10 +4,11 @@
 import { sha256 } from "../../../config/runtime/digest.worker.ts";
 import type { MeterTotals } from "../../../config/runtime/metrics/tally.ts";
 import { migrateSettings } from "../../../config/runtime/stored/applied-settings.ts";
-import { KiB, MiB, seconds } from "../../../config/runtime/units.ts";
-import { regionsOf } from "../../../config/runtime/world/places.ts";
+import { instant, KiB, MiB, seconds } from "../../../config/runtime/units.ts";
+import { COMPILED, type VersionId } from "../../../config/runtime/version.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { lostCharacters } from "../../../config/schema/lost-characters.ts";
+import { regionsOf } from "../../../config/schema/places.ts";
 import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 import type { ConfigError } from "../../../config/schema/schema-errors.ts";
 import { secretNames } from "../../../config/schema/secrets.ts";
@@ -19,24 +20,22 @@ import {
   settingsText,
   withSettings,
 } from "../../../config/version/settings.ts";
-import { COMPILED, type VersionId } from "../../../config/version/version.ts";
+import type { TokenRecord } from "../../access/access.ts";
+import { isLimited, limitsOf } from "../../access/token-limits.ts";
 import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
 import type { EndTrialCommand, RolloutState, VersionCommand } from "../../hub/rollout/messages.ts";
-import type { TokenRecord } from "../access/access.ts";
 import { requesterOf } from "../access/request-facts.worker.ts";
-import { isLimited, limitsOf } from "../access/token-limits.ts";
 import { readAs } from "../body.worker.ts";
 import { invalidBody } from "../json-body.ts";
 import { answersIn, askAll, askHubs, problemOf, reasonOf } from "../nodes.worker.ts";
 import { countedTops } from "../observe/advice.worker.ts";
 import { topsAnswer } from "../observe/top.ts";
 import type { ControlPorts } from "../ports.worker.ts";
+import { contentOf, presentVersion, type VersionText } from "../present-version.worker.ts";
 import { type ApiProblem, problem, type Result } from "../problems.ts";
-import { instant } from "../purges/receipts.ts";
 import { type Call, jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
 import { configState } from "./config-state.ts";
-import { contentOf, presentVersion, type VersionText } from "./present-version.worker.ts";
 import { changesOf } from "./preview.ts";
 import {
   configStateSchema,

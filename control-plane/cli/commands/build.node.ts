@@ -5,11 +5,11 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join, relative, sep } from "node:path";
 import type { Command } from "commander";
+import { environmentsOf, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
 import { printable } from "../../../config/runtime/printable.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { secretNames } from "../../../config/schema/secrets.ts";
 import { deployedText } from "../../../config/version/compiled.ts";
-import { environmentsOf, type PlatformSettings } from "../../deploy/platform-settings.ts";
 import { makeStateFolder, moduleFile, PROJECT } from "../../package/locations.node.ts";
 import { whyWranglerMisreads, wranglerFile } from "../../package/wrangler-file.node.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -25,7 +25,7 @@ export function register(program: Command): void {
 
 async function build(command: Command): Promise<void> {
   // Imported here, so that the other commands do not load the bundler.
-  const { bundleProject, ownWorkerOf } = await import("../../local/prepare/bundle.node.ts");
+  const { bundleProject, ownWorkerOf } = await import("../../local/bundle/bundle.node.ts");
   const { prepareWranglerDev } = await import("../../local/prepare/before-wrangler-dev.node.ts");
   const { config, input } = await ownConfiguration(command);
   const isForDev = process.env.WRANGLER_COMMAND === "dev";

@@ -2,8 +2,8 @@
 // with the platform's own cache. It asks nobody: the figures come from measurements on virtual time (test/cost/).
 
 import { type Command, InvalidArgumentError } from "commander";
-import { regionsOf, weightsOf } from "../../../config/runtime/world/places.ts";
 import { isRegionId, type RegionId } from "../../../config/runtime/world/regions.ts";
+import { regionsOf, weightsOf } from "../../../config/schema/places.ts";
 import {
   alwaysAwakeBill,
   type Bill,

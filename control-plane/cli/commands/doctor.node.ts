@@ -3,14 +3,14 @@
 // codes: 0 no problem (warnings are none), 1 a problem, 2 bad usage, 3 what `--url` or the cookie asks for was not compared.
 
 import type { Command } from "commander";
+import { allRoutes, openOrigins } from "../../../config/deployment/platform-settings.ts";
 import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
-import { regionsOf } from "../../../config/runtime/world/places.ts";
+import { regionsOf } from "../../../config/schema/places.ts";
 import type { Diagnosis } from "../../api/observe/diagnosis.ts";
 import { ROUTES } from "../../api/routes.ts";
-import { allRoutes, openOrigins } from "../../deploy/platform-settings.ts";
+import { checkConfiguration } from "../../deploy/configuration-checks.ts";
 import { checkCdn, checkOwnCode, checkReach, checkRefusedPurges, checkWebhooks } from "../../doctor/cdn-checks.ts";
 import type { CheckResult } from "../../doctor/check-result.ts";
-import { checkConfiguration } from "../../doctor/configuration-checks.ts";
 import { checkMachine } from "../../doctor/machine-checks.ts";
 import { checkOrigins } from "../../doctor/origin-checks.ts";
 import { checkPlainHttp } from "../../doctor/plain-http-checks.ts";
@@ -87,7 +87,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   // Imported here, so that the other commands do not load wrangler and a browser's driver.
   const [{ configurationFacts }, { machineFacts }, { originFacts }, { platformFacts }, { siteFacts }] =
     await Promise.all([
-      import("../../doctor/configuration-facts.node.ts"),
+      import("../../deploy/configuration-facts.node.ts"),
       import("../../doctor/machine-facts.node.ts"),
       import("../../doctor/origin-facts.node.ts"),
       import("../../doctor/probe-facts.node.ts"),

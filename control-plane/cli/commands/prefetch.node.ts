@@ -5,7 +5,7 @@
 import type { Command } from "commander";
 import { LIMITS } from "../../../config/limits.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { partsOf } from "../../client/prefetch-run.ts";
+import { partsOf } from "../../api/prefetch/prefetch-run.ts";
 import { readUrls } from "../../lists/read-list.ts";
 import { siteUrl } from "../../local/installation.node.ts";
 import { type PrefetchReport, sendPrefetch } from "../../operations/send-prefetch.node.ts";

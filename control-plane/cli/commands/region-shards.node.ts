@@ -4,8 +4,8 @@
 import { setTimeout } from "node:timers/promises";
 import type { Command } from "commander";
 import { millis } from "../../../config/runtime/units.ts";
-import { weightsOf } from "../../../config/runtime/world/places.ts";
 import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import { weightsOf } from "../../../config/schema/places.ts";
 import { ROUTES } from "../../api/routes.ts";
 import type { ApiClient, FailedAnswer } from "../../operations/client.node.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";

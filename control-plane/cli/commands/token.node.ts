@@ -4,11 +4,11 @@
 import { createHash } from "node:crypto";
 import { type Command, Option } from "commander";
 import { ACCESS_SCOPES, type AccessScope } from "../../../config/schema/control-access.ts";
-import { parseTokens, type TokenRecord } from "../../api/access/access.ts";
+import { parseTokens, type TokenRecord } from "../../access/access.ts";
+import { limitsOf } from "../../access/token-limits.ts";
+import { isWebhook, WEBHOOKS_PATH } from "../../access/webhook.ts";
 import { TOKEN_OVERLAP_SECONDS, TOKEN_SECONDS_LEAST, TOKEN_SECONDS_MOST } from "../../api/access/access-routes.ts";
-import { limitsOf } from "../../api/access/token-limits.ts";
 import { segmentOfName } from "../../api/access/token-name.ts";
-import { isWebhook, WEBHOOKS_PATH } from "../../api/access/webhook.ts";
 import { API_LIMITS } from "../../api/limits.ts";
 import type { AnswerOf } from "../../api/route.ts";
 import { ROUTES } from "../../api/routes.ts";

@@ -8,9 +8,9 @@ import { type Command, InvalidArgumentError } from "commander";
 import { LIMITS } from "../../../config/limits.ts";
 import { printable } from "../../../config/runtime/printable.ts";
 import { bytes } from "../../../config/runtime/units.ts";
-import { regionsOf } from "../../../config/runtime/world/places.ts";
 import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { noMajorityWarning } from "../../../config/schema/majority.ts";
+import { regionsOf } from "../../../config/schema/places.ts";
 import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 import type { AdaptedExample } from "../../init/adapt-example.node.ts";
 import type { LaunchOptions, Plan } from "../../local/launcher.node.ts";
@@ -71,7 +71,7 @@ async function up(options: UpOptions): Promise<void> {
   // Imported here, so that the other commands do not load a runtime that they never use.
   const [{ launchRun, settle }, { CannotLaunch }, { ownOrExample, DEFAULT_CONFIG }, state] = await Promise.all([
     import("../../local/launcher.node.ts"),
-    import("../../local/prepare/cannot-launch.ts"),
+    import("../../local/state/cannot-launch.ts"),
     import("../../local/prepare/configuration.node.ts"),
     import("../../local/state/state-folder.node.ts"),
   ]);

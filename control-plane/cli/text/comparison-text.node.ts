@@ -2,7 +2,7 @@
 
 import { millis } from "../../../config/runtime/units.ts";
 import type { QuantileChange, RunComparison } from "../../latency/compare/compare.ts";
-import type { SlowdownLimit } from "../../latency/compare/gate.ts";
+import type { SlowdownLimit } from "../../latency/compare/slowdown-limit.ts";
 import { formatMillis } from "../../latency/text.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { drawTable, right } from "./table.node.ts";

@@ -2,7 +2,7 @@
 
 import type { z } from "zod";
 import { formatPlural } from "../../../config/runtime/wording.ts";
-import { weightsOf } from "../../../config/runtime/world/places.ts";
+import { weightsOf } from "../../../config/schema/places.ts";
 import type { regionSchema } from "../../api/schemas.ts";
 
 /** A region in an answer of the control API. */

@@ -3,6 +3,7 @@
 // names it, so a control API cannot direct one elsewhere. The same holds for a logged-in user's cookie.
 
 import * as z from "zod";
+import { originKind } from "../../../config/deployment/platform-settings.ts";
 import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { withFramework } from "../../../config/schema/frameworks.ts";
@@ -10,12 +11,11 @@ import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { type Config, type Origin, type Route, routeSchema } from "../../../config/schema/schema.ts";
 import type { TopsAnswer } from "../../api/observe/top.ts";
 import { ROUTES } from "../../api/routes.ts";
-import { originKind } from "../../deploy/platform-settings.ts";
 import type { RunRecord } from "../../local/state/state-files.ts";
 import type { ApiClient } from "../../operations/client.node.ts";
 import { fetchResponse } from "../../site/fetch-response.node.ts";
 import { pathAndQuery } from "../../site/response.ts";
-import type { ConfigurationFacts } from "../configuration-checks.ts";
+import type { ConfigurationFacts } from "../configuration-facts.ts";
 import { firstPathOf } from "../first-path.ts";
 import type { LoginFacts } from "./login-checks.ts";
 import { withoutSecrets } from "./login-cookie.ts";

@@ -4,9 +4,8 @@
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import type { RegionSet } from "../../membership/majority.ts";
 import { covers, coversAll, type Dot, type HubId, join, type Vector } from "../../purge/vector.ts";
-import type { ExchangeRequest, HeldVectors, Holders } from "../../purge/wire.ts";
+import type { ExchangeRequest, HeldVectors, Holders, RegionSet } from "../../purge/wire.ts";
 import { sample } from "./fan-out.ts";
 
 /** One region's hub as known here. */

@@ -35,9 +35,9 @@ import {
 } from "../../purge/vector.ts";
 import type { Base } from "../../purge/wire.ts";
 import { isSameEvent, sortEvents } from "../gossip/exchange.ts";
+import { ALL_EXPIRE_AFTER } from "../leases/lease-times.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { HubPorts } from "../ports.ts";
-import { ALL_EXPIRE_AFTER } from "../receipts/lease-times.ts";
 import { dropUpTo, isStillLarge, isTooLong, LOG_LIMITS, type LogLimits, purgeOfUnknown } from "./compaction.ts";
 import type { EventLog, KnownBase } from "./log.ts";
 import { BaseCache } from "./log-base.ts";

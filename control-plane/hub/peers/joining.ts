@@ -13,14 +13,14 @@
 
 import { type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { majorityOf, quorumOf, type RegionSet, regionSet, regionsIn } from "../../membership/majority.ts";
+import { majorityOf, quorumOf, regionSet, regionsIn } from "../../membership/majority.ts";
 import { covers } from "../../purge/vector.ts";
-import type { ExchangeResponse, JoiningWith } from "../../purge/wire.ts";
+import type { ExchangeResponse, JoiningWith, RegionSet } from "../../purge/wire.ts";
+import { unreachedExpireAfter } from "../leases/lease-times.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { Ledger } from "../log/ledger.ts";
 import type { EventLog } from "../log/log.ts";
 import type { HubSetup } from "../ports.ts";
-import { unreachedExpireAfter } from "../receipts/lease-times.ts";
 import type { LeaseClaims } from "./lease-claims.ts";
 
 /** `purges-lost`: it may join, but purges that were complete may be lost. */

@@ -9,10 +9,10 @@ import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { regionSet } from "../../membership/majority.ts";
 import { covers, coversAll, type HubId, join, regionOf, type Vector } from "../../purge/vector.ts";
 import type { ExchangeResponse } from "../../purge/wire.ts";
+import type { Outlasting } from "../leases/lease-times.ts";
+import type { LongLeases } from "../leases/long-leases.ts";
 import type { Ledger } from "../log/ledger.ts";
 import type { HubPorts, HubSetup } from "../ports.ts";
-import type { Outlasting } from "../receipts/lease-times.ts";
-import type { LongLeases } from "../receipts/long-leases.ts";
 import type { Quorum } from "./quorum.ts";
 
 /** How often a hub with traffic sends its claim to hubs that have not returned it: they are down, or older. */

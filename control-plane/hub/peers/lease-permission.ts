@@ -8,8 +8,8 @@
 import { LIMITS } from "../../../config/limits.ts";
 import { between, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { majorityOf, quorumOf, type RegionSet, regionSet } from "../../membership/majority.ts";
-import type { ExchangeResponse } from "../../purge/wire.ts";
+import { majorityOf, quorumOf, regionSet } from "../../membership/majority.ts";
+import type { ExchangeResponse, RegionSet } from "../../purge/wire.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { EventLog } from "../log/log.ts";
 import type { HubSetup } from "../ports.ts";

@@ -4,9 +4,8 @@
 
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import type { RegionSet } from "../../membership/majority.ts";
 import { covers, coversAll, EMPTY_VECTOR, join, type Vector } from "../../purge/vector.ts";
-import type { Base, ExchangeRequest } from "../../purge/wire.ts";
+import type { Base, ExchangeRequest, RegionSet } from "../../purge/wire.ts";
 import { type Batch, lacking } from "../gossip/exchange.ts";
 import { areFew } from "../gossip/fan-out.ts";
 import type { HeldBy, PeerVectors } from "../gossip/peer-vectors.ts";

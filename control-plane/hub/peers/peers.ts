@@ -5,7 +5,7 @@
 import { remembered } from "../../../config/runtime/memoized.ts";
 import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import { isRegionId, type RegionId } from "../../../config/runtime/world/regions.ts";
-import { type RegionSet, regionSet } from "../../membership/majority.ts";
+import { regionSet } from "../../membership/majority.ts";
 import type { ControlEvent } from "../../purge/event.ts";
 import {
   coversAll,
@@ -17,7 +17,7 @@ import {
   regionOf,
   type Vector,
 } from "../../purge/vector.ts";
-import type { AwaitResponse, ExchangeRequest, ExchangeResponse, HeldVectors } from "../../purge/wire.ts";
+import type { AwaitResponse, ExchangeRequest, ExchangeResponse, HeldVectors, RegionSet } from "../../purge/wire.ts";
 import { withEvents } from "../gossip/exchange.ts";
 import { areFew, chooseTargets, repairDelay, sample } from "../gossip/fan-out.ts";
 import { type HeldBy, type OwnReport, PeerVectors, reportedVectors } from "../gossip/peer-vectors.ts";

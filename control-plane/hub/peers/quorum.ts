@@ -7,8 +7,9 @@
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { majorityOf, type RegionSet, regionSet } from "../../membership/majority.ts";
+import { majorityOf, regionSet } from "../../membership/majority.ts";
 import { covers, type Dot, formatDot, type HubId, regionOf } from "../../purge/vector.ts";
+import type { RegionSet } from "../../purge/wire.ts";
 import type { PeerVectors } from "../gossip/peer-vectors.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { Ledger } from "../log/ledger.ts";

@@ -5,10 +5,10 @@
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { type Dot, formatDot } from "../../purge/vector.ts";
+import type { LongLeases } from "../leases/long-leases.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { EventLog } from "../log/log.ts";
 import type { LeaseHolders } from "./lease-holders.ts";
-import type { LongLeases } from "./long-leases.ts";
 
 /** The parts of the hub that `AppliedPurges` uses. */
 export interface AppliedPurgesContext {

@@ -10,10 +10,10 @@ import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from ".
 import type { PurgeSet } from "../../purge/purge-set.ts";
 import { covers, coversAll, type Dot, join, type Vector } from "../../purge/vector.ts";
 import type { ApplyRequest, ApplyResponse, SyncRequest } from "../../purge/wire.ts";
+import { LEASES_EXPIRE_AFTER } from "../leases/lease-times.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { EventLog } from "../log/log.ts";
 import type { HubMemory, ShardPort, Timer } from "../ports.ts";
-import { LEASES_EXPIRE_AFTER } from "./lease-times.ts";
 import { PurgedEntryCounts } from "./purged-entry-counts.ts";
 
 /** Messages in a row to a shard that makes no progress. */

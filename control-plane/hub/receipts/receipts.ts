@@ -20,6 +20,8 @@ import type { PurgeEvent } from "../../purge/event.ts";
 import { type Dot, formatDot, type HubId, regionOf } from "../../purge/vector.ts";
 import type { AwaitRequest, AwaitResponse, HeldState } from "../../purge/wire.ts";
 import type { Receipt, RegionReceipt } from "../commands.ts";
+import { heldExpireAfter, LEASES_EXPIRE_AFTER, unreachedExpireAfter } from "../leases/lease-times.ts";
+import type { LongLeases } from "../leases/long-leases.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { Ledger } from "../log/ledger.ts";
 import type { Peers } from "../peers/peers.ts";
@@ -28,8 +30,6 @@ import type { Condition } from "../wait-until.ts";
 import type { AppliedPurges } from "./applied-purges.ts";
 import { Completions } from "./completions.ts";
 import type { LeaseHolders } from "./lease-holders.ts";
-import { heldExpireAfter, LEASES_EXPIRE_AFTER, unreachedExpireAfter } from "./lease-times.ts";
-import type { LongLeases } from "./long-leases.ts";
 import { ReceiptQueries } from "./receipt-queries.ts";
 
 /** How long one query for a purge's state is held open; it is repeated until the client's time is up. */

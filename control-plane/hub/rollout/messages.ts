@@ -7,8 +7,8 @@
 //   POST /rollout/end     EndTrialCommand  -> RolloutState
 
 import type { EpochMillis, Seconds } from "../../../config/runtime/units.ts";
+import type { ActiveVersions, VersionContent, VersionId } from "../../../config/runtime/version.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import type { ActiveVersions, VersionContent, VersionId } from "../../../config/version/version.ts";
 import type { Requested } from "../../purge/event.ts";
 import type { RequestCounts } from "./trial.ts";
 

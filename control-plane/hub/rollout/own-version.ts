@@ -5,8 +5,8 @@
 
 import { LIMITS } from "../../../config/limits.ts";
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
+import { type ActiveVersions, COMPILED, type VersionId, versionIn } from "../../../config/runtime/version.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { type ActiveVersions, COMPILED, type VersionId, versionIn } from "../../../config/version/version.ts";
 import {
   activationForAll,
   activationsOf,
@@ -14,9 +14,9 @@ import {
   versionsOf,
 } from "../../membership/membership-state.ts";
 import type { ActivationEvent } from "../../purge/event.ts";
+import { LEASES_EXPIRE_AFTER } from "../leases/lease-times.ts";
+import type { LongLeases } from "../leases/long-leases.ts";
 import type { EventLog } from "../log/log.ts";
-import { LEASES_EXPIRE_AFTER } from "../receipts/lease-times.ts";
-import type { LongLeases } from "../receipts/long-leases.ts";
 import type { OwnVersion, Usable } from "./messages.ts";
 
 /** What was decided. */

@@ -2,14 +2,14 @@
 // counts.
 
 import { LIMITS } from "../../../config/limits.ts";
+import { askNode } from "../../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../../config/node/environment.worker.ts";
+import { configOf, nodesOf, ownRegion, writtenConfigOf } from "../../../config/node/nodes.worker.ts";
 import type { MeterTotals } from "../../../config/runtime/metrics/tally.ts";
-import { askNode } from "../../../config/runtime/node/ask-node.worker.ts";
-import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
-import { configOf, nodesOf, ownRegion, writtenConfigOf } from "../../../config/runtime/node/nodes.worker.ts";
 import type { After } from "../../../config/runtime/timers.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
-import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { regionsOf } from "../../../config/schema/places.ts";
 import { nameOfCompiled, withSettings } from "../../../config/version/settings.ts";
 import type { Usable } from "./messages.ts";
 import { type CountsByRegion, countsIn, type RequestCounts } from "./trial.ts";

@@ -12,22 +12,22 @@ import {
   type Seconds,
   toMillis,
 } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { permittedLeaseOf } from "../../../config/schema/edge-lease.ts";
-import type { Settings } from "../../../config/version/settings.ts";
 import {
   type ActiveVersions,
   COMPILED,
   type VersionId,
   versionContent,
   versionIn,
-} from "../../../config/version/version.ts";
+} from "../../../config/runtime/version.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { permittedLeaseOf } from "../../../config/schema/edge-lease.ts";
+import type { Settings } from "../../../config/version/settings.ts";
 import { activationsOf, type MembershipState, versionsOf } from "../../membership/membership-state.ts";
 import type { ActivationEvent, ControlEvent, VersionEvent } from "../../purge/event.ts";
 import { formatDot } from "../../purge/vector.ts";
+import type { LongLeases } from "../leases/long-leases.ts";
 import type { Ledger } from "../log/ledger.ts";
 import type { HubPorts, HubSetup } from "../ports.ts";
-import type { LongLeases } from "../receipts/long-leases.ts";
 import { ROLLOUT_LIMITS } from "./limits.ts";
 import type {
   ActivationSummary,

@@ -4,8 +4,8 @@
 
 import { parseSeriesKey } from "../../../config/runtime/metrics/tally.ts";
 import { type EpochMillis, type Millis, type Seconds, toMillis } from "../../../config/runtime/units.ts";
+import type { VersionId } from "../../../config/runtime/version.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import type { VersionId } from "../../../config/version/version.ts";
 import type { Dot } from "../../purge/vector.ts";
 import { ROLLOUT_LIMITS } from "./limits.ts";
 

@@ -15,7 +15,7 @@ import { PURGE_NOT_HERE, PURGE_REFUSAL } from "../../../config/runtime/purge-met
 import { KiB, type Millis, millis } from "../../../config/runtime/units.ts";
 import { lingerAfterAnswer } from "../link/early-answer.node.ts";
 import { PortInUse } from "../prepare/free-ports.node.ts";
-import type { Gate } from "./gate.node.ts";
+import type { Gate } from "./barrier.node.ts";
 import { type Handed, hand, handUpgrade, type ProxyPassage } from "./proxy.node.ts";
 import { abandonedPurge, purgeIn, type UnseenPurge } from "./refused-purges.node.ts";
 import { requestTarget } from "./request-target.ts";

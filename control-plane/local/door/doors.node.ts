@@ -11,16 +11,16 @@ import {
   SCHEME_FIELD,
   schemeNamed,
   signedText,
-} from "../../../config/runtime/node/client-assertion.ts";
-import { DATA_CENTRE_FIELD } from "../../../config/runtime/node/emulated-edges.ts";
+} from "../../../config/node/client-assertion.ts";
+import { DATA_CENTRE_FIELD } from "../../../config/node/emulated-edges.ts";
 import { type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { Waits } from "../../../config/runtime/waits.ts";
 import { nearestDataCentre } from "../../../config/runtime/world/data-centres.ts";
 import { roundTrip } from "../../../config/runtime/world/distance.ts";
 import type { Coordinates, RegionId } from "../../../config/runtime/world/regions.ts";
 import { LOCAL_LIMITS } from "../limits.ts";
+import type { Gate } from "./barrier.node.ts";
 import { createDoor, type DoorOptions } from "./door.node.ts";
-import type { Gate } from "./gate.node.ts";
 import { type Atlas, type Door, nearestFirst, placeClient } from "./nearest.ts";
 import type { Handed, ProxyField, ProxyTarget } from "./proxy.node.ts";
 import { purgeCounter } from "./refused-purges.node.ts";
@@ -149,7 +149,7 @@ export function createDirectDoor(surroundings: Surroundings, origin: () => Direc
 
 /**
  * The value of `Meridian-Internal-Client` for a client at `address`, signed at `nowMillis`. Edges verify it
- * (config/runtime/node/client-assertion.ts).
+ * (config/node/client-assertion.ts).
  */
 export function signClient(
   clusterKey: KeyObject | string,

@@ -2,11 +2,11 @@
 // of each region's bindings. With distances off they delay nothing, but still signal a caller's abort to the far end
 // (link.node.ts), and can be cut. An origin on another machine adds its real distance.
 
-import type { Destinations } from "../../../config/runtime/node/emulated-edges.ts";
+import type { Destinations } from "../../../config/node/emulated-edges.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import { roundTrip } from "../../../config/runtime/world/distance.ts";
-import { regionPlace } from "../../../config/runtime/world/places.ts";
 import { type Coordinates, isRegionId, type RegionId } from "../../../config/runtime/world/regions.ts";
+import { regionPlace } from "../../../config/schema/places.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { type Cut, type Impairment, Link, type LinkOptions } from "./link.node.ts";
 import { type OriginWay, planWays } from "./origin-ways.node.ts";

@@ -2,10 +2,10 @@
 // A test's `env` comes first, then the environment for secrets that the configuration names, then wrangler's files.
 // Invariants: none replaces a binding of the local run itself, and no notice contains a value.
 
+import type { BuildSettings } from "../../../config/deployment/platform-settings.ts";
 import { originBinding } from "../../../config/schema/origin-binding.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { secretNames } from "../../../config/schema/secrets.ts";
-import type { BuildSettings } from "../../deploy/platform-settings.ts";
 
 /** Texts or JSON values, by name. */
 export type Variables = Readonly<Record<string, unknown>>;

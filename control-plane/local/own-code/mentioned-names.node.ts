@@ -3,8 +3,8 @@
 // name, so every property and every whole string counts. A name that the code computes is not found.
 
 import { existsSync } from "node:fs";
-import type { BuildSettings } from "../../deploy/platform-settings.ts";
-import { buildOwnCode, minified } from "./own-build.node.ts";
+import type { BuildSettings } from "../../../config/deployment/platform-settings.ts";
+import { buildOwnCode, minified } from "../bundle/own-build.node.ts";
 
 /** `.NAME`, `"NAME"`, and the key in `{ NAME: local }`. Minified code has no shorthand for a key. */
 const MENTION = /(?<!\.)\.([\w$]+)|(?<=["'`])([\w$.-]+)(?=["'`])|[{,]([\w$]+):/g;

@@ -7,7 +7,7 @@ import { resolve } from "node:path";
 import { unescape as unescapePath } from "node:querystring";
 import { readLogLine } from "../../../config/runtime/log-line.ts";
 import { moduleFile, withDocumentPaths } from "../../package/locations.node.ts";
-import type { Script } from "../prepare/bundle.node.ts";
+import type { Script } from "../bundle/bundle.node.ts";
 import { Repetition, type RuntimeLine } from "../supervision/runtime-lines.ts";
 
 /** Characters of an exception's text on the screen. The region's log has all of it. */

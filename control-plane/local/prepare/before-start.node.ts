@@ -2,10 +2,10 @@
 // cannot be fixed here is an error with advice.
 
 import type { LaunchEvent } from "../events.ts";
+import { CannotLaunch } from "../state/cannot-launch.ts";
 import { describeFileFault, type FileFault } from "../state/file-faults.ts";
 import type { StateFolder } from "../state/state-folder.node.ts";
 import { endLeftovers, isRunning } from "../supervision/processes.node.ts";
-import { CannotLaunch } from "./cannot-launch.ts";
 import { type HeldPorts, PortInUse } from "./free-ports.node.ts";
 
 /**

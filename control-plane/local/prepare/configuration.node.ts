@@ -5,8 +5,8 @@
 import { existsSync, realpathSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { upgradeSettings } from "../../../config/legacy/settings.ts";
 import { LIMITS } from "../../../config/limits.ts";
+import { upgradeSettings } from "../../../config/schema/earlier-settings.ts";
 import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 import type { ConfigError } from "../../../config/schema/schema-errors.ts";
 import { validate } from "../../../config/schema/validate.ts";

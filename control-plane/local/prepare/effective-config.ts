@@ -7,25 +7,8 @@ import { joinAliases } from "../../../config/runtime/spelling/host-aliases.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { type Config, type Origin, type Route, regionSchema } from "../../../config/schema/schema.ts";
+import type { RunSettings, StartedFrom } from "../state/state-files.ts";
 import { DEFAULT_FRONT_DOOR, portPlan } from "./ports.ts";
-
-/** How this run differs from the configuration file. */
-export interface RunSettings {
-  readonly regions: readonly RegionId[];
-  /** The first replaces every origin, and the others are its backups; their places are unknown. */
-  readonly originUrls?: readonly string[];
-  /** The front door's port in this run. */
-  readonly frontDoor: number;
-  /** The example origin's port in this run; its copy has the next one. */
-  readonly exampleOriginPort: number;
-}
-
-/** How a run was made from its configuration file. */
-export interface StartedFrom extends RunSettings {
-  readonly file: string;
-  /** The addresses of the file's origins at the start. */
-  readonly addresses: Readonly<Record<string, string>>;
-}
 
 export function startedFrom({ origins }: Config, settings: RunSettings, file: string): StartedFrom {
   const addresses = Object.fromEntries(Object.entries(origins).map(([name, { url }]) => [name, url]));

@@ -2,14 +2,15 @@
 
 import { hash } from "node:crypto";
 import { resolve } from "node:path";
-import { upgradeSettings } from "../../../config/legacy/settings.ts";
 import { isJsonObject } from "../../../config/runtime/parse-json.ts";
+import { upgradeSettings } from "../../../config/schema/earlier-settings.ts";
 import { lostCharacters } from "../../../config/schema/lost-characters.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { type FixedSettings, fixedSettings } from "../../../config/version/fixed-settings.ts";
 import { ALL_REGIONS, asWritten, checkSettings, type WrittenSettings } from "../../operations/written-settings.ts";
+import type { StartedFrom } from "../state/state-files.ts";
 import { invalidFile, readConfiguration, type Unusable, withoutEffect } from "./configuration.node.ts";
-import { effectiveSettings, type StartedFrom } from "./effective-config.ts";
+import { effectiveSettings } from "./effective-config.ts";
 
 export type SettingsFile =
   /** `fixed`: the other settings that the file decides. One with `regions` is whole, and decides their defaults too. */

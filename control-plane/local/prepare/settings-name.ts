@@ -7,7 +7,8 @@ import { originSchema } from "../../../config/schema/origin-schema.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { nameOfCompiled } from "../../../config/version/settings.ts";
-import { effectiveSettings, type RunSettings } from "./effective-config.ts";
+import type { RunSettings } from "../state/state-files.ts";
+import { effectiveSettings } from "./effective-config.ts";
 
 const filled = (written: object, defaults: object): object => ({
   ...defaults,

@@ -5,7 +5,7 @@ import { resolve } from "node:path";
 import type { Plugin } from "esbuild";
 import { isOwnSource } from "../../package/import-configuration.node.ts";
 import { moduleFile } from "../../package/locations.node.ts";
-import { type BundleOptions, bundleAndStop, LOCAL_ENTRY, ownWorkerOf, type Script } from "../prepare/bundle.node.ts";
+import { type BundleOptions, bundleAndStop, LOCAL_ENTRY, ownWorkerOf, type Script } from "../bundle/bundle.node.ts";
 import { type Stamps, stamp } from "./stamps.node.ts";
 
 const EXTENSIONS = [".tsx", ".ts", ".jsx", ".js", ".json"];

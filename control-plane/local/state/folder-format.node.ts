@@ -6,7 +6,7 @@ import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { FIRST_FORMAT, planMigration, type StoredFormat } from "../../../config/runtime/stored/format.ts";
 import { readTextLeniently } from "../../input/read-text.node.ts";
-import { CannotLaunch } from "../prepare/cannot-launch.ts";
+import { CannotLaunch } from "./cannot-launch.ts";
 
 /** Files have no transactions: a migration must be repeatable, and remove a file only once its successor is whole. */
 export type FolderFormat = StoredFormat<(folder: string) => Promise<void>>;

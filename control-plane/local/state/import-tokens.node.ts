@@ -6,7 +6,7 @@ import { existsSync } from "node:fs";
 import { rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { NO_EXPIRY, TOKEN_FILE } from "../../../config/legacy/tokens.ts";
-import { parseTokens, type TokenRecord } from "../../api/access/access.ts";
+import { parseTokens, type TokenRecord } from "../../access/access.ts";
 import type { Refusal, TokenCommand } from "../../hub/commands.ts";
 import { readText } from "../../input/read-text.node.ts";
 

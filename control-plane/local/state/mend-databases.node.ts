@@ -11,7 +11,7 @@ import { planMigration } from "../../../config/runtime/stored/format.ts";
 import { type DatabaseFormat, FORMAT_QUERY } from "../../../config/runtime/stored/migrate-database.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { LaunchEvent } from "../events.ts";
-import { CannotLaunch } from "../prepare/cannot-launch.ts";
+import { CannotLaunch } from "./cannot-launch.ts";
 import { type DamagedDatabase, isDiskFault, planForDatabases } from "./database-damage.ts";
 import { unknownFormat } from "./folder-format.node.ts";
 import type { StateFolder } from "./state-folder.node.ts";

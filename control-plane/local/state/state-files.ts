@@ -4,7 +4,24 @@
 import { parseJson } from "../../../config/runtime/parse-json.ts";
 import { planMigration, type StoredFormat } from "../../../config/runtime/stored/format.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import type { StartedFrom } from "../prepare/effective-config.ts";
+
+/** How this run differs from the configuration file. */
+export interface RunSettings {
+  readonly regions: readonly RegionId[];
+  /** The first replaces every origin, and the others are its backups; their places are unknown. */
+  readonly originUrls?: readonly string[];
+  /** The front door's port in this run. */
+  readonly frontDoor: number;
+  /** The example origin's port in this run; its copy has the next one. */
+  readonly exampleOriginPort: number;
+}
+
+/** How a run was made from its configuration file. */
+export interface StartedFrom extends RunSettings {
+  readonly file: string;
+  /** The addresses of the file's origins at the start. */
+  readonly addresses: Readonly<Record<string, string>>;
+}
 
 /**
  * The format of `run.json`, the record of the current run: addresses and processes. It is written before the first

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { differences } from "../../operations/config-differences.ts";
 import type { WrittenSettings } from "../../operations/written-settings.ts";
+import { ownWorkerOf } from "../bundle/bundle.node.ts";
 import {
   type Launched,
   type LaunchOptions,
@@ -19,7 +20,6 @@ import {
   writtenInRun,
 } from "../launcher.node.ts";
 import { EMPTIED } from "../own-code/cached-by-hook.node.ts";
-import { ownWorkerOf } from "../prepare/bundle.node.ts";
 import { checkOrigins } from "../prepare/check-origins.node.ts";
 import { DEFAULT_CONFIG, EXAMPLE_CONFIG, ownOrExample } from "../prepare/configuration.node.ts";
 import { fixedChanges, prepareVersion, restart } from "../reload.node.ts";

@@ -1,7 +1,7 @@
 // Decides whether a local run uses its configuration file or a version that somebody has applied: the newer one holds.
 // Pure. Times are milliseconds since 1970, all by this machine's clock.
 
-import { COMPILED, SAVED_COMMENT } from "../../../config/version/version.ts";
+import { COMPILED, SAVED_COMMENT } from "../../../config/runtime/version.ts";
 import type { ConfigState } from "../../api/rollout/schemas.ts";
 
 export type AppliedVersion = ConfigState["versions"][number];

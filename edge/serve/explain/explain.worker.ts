@@ -3,18 +3,18 @@
 // every region reports what it has stored.
 
 import { LIMITS } from "../../../config/limits.ts";
+import { askNode } from "../../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../../config/node/environment.worker.ts";
+import { nodesOf } from "../../../config/node/nodes.worker.ts";
 import type { Explained, ExplainedRegion, ExplainQuery, Explanation } from "../../../config/runtime/explanation.ts";
-import { askNode } from "../../../config/runtime/node/ask-node.worker.ts";
-import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
-import { nodesOf } from "../../../config/runtime/node/nodes.worker.ts";
-import { after, now } from "../../../config/runtime/node/timers.worker.ts";
 import { targetOfUrl } from "../../../config/runtime/spelling/normal-url.ts";
+import { after, now } from "../../../config/runtime/timers.worker.ts";
 import { nearestDataCentre } from "../../../config/runtime/world/data-centres.ts";
 import { greatCircle } from "../../../config/runtime/world/distance.ts";
 import { parseIpAddress } from "../../../config/runtime/world/ip-address.ts";
-import { regionPlace, regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { originGroup } from "../../../config/schema/origin-group.ts";
+import { regionPlace, regionsOf } from "../../../config/schema/places.ts";
 import type { RegionRing } from "../../../control-plane/purge/wire.ts";
 import { ownHandlers } from "../../../origin/own-code.worker.ts";
 import { actBefore } from "../../action/before.ts";

@@ -3,14 +3,14 @@
 // have anything.
 
 import { LIMITS } from "../../../config/limits.ts";
+import { NODE_URL } from "../../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../../config/node/environment.worker.ts";
+import { nodesOf } from "../../../config/node/nodes.worker.ts";
 import type { LiveRegion } from "../../../config/runtime/explanation.ts";
-import { NODE_URL } from "../../../config/runtime/node/ask-node.worker.ts";
-import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
-import { nodesOf } from "../../../config/runtime/node/nodes.worker.ts";
-import { after, within } from "../../../config/runtime/node/timers.worker.ts";
+import { after, within } from "../../../config/runtime/timers.worker.ts";
 import { millis } from "../../../config/runtime/units.ts";
-import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { regionsOf } from "../../../config/schema/places.ts";
 import type { AdmittedRequest } from "../../request/admit.ts";
 import { contextOf } from "../../request/context.ts";
 import type { ShardId } from "../../ring/known-rings.ts";

@@ -2,7 +2,7 @@
 // (origin-check.ts). The client does not wait for that. The region then stores the present version.
 
 import { addTop } from "../../../config/runtime/metrics/tops.ts";
-import { now } from "../../../config/runtime/node/timers.worker.ts";
+import { now } from "../../../config/runtime/timers.worker.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { discard } from "../../body/source.ts";
 import { EDGE_LIMITS } from "../../limits.ts";

@@ -1,7 +1,7 @@
 // The lease that a shard sends to an edge with every response: permission to serve all its copies from this region. It
 // expires together with that response, so it adds no delay to purges (purges/isolate-knowledge.ts). It includes the
 // purges and changes that the edge lacks. Long leases are tracked by the hub
-// (control-plane/hub/receipts/long-leases.ts).
+// (control-plane/hub/leases/long-leases.ts).
 
 import { between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { Config } from "../../../config/schema/schema.ts";

@@ -10,13 +10,13 @@ import type { Outcome } from "../../http/cache-status.ts";
 import { announcingCodings } from "../../http/compression.ts";
 import { Fields } from "../../http/fields.ts";
 import { ttlOf } from "../../http/terms.ts";
+import type { OtherShards } from "../../ring/own-ring.ts";
 import { isDisagreement } from "../../sharing/reasons.ts";
-import { type Entry, isHead } from "../../store/entry.ts";
+import { bodyOf, type Entry, isHead } from "../../store/entry.ts";
 import { factsOf, type ReleaseFacts, releaseEntry, releaseFailure } from "../../store/release.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import { type Handover, lastOf, type Timings, timeSpent } from "../../tier/wire.ts";
 import type { Kept, Relayed } from "../fetch/flight.ts";
-import { bodyOf } from "../fetch/part-wanted.ts";
 import { selectionFacts } from "../fetch/selection.ts";
 import type { Judge, JudgePorts } from "../judge.ts";
 import type { LeaseUse } from "../purges/purge-knowledge.ts";
@@ -24,7 +24,6 @@ import { isFromOtherCache } from "../purges/settling.ts";
 import { type ForwardReason, forwarded, withDetails } from "../request/lookup-result.ts";
 import { type ShardRequest, withoutRange } from "../request/shard-request.ts";
 import type { LargeObjects } from "../segments/large-objects.ts";
-import type { OtherShards } from "../upstream/moved-keys.ts";
 
 /** The upstream answer behind a response, and until when it may be served if the shard has no lease. */
 interface From {

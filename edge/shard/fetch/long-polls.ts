@@ -5,10 +5,10 @@
 import { type Bucket, takeFrom } from "../../../config/runtime/token-bucket.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { discard } from "../../body/source.ts";
+import type { OtherShards } from "../../ring/own-ring.ts";
 import { withoutContent } from "../../sharing/outline.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import type { OtherShards } from "../upstream/moved-keys.ts";
 
 /** Slow searches look like long polls, and there may be many. */
 const LONG_POLL_NEWS_RATE = { burst: 10, perSecond: 1 } as const;

@@ -1,7 +1,5 @@
 // Which part of an object a fill requests, and which requests a stored part can answer.
 
-import { once } from "../../body/body-parts.ts";
-import { type Body, NO_BODY } from "../../body/source.ts";
 import { equalsStrongly } from "../../http/entity-tag.ts";
 import { type ByteRange, selectRange } from "../../http/range.ts";
 import { alignedRange, SEGMENT_BYTES } from "../../segments/segments.ts";
@@ -106,12 +104,4 @@ export function answersFromPart(request: TierRequest, entry: Entry): boolean {
     case "parts":
       return range.parts.every(lies);
   }
-}
-
-/** An entry's body as it is stored; a part's body starts at its offset. Call it only after `answersFromPart`. */
-export function bodyOf({ body, part }: Entry): Body {
-  if (part === undefined) return body === undefined ? NO_BODY : { kind: "bytes", bytes: body };
-  const bytes = body ?? new Uint8Array();
-  const openAt = ({ first, last }: ByteRange) => once(bytes.subarray(first - part.first, last + 1 - part.first));
-  return { kind: "stream", length: part.total, open: () => once(new Uint8Array()), openAt };
 }

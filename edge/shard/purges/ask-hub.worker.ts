@@ -1,9 +1,9 @@
 // A shard's messages to its hub: it asks for the purges that it lacks and for a lease, and reports changes.
 
-import { askNode } from "../../../config/runtime/node/ask-node.worker.ts";
-import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
-import { isolateName } from "../../../config/runtime/node/node-facts.worker.ts";
-import { nodesOf } from "../../../config/runtime/node/nodes.worker.ts";
+import { askNode } from "../../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../../config/node/environment.worker.ts";
+import { isolateName } from "../../../config/node/node-facts.worker.ts";
+import { nodesOf } from "../../../config/node/nodes.worker.ts";
 import { isOverloaded } from "../../../config/runtime/object-fault.ts";
 import type { After } from "../../../config/runtime/timers.ts";
 import type { Millis } from "../../../config/runtime/units.ts";

@@ -5,9 +5,9 @@
 import { LIMITS } from "../../../config/limits.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import type { ActiveVersions } from "../../../config/runtime/version.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config } from "../../../config/schema/schema.ts";
-import type { ActiveVersions } from "../../../config/version/version.ts";
 import type { RegionChanges } from "../../../control-plane/purge/changes.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { type RecentPurges, RecentPurgesWriter } from "../../../control-plane/purge/recent-purges.ts";

@@ -11,8 +11,8 @@
 import { LIMITS } from "../../../config/limits.ts";
 import { isOverloaded } from "../../../config/runtime/object-fault.ts";
 import { addMillis, between, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import type { ActiveVersions } from "../../../config/runtime/version.ts";
 import type { Route } from "../../../config/schema/schema.ts";
-import type { ActiveVersions } from "../../../config/version/version.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { scopeHash } from "../../../control-plane/purge/recent-purges.ts";
 import { coversAll, EMPTY_VECTOR, join, type Vector } from "../../../control-plane/purge/vector.ts";

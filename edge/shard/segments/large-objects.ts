@@ -1,5 +1,5 @@
 // A shard's part in large objects, which are stored as a *head* without a body, and as segments spread over the shards
-// (edge/segments/head.ts). It serves heads and its own segments, and holds a body while the segments' owners read it.
+// (edge/segments/manifest.ts). It serves heads and its own segments, and holds a body while the segments' owners read it.
 
 import { sharesOf } from "../../../config/runtime/memory-budget.ts";
 import type { Millis } from "../../../config/runtime/units.ts";

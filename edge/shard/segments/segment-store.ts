@@ -4,7 +4,7 @@
 import { between, millis, seconds, toMillis } from "../../../config/runtime/units.ts";
 import { policyOf } from "../../http/terms.ts";
 import type { Entry } from "../../store/entry.ts";
-import { bodyOf } from "../fetch/part-wanted.ts";
+import { bodyOf } from "../../store/entry.ts";
 import { rowKeyOfSegment, type SoughtSegment } from "../store/shard-store.ts";
 import { type SegmentAnswer, type Stamp, segmentEntry } from "./segment-answer.ts";
 import type { SegmentPorts, WantedSegment } from "./wanted-segment.ts";

@@ -5,23 +5,10 @@
 
 import type { CancelSignal } from "../../../origin/ports.ts";
 import { discard } from "../../body/source.ts";
-import type { OwnRing } from "../../ring/own-ring.ts";
+import type { OtherShards } from "../../ring/own-ring.ts";
 import { ownedKey } from "../../segments/segments.ts";
-import type {
-  ShardReply,
-  TierRequest,
-  TierResponse,
-  Upstream,
-  UpstreamAnswer,
-  UpstreamRequest,
-} from "../../tier/tier.ts";
+import type { TierResponse, Upstream, UpstreamAnswer, UpstreamRequest } from "../../tier/tier.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-
-export interface OtherShards {
-  readonly ring: OwnRing;
-  /** Sends a request to another shard of the region. `signal` cancels it. Never rejects. */
-  readonly ask: (shard: number, request: TierRequest, signal?: CancelSignal) => Promise<ShardReply>;
-}
 
 /**
  * Forwards a request to its key's owner. Undefined if this shard must answer: it is the owner, or the owner is lost. It

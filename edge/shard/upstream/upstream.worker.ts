@@ -1,15 +1,15 @@
 // The next tier of a shard in workerd: sends requests to shields and origins, and decodes their responses. Whom to ask,
 // in which order and with what is decided in ask-shield.ts.
 
+import { askNode } from "../../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../../config/node/environment.worker.ts";
+import { nodesOf, ownRegion } from "../../../config/node/nodes.worker.ts";
 import { log } from "../../../config/runtime/log.worker.ts";
 import { lostFields } from "../../../config/runtime/lost-fields.ts";
 import { sharesOf } from "../../../config/runtime/memory-budget.ts";
 import type { Tally } from "../../../config/runtime/metrics/tally.ts";
-import { askNode } from "../../../config/runtime/node/ask-node.worker.ts";
-import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
-import { nodesOf, ownRegion } from "../../../config/runtime/node/nodes.worker.ts";
-import { now } from "../../../config/runtime/node/timers.worker.ts";
 import type { After } from "../../../config/runtime/timers.ts";
+import { now } from "../../../config/runtime/timers.worker.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { originGroup } from "../../../config/schema/origin-group.ts";
 import type { Config, Origin, Route } from "../../../config/schema/schema.ts";
@@ -31,10 +31,10 @@ import { knownNodes } from "../../upstream/known-nodes.worker.ts";
 import type { Patience } from "../../upstream/only-once.ts";
 import { isAlive, reach } from "../../upstream/reach.worker.ts";
 import { codersWith } from "../coding/encode.worker.ts";
-import { Negotiation } from "../coding/negotiation.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 import { ShieldAsker } from "./ask-shield.ts";
+import { Negotiation } from "./negotiation.ts";
 
 /** Timeout for telling the meter that responses have tags, and the pause between attempts. The meter may be cold. */
 const TAG_REPORT_MILLIS = 5_000;

@@ -2,20 +2,20 @@
 // given totals; a clock that only tests advance; and tokens of each kind. A deadline ends as soon as a silent node is
 // queried, without waiting.
 
+import type { NodeFacts, NodeTime } from "../../../config/node/node-facts.ts";
+import type { Node } from "../../../config/node/ports.worker.ts";
 import { sha256 } from "../../../config/runtime/digest.worker.ts";
 import type { Explained, ExplainQuery } from "../../../config/runtime/explanation.ts";
 import type { PopularUrl } from "../../../config/runtime/metrics/popular-urls.ts";
 import { type Measurements, type MeterPush, Tally } from "../../../config/runtime/metrics/tally.ts";
 import type { Tops } from "../../../config/runtime/metrics/tops.ts";
-import type { NodeFacts, NodeTime } from "../../../config/runtime/node/node-facts.ts";
-import type { Node } from "../../../config/runtime/node/ports.worker.ts";
 import type { TracedResponse } from "../../../config/runtime/traced-response.ts";
 import { bytes, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { Warmed, WarmOrder, WarmQuery } from "../../../config/runtime/warming.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { ACCESS_SCOPES } from "../../../config/schema/control-access.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import type { TokenRecord } from "../../../control-plane/api/access/access.ts";
+import type { TokenRecord } from "../../../control-plane/access/access.ts";
 import { controlApp } from "../../../control-plane/api/app.worker.ts";
 import type { ControlPorts } from "../../../control-plane/api/ports.worker.ts";
 import { receiptSigner } from "../../../control-plane/api/purges/receipt-signer.worker.ts";

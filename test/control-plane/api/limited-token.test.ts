@@ -4,14 +4,14 @@ import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { sha256 } from "../../../config/runtime/digest.worker.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import type { TokenRecord } from "../../../control-plane/api/access/access.ts";
+import type { TokenRecord } from "../../../control-plane/access/access.ts";
+import { maySee } from "../../../control-plane/access/token-limits.ts";
 import {
   API_SCOPE_BURST,
   API_SCOPES_PER_SECOND,
   API_SETTLE_WINDOWS,
   PurgeQuota,
 } from "../../../control-plane/api/access/purge-quota.ts";
-import { maySee } from "../../../control-plane/api/access/token-limits.ts";
 import { Deployment, TOKENS } from "./deployment.ts";
 
 interface Listed {

@@ -1,6 +1,7 @@
 // The hosts that a first deployment proposes, and the answers that accept them.
 
 import { describe, expect, test } from "vitest";
+import type { PlatformSettings } from "../../../config/deployment/platform-settings.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import type { AccountHosts, Attachment } from "../../../control-plane/deploy/attachments.ts";
@@ -15,7 +16,6 @@ import {
   zoneOf,
 } from "../../../control-plane/deploy/host-proposal.ts";
 import { askForHosts } from "../../../control-plane/deploy/host-question.ts";
-import type { PlatformSettings } from "../../../control-plane/deploy/platform-settings.ts";
 
 const [SITE, CONTROL] = ["www.example.com", "cdn-control.example.com"];
 

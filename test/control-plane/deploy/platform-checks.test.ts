@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
+import type { PlatformSettings } from "../../../config/deployment/platform-settings.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { checkPlatform } from "../../../control-plane/deploy/platform-checks.ts";
-import type { PlatformSettings } from "../../../control-plane/deploy/platform-settings.ts";
 import { readSettings } from "../../../control-plane/deploy/read-settings.node.ts";
 
 const configOf = (origin: object = {}) => {

@@ -1,9 +1,9 @@
 // What wrangler would change unasked, for logins that can read more or less of the account.
 
 import { expect, test } from "vitest";
+import type { PlatformSettings } from "../../../config/deployment/platform-settings.ts";
 import type { Account } from "../../../control-plane/deploy/account.node.ts";
 import type { AccountHosts } from "../../../control-plane/deploy/attachments.ts";
-import type { PlatformSettings } from "../../../control-plane/deploy/platform-settings.ts";
 import { whyDomainsAreUnsafe, whyWorkersDevOpens } from "../../../control-plane/deploy/side-effects.node.ts";
 import { isAttended } from "../../../control-plane/input/attended.ts";
 

@@ -4,8 +4,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { entrancesOf } from "../../../config/deployment/platform-settings.ts";
 import { configurationWithControlHost } from "../../../control-plane/deploy/host-edits.ts";
-import { entrancesOf } from "../../../control-plane/deploy/platform-settings.ts";
 import { readSettings } from "../../../control-plane/deploy/read-settings.node.ts";
 import { writeHosts } from "../../../control-plane/deploy/write-hosts.node.ts";
 import { editedBytes } from "../../../control-plane/input/edit-text.node.ts";

@@ -5,6 +5,7 @@ import { bytes, MiB, millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import type { DiagnosedNode, Diagnosis } from "../../../control-plane/api/observe/diagnosis.ts";
+import { checkConfiguration } from "../../../control-plane/deploy/configuration-checks.ts";
 import {
   type CdnFacts,
   checkCdn,
@@ -13,7 +14,6 @@ import {
   checkRefusedPurges,
 } from "../../../control-plane/doctor/cdn-checks.ts";
 import type { CheckResult } from "../../../control-plane/doctor/check-result.ts";
-import { checkConfiguration } from "../../../control-plane/doctor/configuration-checks.ts";
 import { checkMachine, type MachineFacts } from "../../../control-plane/doctor/machine-checks.ts";
 import { checkOrigin } from "../../../control-plane/doctor/origin-checks.ts";
 import { connectionFault } from "../../../control-plane/site/connection-faults.ts";

@@ -4,14 +4,14 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import type { RegionTimes } from "../../../config/runtime/node/probe-facts.ts";
+import type { RegionTimes } from "../../../config/node/probe-facts.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { problem } from "../../../control-plane/api/problems.ts";
+import { checkConfiguration } from "../../../control-plane/deploy/configuration-checks.ts";
 import { checkDeployment } from "../../../control-plane/deploy/deploy-checks.ts";
 import { tokenFor } from "../../../control-plane/deploy/time-origins.node.ts";
-import { checkConfiguration } from "../../../control-plane/doctor/configuration-checks.ts";
 import { checkShields } from "../../../control-plane/doctor/shield-checks.ts";
 import { notesOnPlaces } from "../../../control-plane/latency/run-places.node.ts";
 

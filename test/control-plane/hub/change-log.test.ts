@@ -3,8 +3,8 @@
 import { describe, expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
 import { TELL_CHANGES_MILLIS } from "../../../control-plane/hub/change-log.ts";
+import { LEASES_EXPIRE_AFTER } from "../../../control-plane/hub/leases/lease-times.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
-import { LEASES_EXPIRE_AFTER } from "../../../control-plane/hub/receipts/lease-times.ts";
 import { met, shard, THREE } from "./hub-world.ts";
 import { type Network, SETTLING } from "./network.ts";
 

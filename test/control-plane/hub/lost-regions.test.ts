@@ -2,8 +2,8 @@
 
 import { expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { heldExpireAfter, unreachedExpireAfter } from "../../../control-plane/hub/leases/lease-times.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
-import { heldExpireAfter, unreachedExpireAfter } from "../../../control-plane/hub/receipts/lease-times.ts";
 import type { Dot } from "../../../control-plane/purge/vector.ts";
 import { dotOf, met, receiptOf, THREE } from "./hub-world.ts";
 import type { Network } from "./network.ts";

@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { LEASES_EXPIRE_AFTER } from "../../../control-plane/hub/receipts/lease-times.ts";
+import { LEASES_EXPIRE_AFTER } from "../../../control-plane/hub/leases/lease-times.ts";
 import {
   aimOf,
   describe as described,

@@ -1,9 +1,9 @@
 // The control API's purges without hubs: the real reader of bodies, limits of tokens and quota.
 
 import { epochMillis } from "../../../config/runtime/units.ts";
-import type { TokenRecord } from "../../../control-plane/api/access/access.ts";
+import type { TokenRecord } from "../../../control-plane/access/access.ts";
+import { limitsOf, mayPurge } from "../../../control-plane/access/token-limits.ts";
 import { PurgeQuota } from "../../../control-plane/api/access/purge-quota.ts";
-import { limitsOf, mayPurge } from "../../../control-plane/api/access/token-limits.ts";
 import { readPurgeValue } from "../../../control-plane/api/purges/purge-body.ts";
 import { scopeKey } from "../../../control-plane/purge/scope.ts";
 import { problemReply, RECEIPT, type Reply } from "../cli/fake-api.ts";

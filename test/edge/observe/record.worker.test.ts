@@ -1,9 +1,9 @@
 // Which requests an edge counts as clients' requests.
 
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import type { Environment } from "../../../config/node/environment.worker.ts";
 import { MEASURING_AGENT } from "../../../config/runtime/metrics/measuring-agent.ts";
 import type { MeterPush } from "../../../config/runtime/metrics/tally.ts";
-import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { compiledText } from "../../../config/version/compiled.ts";

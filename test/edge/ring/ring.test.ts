@@ -2,8 +2,8 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { weightsOf } from "../../../config/runtime/world/places.ts";
 import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import { weightsOf } from "../../../config/schema/places.ts";
 import { regionSchema } from "../../../config/schema/schema.ts";
 import { buildRing, type Ring } from "../../../edge/ring/ring.ts";
 

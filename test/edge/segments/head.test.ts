@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { MiB } from "../../../config/runtime/units.ts";
-import { takesHead } from "../../../edge/segments/head.ts";
+import { takesHead } from "../../../edge/segments/manifest.ts";
 import { bodyOf, bytesOf, LargeOrigin, untilDoneBehind } from "../../fixtures/large-origin.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";
 

@@ -1,10 +1,10 @@
 // What the edge does, and does only once, when the configuration changes during a request.
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
+import type { Environment } from "../../../config/node/environment.worker.ts";
+import { COMPILED } from "../../../config/runtime/version.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { settingsText } from "../../../config/version/settings.ts";
-import { COMPILED } from "../../../config/version/version.ts";
 // Compiled here, where no timeout applies.
 import "../../../edge/serve/serve.worker.ts";
 import { FACTS_FIELD, OTHER_RELEASE_STATUS } from "../../../edge/tier/wire.ts";

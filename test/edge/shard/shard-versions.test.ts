@@ -2,10 +2,10 @@
 
 import { describe, expect, test } from "vitest";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
+import { type ActiveVersions, COMPILED, type VersionId } from "../../../config/runtime/version.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { configOfVersion, settingsText } from "../../../config/version/settings.ts";
-import { type ActiveVersions, COMPILED, type VersionId } from "../../../config/version/version.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { Fields } from "../../../edge/http/fields.ts";

@@ -3,7 +3,7 @@
 import { beforeEach, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { addMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
-import { COMPILED } from "../../../config/version/version.ts";
+import { COMPILED } from "../../../config/runtime/version.ts";
 import { EdgeVersion } from "../../../edge/version/edge-version.ts";
 import { edgePorts } from "../../fixtures/edge-ports.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";

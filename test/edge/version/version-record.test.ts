@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { MiB } from "../../../config/runtime/units.ts";
-import { COMPILED } from "../../../config/version/version.ts";
+import { COMPILED } from "../../../config/runtime/version.ts";
 import { EdgeVersion } from "../../../edge/version/edge-version.ts";
 import { readRecord } from "../../../edge/version/version-record.ts";
 import { edgePorts } from "../../fixtures/edge-ports.ts";

@@ -2,7 +2,7 @@
 // edge's copies with the permits for them.
 
 import { LIMITS } from "../../../config/limits.ts";
-import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
+import type { Environment } from "../../../config/node/environment.worker.ts";
 import { bytes, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";

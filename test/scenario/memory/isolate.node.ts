@@ -8,7 +8,7 @@ import { convertV4MiniflareOptions, Miniflare, NoOpLog } from "miniflare";
 import { Pool } from "undici";
 import { KiB, MiB } from "../../../config/runtime/units.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
-import { COMPATIBILITY } from "../../../control-plane/local/prepare/bundle.node.ts";
+import { COMPATIBILITY } from "../../../control-plane/local/bundle/bundle.node.ts";
 import { limitHeap } from "../../../control-plane/local/runtime.node.ts";
 import { bundleOnce } from "../../fixtures/bundle-once.node.ts";
 import { answerFilm } from "../../fixtures/film-origin.node.ts";

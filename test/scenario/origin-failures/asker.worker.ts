@@ -3,8 +3,8 @@
 // environment.
 
 import { DurableObject } from "cloudflare:workers";
-import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
-import { timersOfObject } from "../../../config/runtime/node/timers.worker.ts";
+import type { Environment } from "../../../config/node/environment.worker.ts";
+import { timersOfObject } from "../../../config/runtime/timers.worker.ts";
 import { streamOf } from "../../../edge/tier/message.worker.ts";
 import { createOriginClient, type WorkerOriginClient } from "../../../origin/fetch.worker.ts";
 

@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { NO_EXPIRY } from "../../../../config/legacy/tokens.ts";
-import { bearerToken, parseTokens } from "../../../../control-plane/api/access/access.ts";
+import { bearerToken, parseTokens } from "../../../../control-plane/access/access.ts";
 import { register as registerAudit } from "../../../../control-plane/cli/commands/audit.node.ts";
 import { register } from "../../../../control-plane/cli/commands/token.node.ts";
 import { type CommandRun, runCommand } from "../../cli/run-command.ts";

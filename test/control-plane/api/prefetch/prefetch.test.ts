@@ -7,10 +7,10 @@ import type { Warmed, WarmQuery } from "../../../../config/runtime/warming.ts";
 import type { PrefetchLine } from "../../../../control-plane/api/prefetch/lines.ts";
 import type { Prefetch } from "../../../../control-plane/api/prefetch/ports.ts";
 import { PREFETCH_MILLIS, PREFETCH_VISITS, prefetch } from "../../../../control-plane/api/prefetch/prefetch.ts";
+import { bodyOf, PrefetchRun, partsOf } from "../../../../control-plane/api/prefetch/prefetch-run.ts";
 import { PREFETCH_REDIRECTS } from "../../../../control-plane/api/prefetch/site-urls.ts";
 import { textOf } from "../../../../control-plane/api/prefetch/sitemap-text.worker.ts";
 import { MOST_SITEMAPS } from "../../../../control-plane/api/prefetch/sitemap-urls.ts";
-import { bodyOf, PrefetchRun, partsOf } from "../../../../control-plane/client/prefetch-run.ts";
 import { LIST_LIMITS } from "../../../../control-plane/lists/limits.ts";
 
 type Answered = Extract<Warmed, { readonly kind: "answered" }>;

@@ -1,7 +1,7 @@
 // A purge that has older scopes folded into a wider one says so.
 
 import { expect, test } from "vitest";
-import type { TokenRecord } from "../../../../control-plane/api/access/access.ts";
+import type { TokenRecord } from "../../../../control-plane/access/access.ts";
 import { widenedWarnings } from "../../../../control-plane/api/purges/widened-warning.ts";
 import { receiptSchema } from "../../../../control-plane/api/schemas.ts";
 import { Deployment } from "../deployment.ts";

@@ -4,15 +4,15 @@ import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
 import { millis, seconds } from "../../../../config/runtime/units.ts";
 import type { RegionId } from "../../../../config/runtime/world/regions.ts";
-import { HUB_LIMITS } from "../../../../control-plane/hub/limits.ts";
-import { CLAIM_RETRY_MILLIS } from "../../../../control-plane/hub/peers/lease-claims.ts";
 import {
   ALL_EXPIRE_AFTER,
   heldExpireAfter,
   longExpireAfter,
   unreachedExpireAfter,
-} from "../../../../control-plane/hub/receipts/lease-times.ts";
-import { LONG_LEASE_SHARE } from "../../../../control-plane/hub/receipts/long-leases.ts";
+} from "../../../../control-plane/hub/leases/lease-times.ts";
+import { LONG_LEASE_SHARE } from "../../../../control-plane/hub/leases/long-leases.ts";
+import { HUB_LIMITS } from "../../../../control-plane/hub/limits.ts";
+import { CLAIM_RETRY_MILLIS } from "../../../../control-plane/hub/peers/lease-claims.ts";
 import type { VersionCommand } from "../../../../control-plane/hub/rollout/messages.ts";
 import type { Dot } from "../../../../control-plane/purge/vector.ts";
 import { dotOf, met, receiptOf, THREE } from "../hub-world.ts";

@@ -2,8 +2,8 @@
 // applied that a shard may not have.
 
 import { describe, expect, test } from "vitest";
+import { LEASES_EXPIRE_AFTER } from "../../../../control-plane/hub/leases/lease-times.ts";
 import { HUB_LIMITS } from "../../../../control-plane/hub/limits.ts";
-import { LEASES_EXPIRE_AFTER } from "../../../../control-plane/hub/receipts/lease-times.ts";
 import type { Dot } from "../../../../control-plane/purge/vector.ts";
 import { dotOf, met, receiptOf, shard, THREE } from "../hub-world.ts";
 import type { Network } from "../network.ts";

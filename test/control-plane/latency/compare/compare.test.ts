@@ -8,7 +8,7 @@ import {
   isMachineToBlame,
   parseSlowdownLimit,
   type SlowdownLimit,
-} from "../../../../control-plane/latency/compare/gate.ts";
+} from "../../../../control-plane/latency/compare/slowdown-limit.ts";
 import { seeded } from "../../hub/seeded.ts";
 
 const KINDS = ["cold", "warm", "direct"] as const;

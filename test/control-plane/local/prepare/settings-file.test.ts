@@ -3,12 +3,9 @@
 import { describe, expect, test } from "vitest";
 import type { ConfigInput } from "../../../../config/schema/schema.ts";
 import { validate } from "../../../../config/schema/validate.ts";
-import {
-  effectiveConfig,
-  effectiveSettings,
-  type StartedFrom,
-} from "../../../../control-plane/local/prepare/effective-config.ts";
+import { effectiveConfig, effectiveSettings } from "../../../../control-plane/local/prepare/effective-config.ts";
 import { settingsInRun } from "../../../../control-plane/local/prepare/settings-file.node.ts";
+import type { StartedFrom } from "../../../../control-plane/local/state/state-files.ts";
 import { differences } from "../../../../control-plane/operations/config-differences.ts";
 import { checkSettings } from "../../../../control-plane/operations/written-settings.ts";
 

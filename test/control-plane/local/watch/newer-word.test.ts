@@ -1,7 +1,7 @@
 // Whether the file or an applied version holds when a local run starts.
 
 import { expect, test } from "vitest";
-import { SAVED_COMMENT } from "../../../../config/version/version.ts";
+import { SAVED_COMMENT } from "../../../../config/runtime/version.ts";
 import { holdingAtStart } from "../../../../control-plane/local/watch/newer-word.ts";
 
 const ID = "weur.k3f9x2.18";

@@ -1,0 +1,149 @@
+// The settings of wrangler.toml that the checks before a deployment use, and what they make of an origin: the
+// configuration alone does not say whether an origin is a server (docs/origins.md, "Buckets and Workers").
+
+import { originBinding } from "../schema/origin-binding.ts";
+import type { Config } from "../schema/schema.ts";
+import type { BuiltEnvironment, OriginKind } from "./environments.ts";
+import type { Entrances } from "./origin-reach.ts";
+import { CONTROL_HOST_VARIABLE, type PublicRoute } from "./public-routes.ts";
+
+type Bindings = readonly { readonly binding: string }[] | undefined;
+
+type WorkersCache = { readonly enabled?: boolean | undefined } | undefined;
+
+type WrittenRoute =
+  | string
+  | { readonly pattern: string; readonly custom_domain?: boolean | undefined; readonly zone_name?: string | undefined };
+
+/** The settings of wrangler.toml that change how a team's own code is built. */
+export interface BuildSettings {
+  /** Where that file is. */
+  readonly folder?: string;
+  readonly rules?: readonly { readonly type: string; readonly globs: readonly string[] }[];
+  readonly alias?: Readonly<Record<string, string>> | undefined;
+  readonly define?: Readonly<Record<string, string>>;
+  readonly tsconfig?: string | undefined;
+  readonly jsxFactory?: string;
+  readonly jsxFragment?: string;
+  /** Whether `vars` has NODE_ENV. */
+  readonly setsNodeEnv?: boolean;
+}
+
+/** The settings read from wrangler.toml for one environment. */
+export interface PlatformSettings {
+  /** The Worker's name. */
+  readonly name?: string | undefined;
+  readonly account_id?: string | undefined;
+  readonly compliance_region?: string | undefined;
+  readonly migrations?: readonly { readonly tag: string }[] | undefined;
+  readonly vars?: Readonly<Record<string, unknown>> | undefined;
+  readonly workers_dev?: boolean | undefined;
+  readonly placement?: unknown;
+  /** Workers Cache, for every entrypoint that has no setting of its own in `exports`. */
+  readonly cache?: WorkersCache;
+  readonly exports?: Readonly<Record<string, { readonly type?: string; readonly cache?: WorkersCache }>> | undefined;
+  readonly compatibility_date?: string | undefined;
+  readonly compatibility_flags?: readonly string[] | undefined;
+  readonly secrets?: { readonly required?: readonly string[] | undefined } | undefined;
+  readonly r2_buckets?: Bindings;
+  readonly services?: Bindings;
+  readonly mtls_certificates?: Bindings;
+  readonly vpc_services?: Bindings;
+  readonly vpc_networks?: Bindings;
+  readonly ratelimits?:
+    | readonly { readonly name: string; readonly simple?: { readonly limit: number; readonly period: number } }[]
+    | undefined;
+  readonly routes?: readonly WrittenRoute[] | undefined;
+  readonly route?: WrittenRoute | undefined;
+  /** The environment's name; absent for the main one. */
+  readonly environment?: string | undefined;
+  /** The names of the file's environments, also of invalid ones. */
+  readonly definedEnvironments?: readonly string[] | undefined;
+  /** The environment that `CLOUDFLARE_ENV` names, which `--env` may have overruled. */
+  readonly namedEnvironment?: string | undefined;
+  /** The file's path for messages. A site that is a Worker has a wrangler.toml of its own. */
+  readonly file?: string | undefined;
+  /** The names of all variables and bindings. */
+  readonly bound?: readonly string[] | undefined;
+  /** Whether variables that were set in the dashboard outlast a deployment. */
+  readonly keep_vars?: boolean | undefined;
+  /** The file's other environments. */
+  readonly others?: readonly PlatformSettings[] | undefined;
+  /** Absent if the file has none of them. */
+  readonly ownBuild?: BuildSettings | undefined;
+  /** Whether the team's own code is in front of the cache. It may answer hosts that no route of Meridian has. */
+  readonly hasOwnWorker?: boolean | undefined;
+}
+
+/** An environment's routes and custom domains. */
+export const publicRoutes = ({ route, routes = route === undefined ? [] : [route] }: PlatformSettings): PublicRoute[] =>
+  routes.map((written) =>
+    typeof written === "string"
+      ? { pattern: written, kind: "route" }
+      : {
+          pattern: written.pattern,
+          kind: written.custom_domain === true ? "domain" : "route",
+          zone: written.zone_name?.toLowerCase(),
+        },
+  );
+
+/** The routes and custom domains of all environments. */
+export const allRoutes = (settings: PlatformSettings): PublicRoute[] =>
+  [settings, ...(settings.others ?? [])].flatMap(publicRoutes);
+
+/** Where an environment gets its requests. Without routes, wrangler turns the workers.dev name on. */
+export function entrancesOf(settings: PlatformSettings, config: Pick<Config, "controlHost">): Entrances {
+  const routes = publicRoutes(settings);
+  const own = settings.vars?.[CONTROL_HOST_VARIABLE];
+  const controlHost = own === undefined ? config.controlHost : `${own}`;
+  return { routes, controlHost, workersDev: settings.workers_dev ?? routes.length === 0 };
+}
+
+/** The hosts that the configuration names in full. */
+export const namedHosts = ({ routes, aliases }: Config): string[] =>
+  [...new Set([...routes.flatMap(({ match }) => match.hosts ?? []), ...Object.entries(aliases).flat()])]
+    .map((host) => host.toLowerCase().replace(/:\d+$/, ""))
+    .filter((host) => !host.includes("*"));
+
+/** The file of these settings, for a message. */
+export const fileOf = ({ file = "wrangler.toml" }: PlatformSettings): string => file;
+
+/** Where an environment's settings are written, as the end of a sentence. */
+export const sectionOf = (settings: PlatformSettings): string =>
+  `${settings.environment === undefined ? "at the top of" : `under [env.${settings.environment}] in`} ${fileOf(settings)}`;
+
+/** The end of a command for this environment, with its space. The main one needs it only against `CLOUDFLARE_ENV`. */
+export function environmentOption({ environment, namedEnvironment }: PlatformSettings): string {
+  if (environment !== undefined) return ` --env ${environment}`;
+  return namedEnvironment === undefined ? "" : ' --env=""';
+}
+
+/** What the script is told of this environment and the others. */
+export const environmentsOf = (settings: PlatformSettings): BuiltEnvironment[] =>
+  [settings, ...(settings.others ?? [])].map((one) => ({
+    ownControlHost: entrancesOf(one, {}).controlHost,
+    routes: publicRoutes(one),
+    bindings: Object.fromEntries(originBindings(one)),
+  }));
+
+/** The bindings that can be origins, each with the kind of its origin. */
+export const originBindings = (settings: PlatformSettings): ReadonlyMap<string, OriginKind> =>
+  new Map(
+    (
+      [
+        ["bucket", settings.r2_buckets],
+        ["worker", settings.services],
+        ["certificate", settings.mtls_certificates],
+        ["vpc-service", settings.vpc_services],
+        ["vpc-network", settings.vpc_networks],
+      ] as const
+    ).flatMap(([kind, bindings = []]) => bindings.map(({ binding }) => [binding, kind] as const)),
+  );
+
+/** What the origin with this name is, once it is deployed. */
+export const originKind = (name: string, settings: PlatformSettings): OriginKind =>
+  originBindings(settings).get(originBinding(name)) ?? "server";
+
+/** The origins that answer requests from this machine, too: servers that need no binding. */
+export const openOrigins = ({ origins }: Pick<Config, "origins">, settings: PlatformSettings): Config["origins"] =>
+  Object.fromEntries(Object.entries(origins).filter(([name]) => originKind(name, settings) === "server"));

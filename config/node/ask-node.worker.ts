@@ -1,0 +1,27 @@
+// Sends a message to a node and reads the answer, both as JSON. Two kinds of requests need more: those of clients,
+// whose bodies stream and which may go to another region (edge/upstream/reach.worker.ts), and those of the control API,
+// which reports why a node refused (control-plane/api/nodes.worker.ts).
+
+import type { After } from "../runtime/timers.ts";
+import { within } from "../runtime/timers.worker.ts";
+import type { Node } from "./ports.worker.ts";
+
+/** The address of every node; the path is the node's own. */
+export const NODE_URL = "http://node.internal";
+
+export interface NodeMessage {
+  readonly path: string;
+  /** Posted as JSON. Without one the request is a GET. */
+  readonly message?: unknown;
+  readonly timeoutMillis: number;
+  readonly after: After;
+}
+
+/** The node's answer. Rejects if the node cannot be reached, is late, or answers with an error. */
+export const askNode = <Answer>(node: Node, { path, message, timeoutMillis, after }: NodeMessage): Promise<Answer> =>
+  within(after, timeoutMillis, async (signal) => {
+    const init = message === undefined ? {} : { method: "POST", body: JSON.stringify(message) };
+    const response = await node.fetch(`${NODE_URL}${path}`, { ...init, signal });
+    if (response.ok) return response.json<Answer>();
+    throw new Error(`${path} was answered with ${response.status}: ${await response.text()}`);
+  });

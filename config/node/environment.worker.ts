@@ -1,0 +1,59 @@
+// The bindings and secrets of every Worker and Durable Object of Meridian. In production, wrangler.toml sets the
+// bindings and `wrangler secret put` the secrets; the local launcher sets everything, including those marked local.
+
+/** Bindings of the deployed script. */
+export interface Environment {
+  readonly SHARD: DurableObjectNamespace;
+  readonly HUB: DurableObjectNamespace;
+  readonly METER: DurableObjectNamespace;
+  /** Secret: 32 bytes or more, base64url; signs traffic between processes and receipts. */
+  readonly CLUSTER_KEY: string;
+  /** Secret: JSON `TokenRecord[]` (control-plane/access/access.ts): hashed API tokens and what each may do. */
+  readonly API_TOKENS?: string;
+  /** The version of the deployed script; absent locally. */
+  readonly VERSION?: WorkerVersionMetadata;
+  /** The control API's host in this environment of wrangler.toml, if that is not `controlHost`. */
+  readonly MERIDIAN_CONTROL_HOST?: string;
+  /** `unlimited` lifts the limit of six connections for each shard (origin/connections.ts). */
+  readonly MERIDIAN_CONNECTIONS?: string;
+  /** Set by `meridian deploy`: this environment's routes (config/deployment/public-routes.ts). */
+  readonly MERIDIAN_ROUTES?: string;
+  /** Local: the configuration (`compiledText` of config/version/compiled.ts), instead of the bundled one. */
+  readonly MERIDIAN_CONFIG?: string;
+  /** In a local run: the JSON of its file's `FixedSettings`. */
+  readonly MERIDIAN_FIXED_SETTINGS?: string;
+  /** Local: the name of its routes and origins, which does not depend on the release's defaults. */
+  readonly MERIDIAN_SETTINGS_NAME?: string;
+  /** In a local region that has crashed after a reload: the JSON of `LinkedOrigins`. */
+  readonly MERIDIAN_LINKED_ORIGINS?: string;
+  /** Local: the region of this process. Absent in production, where one script serves all regions. */
+  readonly MERIDIAN_REGION?: string;
+  /**
+   * Local: when this process was started, in milliseconds since 1970: earlier messages were meant for its predecessor.
+   */
+  readonly MERIDIAN_STARTED_AT?: string;
+  /** Local: where the bindings lead (`Destinations` of emulated-edges.ts). */
+  readonly MERIDIAN_DESTINATIONS?: string;
+  /** Local: the code of the emulated data centre to which this environment belongs. */
+  readonly MERIDIAN_DATA_CENTRE?: string;
+  /** Local: a folder on disk with the address database, `addresses.mmdb`. */
+  readonly GEO?: Fetcher;
+  /** Local, and only in the process with a team's own Durable Objects: the front door. */
+  readonly MERIDIAN_DOOR?: Fetcher;
+}
+
+/**
+ * A binding whose name is computed. Undefined if the environment lacks it.
+ * - ORIGIN_SHOP and so on (upper case, `_` for `-`) lead to an origin: another Worker, a client certificate, a Workers VPC
+ *   or an R2 bucket. Local: a link, which leads there regardless of the URL's host.
+ * - PEER_WEUR and so on are local, and lead to the other regions.
+ * - The configuration names others, such as a bucket for logs.
+ */
+export const boundAs = (env: Environment, name: string): unknown =>
+  (env as unknown as Readonly<Record<string, unknown>>)[name];
+
+/** The secret of this name; undefined if it is not set. */
+export function secretNamed(env: Environment, name: string): string | undefined {
+  const secret = boundAs(env, name);
+  return typeof secret === "string" && secret !== "" ? secret : undefined;
+}

@@ -1,0 +1,28 @@
+// A node's report about itself and its platform, for `GET /v1/diagnosis`. The platform's documentation does not cover
+// all of this, so only a running deployment shows it.
+
+import type { EpochMillis, Millis } from "../runtime/units.ts";
+
+export interface NodeFacts {
+  /** The version of the script that it runs; only a deployment has versions. */
+  readonly version?: string;
+  /** Identifies its isolate: nodes with the same one share memory. */
+  readonly isolate: string;
+  /** The data centre that it runs in, by its IATA code; absent if it cannot be determined. */
+  readonly colo?: string;
+  /**
+   * Whether the clock advances during a computation. On the platform, it stands still until the next input or output.
+   */
+  readonly clock: "advances" | "stands";
+  /** Whether the Cache API returns a response that was stored in it. */
+  readonly cacheApi: "works" | "fails";
+  /** Whether the read after an overwrite in the Cache API returns the new response. Absent if that API fails. */
+  readonly cacheOverwrite?: "at-once" | "late";
+  /** How long a fixed computation took. */
+  readonly computationMillis: Millis;
+}
+
+/** A node's clock. */
+export interface NodeTime {
+  readonly now: EpochMillis;
+}

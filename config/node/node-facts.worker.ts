@@ -1,0 +1,116 @@
+// Determines a node's facts: answers `/facts` and `/time` for every Durable Object, and reports the isolate of the
+// caller. That takes tens of milliseconds of processor time and one request to the platform, so it happens only for
+// `GET /v1/diagnosis`.
+
+import type { After } from "../runtime/timers.ts";
+import { within } from "../runtime/timers.worker.ts";
+import { epochMillis, type Millis, millis } from "../runtime/units.ts";
+import { USER_AGENT } from "../runtime/user-agent.ts";
+import type { Environment } from "./environment.worker.ts";
+import type { NodeFacts, NodeTime } from "./node-facts.ts";
+import { configOf, ownRegion } from "./nodes.worker.ts";
+
+let isolate: string | undefined;
+
+/** A name for this isolate, which outlives its objects and ends with the process or the deployment. */
+export const isolateName = (): string => (isolate ??= crypto.randomUUID());
+
+/** The answer to a request for a node's facts or its time; undefined for any other path. */
+export async function answerFacts(path: string, env: Environment, after: After): Promise<Response | undefined> {
+  if (path === "/time") return Response.json({ now: epochMillis(Date.now()) } satisfies NodeTime);
+  return path === "/facts" ? Response.json(await nodeFacts(env, after)) : undefined;
+}
+
+/** The facts of this isolate. `after`: the caller's timers. */
+export async function nodeFacts(env: Environment, after: After): Promise<NodeFacts> {
+  const computation = await compute(after);
+  const { controlHost } = configOf(env);
+  // Only `wrangler dev` has a control API without a control host.
+  const isDeployed = ownRegion(env) === undefined && controlHost !== undefined;
+  const [cache, colo] = await Promise.all([probeCache(controlHost, after), isDeployed ? findColo(after) : undefined]);
+  const version = env.VERSION?.id;
+  return {
+    isolate: isolateName(),
+    ...computation,
+    ...cache,
+    colo,
+    version,
+  };
+}
+
+/** Rounds of the computation: 10 to 30 ms on an idle processor. */
+const ROUNDS = 10_000_000;
+
+/** The result of the last computation. It is kept, so that the loop is not optimized away. */
+let computed = 1;
+
+/** Keeps the processor busy. */
+export function keepBusy(rounds: number): void {
+  let hash = computed | 1;
+  for (let round = 0; round < rounds; round++) hash = Math.imul(hash ^ (hash >>> 15), 0x45d9f3b);
+  computed = hash;
+}
+
+async function compute(
+  after: After,
+): Promise<{ readonly clock: NodeFacts["clock"]; readonly computationMillis: Millis }> {
+  const before = Date.now();
+  keepBusy(ROUNDS);
+  const ended = Date.now();
+  // The timer lets a clock that stood still catch up.
+  await new Promise<void>((resolve) => after(millis(0), resolve));
+  const clock = ended > before ? "advances" : "stands";
+  return { clock, computationMillis: millis((clock === "advances" ? ended : Date.now()) - before) };
+}
+
+const CACHE_TIMEOUT_MILLIS = millis(2_000);
+
+type CacheFacts = Pick<NodeFacts, "cacheApi" | "cacheOverwrite">;
+
+/** Calls of the Cache API cannot be aborted, and one that hangs must not delay the other facts. */
+function probeCache(host: string | undefined, after: After): Promise<CacheFacts> {
+  return new Promise((resolve) => {
+    const stopTimer = after(CACHE_TIMEOUT_MILLIS, () => resolve({ cacheApi: "fails" }));
+    void tryCache(host).then(resolve).finally(stopTimer);
+  });
+}
+
+/** The key is on a host of the zone, as the platform advises. It avoids the default cache, which `fetch` shares. */
+async function tryCache(host = "localhost"): Promise<CacheFacts> {
+  const key = `https://${host}/${crypto.randomUUID()}`;
+  try {
+    return await observeCache(await caches.open("meridian-diagnosis"), key);
+  } catch {
+    // The error is the result.
+    return { cacheApi: "fails" };
+  }
+}
+
+/** Writes and overwrites `key`, and reads it after each. The first read lets the cache keep the old response nearby. */
+export async function observeCache(cache: Pick<Cache, "put" | "match" | "delete">, key: string): Promise<CacheFacts> {
+  const isReadBack = async (text: string): Promise<boolean> => {
+    await cache.put(key, new Response(text, { headers: { "cache-control": "max-age=60" } }));
+    return (await (await cache.match(key))?.text()) === text;
+  };
+  const facts: CacheFacts = (await isReadBack("first"))
+    ? { cacheApi: "works", cacheOverwrite: (await isReadBack("second")) ? "at-once" : "late" }
+    : { cacheApi: "fails" };
+  await cache.delete(key);
+  return facts;
+}
+
+const TRACE = "https://www.cloudflare.com/cdn-cgi/trace";
+const TRACE_TIMEOUT_MILLIS = 2_000;
+
+/** The data centre from which a request of this isolate leaves: the platform answers with its code. */
+async function findColo(after: After): Promise<string | undefined> {
+  try {
+    return await within(after, TRACE_TIMEOUT_MILLIS, async (signal) => {
+      const answer = await fetch(TRACE, { cache: "no-store", signal, headers: { "user-agent": USER_AGENT } });
+      return /^colo=([A-Z]{3})$/m.exec(await answer.text())?.[1];
+    });
+  } catch {
+    // Without a network, as in `wrangler dev`, the place is unknown.
+    return undefined;
+  }
+}

@@ -1,0 +1,57 @@
+// What shards, hubs and meters share as Durable Objects: each knows the depth of its newest request, and all its calls
+// to other nodes are bounded by that (call-depth.ts). The object's `env` carries the bound to `nodesOf`, so an object
+// must use its own `this.env`, and never keep it where other objects of the isolate find it.
+// An object has one set of timers. It takes a request, an alarm or the answer to a call only once no timer holds its
+// clock back, so it never dates a message before its arrival (config/runtime/timers.ts).
+
+import { DurableObject } from "cloudflare:workers";
+import type { After, Timers } from "../runtime/timers.ts";
+import { now, timersOfObject } from "../runtime/timers.worker.ts";
+import type { EpochMillis } from "../runtime/units.ts";
+import { CallDepth, depthOf, FIRST_DEPTH } from "./call-depth.ts";
+import type { Environment } from "./environment.worker.ts";
+import { withCalls } from "./nodes.worker.ts";
+import { SharedAlarm } from "./shared-alarm.ts";
+
+export abstract class NodeObject extends DurableObject<Environment> {
+  /** The only timers that the object may use. */
+  protected readonly after: After;
+  readonly #timers: Timers;
+  readonly #calls: CallDepth;
+  readonly #alarm: SharedAlarm;
+
+  /** `mostDepth`: the depth of the deepest call that the object sends without waiting. */
+  constructor(ctx: DurableObjectState, env: Environment, mostDepth: number) {
+    const timers = timersOfObject();
+    const calls = new CallDepth(mostDepth, { after: timers.after, wake: () => this.#alarm.borrow() });
+    const send: CallDepth["send"] = (call, body) => calls.send(call, body).finally(() => timers.caughtUp());
+    super(ctx, withCalls(env, { send }));
+    this.after = timers.after;
+    this.#timers = timers;
+    this.#calls = calls;
+    this.#alarm = new SharedAlarm({ now, setAlarm: (at) => void ctx.storage.setAlarm(at), work: () => this.work() });
+  }
+
+  override fetch(request: Request): Promise<Response> {
+    this.#calls.arrived(depthOf(request.url));
+    return this.#timers.caughtUp()?.then(() => this.respond(request)) ?? this.respond(request);
+  }
+
+  override alarm(): Promise<void> {
+    this.#calls.arrived(FIRST_DEPTH);
+    return this.#timers.caughtUp()?.then(() => this.#alarm.fired()) ?? this.#alarm.fired();
+  }
+
+  /** Answers a request of another node. */
+  protected abstract respond(request: Request): Promise<Response>;
+
+  /** Has `work` run at `at` or soon after, even if this instance is gone by then. Replaces an earlier time. */
+  protected workAt(at: EpochMillis): void {
+    this.#alarm.set(at);
+  }
+
+  /** What the object does by its alarm. It may run early, or when there is nothing to do. */
+  protected work(): Promise<void> {
+    return Promise.resolve();
+  }
+}

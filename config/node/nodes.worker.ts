@@ -1,0 +1,174 @@
+// Finds nodes. In production every shard, hub and meter is a Durable Object of this script, placed by its region's
+// location hint or jurisdiction. Locally each process is one region: its nodes are its own objects, and those of other
+// regions are reached over a service binding, with signed requests. The configuration is bundled, or JSON from the
+// local launcher.
+
+import { sendAgain } from "../runtime/object-fault.ts";
+import { isRegionId, type RegionId } from "../runtime/world/regions.ts";
+import type { Config, ConfigInput } from "../schema/schema.ts";
+import type { CompiledConfig } from "../version/compiled.ts";
+import { type CallDepth, withDepth } from "./call-depth.ts";
+import { boundAs, type Environment } from "./environment.worker.ts";
+import { signPeer } from "./peer-signature.worker.ts";
+import type { Node, Nodes } from "./ports.worker.ts";
+
+/** The node that a request to the internal port is for: `shard/3`, `hub`, `meter`. */
+export const NODE_FIELD = "meridian-internal-node";
+
+type Kind = "shard" | "hub" | "meter";
+const NAMESPACES = { shard: "SHARD", hub: "HUB", meter: "METER" } as const;
+
+let bundled: string | undefined;
+let compiled: (CompiledConfig & { readonly source: string }) | undefined;
+
+/**
+ * Takes over the configuration that the script contains (`compiledText`). Its entry calls this before anything else.
+ */
+export function useBundled(text: string): void {
+  bundled = text;
+}
+
+/** The compiled configuration, which is version 0. Throws if there is none, which is a bug. */
+export const configOf = (env: Environment): Config => compiledFor(env).config;
+
+/** The same as it is written, without defaults. */
+export const writtenConfigOf = (env: Environment): ConfigInput => compiledFor(env).written;
+
+/** The environments of wrangler.toml; none unless the script is built for a deployment. */
+export const builtEnvironments = (env: Environment): NonNullable<CompiledConfig["environments"]> =>
+  bundled === undefined ? [] : (compiledFor(env).environments ?? []);
+
+function compiledFor(env: Environment): CompiledConfig {
+  const source = env.MERIDIAN_CONFIG ?? bundled;
+  if (source === undefined) throw new Error("the script has no configuration");
+  if (compiled?.source !== source) compiled = { source, ...(JSON.parse(source) as CompiledConfig) };
+  return compiled;
+}
+
+/** The region of this process, locally; undefined in production, where one script serves all regions. */
+export const ownRegion = (env: Environment): RegionId | undefined =>
+  env.MERIDIAN_REGION !== undefined && isRegionId(env.MERIDIAN_REGION) ? env.MERIDIAN_REGION : undefined;
+
+/**
+ * The name of a Durable Object, `hub:weur`, `shard:weur:3` or, from the second generation on, `shard:weur:3:g2`; it
+ * contains all that the object must know about itself. **Decided: hubs and meters have no generation.** While a
+ * deployment spreads, old nodes would use the old hub and new ones the new. Each would wait only for the shards that it
+ * leased to itself, and report purges as complete too early. Shards of two generations are safe, because both get their
+ * leases and purges from the same hub.
+ */
+function objectName(kind: Kind, region: RegionId, index: number | undefined, generation: number): string {
+  if (index === undefined) return `${kind}:${region}`;
+  return generation === 1 ? `${kind}:${region}:${index}` : `${kind}:${region}:${index}:g${generation}`;
+}
+
+/** Parses an `objectName`: the region and, for a shard, its index. Throws on any other name. */
+export function parseObjectName(name: string | undefined): { readonly region: RegionId; readonly index: number } {
+  const [, region, index] = (name ?? "").split(":");
+  if (region === undefined || !isRegionId(region)) throw new Error(`no region in the object name ${name}`);
+  return { region, index: Number(index ?? 0) };
+}
+
+const CALLS = Symbol("the calls of an object");
+
+/** An object's own environment: the same bindings, and `calls` for every call to a node that is found with it. */
+export const withCalls = (env: Environment, calls: Pick<CallDepth, "send">): Environment =>
+  Object.create(env, { [CALLS]: { value: calls } });
+
+const PROBE = "probe:";
+
+/** Whether an object of the meters' class is a probe (edge/serve/probe.worker.ts). */
+export const isProbeName = (name: string | undefined): boolean => name?.startsWith(PROBE) === true;
+
+/** An object of one run of the probes, placed like the region's nodes. Calls to it are not bounded or repeated. */
+export const probeObject = (env: Environment, region: RegionId, index: number, run: string): Node => ({
+  fetch: callerOf(env, "meter", region, () => `${PROBE}${region}:${index}:${run}`),
+});
+
+const WARMER = "warmer";
+
+/** Whether an object of the meters' class is a warmer (edge/serve/warmer.worker.ts). */
+export const isWarmerName = (name: string | undefined): boolean => name?.startsWith(`${WARMER}:`) === true;
+
+/** One of a region's warmers, placed like its nodes. Calls to it are not repeated. */
+export function warmerOf(env: Environment, region: RegionId, index: number): Node {
+  if ((ownRegion(env) ?? region) !== region) return peer(env, WARMER, region, index);
+  return { fetch: callerOf(env, "meter", region, () => `${WARMER}:${region}:${index}`) };
+}
+
+function callerOf(
+  env: Environment,
+  kind: Kind,
+  region: RegionId,
+  named: (generation: number) => string,
+): Node["fetch"] {
+  const namespace = env[NAMESPACES[kind]];
+  // The local run has no places to choose from.
+  const placement = ownRegion(env) === undefined ? configOf(env).regions[region] : undefined;
+  const { jurisdiction, generation } = placement ?? { generation: 1 };
+  const placed = jurisdiction === undefined ? namespace : within(namespace, jurisdiction as DurableObjectJurisdiction);
+  const name = named(generation);
+  const locationHint = region as DurableObjectLocationHint;
+  // A stub is unusable after an error, so each message has its own.
+  return (url, init) => placed.getByName(name, { locationHint }).fetch(url, init);
+}
+
+function ownObject(env: Environment, kind: Kind, region: RegionId, index?: number): Node {
+  const call = callerOf(env, kind, region, (generation) => objectName(kind, region, index, generation));
+  // An edge has no bound: its depth is constant.
+  const calls: Pick<CallDepth, "send"> | undefined = Reflect.get(env, CALLS);
+  const send = (url: string, init?: RequestInit): Promise<Response> =>
+    calls?.send((depth) => call(withDepth(url, depth), init), isStream(init) ? "stream" : "repeatable") ??
+    call(url, init);
+  return { fetch: (url, init) => (mayArriveTwice(url, init) ? sendAgain(() => send(url, init)) : send(url, init)) };
+}
+
+/**
+ * Whether a message may be sent again if the object restarts. The sender decides that for clients' requests
+ * (edge/upstream/reach.worker.ts). Of our own messages, a second purge is harmless, and all others have no second effect.
+ */
+const mayArriveTwice = (url: string, init?: RequestInit): boolean => !url.endsWith("/request") && !isStream(init);
+
+const isStream = (init?: RequestInit): boolean => init?.body instanceof ReadableStream;
+
+/**
+ * The part of a namespace whose objects stay in a jurisdiction. `wrangler dev` runs on workerd alone, which has no
+ * jurisdictions: there the namespace itself is returned. Any other fault is thrown, so that a deployment never places
+ * an object elsewhere.
+ */
+function within(namespace: DurableObjectNamespace, jurisdiction: DurableObjectJurisdiction): DurableObjectNamespace {
+  try {
+    return namespace.jurisdiction(jurisdiction);
+  } catch (fault) {
+    if (fault instanceof Error && fault.message.includes("not implemented in workerd")) return namespace;
+    throw fault;
+  }
+}
+
+/** A node in another local process: every request is signed, and addressed to one node. */
+function peer(env: Environment, kind: Kind | typeof WARMER, region: RegionId, index?: number): Node {
+  const binding = boundAs(env, `PEER_${region.toUpperCase()}`) as Fetcher | undefined;
+  return {
+    async fetch(url, init = {}) {
+      if (binding === undefined) throw new Error(`region ${region} is not in this run`);
+      const headers = new Headers(init.headers);
+      headers.set(NODE_FIELD, index === undefined ? kind : `${kind}/${index}`);
+      if (typeof init.body === "string" && !headers.has("content-type"))
+        headers.set("content-type", "application/json");
+      const message = { to: region, method: init.method ?? "GET", url, headers, body: init.body };
+      await signPeer(env.CLUSTER_KEY, message, Date.now());
+      return binding.fetch(url, { ...init, headers, redirect: "manual" });
+    },
+  };
+}
+
+/** All nodes of the deployment, as this process reaches them. */
+export function nodesOf(env: Environment): Nodes {
+  const own = ownRegion(env);
+  const node = (kind: Kind, region: RegionId, index?: number): Node =>
+    own === undefined || own === region ? ownObject(env, kind, region, index) : peer(env, kind, region, index);
+  return {
+    shard: (region, index) => node("shard", region, index),
+    hub: (region) => node("hub", region),
+    meter: (region) => node("meter", region),
+  };
+}

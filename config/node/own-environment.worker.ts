@@ -1,0 +1,13 @@
+// The routes and bindings of the running deployment, from its variables and from what the script contains
+// (environments.ts). The local run and `wrangler dev` have neither.
+
+import { type BuiltEnvironment, ownEnvironment } from "../deployment/environments.ts";
+import { routesIn } from "../deployment/public-routes.ts";
+import type { Environment } from "./environment.worker.ts";
+import { builtEnvironments } from "./nodes.worker.ts";
+
+/** `host` is that of the client's request. The routes from `meridian deploy` come first, because they need no host. */
+export function deployedAs(env: Environment, host: string | undefined): BuiltEnvironment {
+  const own = ownEnvironment(builtEnvironments(env), env.MERIDIAN_CONTROL_HOST, host) ?? { routes: [], bindings: {} };
+  return env.MERIDIAN_ROUTES === undefined ? own : { ...own, routes: routesIn(env.MERIDIAN_ROUTES) };
+}

@@ -1,0 +1,50 @@
+// A version of the configuration's part that can change at run time: routes, with their actions, and origins. Regions,
+// shards and secrets need a deployment. The compiled configuration is version 0. Every other version is an event in the
+// hubs' logs, and never changes. docs/operating.md explains how versions spread, and what happens to
+// stored responses.
+
+import type { RegionId } from "./world/regions.ts";
+
+/** The dot of the event that has the version, as `formatDot` writes it; "0" is the compiled configuration. */
+export type VersionId = string;
+
+export const COMPILED: VersionId = "0";
+
+/** The comment of the versions that a local run makes from its configuration file. */
+export const SAVED_COMMENT = "the saved file, applied by meridian up";
+
+/** The version that each region uses; absent regions use the compiled one. */
+export type ActiveVersions = Readonly<Partial<Record<RegionId, VersionId>>>;
+
+/** The version that a region uses. */
+export const versionIn = (active: ActiveVersions | undefined, region: RegionId): VersionId =>
+  active?.[region] ?? COMPILED;
+
+/** Under which version an edge handles a request, and the region whose version that is. It travels with the request. */
+export interface HandledUnder {
+  readonly region: RegionId;
+  readonly version: VersionId;
+}
+
+/** What a version consists of. */
+export interface VersionContent {
+  /** JSON of `{ origins, routes }`, as they were written. */
+  readonly settings: string;
+  /**
+   * For each route that stores the same responses as in the version before: the version in which its rules last
+   * changed. For all other routes, that is this version.
+   */
+  readonly kept: Readonly<Record<string, VersionId>>;
+  /**
+   * The routes that bypass the cache, and for whose URLs no version since the deployment has stored anything. Absent:
+   * none is known.
+   */
+  readonly neverCached?: readonly string[];
+}
+
+/** The content alone, of something that has more members. */
+export const versionContent = ({ settings, kept, neverCached }: VersionContent): VersionContent => ({
+  settings,
+  kept,
+  ...(neverCached && { neverCached }),
+});

@@ -1,0 +1,63 @@
+// The configured places of regions and origins, the basis of routing, shields and emulated distances, and the shards of
+// regions.
+
+import { type Millis, millis } from "../runtime/units.ts";
+import { type Coordinates, REGION_IDS, REGIONS, type RegionId } from "../runtime/world/regions.ts";
+import type { Config, Origin } from "./schema.ts";
+
+/** Every request needs the list, and a configuration never changes. */
+const lists = new WeakMap<Config["regions"], readonly RegionId[]>();
+
+/** The regions that take part, in the fixed order of `REGION_IDS`. */
+export function regionsOf({ regions }: Pick<Config, "regions">): readonly RegionId[] {
+  const known = lists.get(regions);
+  if (known !== undefined) return known;
+  const list = REGION_IDS.filter((region) => regions[region] !== undefined);
+  lists.set(regions, list);
+  return list;
+}
+
+/** Where a region's shards run: as configured, else the place of its location hint. */
+export const regionPlace = (config: Pick<Config, "regions">, region: RegionId): Coordinates =>
+  config.regions[region]?.place ?? REGIONS[region].place;
+
+/** An origin's place; by default its first shield's, undefined if that is not set either. */
+export function originPlace(config: Pick<Config, "regions">, origin: Origin): Coordinates | undefined {
+  const place = origin.place ?? configuredShields(origin)[0];
+  return typeof place === "string" ? regionPlace(config, place) : place;
+}
+
+/** The configured shield regions of an origin, in order; empty if the configuration names none. */
+export const configuredShields = (origin: Origin): readonly RegionId[] =>
+  typeof origin.shield === "string" ? [origin.shield] : (origin.shield ?? []);
+
+/** The round trip that another shield must save to be worth a change: more than lies between Amsterdam and Warsaw. */
+export const CLEARLY_NEARER: Millis = millis(30);
+
+/** An origin, with the regions that the residency of its routes allows to fetch from it, in their fixed order. */
+export interface ShieldedOrigin {
+  readonly name: string;
+  readonly origin: Origin;
+  readonly regions: readonly [RegionId, RegionId, ...RegionId[]];
+}
+
+/** The origins for which several regions could be the shield. Backups are left out: they use their route's shield. */
+export function shieldedOrigins(config: Pick<Config, "regions" | "origins" | "routes">): ShieldedOrigin[] {
+  return Object.entries(config.origins).flatMap(([name, origin]) => {
+    const routes = config.routes.filter((route) => route.origin === name);
+    const isAllowed = (region: RegionId): boolean =>
+      routes.some(({ residency }) => residency?.includes(region) ?? true);
+    const [first, second, ...others] = regionsOf(config).filter(isAllowed);
+    return first === undefined || second === undefined ? [] : [{ name, origin, regions: [first, second, ...others] }];
+  });
+}
+
+/** The number of a region's shards. */
+export function shardCount({ regions }: Pick<Config, "regions">, region: RegionId): number {
+  const shards = regions[region]?.shards ?? 1;
+  return typeof shards === "number" ? shards : shards.length;
+}
+
+/** One weight for each shard; a plain number of shards means weight 1 for each. */
+export const weightsOf = (shards: number | readonly number[]): readonly number[] =>
+  typeof shards === "number" ? new Array<number>(shards).fill(1) : shards;

@@ -1,0 +1,99 @@
+// What a token may purge and see, and which tokens it may create. Invariant: a limited token can purge nothing that
+// might lie outside its limits. So a scope is judged by what it matches: in the purge spelling, over both schemes, and
+// cut where purge sets cut it. An escaped slash or a dot segment in a URL then gains nothing.
+
+import { normaliseUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
+import type { Scope } from "../purge/event.ts";
+import { hostOfPagesTag, probesOf } from "../purge/purge-target.ts";
+import { absoluteUrls, scopeKey } from "../purge/scope.ts";
+import { authorize, type TokenRecord } from "./access.ts";
+import { scopesOfLimits } from "./webhook.ts";
+
+type TokenLimits = Pick<TokenRecord, "hosts" | "prefixes" | "tags">;
+type Rights = TokenLimits & Pick<TokenRecord, "scopes">;
+
+/** Whether a token is limited to hosts, prefixes or tags. It may then purge and see nothing else. */
+export const isLimited = ({ hosts, prefixes, tags }: TokenLimits): boolean =>
+  hosts !== undefined || prefixes !== undefined || tags !== undefined;
+
+/** The limits for people. */
+export const limitsOf = ({ hosts = [], prefixes = [], tags = [] }: TokenLimits): string =>
+  [...hosts, ...prefixes, ...tags.map((tag) => `tag ${tag}`)].join(", ");
+
+/** Whether a token may purge this scope. Each of its limits allows something; a tag is purged on every host. */
+export function mayPurge(record: TokenLimits, scope: Scope): boolean {
+  if (!isLimited(record)) return true;
+  const { hosts = [], prefixes = [], tags = [] } = record;
+  const matched = probesOf(scope, urlsMatchedBy);
+  switch (scope.kind) {
+    case "url":
+    case "prefix":
+      return matched.length > 0 && matched.every((url) => hostAllowed(hosts, hostOf(url)) || isBelow(prefixes, url));
+    case "host":
+      return matched.every((host) => hostAllowed(hosts, host));
+    case "tag":
+      return tagAllowed(tags, scope.tag) || hostAllowed(hosts, hostOfPagesTag(scope.tag) ?? "");
+    case "everything":
+      return false;
+  }
+}
+
+/**
+ * Whether a token may see a purge: its URLs, its reason and its requester. A limited one sees only its own purges and
+ * those within its limits, unless it has `read`.
+ */
+export const maySee = (
+  record: TokenRecord,
+  { by, scopes }: { readonly by: string; readonly scopes: readonly Scope[] },
+) =>
+  !isLimited(record) ||
+  by === record.name ||
+  authorize(record, ["read"]).kind === "allowed" ||
+  scopes.every((scope) => mayPurge(record, scope));
+
+/** Whether a token may request this URL, and see what is stored and requested under it. */
+export const mayRead = (record: TokenRecord, url: string): boolean => mayPurge(record, { kind: "url", url });
+
+/** Whether a host, or `*.` and a name, is one of a token's hosts. */
+// A wildcard scope `*.a.example` lies within `*.example` like any name there, and never matches an exact host.
+export const hostAllowed = (hosts: readonly string[], host: string): boolean =>
+  hosts.some((allowed) => allowed === host || (allowed.startsWith("*.") && host.endsWith(allowed.slice(1))));
+
+/**
+ * The rights that `wanted` has and `own` lacks, in words; empty if there are none. A token may create, rotate and
+ * revoke only those that may do no more than itself.
+ */
+export function rightsBeyond(own: Rights, wanted: Rights): readonly string[] {
+  const beyond: string[] = wanted.scopes
+    .filter((scope) => authorize(own, scope === "webhook" ? [scope, "purge"] : [scope]).kind === "denied")
+    .map((scope) => `the scope ${scope}`);
+  if (isLimited(own)) {
+    if (!isLimited(wanted)) beyond.push(`everything: the own token is limited to ${limitsOf(own)}`);
+    for (const scope of scopesOfLimits(wanted)) if (!mayPurge(own, scope)) beyond.push(scopeKey(scope));
+  }
+  return beyond;
+}
+
+/** `shop-*` allows itself and every tag that begins with `shop-`. */
+const tagAllowed = (tags: readonly string[], tag: string): boolean =>
+  tags.some((allowed) => allowed === tag || (allowed.endsWith("*") && tag.startsWith(allowed.slice(0, -1))));
+
+/** The URLs that a purge of `url` matches, in the purge spelling. None if it is no URL. */
+const urlsMatchedBy = (url: string): readonly string[] =>
+  absoluteUrls(url).flatMap((one) => {
+    const normal = normaliseUrl(one);
+    return normal.kind === "url" ? [purgeSpelling(normal.url)] : [];
+  });
+
+const hostOf = (url: string): string => new URL(url).hostname;
+
+/**
+ * Whether a URL or prefix in the purge spelling lies below one of these prefixes: `/a` allows `/a`, `/a/b` and `/a?x`,
+ * not `/ab`.
+ */
+const isBelow = (prefixes: readonly string[], url: string): boolean =>
+  prefixes.flatMap(urlsMatchedBy).some((prefix) => {
+    const end = prefix.endsWith("/") ? "/" : (url[prefix.length] ?? "/");
+    return url.startsWith(prefix) && (end === "/" || end === "?");
+  });

@@ -1,0 +1,37 @@
+// A webhook is a token whose secret is part of an address, because many CMSs can send neither a header nor our JSON. An
+// address is easily seen by others. So such a token can only purge one fixed scope: all that its limits name.
+
+import type { Scope } from "../purge/event.ts";
+
+/** The path of all webhooks, before the secret. */
+export const WEBHOOKS_PATH = "/v1/webhooks/";
+
+interface Rights {
+  readonly scopes: readonly string[];
+  readonly hosts?: readonly string[] | undefined;
+  readonly prefixes?: readonly string[] | undefined;
+  readonly tags?: readonly string[] | undefined;
+}
+
+export const isWebhook = ({ scopes }: Rights): boolean => scopes.includes("webhook");
+
+/** A token's limits as the scopes of a purge. */
+export const scopesOfLimits = ({ hosts = [], prefixes = [], tags = [] }: Rights): Scope[] => [
+  ...hosts.map((host) => ({ kind: "host", host }) as const),
+  ...prefixes.map((prefix) => ({ kind: "prefix", prefix }) as const),
+  ...tags.map((tag) => ({ kind: "tag", tag }) as const),
+];
+
+/** What is wrong with a webhook's rights; undefined if nothing, or if they are another token's. */
+export function webhookFault(rights: Rights): string | undefined {
+  if (!isWebhook(rights)) return undefined;
+  if (rights.scopes.some((scope) => scope !== "webhook")) return "a webhook can have no other scope";
+  if (scopesOfLimits(rights).length === 0) return "a webhook needs the hosts, prefixes or tags that it purges";
+  return rights.tags?.some((tag) => tag.endsWith("*"))
+    ? "a webhook purges whole tags, so none may end in *"
+    : undefined;
+}
+
+/** A path for logs and messages: without any token's text, also where a webhook's address was pasted wrongly. */
+export const withoutSecret = (path: string): string =>
+  path.replace(/(\/webhooks?\/+).+/is, "$1SECRET").replace(/mrd_[\w-]{20,}/g, "SECRET");

@@ -1,0 +1,34 @@
+// Reads versions of the configuration from the hubs: one by its id, and the one in use.
+
+import { COMPILED, type VersionContent, type VersionId } from "../../config/runtime/version.ts";
+import type { Config } from "../../config/schema/schema.ts";
+import { configOfVersion, settingsText } from "../../config/version/settings.ts";
+import type { KnownVersion, RolloutState } from "../hub/rollout/messages.ts";
+import { askHubs, problemOf } from "./nodes.worker.ts";
+import type { ControlPorts } from "./ports.worker.ts";
+import { type Result, refusedFor } from "./problems.ts";
+
+/** A version with its settings. The compiled one has no author. */
+export type VersionText = VersionContent & Pick<KnownVersion, "id"> & Partial<KnownVersion>;
+
+/** A version by its id. */
+export async function contentOf(ports: ControlPorts, id: VersionId): Promise<Result<VersionText>> {
+  if (id === COMPILED)
+    return { kind: "value", value: { id, settings: settingsText(ports.writtenConfig), kept: {}, neverCached: [] } };
+  const answer = await askHubs<KnownVersion>(ports, ports.ownRegion, { path: `/versions/${encodeURIComponent(id)}` });
+  return answer.kind === "answer" ? { kind: "value", value: answer.body } : refusedFor(problemOf(answer));
+}
+
+/** The version that all regions use, except one that tries another. */
+export async function presentVersion(ports: ControlPorts): Promise<Result<VersionText>> {
+  const state = await askHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" });
+  return state.kind === "answer" ? contentOf(ports, state.body.settled) : refusedFor(problemOf(state));
+}
+
+/** The configuration of that version; undefined if no hub answers, or if it is invalid for this deployment. */
+export async function presentConfig(ports: ControlPorts): Promise<Config | undefined> {
+  const present = await presentVersion(ports);
+  if (present.kind === "problem") return undefined;
+  const result = configOfVersion(ports.config, present.value.id, present.value);
+  return result.kind === "valid" ? result.config : undefined;
+}

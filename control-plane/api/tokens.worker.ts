@@ -1,0 +1,234 @@
+// GET and POST /v1/tokens: lists, creates, rotates and revokes tokens at run time. Nobody can create, rotate or revoke
+// a token that may do more than the own one. A token's text is made here, and only its digest leaves this file except
+// in the answer.
+
+import type { z } from "zod";
+import { LIMITS } from "../../config/limits.ts";
+import { base64url, sha256 } from "../../config/runtime/digest.worker.ts";
+import {
+  addMillis,
+  type EpochMillis,
+  epochMillis,
+  instant,
+  millis,
+  seconds,
+  toMillis,
+} from "../../config/runtime/units.ts";
+import { recordOf, type TokenRecord } from "../access/access.ts";
+import { rightsBeyond } from "../access/token-limits.ts";
+import { webhookFault } from "../access/webhook.ts";
+import type { RevokeCommand, TokenChange, TokenCommand } from "../hub/commands.ts";
+import { HUB_LIMITS } from "../hub/limits.ts";
+import { nameAsRead, type StandingToken } from "../membership/tokens.ts";
+import { ACCESS_ROUTES, newTokenSchema, revocationSchema, tokenListSchema } from "./access/access-routes.ts";
+import { requesterOf } from "./access/request-facts.worker.ts";
+import { nameOfSegment } from "./access/token-name.ts";
+import { readAs } from "./body.worker.ts";
+import { invalidBody } from "./json-body.ts";
+import { API_LIMITS } from "./limits.ts";
+import { askHubs, problemOf } from "./nodes.worker.ts";
+import { type ApiProblem, problem, type Result, refusedFor } from "./problems.ts";
+import { readPurgeValue } from "./purges/purge-body.ts";
+import { groupScopes } from "./purges/receipts.ts";
+import type { QueryOf } from "./route.ts";
+import { type Call, jsonResponse, type Mount, mount, problemResponse } from "./route.worker.ts";
+
+/** A created token's hosts, prefixes and tags together: hubs send all tokens to each other and to isolates. */
+export const CREATED_TOKEN_CHARACTERS = 4_096;
+
+const { tokens: LIST, createToken: CREATE, rotateToken: ROTATE, revokeToken: REVOKE } = ACCESS_ROUTES;
+type TokenAnswer = z.input<typeof tokenListSchema>["tokens"][number];
+
+/** Mounts the routes under /v1/tokens. */
+export function mountTokens(on: Mount): void {
+  mount(on, LIST, async ({ token, query }) => {
+    const listed = await on.created.read(on.ports);
+    if (listed.kind === "unknown") return problemResponse(problemOf(listed.failure));
+    const own = on.ports.tokens.filter((one) => rightsBeyond(token, one).length === 0);
+    const created = listed.tokens.filter((one) => rightsBeyond(token, recordOf(one)).length === 0);
+    const tokens: TokenAnswer[] = [
+      ...own.map(({ name, scopes, hosts }) => ({
+        name,
+        scopes: [...scopes],
+        hosts: hosts && [...hosts],
+        source: "deployment" as const,
+      })),
+      // Their secrets are random. One of the deployment may have been chosen, and could be guessed from its digest.
+      ...created.map((one) => ({ ...answerOf(one), sha256: query.digests === "true" ? one.sha256 : undefined })),
+    ];
+    return jsonResponse(tokenListSchema, { tokens });
+  });
+  mount(on, CREATE, (call) => create(on, call));
+  mount(on, ROTATE, (call) => rotate(on, call));
+  mount(on, REVOKE, (call) => revoke(on, call));
+}
+
+async function create(on: Mount, { context, token: own }: Call<unknown>): Promise<Response> {
+  const body = await readAs(CREATE.body, context.req.raw);
+  if (body.kind === "problem") return problemResponse(body.problem);
+  const { name, scopes, validFrom, expiresInSeconds } = body.value;
+  const rival = on.ports.tokens.find((one) => nameAsRead(one.name) === nameAsRead(name));
+  if (rival !== undefined) {
+    return problemResponse(problem("token-exists", `the secret API_TOKENS has a token named ${rival.name}`));
+  }
+  const fault = webhookFault(body.value);
+  if (fault !== undefined) return problemResponse(invalidBody([{ pointer: "/scopes", detail: fault }]).problem);
+  const limits = limitsIn(on, body.value);
+  if (limits.kind === "problem") return problemResponse(limits.problem);
+  const grant = {
+    name,
+    scopes: [...new Set(scopes)],
+    ...limits.value,
+    validFrom: validFrom === undefined ? undefined : epochMillis(Date.parse(validFrom)),
+    expiresAt: addMillis(on.ports.now(), toMillis(seconds(expiresInSeconds))),
+  };
+  return issue(on, context, own, grant, 201);
+}
+
+async function rotate(on: Mount, { context, token: own }: Call<unknown>): Promise<Response> {
+  const body = await readAs(ROTATE.body, context.req.raw);
+  if (body.kind === "problem") return problemResponse(body.problem);
+  const found = await named(on, own, nameOfSegment(context.req.param("name") ?? ""));
+  if (found.kind === "problem") return problemResponse(found.problem);
+  const current = found.value.filter(({ replaced }) => !replaced);
+  const [token] = current;
+  if (token === undefined) return problemResponse(NO_SUCH_TOKEN);
+  const { overlapSeconds, expiresInSeconds } = body.value;
+  const now = on.ports.now();
+  const { name, scopes, hosts, prefixes, tags } = recordOf(token);
+  const expiresAt = addMillis(now, toMillis(seconds(expiresInSeconds)));
+  const grant = { name, scopes, hosts, prefixes, tags, expiresAt };
+  return issue(on, context, own, grant, 200, {
+    replaces: current.map(({ id }) => id),
+    overlapsUntil: overlapSeconds > 0 ? addMillis(now, toMillis(seconds(overlapSeconds))) : undefined,
+  });
+}
+
+type WantedToken = Omit<TokenRecord, "sha256"> & { readonly expiresAt: EpochMillis };
+
+/** Has a hub log a token with a new secret, if `own` has its rights. */
+async function issue(
+  on: Mount,
+  context: Call<unknown>["context"],
+  own: TokenRecord,
+  wanted: WantedToken,
+  status: 200 | 201,
+  replacing: Pick<TokenCommand, "replaces" | "overlapsUntil"> = {},
+): Promise<Response> {
+  // No token outlives the one that created it.
+  const expiresAt = epochMillis(Math.min(wanted.expiresAt, own.expiresAt ?? wanted.expiresAt));
+  const grant = { ...wanted, expiresAt };
+  const beyond = rightsBeyond(own, grant);
+  if (beyond.length > 0) return problemResponse(exceeded(own, beyond));
+  const secret = newSecret();
+  const command: TokenCommand = {
+    v: 1,
+    ...requesterOf(on.ports, context),
+    creator: own.id,
+    ...grant,
+    sha256: await sha256(secret),
+    ...replacing,
+  };
+  const answer = await askHubs<TokenChange>(on.ports, on.ports.ownRegion, { path: "/tokens", command });
+  on.created.forget();
+  if (answer.kind !== "answer") return problemResponse(problemOf(answer));
+  const { ids, missing } = answer.body;
+  const created: StandingToken = {
+    ...grant,
+    sha256: "",
+    id: ids[0] ?? "",
+    createdAt: on.ports.now(),
+    createdBy: own.name,
+    replaced: false,
+  };
+  return jsonResponse(newTokenSchema, { secret, token: answerOf(created), missing: [...missing] }, status);
+}
+
+async function revoke(on: Mount, { context, token: own, query }: Call<QueryOf<typeof REVOKE>>): Promise<Response> {
+  const name = nameOfSegment(context.req.param("name") ?? "");
+  const found = await named(on, own, name);
+  if (found.kind === "problem") return problemResponse(found.problem);
+  const command: RevokeCommand = {
+    v: 1,
+    ...requesterOf(on.ports, context),
+    creator: own.id,
+    rights: { scopes: own.scopes, hosts: own.hosts, prefixes: own.prefixes, tags: own.tags },
+    withCreated: query.withCreated === "true",
+    name,
+    ids: found.value.map(({ id }) => id),
+  };
+  const answer = await askHubs<TokenChange>(on.ports, on.ports.ownRegion, { path: "/revocations", command });
+  on.created.forget();
+  if (answer.kind !== "answer") return problemResponse(problemOf(answer));
+  const { missing, created = [] } = answer.body;
+  // A hub that does not know it answers for tokens until it has not heard the others for this long.
+  const cutOff = missing.length === 0 ? 0 : LIMITS.hearingMillis * (1 + HUB_LIMITS.driftMargin);
+  return jsonResponse(revocationSchema, {
+    name,
+    refusedEverywhereBy: instant(addMillis(on.ports.now(), millis(cutOff + API_LIMITS.tokenListMillis))),
+    missing: [...missing],
+    created: [...created],
+  });
+}
+
+const NO_SUCH_TOKEN = problem(
+  "no-such-token",
+  "no token that was created at run time and is still valid has this name",
+);
+
+/** The valid tokens of this name, if `own` has all their rights; none after they were revoked. */
+async function named(on: Mount, own: TokenRecord, name: string): Promise<Result<readonly StandingToken[]>> {
+  on.created.forget();
+  const listed = await on.created.read(on.ports);
+  if (listed.kind === "unknown") return refusedFor(problemOf(listed.failure));
+  const tokens = listed.tokens.filter((token) => token.name === name);
+  if (tokens.length === 0 && on.ports.tokens.some((token) => token.name === name)) {
+    const detail = "it is in the secret API_TOKENS: remove it there, and deploy";
+    return refusedFor(problem("no-such-token", detail));
+  }
+  const beyond = tokens.flatMap((token) => rightsBeyond(own, recordOf(token)));
+  if (beyond.length > 0) return refusedFor(exceeded(own, beyond));
+  return { kind: "value", value: tokens };
+}
+
+const exceeded = (own: TokenRecord, beyond: readonly string[]): ApiProblem =>
+  problem("rights-exceeded", `the token ${own.name} lacks ${[...new Set(beyond)].join("; ")}`);
+
+/** Limits are normalized by the code that normalizes purges, so that both are spelled alike. */
+function limitsIn(
+  { ports }: Mount,
+  { hosts, prefixes, tags }: z.output<typeof CREATE.body>,
+): Result<Pick<TokenRecord, "hosts" | "prefixes" | "tags">> {
+  if (hosts === undefined && prefixes === undefined && tags === undefined) return { kind: "value", value: {} };
+  const read = readPurgeValue({ hosts, prefixes, tags }, ports.config.aliases);
+  if (read.kind === "problem") return read;
+  const limits = groupScopes(read.request.scopes.map(({ scope }) => scope));
+  if (JSON.stringify(limits).length > CREATED_TOKEN_CHARACTERS) {
+    const detail = `hosts, prefixes and tags may have ${CREATED_TOKEN_CHARACTERS} characters together`;
+    return invalidBody([{ pointer: "", detail }]);
+  }
+  return {
+    kind: "value",
+    value: { hosts: hosts && limits.hosts, prefixes: prefixes && limits.prefixes, tags: tags && limits.tags },
+  };
+}
+
+const answerOf = (token: StandingToken): TokenAnswer => ({
+  name: token.name,
+  scopes: [...token.scopes],
+  hosts: token.hosts && [...token.hosts],
+  prefixes: token.prefixes && [...token.prefixes],
+  tags: token.tags && [...token.tags],
+  source: "created",
+  id: token.id,
+  createdAt: instant(token.createdAt),
+  createdBy: token.createdBy,
+  validFrom: instant(token.validFrom),
+  expiresAt: instant(token.expiresAt),
+  replaced: token.replaced || undefined,
+});
+
+/**
+ * 256 random bits cannot be guessed, so a plain digest is enough: a slow hash protects only values that people choose.
+ */
+const newSecret = (): string => `mrd_${base64url(crypto.getRandomValues(new Uint8Array(32)))}`;

@@ -1,0 +1,141 @@
+// Bundles the script that every region runs: the edge, its Durable Objects and the control API, by path (the local
+// launcher imports nothing of them). Deployments are built here too (`meridian build`), so the local run has the
+// same script, under the same compatibility date and flags. **Decided: wrangler does not bundle.** Its bundle is half
+// as large again, and each isolate has to parse it before it answers. It also wraps every function to keep its name,
+// even those that are made for each request.
+
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { builtinModules } from "node:module";
+import { dirname, resolve } from "node:path";
+import { type BuildOptions, type Plugin, stop } from "esbuild";
+import type { BuildSettings } from "../../../config/deployment/platform-settings.ts";
+import { BUILT_DASHBOARD, IS_COMPILED, moduleFile, shown } from "../../package/locations.node.ts";
+import { DEFAULT_CONFIG, EXAMPLE_CONFIG } from "../prepare/configuration.node.ts";
+import type { WasmModules } from "./build-rules.node.ts";
+import { type Built, runBundler, withMap } from "./bundler.node.ts";
+import { buildOwnCode, digestOfHook, type OwnBuild } from "./own-build.node.ts";
+import type { OwnDecoder } from "./own-decoder.ts";
+
+/** The local entry; tests may use their own. */
+export const LOCAL_ENTRY: string = moduleFile("edge/local/local.worker.ts");
+export { COMPATIBILITY } from "../../package/wrangler-file.node.ts";
+
+/** What a runtime runs. Only a script with a team's own code has more than `code`. */
+export interface Script extends Built {
+  readonly wasm?: WasmModules;
+  /** The digest of the team's `fetchOrigin`. */
+  readonly hook?: string | undefined;
+  readonly warning?: string | undefined;
+}
+
+export interface BundleOptions {
+  /** Only a deployed script has its configuration in it. */
+  readonly configuration?: string;
+  /** These two apply to the team's own code. */
+  readonly settings?: BuildSettings | undefined;
+  readonly plugins?: readonly Plugin[];
+}
+
+// Some packages call `require` for Node's built-in modules, which workerd has.
+const BANNER = 'import { createRequire as __createRequire } from "node:module"; const require = __createRequire("/");';
+
+/** The installed package has the dashboard ready, and lacks what it is built from. */
+const dashboard = async (): Promise<string> =>
+  IS_COMPILED ? readFile(BUILT_DASHBOARD, "utf8") : (await import("../../dashboard/build.node.ts")).bundleDashboard();
+
+/** The texts that the script imports as `meridian:NAME`. */
+const texts = (configuration: string | undefined): Plugin => ({
+  name: "texts",
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^meridian:/ }, ({ path }) => ({ path, namespace: "text" }));
+    onLoad({ filter: /:dashboard$/, namespace: "text" }, async () => ({
+      contents: await dashboard(),
+      loader: "text",
+    }));
+    onLoad({ filter: /:configuration$/, namespace: "text" }, () => ({
+      contents: `export default ${JSON.stringify(configuration)}`,
+    }));
+  },
+});
+
+const JOINED_ENTRY = "meridian:entry";
+const OWN_ENTRY = "meridian:own";
+const PUBLIC_ENTRY = "meridian/worker";
+const PLATFORM = "cloudflare:workers";
+
+/** Provides an entry with the exports of both scripts. To the team's own, "meridian/worker" wraps `entry`. */
+const joined = (entry: string, ownFile: string, own: OwnBuild, run: "local" | "deployed"): Plugin => ({
+  name: "joined",
+  setup({ onResolve, onLoad }) {
+    const from = (source: string): string => `from ${JSON.stringify(moduleFile(source))};`;
+    const meridian = `
+      import * as platform from ${JSON.stringify(PLATFORM)};
+      import { forOwnCode } ${from("edge/own-code/for-own-code.worker.ts")}
+      import { inFrontOf } ${from("edge/own-code/own-worker.worker.ts")}
+      import meridian from ${JSON.stringify(entry)};
+      export * from ${JSON.stringify(entry)};`;
+    const imported = `${meridian}
+      export default forOwnCode(meridian, platform, ${JSON.stringify(own.decoder?.kind === "asks" ? own.decoder.codings : undefined)});`;
+    const both = `${meridian}
+      import imported from ${JSON.stringify(PUBLIC_ENTRY)};
+      import own from ${JSON.stringify(OWN_ENTRY)};
+      export * from ${JSON.stringify(OWN_ENTRY)};
+      ${run === "local" ? `export * ${from("edge/local/own-bindings.worker.ts")}` : ""}
+      export default inFrontOf(meridian, imported, own, platform);`;
+    const filter = new RegExp(`^(${JOINED_ENTRY}|${PUBLIC_ENTRY})$`);
+    onResolve({ filter }, ({ path }) => ({ path, namespace: "joined" }));
+    onLoad({ filter, namespace: "joined" }, ({ path }) => ({
+      contents: path === JOINED_ENTRY ? both : imported,
+      resolveDir: dirname(ownFile),
+    }));
+    onResolve({ filter: new RegExp(`^${OWN_ENTRY}$`) }, () => ({ path: ownFile }));
+    onLoad({ filter: /meridian\.worker\.ts$/ }, () => ({ contents: withMap(own), loader: "js" }));
+    onResolve({ filter: /\.wasm$/ }, () => ({ external: true }));
+  },
+});
+
+/** The releases contradict each other for such code, and the newer holds. */
+const warningAbout = (decoder: OwnDecoder | undefined): string | undefined =>
+  decoder?.kind === "does-not-ask"
+    ? `${shown(decoder.file)}:${decoder.line} decompresses, but the responses of meridian.fetch are plain already. If it is ` +
+      'meant for those, remove it, or ask for the compressed bytes: request.headers.set("Accept-Encoding", "gzip")'
+    : undefined;
+
+/** Where the team's own Worker is, if it has one. The example stands in for the project's own configuration. */
+export const ownWorkerOf = (configFile: string): string =>
+  resolve(dirname(configFile === EXAMPLE_CONFIG ? DEFAULT_CONFIG : configFile), "meridian.worker.ts");
+
+/** The script of `entry`, with the team's own Worker in front if there is one. Rejects like `runBundler`. */
+export async function bundleProject(
+  entry: string,
+  configFile: string | undefined,
+  { configuration, settings, plugins }: BundleOptions = {},
+): Promise<Script> {
+  const ownFile = configFile && ownWorkerOf(configFile);
+  if (!ownFile || !existsSync(ownFile)) return { code: await bundleWorker(entry, [], configuration) };
+  const own = await buildOwnCode(ownFile, settings, plugins);
+  const run = configuration === undefined ? "local" : "deployed";
+  const options = optionsWith([joined(entry, ownFile, own, run)], configuration);
+  const built = await runBundler(JOINED_ENTRY, { ...options, sourcemap: run === "local" && "inline" });
+  return { ...built, wasm: own.wasm, hook: await digestOfHook(own), warning: warningAbout(own.decoder) };
+}
+
+/** Like `bundleProject`, for a process that bundles nothing else. The bundler's own process would stay, with its memory. */
+export const bundleAndStop: typeof bundleProject = (...what) => bundleProject(...what).finally(stop);
+
+/** The code of `entry` alone. `plugins` take precedence over the usual ones. Rejects like `runBundler`. */
+export const bundleWorker = async (
+  entry: string,
+  plugins: readonly Plugin[] = [],
+  configuration?: string,
+): Promise<string> => (await runBundler(entry, optionsWith(plugins, configuration))).code;
+
+const optionsWith = (plugins: readonly Plugin[], configuration: string | undefined): BuildOptions => ({
+  platform: "neutral",
+  mainFields: ["module", "main"],
+  conditions: ["workerd", "worker"],
+  external: ["node:*", "cloudflare:*", ...builtinModules],
+  plugins: [...plugins, texts(configuration)],
+  banner: { js: BANNER },
+});

@@ -1,0 +1,87 @@
+// Builds a team's meridian.worker.ts with its imports, but without Meridian: bundle.node.ts joins the two. So no setting
+// for the team's code changes Meridian's, and the result can be searched for what the team has written.
+// The code does not depend on comments, or on where the project is.
+
+import { hash, randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
+import { dirname } from "node:path";
+import { type Plugin, transform } from "esbuild";
+import type { BuildSettings } from "../../../config/deployment/platform-settings.ts";
+import { isOwnSource, sourceOf, UnreadableSource } from "../../package/import-configuration.node.ts";
+import { type WasmModules, wranglerRules } from "./build-rules.node.ts";
+import { type Built, runBundler } from "./bundler.node.ts";
+import { type OwnDecoder, ownDecoder } from "./own-decoder.ts";
+
+export interface OwnBuild extends Built {
+  readonly wasm: WasmModules;
+  readonly decoder: OwnDecoder | undefined;
+}
+
+/** The bundler, like Node, would take the team's files for UTF-8. `sources` gets their texts. */
+const decoding = (sources: Map<string, string>): Plugin => ({
+  name: "decoding",
+  setup({ onLoad }) {
+    onLoad({ filter: /\.[cm]?[jt]sx?$/, namespace: "file" }, ({ path }) => {
+      if (!isOwnSource(path)) return undefined;
+      try {
+        const contents = sourceOf(path);
+        sources.set(path, contents);
+        return { contents, loader: "default" };
+      } catch (error) {
+        if (error instanceof UnreadableSource) return { errors: [{ text: error.message }] };
+        throw error;
+      }
+    });
+  },
+});
+
+const withoutMeridian: Plugin = {
+  name: "without-meridian",
+  setup: ({ onResolve }) => onResolve({ filter: /^meridian(?:[/:]|$)/ }, () => ({ external: true })),
+};
+
+/** Builds the code in `ownFile`. `plugins` take precedence over the usual ones. Rejects like `runBundler`. */
+export async function buildOwnCode(
+  ownFile: string,
+  settings: BuildSettings = {},
+  plugins: readonly Plugin[] = [],
+): Promise<OwnBuild> {
+  const [wasm, sources]: [WasmModules, Map<string, string>] = [{}, new Map()];
+  const rules = wranglerRules(settings, wasm);
+  const built = await runBundler(ownFile, {
+    ...rules,
+    absWorkingDir: dirname(ownFile),
+    external: ["cloudflare:*"],
+    legalComments: "none",
+    sourcemap: "inline",
+    plugins: [...plugins, withoutMeridian, ...rules.plugins, decoding(sources)],
+  });
+  return { ...built, wasm, decoder: ownDecoder(sources) };
+}
+
+/** The same code, in which only the names of properties remain. Functions and variables are renamed. */
+export const minified = async ({ code }: Built): Promise<string> =>
+  (await transform(code, { format: "esm", minify: true })).code;
+
+/**
+ * Identifies the code that makes cached responses; undefined if it has no hook. The code is searched and not run, so any
+ * property named `fetchOrigin` counts as the hook.
+ */
+export const digestOfHook = async (built: Built): Promise<string | undefined> =>
+  built.code.includes("fetchOrigin") && /\bfetchOrigin\b/.test(await minified(built))
+    ? hash("sha256", built.code)
+    : undefined;
+
+/** The same for the code in `ownFile`, which need not exist. Never rejects. */
+export async function hookDigest(ownFile: string, settings?: BuildSettings): Promise<string | undefined> {
+  if (!existsSync(ownFile)) return undefined;
+  // Building the whole script reports a mistake. If that succeeds, the file has been saved meanwhile.
+  return buildOwnCode(ownFile, settings).then(digestOfHook, () => randomUUID());
+}
+
+/** A hook's digest together with its variables, in any order. */
+export const withVariables = (
+  digest: string | undefined,
+  variables: Readonly<Record<string, unknown>>,
+): string | undefined =>
+  digest && hash("sha256", JSON.stringify([digest, Object.entries(variables).sort(([a], [b]) => (a < b ? -1 : 1))]));

@@ -1,0 +1,354 @@
+// Compresses text that the origin sends uncompressed, once per coding, in the tier that contacts the origin. Lower
+// tiers store the result and encode nothing (RFC 9110 sections 8.4 and 12.5.3).
+//
+// If Ann accepts br and Bob only gzip, /app.js still costs one origin request: Bob joins the plain body while it
+// arrives, or his response is made from Ann's stored one (siblings.ts). Invariants: a response carries the stamp of the
+// fetch that it joined. No request joins after a matching purge or POST. A body that fails does so in every coding.
+
+import { LIMITS } from "../../../config/limits.ts";
+import type { After } from "../../../config/runtime/timers.ts";
+import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
+import type { Config, Route } from "../../../config/schema/schema.ts";
+import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import type { Vector } from "../../../control-plane/purge/vector.ts";
+import { BodyBuffer } from "../../body/body-buffer.ts";
+import { lengthOf, sourceOf } from "../../body/body-parts.ts";
+import type { Hold } from "../../body/flight-memory.ts";
+import { InFlight } from "../../body/in-flight.ts";
+import { pump } from "../../body/pump.ts";
+import { type Body, watched } from "../../body/source.ts";
+import { gathered } from "../../body/whole-body.ts";
+import { acceptedForm, chosenCoding } from "../../http/accept-encoding.ts";
+import {
+  confirmedFields,
+  fieldsInCoding,
+  identityFields,
+  isForAllCodings,
+  mayEncode,
+  originTag,
+  plainFacts,
+} from "../../http/compression.ts";
+import { Fields } from "../../http/fields.ts";
+import { loopOf } from "../../http/forwardable.ts";
+import { decideStore } from "../../http/store.ts";
+import { bornAt, policyOf } from "../../http/terms.ts";
+import { variantKey, varyOf } from "../../http/vary.ts";
+import { EDGE_LIMITS } from "../../limits.ts";
+import { isPersonal } from "../../request/keyed-fields.ts";
+import { purgeTagsOf } from "../../request/purge-tags.ts";
+import { selectingNames } from "../../request/withheld.ts";
+import { withoutGuestCookies } from "../../sharing/guest-cookies.ts";
+import { type MadeFor, mayAnswer, mayAnswerOthers } from "../../sharing/recipient.ts";
+import { visitorOf } from "../../sharing/visitor.ts";
+import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
+import type { Change } from "../../tier/wire.ts";
+import { forOrigin } from "../../upstream/passed-request.ts";
+import { OversizedResponses } from "../coding/oversized.ts";
+import {
+  answerFromSibling,
+  type CodingRequest,
+  inCoding,
+  inForm,
+  type SiblingPorts,
+  siblingOf,
+} from "../coding/siblings.ts";
+import { mayAffect } from "../fetch/flight.ts";
+import { urgencyWith } from "../fetch/handover.ts";
+import { withheldOf } from "../fetch/selection.ts";
+import { flightKeyOf } from "../request/shard-request.ts";
+
+/** If a body of unknown length has not ended after this long, it is assumed to be long enough to compress. */
+const COMPRESS_PEEK_MILLIS = 50;
+/** Plain bodies that requests in other codings may join in one shard; beyond it they ask the origin themselves. */
+const PLAIN_BODIES = 256;
+
+export interface NegotiationPorts extends SiblingPorts {
+  readonly config: Pick<Config, "maxRetentionSeconds">;
+  /** Asks the origin itself. Never rejects. */
+  readonly origin: (request: UpstreamRequest, route: Route) => Promise<UpstreamResult>;
+  readonly after: After;
+  readonly hold: Hold;
+  /** See `FetchPorts`. */
+  readonly isReported: (url: string) => boolean;
+}
+
+/** An origin's response that will be stored, with its body not yet encoded. */
+interface Plain {
+  readonly kind: "plain";
+  readonly answer: UpstreamAnswer;
+  readonly body: Body;
+  /** Whether clients get it encoded; if not, all get it as it is. */
+  readonly encodable: boolean;
+}
+
+/** A plain response that several requests read. `buffer` is absent if the body is already complete. */
+interface Shared extends Plain {
+  readonly buffer?: BodyBuffer;
+  readonly madeFor: MadeFor;
+}
+
+/** An origin request that requests in other codings wait for. */
+interface CodingInFlight {
+  readonly url: string;
+  /** The purges known when it was sent. */
+  readonly vector: Vector;
+  readonly requestedAt: EpochMillis;
+  readonly head: Promise<Shared | undefined>;
+  readonly land: (shared: Shared | undefined) => void;
+  tags: readonly string[];
+  readonly followers: UpstreamRequest[];
+  /** An unsafe method has changed the resource since. */
+  invalidated?: true;
+}
+
+export class Negotiation {
+  readonly #ports: NegotiationPorts;
+  readonly #inFlight: InFlight<string, CodingInFlight>;
+  readonly #oversized: OversizedResponses;
+
+  constructor(ports: NegotiationPorts) {
+    this.#ports = ports;
+    this.#oversized = new OversizedResponses(ports.now);
+    this.#inFlight = new InFlight(PLAIN_BODIES, (inFlight) => this.#mayJoin(inFlight));
+  }
+
+  /** The origin's response in the coding that the request prefers, or in none if only that can be stored. */
+  async ask(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
+    if (request.context.passes) return this.#ports.origin(forOrigin(request, route), route);
+    const needsPlain = this.#oversized.needsPlain(request);
+    const result = await this.#negotiate(
+      needsPlain ? withField(request, "accept-encoding", "identity") : request,
+      route,
+    );
+    return result.kind === "failure"
+      ? result
+      : this.#oversized.watch(request, result, needsPlain ? "plain" : "as-given");
+  }
+
+  async #negotiate(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
+    const { origin, knowledge, isReported } = this.#ports;
+    // A private response is never compressed: its length could reveal a secret next to an attacker's text (BREACH).
+    if (route.compress === "off" || route.mode !== "cache" || request.isOwn) return origin(request, route);
+    // A part cannot be encoded, and only the origin knows which representation it belongs to.
+    if (request.fields.has("range")) return origin(request, route);
+    const wanted = this.#wanted(request, route);
+    const hasPassed = loopOf(request.fields.get("cdn-loop")) > 0;
+    const mayShare = request.method === "GET" && !wanted.personal && isReported(request.context.url);
+    if (!mayShare || hasPassed) return this.#alone(wanted);
+    if (knowledge.isPending(route) && siblingOf(this.#ports, wanted) !== undefined) await knowledge.ensure({}, route);
+    return answerFromSibling(this.#ports, wanted) ?? this.#share(wanted, []);
+  }
+
+  /** An unsafe method has changed a resource: no request joins the fetches that may bring its old state. */
+  invalidate(change: Change): void {
+    for (const inFlight of this.#inFlight) if (mayAffect(change, inFlight.url)) inFlight.invalidated = true;
+  }
+
+  #wanted(request: UpstreamRequest, route: Route): CodingRequest {
+    const { fields, keyed, context } = request;
+    const policy = policyOf(route, this.#ports.config.maxRetentionSeconds);
+    const coding = chosenCoding(acceptedForm(fields.get("accept-encoding") ?? ""));
+    const personal = context.fill === undefined && isPersonal(fields, route);
+    const { key, url, forwardPath } = keyed;
+    return {
+      key,
+      url,
+      forwardPath,
+      request,
+      route,
+      policy,
+      coding,
+      personal,
+      visitor: visitorOf(fields, context, route),
+    };
+  }
+
+  /** Asks the origin for this request alone. */
+  async #alone(wanted: CodingRequest): Promise<UpstreamResult> {
+    const answer = await this.#ask(wanted);
+    return answer.kind === "plain" ? this.#inCoding(wanted, answer) : answer;
+  }
+
+  /** Asks the origin for this request and for all others that join before the body has ended. */
+  async #lead(wanted: CodingRequest, id: string): Promise<UpstreamResult> {
+    if (this.#inFlight.isFull) return this.#alone(wanted);
+    const { promise: head, resolve: land } = Promise.withResolvers<Shared | undefined>();
+    const { url, request } = wanted;
+    const requestedAt = this.#ports.now();
+    const inFlight: CodingInFlight = { url, vector: request.vector, requestedAt, head, land, tags: [], followers: [] };
+    this.#inFlight.list(inFlight, id);
+    const end = () => {
+      land(undefined);
+      this.#inFlight.end(inFlight);
+    };
+    const urgency = urgencyWith(request, inFlight.followers);
+    const answer = await this.#ask({ ...wanted, request: { ...request, urgency } }).catch((cause: unknown) => {
+      end();
+      throw cause;
+    });
+    const isJoined = inFlight.followers.length > 0;
+    if (answer.kind !== "plain" || !isForAllCodings(answer.answer.fields) || !(answer.encodable || isJoined)) {
+      end();
+      return answer.kind === "plain" ? this.#inCoding(wanted, answer) : answer;
+    }
+    // By the next task the encoded response is stored, and later requests find it there.
+    const endSoon = (): unknown => this.#ports.after(millis(0), end);
+    inFlight.tags = purgeTagsOf(inFlight.url, answer.answer);
+    const { body } = answer;
+    const shared = { ...answer, madeFor: madeFor(wanted, answer.answer) };
+    if (body.kind !== "stream") {
+      land(shared);
+      if (isJoined) endSoon();
+      else end();
+      return this.#inCoding(wanted, answer);
+    }
+    const buffer = new BodyBuffer("whole", this.#ports.hold);
+    const reader = buffer.read();
+    land({ ...shared, buffer });
+    void pump(this.#ports.after, body.open(), buffer, body.length);
+    const coded = this.#inCoding(wanted, { ...answer, body: { ...body, open: () => reader } });
+    // An encoder ends some tasks after its input. Until then nothing is stored, so requests must still find this body.
+    const encoded = watched(sourceOf(coded.body), () => {
+      endSoon();
+      this.#ports.after(millis(0), () => buffer.release());
+    });
+    return { ...coded, body: { kind: "stream", length: lengthOf(coded.body), open: () => encoded } };
+  }
+
+  /** Joins the fetch of a request in another coding, or starts one. `learned`: the `Vary` of an earlier attempt. */
+  async #share(wanted: CodingRequest, learned: readonly string[]): Promise<UpstreamResult> {
+    const { request, key, visitor } = wanted;
+    const expected = [...(request.selecting ?? []), ...(this.#ports.store.varyOf(key) ?? []), ...learned];
+    // A header that this request lacks cannot distinguish it from others.
+    const selecting = expected.filter((name) => request.fields.has(name));
+    const id = flightKeyOf({ ...wanted, request: inForm(request, "") }, selecting);
+    const known = this.#inFlight.find(id);
+    if (known === undefined || this.#isTooOld(known)) return this.#lead(wanted, id);
+    known.followers.push(request);
+    const shared = await known.head;
+    if (shared === undefined || shared.buffer?.joinable === false) {
+      // By the next task the response may be stored: revalidated, or completely received.
+      await new Promise<void>((resolve) => this.#ports.after(millis(0), resolve));
+      return answerFromSibling(this.#ports, wanted) ?? this.#alone(wanted);
+    }
+    if (this.#inFlight.find(id) !== known) {
+      // It has ended, or a purge or change has made it unusable in the meantime.
+      return answerFromSibling(this.#ports, wanted) ?? this.#share(wanted, learned);
+    }
+    // mutant: codings-share-any-variant
+    const verdict = mayAnswer(shared.answer, visitor, { asked: request.fields, madeFor: shared.madeFor });
+    if (verdict !== "yes") {
+      const more = shared.madeFor.vary.filter((name) => !learned.includes(name));
+      return more.length > 0 ? this.#share(wanted, [...learned, ...more]) : this.#alone(wanted);
+    }
+    const { timings } = shared.answer;
+    const answered = { outcome: "collapsed", by: "origin" } as const;
+    // The stamp is that of the original fetch, not of the moment of joining.
+    const facts = { v: 1, answered, cacheStatus: [], seen: known.vector, timings } as const;
+    return { ...this.#inCoding(wanted, joined(shared)), facts, madeOf: "under-way" };
+  }
+
+  /** Checked against all purges known now; the tags are known once the response has arrived. */
+  #mayJoin({ url, tags, vector, invalidated }: CodingInFlight): boolean {
+    return !invalidated && this.#ports.knowledge.purges.verdict(purgeTarget(url, tags), vector) === "alive";
+  }
+
+  /**
+   * Without a lease, a purge may be unknown, so only a fetch younger than a lease can be joined. Requests that have
+   * joined stay: a quiet shard's lease expires during every slow fetch, and is renewed before the response is sent.
+   */
+  #isTooOld({ requestedAt }: CodingInFlight): boolean {
+    const { knowledge, now } = this.#ports;
+    return knowledge.leaseLeftFor(undefined) === 0 && now() - requestedAt > LIMITS.leaseMillis;
+  }
+
+  /** Asks the origin. Returns its response as it is, or a plain body that will be stored and can be encoded. */
+  async #ask(wanted: CodingRequest): Promise<UpstreamResult | Plain> {
+    const { request, route } = wanted;
+    const confirm = this.#confirmedBy(wanted);
+    const result = await this.#ports.origin(confirm === undefined ? request : withOriginTag(request, confirm), route);
+    return result.kind === "failure" ? result : this.#plainOf(wanted, result, confirm);
+  }
+
+  async #plainOf(wanted: CodingRequest, given: UpstreamAnswer, confirm?: Fields): Promise<UpstreamAnswer | Plain> {
+    const { request, coding } = wanted;
+    const answer = withoutGuestCookies(given, request, wanted.policy);
+    if (answer.status === 304) {
+      return confirm === undefined ? answer : { ...answer, fields: confirmedFields(answer.fields, confirm) };
+    }
+    // The fill will be repeated with the fields that the response varies by.
+    if (isWithheld(wanted, answer)) return answer;
+    // An unstored response would be compressed again for each client, and might contain secrets (BREACH).
+    if (!isKept(wanted, answer)) return answer;
+    const { body } = answer;
+    const encodable = mayEncode(answer);
+    if (request.method === "HEAD") {
+      return encodable ? { ...answer, fields: fieldsInCoding(identityFields(answer.fields), coding) } : answer;
+    }
+    const length = lengthOf(body);
+    if (body.kind === "none" || (length ?? 0) > EDGE_LIMITS.entryBytes) return answer;
+    const plain = { kind: "plain", answer } as const;
+    if (body.kind === "bytes" || !encodable || coding === undefined || length !== undefined)
+      return { ...plain, body, encodable };
+    // A body of unknown length is worth encoding unless it soon ends below the least length.
+    const patience = millis(COMPRESS_PEEK_MILLIS);
+    const peeked = await gathered(body, EDGE_LIMITS.compressFromBytes - 1, patience, this.#ports.after);
+    return { ...plain, body: peeked, encodable: peeked.kind === "stream" };
+  }
+
+  #inCoding({ coding }: CodingRequest, { answer, encodable, body }: Plain): UpstreamAnswer {
+    if (!encodable) return { ...answer, body };
+    return { ...answer, ...inCoding(this.#ports, { fields: identityFields(answer.fields), body }, coding) };
+  }
+
+  /** The headers of the stored response that this request revalidates, if the origin sent that response uncompressed. */
+  #confirmedBy({ request, key }: CodingRequest): Fields | undefined {
+    const { store } = this.#ports;
+    const tag = request.fields.get("if-none-match");
+    const item = store.inMemory(key, variantKey(store.varyOf(key) ?? [], request.fields));
+    if (item?.kind !== "entry" || plainFacts(item.response.fields) === undefined) return undefined;
+    return tag === item.response.fields.get("etag") ? item.response.fields : undefined;
+  }
+}
+
+function joined({ buffer, madeFor: _checked, ...plain }: Shared): Plain {
+  if (buffer === undefined) return plain;
+  const reader = buffer.read();
+  return { ...plain, body: { kind: "stream", length: lengthOf(plain.body), open: () => reader } };
+}
+
+/** The variant of a plain response, which is the same for all codings. */
+function madeFor({ request, route }: CodingRequest, { fields }: UpstreamAnswer): MadeFor {
+  const named = varyOf(fields);
+  const vary = selectingNames(route, {
+    known: [],
+    named: named.kind === "fields" ? named.names : [],
+    sent: request.selecting ?? [],
+    isCoded: false,
+  }).filter((name) => name !== "accept-encoding");
+  return { vary, variant: variantKey(vary, request.fields) };
+}
+
+function isWithheld({ request, route, key, personal }: CodingRequest, answer: UpstreamAnswer): boolean {
+  const { learned, unlisted } = withheldOf({ ...request, request, route, key, personal }, answer);
+  return learned.length > 0 || unlisted.length > 0;
+}
+
+/** Whether the cache will store the response, so that it is encoded only once. */
+function isKept({ request, url, policy, personal, visitor }: CodingRequest, answer: UpstreamAnswer): boolean {
+  if (!mayAnswerOthers(answer, visitor)) return false;
+  const { status, fields, responseAt } = answer;
+  const response = { status, fields, bornAt: bornAt(answer), receivedAt: responseAt };
+  return decideStore({ method: "GET", url, fields: request.fields, personal }, response, policy).kind === "store";
+}
+
+function withOriginTag(request: UpstreamRequest, confirm: Fields): UpstreamRequest {
+  const tag = originTag(confirm);
+  return tag === undefined ? request : withField(request, "if-none-match", tag);
+}
+
+function withField(request: UpstreamRequest, name: string, value: string): UpstreamRequest {
+  const fields = Fields.from(request.fields);
+  fields.set(name, value);
+  return { ...request, fields };
+}

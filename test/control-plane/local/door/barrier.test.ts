@@ -1,0 +1,27 @@
+// A door whose region restarts: what happens to a request that the restart does not wait for.
+
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { expect, onTestFinished, test } from "vitest";
+import { millis } from "../../../../config/runtime/units.ts";
+import { Gate } from "../../../../control-plane/local/door/barrier.node.ts";
+import { closeDoor, createDoor, openOn } from "../../../../control-plane/local/door/door.node.ts";
+
+test.each([
+  ["a long poll goes to the restarted region", {}, 0, 200],
+  ["a POST is not sent twice", { method: "POST" }, 0, 502],
+  ["an event stream does not delay the restart", { headers: { accept: "text/event-stream" } }, 600_000, 200],
+])("%s", async (_name, init, patience, status) => {
+  const [gate, before, after] = [new Gate(), createServer(), createServer((_, response) => response.end())];
+  let port = await openOn(before, 0);
+  const choose = () => ({ targets: [{ host: "127.0.0.1", port, roundTrip: millis(0) }] });
+  const door = createDoor({ name: "door", gate, choose });
+  onTestFinished(async () => void (await Promise.all([door, after].map(closeDoor))));
+  const answer = fetch(`http://127.0.0.1:${await openOn(door, 0)}/`, init);
+  await once(before, "request");
+  await gate.close(patience);
+  port = await openOn(after, 0);
+  await closeDoor(before);
+  gate.open();
+  expect((await answer).status).toBe(status);
+});

@@ -1,0 +1,651 @@
+// To the tiers below, an origin that sends uncompressed text looks like one that negotiates, at the cost of one
+// request. The test controls the time. Its coders only put a name around a body, which shows how often and in which way
+// it was encoded.
+
+import { describe, expect, test } from "vitest";
+import { LIMITS } from "../../../../config/limits.ts";
+import type { Config, ConfigInput } from "../../../../config/schema/schema.ts";
+import { sourceOf } from "../../../../edge/body/body-parts.ts";
+import { flightMemory } from "../../../../edge/body/flight-memory.ts";
+import { type Body, type ByteSource, unsized } from "../../../../edge/body/source.ts";
+import type { Coding } from "../../../../edge/http/accept-encoding.ts";
+import { routeNamed } from "../../../../edge/route/match-route.ts";
+import { Negotiation } from "../../../../edge/shard/upstream/negotiation.ts";
+import type { TierResponse } from "../../../../edge/tier/tier.ts";
+import { CONFIG, ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
+
+const TEXT = "text of the page. ".repeat(100);
+const PAGE = { "content-type": "text/html", "cache-control": "max-age=60", etag: '"v1"' };
+const SITE = "http://site.test/";
+const ROUTE = { name: "pages", origin: "shop" } as const;
+
+/** A shard whose fills are negotiated. It records every encoding and decoding. */
+class World extends ShardWorld {
+  readonly worked: string[] = [];
+  encoders = 16;
+  /** Encoders write their last bytes only after this. */
+  encodersEnd: Promise<void> | undefined;
+  readonly negotiation: Negotiation;
+
+  constructor(config: ConfigInput = CONFIG) {
+    super(config);
+    this.negotiation = new Negotiation({
+      config: this.config,
+      store: this.store,
+      knowledge: this.knowledge,
+      origin: this.asking,
+      now: () => this.now,
+      after: (delay, act) => this.after(delay, act),
+      hold: flightMemory.hold,
+      isReported: () => this.areChangesReported,
+      encode: (plain, coding) => this.#work(`${coding}`, encodedBody(plain, coding, this.encodersEnd)),
+      decode: (encoded, coding) => this.#work(`un${coding}`, unwrapped(encoded, coding)),
+    });
+    this.upstream = (request) => this.negotiation.ask(request, routeOf(this.config, request.context.route));
+  }
+
+  async get(accepts: string, fields: Record<string, string> = {}, path = "/page"): Promise<TierResponse> {
+    const response = this.send(path, { "accept-encoding": accepts, ...fields }, { tier: "shield" });
+    await this.settle();
+    return response;
+  }
+
+  /** The origin answers the only pending request. */
+  async answer(status: number, fields: Record<string, string>, body = TEXT): Promise<void> {
+    const asked = await this.only();
+    asked.answer(status, status === 304 ? fields : { "content-length": `${body.length}`, ...fields }, body);
+    await this.settle();
+  }
+
+  #work<Result>(what: string, result: Result): Result | undefined {
+    if (this.worked.length >= this.encoders) return undefined;
+    this.worked.push(what);
+    return result;
+  }
+}
+
+const routeOf = (config: Config, name: string) => routeNamed(config, name) ?? expect.unreachable();
+const bytesOf = (text: string) => new TextEncoder().encode(text);
+
+function encodedBody(plain: Body, coding: Coding, mayEnd?: Promise<void>): Body {
+  if (plain.kind !== "bytes") return unsized(wrapped(sourceOf(plain), coding, mayEnd));
+  return { kind: "bytes", bytes: bytesOf(`<${coding}>${new TextDecoder().decode(plain.bytes)}</${coding}>`) };
+}
+
+function wrapped(plain: ByteSource, coding: Coding, mayEnd?: Promise<void>): ByteSource {
+  const before = [bytesOf(`<${coding}>`)];
+  let ended = false;
+  return {
+    async read() {
+      const chunk = before.shift() ?? (ended ? undefined : await plain.read());
+      if (chunk !== undefined || ended) return chunk;
+      ended = true;
+      await mayEnd;
+      return bytesOf(`</${coding}>`);
+    },
+    cancel: () => plain.cancel(),
+  };
+}
+
+function unwrapped(encoded: ByteSource, coding: Coding): ByteSource {
+  let whole: Uint8Array[] | undefined;
+  return {
+    async read() {
+      if (whole !== undefined) return undefined;
+      whole = [];
+      for (let chunk = await encoded.read(); chunk !== undefined; chunk = await encoded.read()) whole.push(chunk);
+      const text = whole.map((chunk) => new TextDecoder().decode(chunk)).join("");
+      return bytesOf(text.slice(coding.length + 2, -(coding.length + 3)));
+    },
+    cancel: () => encoded.cancel(),
+  };
+}
+
+test("the head of a large plain text is not encoded in place of its body", async () => {
+  const world = new World();
+  const large = "x".repeat(3 * 1024 * 1024);
+  const first = world.get("");
+  await world.answer(200, PAGE, large);
+  await textOf(await first);
+  await world.settle();
+  void world.get("br");
+  await world.settle();
+  expect([world.worked, world.asked.length]).toEqual([[], 1]);
+});
+
+const IN = { br: `<br>${TEXT}</br>`, gzip: `<gzip>${TEXT}</gzip>`, zstd: `<zstd>${TEXT}</zstd>` } as const;
+
+describe("requests in other codings that wait for a fetch", () => {
+  test.each([
+    ["X-Tenant", { forward: "all" }],
+    ["Origin", { forward: "all" }],
+    ["X-Tenant", { forward: "all", detectVary: true }],
+  ] as const)("get only the response for their own %s, on a route with %j", async (vary, route) => {
+    const world = new World({ ...CONFIG, routes: [{ ...ROUTE, ...route }] });
+    const name = vary.toLowerCase();
+    const all = [
+      world.get("br", { [name]: "a" }),
+      world.get("gzip", { [name]: "a" }),
+      world.get("zstd", { [name]: "b" }),
+      world.get("", { [name]: "b" }),
+    ];
+    await world.answer(200, { ...PAGE, vary }, `a ${TEXT}`);
+    await world.answer(200, { ...PAGE, vary }, `b ${TEXT}`);
+    const texts = await Promise.all(all.map(async (response) => textOf(await response)));
+    expect(texts).toEqual([`<br>a ${TEXT}</br>`, `<gzip>a ${TEXT}</gzip>`, `<zstd>b ${TEXT}</zstd>`, `b ${TEXT}`]);
+    expect(world.asked).toEqual([]);
+  });
+
+  test("do not get a response that varies by its client's country", async () => {
+    const world = new World({ ...CONFIG, routes: [{ ...ROUTE, forward: "all" }] });
+    const first = world.get("br");
+    await world.settle();
+    const all = [first, world.get("gzip")];
+    await world.answer(200, { ...PAGE, vary: "Meridian-Country" }, `first ${TEXT}`);
+    await world.pass(1);
+    await world.answer(200, { ...PAGE, vary: "Meridian-Country" }, `second ${TEXT}`);
+    const texts = await Promise.all(all.map(async (response) => textOf(await response)));
+    expect(texts).toEqual([`first ${TEXT}`, `second ${TEXT}`]);
+  });
+});
+
+describe("one plain object in several codings", () => {
+  test("costs the origin one request if the clients arrive one after the other", async () => {
+    const world = new World();
+    const first = world.get("br, gzip");
+    await world.answer(200, PAGE);
+    expect(await textOf(await first)).toBe(IN.br);
+    expect((await first).fields.get("content-encoding")).toBe("br");
+    expect(await textOf(await world.get("gzip"))).toBe(IN.gzip);
+    expect(await textOf(await world.get("zstd"))).toBe(IN.zstd);
+    const plain = await world.get("");
+    expect([await textOf(plain), plain.fields.get("etag"), plain.fields.get("content-encoding")]).toEqual([
+      TEXT,
+      '"v1"',
+      undefined,
+    ]);
+    // A request that accepts only br selects another variant with the same bytes.
+    expect(await textOf(await world.get("br"))).toBe(IN.br);
+    expect(world.asked).toEqual([]);
+    expect(world.worked).toEqual(["br", "unbr", "gzip", "unbr", "zstd", "unbr"]);
+  });
+
+  test("costs the origin one request if they all arrive at once", async () => {
+    const world = new World();
+    const all = ["br, gzip", "gzip", "", "zstd", "br"].map((accepts) => world.get(accepts));
+    await world.answer(200, PAGE);
+    const texts = await Promise.all(all.map(async (response) => textOf(await response)));
+    expect(texts).toEqual([IN.br, IN.gzip, TEXT, IN.zstd, IN.br]);
+    expect(world.asked).toEqual([]);
+  });
+
+  test.each(["text/html", "application/pdf"])("costs one request if the lease ends meanwhile (%s)", async (type) => {
+    const world = new World();
+    const all = ["br, gzip", "gzip", ""].map((accepts) => world.get(accepts));
+    const asked = await world.only();
+    await world.pass(LIMITS.leaseMillis + 1);
+    asked.answer(200, { ...PAGE, "content-type": type, "content-length": `${TEXT.length}` }, TEXT);
+    await world.settle();
+    expect(world.asked).toEqual([]);
+    for (const response of all) expect(await textOf(await response)).toContain(TEXT);
+  });
+
+  test("costs the origin one request if clients arrive while the body does", async () => {
+    const world = new World();
+    const first = world.get("br, gzip");
+    const pipe = (await world.only()).stream(200, PAGE);
+    pipe.write(TEXT);
+    await world.settle();
+    const second = world.get("gzip");
+    await world.settle();
+    pipe.end();
+    expect([await textOf(await first), await textOf(await second)]).toEqual([IN.br, IN.gzip]);
+    expect(world.asked).toEqual([]);
+  });
+
+  test("costs the origin one request if a client arrives after the body, while its encoder still works", async () => {
+    const world = new World();
+    const encoder = Promise.withResolvers<void>();
+    world.encodersEnd = encoder.promise;
+    const first = world.get("br, gzip");
+    const pipe = (await world.only()).stream(200, PAGE);
+    pipe.write(TEXT);
+    pipe.end();
+    await world.settle();
+    await world.pass(1);
+    const second = world.get("gzip");
+    await world.settle();
+    expect(world.asked.length).toBe(0);
+    encoder.resolve();
+    expect([await textOf(await first), await textOf(await second)]).toEqual([IN.br, IN.gzip]);
+  });
+
+  test("costs the origin one request although a form changes another URL meanwhile", async () => {
+    const world = new World();
+    const first = world.get("br, gzip");
+    await world.settle();
+    world.negotiation.invalidate({ site: SITE, urls: [`${SITE}cart`], groups: [] });
+    const second = world.get("gzip");
+    await world.answer(200, PAGE);
+    expect([await textOf(await first), await textOf(await second)]).toEqual([IN.br, IN.gzip]);
+  });
+
+  test.each([
+    ["application/pdf", TEXT],
+    ["text/html", IN.gzip],
+  ])("costs no second fill of %s if a client arrives while the first is compared", async (type, expected) => {
+    const world = new World();
+    const fields = { ...PAGE, "content-type": type };
+    const browser = { "user-agent": "Firefox", "accept-language": "de" };
+    const scout = world.send("/page", browser);
+    const scoutBody = (await world.only()).stream(200, { ...fields, etag: '"on another disk"' });
+    scoutBody.write(TEXT);
+    const first = world.send("/page", browser);
+    const fillBody = (await world.only()).stream(200, fields);
+    fillBody.write(TEXT);
+    fillBody.end();
+    await world.settle();
+    await world.pass(1);
+    const second = world.send("/page", { "accept-encoding": "gzip" });
+    await world.settle();
+    scoutBody.end();
+    await world.settle();
+    expect(world.asked.length).toBe(0);
+    expect(await textOf(await second)).toBe(expected);
+    for (const response of [scout, first]) expect(await textOf(await response)).toContain(TEXT);
+  });
+
+  test("is a hit if it was made from a stored response, and collapsed if it was made from another fetch", async () => {
+    const world = new World();
+    const first = world.get("br, gzip");
+    const joined = world.get("zstd");
+    await world.answer(200, PAGE);
+    const told = [statusOf(await first), statusOf(await joined)].sort();
+    expect(told).toEqual([
+      "meridian-shield;fwd=uri-miss;fwd-status=200;stored;collapsed;ttl=60",
+      "meridian-shield;fwd=uri-miss;fwd-status=200;stored;ttl=60",
+    ]);
+    await Promise.all([first, joined].map(async (response) => textOf(await response)));
+    const made = await world.get("gzip");
+    expect(statusOf(made)).toBe("meridian-shield;hit;ttl=60;detail=other-coding");
+    expect(made.facts.answered).toEqual({ outcome: "hit", by: "shield" });
+    expect(world.asked).toEqual([]);
+  });
+
+  test("is encoded once for each: a hit encodes nothing", async () => {
+    const world = new World();
+    const first = world.get("br, gzip");
+    await world.answer(200, PAGE);
+    await textOf(await first);
+    const hit = await world.get("br, gzip");
+    expect([statusOf(hit), await textOf(hit)]).toEqual([expect.stringContaining("hit"), IN.br]);
+    expect(world.worked).toEqual(["br"]);
+  });
+
+  test("costs one request for pictures too, which have a single form", async () => {
+    const world = new World();
+    const picture = { ...PAGE, "content-type": "image/png" };
+    const all = ["br, gzip", "gzip", ""].map((accepts) => world.get(accepts));
+    await world.answer(200, picture);
+    for (const response of all) expect(await textOf(await response)).toBe(TEXT);
+    expect((await all[0])?.fields.get("vary")).toBe(undefined);
+    expect([world.asked, world.worked]).toEqual([[], []]);
+  });
+
+  test("is requested separately for each if the origin negotiates itself", async () => {
+    const world = new World();
+    const all = ["br, gzip", "gzip"].map((accepts) => world.get(accepts));
+    for (let question = 1; question <= 2; question += 1) {
+      const asked = await world.only();
+      const coding = asked.request.fields.get("accept-encoding") === "gzip" ? "gzip" : "br";
+      asked.answer(200, { ...PAGE, vary: "Accept-Encoding", "content-encoding": coding }, `its own ${coding}`);
+    }
+    const texts = await Promise.all(all.map(async (response) => textOf(await response)));
+    expect(texts).toEqual(["its own br", "its own gzip"]);
+    expect(world.worked).toEqual([]);
+  });
+});
+
+describe("responses that must not be shared", () => {
+  test("a stale sibling is not converted", async () => {
+    const world = new World();
+    const first = world.get("br, gzip");
+    await world.answer(200, PAGE);
+    await textOf(await first);
+    await world.pass(61_000);
+    const second = world.get("gzip");
+    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    expect((await second).fields.get("etag")).toBe('W/"v2"');
+  });
+
+  test.each(["hard", "soft"] as const)("a sibling that a %s purge matches is not converted", async (severity) => {
+    const world = new World();
+    const first = world.get("br, gzip");
+    await world.answer(200, PAGE);
+    await textOf(await first);
+    world.purge({ kind: "url", url: "http://site.test/page" }, severity);
+    world.push();
+    const second = world.get("gzip");
+    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    expect((await second).fields.get("etag")).toBe('W/"v2"');
+  });
+
+  test("a sibling does not answer a request that demands the origin", async () => {
+    const world = new World();
+    const first = world.get("br, gzip");
+    await world.answer(200, PAGE);
+    await textOf(await first);
+    void world.get("gzip", { "cache-control": "no-cache" });
+    expect((await world.only()).request.fields.get("accept-encoding")).toBe("gzip");
+  });
+
+  // Found with real processes: a region that was cut off revalidated a page with its own variant, and served it after a
+  // complete purge.
+  test.each(["br, gzip", "gzip"])("a sibling does not replace the origin without a lease (%s)", async (accepts) => {
+    const world = new World({ ...CONFIG, routes: [{ ...ROUTE, whenCutOff: "revalidate" }] });
+    const first = world.get("br, gzip");
+    await world.answer(200, PAGE);
+    await textOf(await first);
+    world.hubReachable = false;
+    await world.pass(LIMITS.leaseMillis + 1);
+    const again = world.get(accepts);
+    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    expect((await again).fields.get("etag")).toBe('W/"v2"');
+  });
+
+  test("a converted sibling is released only within the lease under which it was made", async () => {
+    const world = new World();
+    const first = world.get("br, gzip");
+    const { request } = await world.only().then((asked) => {
+      asked.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
+      return asked;
+    });
+    await textOf(await first);
+    await world.pass(LIMITS.leaseMillis - 300);
+    const answer = await world.negotiation.ask(request, routeOf(world.config, "pages"));
+    expect(answer).toMatchObject({ status: 200, facts: { validFor: 300 } });
+  });
+
+  test("a fetch older than a purge is not joined after it, and neither is its response", async () => {
+    const world = new World();
+    const first = world.get("br, gzip");
+    const old = await world.only();
+    world.purge({ kind: "url", url: "http://site.test/page" });
+    world.push();
+    const second = world.get("gzip");
+    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    expect((await second).fields.get("etag")).toBe('W/"v2"');
+    old.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
+    expect((await first).fields.get("etag")).toBe('W/"v2"');
+  });
+
+  // Found by the simulator: without a lease the response could not be released. Requests joined its fetch again and
+  // again, and got a 503.
+  test("a fetch older than a lease is not joined without one", async () => {
+    const world = new World({ ...CONFIG, routes: [{ ...ROUTE, whenCutOff: "revalidate" }] });
+    world.hubReachable = false;
+    const first = world.get("br, gzip");
+    const old = await world.only();
+    await world.pass(LIMITS.leaseMillis + 1);
+    const second = world.get("gzip");
+    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    expect((await second).fields.get("etag")).toBe('W/"v2"');
+    old.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
+    await world.answer(200, { ...PAGE, etag: '"v3"' });
+    expect((await first).fields.get("etag")).toBe('W/"v3"');
+  });
+
+  test("a request that has joined a slow fetch does not get it without a lease", async () => {
+    const world = new World({ ...CONFIG, routes: [{ ...ROUTE, whenCutOff: "revalidate" }] });
+    const both = [world.get("br, gzip"), world.get("gzip")];
+    const old = await world.only();
+    world.hubReachable = false;
+    await world.pass(LIMITS.leaseMillis + 1);
+    old.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
+    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    for (const response of both) expect((await response).fields.get("etag")).toBe('W/"v2"');
+  });
+
+  test("a request that has joined a slow fetch does not get it after a purge that comes with the next lease", async () => {
+    const world = new World();
+    const both = [world.get("br, gzip"), world.get("gzip")];
+    const old = await world.only();
+    await world.pass(LIMITS.leaseMillis + 1);
+    world.purge({ kind: "url", url: "http://site.test/page" });
+    old.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
+    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    for (const response of both) expect((await response).fields.get("etag")).toBe('W/"v2"');
+  });
+
+  test("a response made from another fetch has that fetch's stamp: a later purge invalidates it", async () => {
+    const world = new World();
+    const both = [world.get("br, gzip"), world.get("gzip")];
+    const asked = await world.only();
+    world.purge({ kind: "tag", tag: "a" });
+    world.push();
+    asked.answer(200, { ...PAGE, "cache-tag": "a", "content-length": `${TEXT.length}` }, TEXT);
+    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    for (const response of both) expect((await response).fields.get("etag")).toBe('W/"v2"');
+  });
+
+  test("a response made from another fetch has the purges known when that fetch began", async () => {
+    const world = new World();
+    void world.get("br, gzip");
+    const asked = await world.only();
+    const known = world.purge({ kind: "url", url: "http://site.test/another" });
+    world.push();
+    const joined = world.get("gzip");
+    await world.settle();
+    asked.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
+    expect((await joined).facts.seen).toEqual({});
+    await textOf(await joined);
+    const derived = await world.get("zstd");
+    expect([derived.facts.seen, derived.facts.vector]).toEqual([{}, known]);
+  });
+
+  test("text that the origin may send differently to another client is requested again", async () => {
+    const world = new World();
+    const first = world.get("br, gzip");
+    await world.answer(200, { ...PAGE, vary: "Accept-Encoding" });
+    expect(await textOf(await first)).toBe(IN.br);
+    const second = world.get("gzip");
+    await world.answer(200, { ...PAGE, vary: "Accept-Encoding", "content-encoding": "gzip" }, "its own gzip");
+    expect(await textOf(await second)).toBe("its own gzip");
+  });
+
+  test.each([
+    ["its URL", { urls: [`${SITE}page`], groups: [] }],
+    ["a group of its site", { urls: [], groups: ["news"] }],
+  ])("a body requested before an unsafe method has changed %s is not joined after it", async (_what, change) => {
+    const world = new World();
+    void world.get("br, gzip");
+    const old = await world.only();
+    world.negotiation.invalidate({ site: SITE, ...change });
+    void world.get("gzip");
+    expect((await world.only()).request).not.toBe(old.request);
+  });
+
+  test("a body is not joined while an unsafe method may go unreported", async () => {
+    const world = Object.assign(new World(), { areChangesReported: false });
+    void world.get("br, gzip");
+    const old = await world.only();
+    void world.get("gzip");
+    expect((await world.only()).request).not.toBe(old.request);
+  });
+
+  test("a response to a cookie is requested separately", async () => {
+    const world = new World();
+    void world.get("br, gzip");
+    const shared = await world.only();
+    void world.get("gzip", { cookie: "session=1" });
+    expect((await world.only()).request).not.toBe(shared.request);
+  });
+
+  test("a response that is not stored is not encoded", async () => {
+    const world = new World();
+    const response = world.get("br, gzip");
+    await world.answer(200, { ...PAGE, "cache-control": "private" });
+    expect([await textOf(await response), world.worked]).toEqual([TEXT, []]);
+  });
+});
+
+describe("a fetch that fails", () => {
+  test.each(["fail", "break"] as const)("(%s) blocks no one: each request makes its own", async (how) => {
+    const world = new World();
+    // The shard's own failure reaches both clients, however it occurs.
+    world.get("br, gzip").catch(() => undefined);
+    const failing = await world.only();
+    const second = world.get("gzip");
+    await world.settle();
+    failing[how]();
+    await world.answer(200, PAGE);
+    const third = world.get("zstd");
+    const texts = [await textOf(await second), await textOf(await third)];
+    expect([texts, world.asked]).toEqual([[IN.gzip, IN.zstd], []]);
+  });
+});
+
+describe("revalidation", () => {
+  test("sends the origin its own tag, and one 304 confirms every coding", async () => {
+    const world = new World();
+    const first = world.get("br, gzip");
+    await world.answer(200, PAGE);
+    await textOf(await first);
+    await textOf(await world.get("gzip"));
+    await world.pass(61_000);
+    const again = world.get("br, gzip");
+    const asked = await world.only();
+    expect(asked.request.fields.get("if-none-match")).toBe('"v1"');
+    asked.answer(304, { etag: '"v1"', "cache-control": "max-age=60", vary: "X-Forwarded-Proto" });
+    const { status, fields } = await again;
+    expect([status, fields.get("etag"), fields.get("content-encoding"), fields.get("accept-ranges")]).toEqual([
+      200,
+      'W/"v1"',
+      "br",
+      "none",
+    ]);
+    expect(await textOf(await world.get("gzip"))).toBe(IN.gzip);
+    expect([world.asked, world.worked]).toEqual([[], ["br", "unbr", "gzip"]]);
+  });
+
+  test("with a new version serves that, in every coding", async () => {
+    const world = new World();
+    const first = world.get("br, gzip");
+    await world.answer(200, PAGE);
+    await textOf(await first);
+    await textOf(await world.get("gzip"));
+    await world.pass(61_000);
+    const again = world.get("br, gzip");
+    await world.answer(200, { ...PAGE, etag: '"v2"' }, TEXT.toUpperCase());
+    expect(await textOf(await again)).toBe(IN.br.toUpperCase().replaceAll("BR>", "br>"));
+    expect(await textOf(await world.get("gzip"))).toBe(IN.gzip.toUpperCase().replaceAll("GZIP>", "gzip>"));
+    expect(world.asked).toEqual([]);
+  });
+});
+
+describe("bodies", () => {
+  test("that fail do so in every coding, and nothing of them is stored", async () => {
+    const world = new World();
+    const both = [world.get("br, gzip"), world.get("gzip")];
+    const pipe = (await world.only()).stream(200, PAGE, 5000);
+    pipe.write(TEXT);
+    await world.settle();
+    pipe.break();
+    for (const response of both) await expect(textOf(await response)).rejects.toThrow("connection lost");
+    void world.get("br, gzip");
+    await world.only();
+  });
+
+  test("that end before their announced length fail too", async () => {
+    const world = new World();
+    const response = world.get("br, gzip");
+    const pipe = (await world.only()).stream(200, { ...PAGE, "content-length": "5000" }, 5000);
+    pipe.write(TEXT);
+    pipe.end();
+    await expect(textOf(await response)).rejects.toThrow("ended after");
+  });
+
+  test("of unknown length that turn out short are not encoded", async () => {
+    const world = new World();
+    const response = world.get("br, gzip");
+    const pipe = (await world.only()).stream(200, PAGE);
+    pipe.write("short");
+    pipe.end();
+    expect(await textOf(await response)).toBe("short");
+    expect([(await response).fields.get("etag"), (await response).fields.get("vary")]).toEqual(['"v1"', undefined]);
+  });
+
+  test("of unknown length that pause are not waited for", async () => {
+    const world = new World();
+    const response = world.get("br, gzip");
+    const pipe = (await world.only()).stream(200, PAGE);
+    pipe.write("head");
+    await world.settle();
+    await world.pass(50);
+    expect((await response).fields.get("content-encoding")).toBe("br");
+    pipe.write("foot");
+    pipe.end();
+    expect(await textOf(await response)).toBe("<br>headfoot</br>");
+  });
+
+  test("are sent plain while every encoder is active", async () => {
+    const world = new World();
+    world.encoders = 0;
+    const response = world.get("br, gzip");
+    await world.answer(200, PAGE);
+    expect([await textOf(await response), (await response).fields.get("vary")]).toEqual([TEXT, "Accept-Encoding"]);
+  });
+
+  test("leave nothing in memory after their end", async () => {
+    const before = flightMemory.held;
+    const world = new World();
+    const all = ["br, gzip", "gzip", ""].map((accepts) => world.get(accepts));
+    await world.answer(200, PAGE);
+    for (const response of all) await textOf(await response);
+    await world.settle();
+    expect(flightMemory.held).toBe(before);
+  });
+});
+
+describe("requests outside its scope", () => {
+  test("ranges are requested and returned unchanged", async () => {
+    const world = new World();
+    const route = routeOf(world.config, "pages");
+    void world.get("br, gzip");
+    const { request } = await world.only();
+    request.fields.set("range", "bytes=0-9");
+    const answer = world.negotiation.ask(request, route);
+    (await world.only()).answer(206, { ...PAGE, "content-range": "bytes 0-9/1800" }, "text of th");
+    expect(await answer).toMatchObject({ status: 206, body: { length: 10 } });
+    expect(world.worked).toEqual([]);
+  });
+
+  test("a route may turn off compression", async () => {
+    const world = new World({ ...CONFIG, routes: [{ ...ROUTE, compress: "off" }] });
+    const response = world.get("br, gzip");
+    await world.answer(200, PAGE);
+    expect([await textOf(await response), (await response).fields.get("vary"), world.worked]).toEqual([
+      TEXT,
+      undefined,
+      [],
+    ]);
+  });
+
+  test("a conditional upload names the origin's tag in addition to ours", async () => {
+    const world = new World();
+    void world.send("/page", { "if-match": 'W/"v1"' }, {}, "PUT");
+    expect((await world.only()).request.fields.get("if-match")).toBe('W/"v1", "v1"');
+  });
+
+  test("HEAD gets the same fields as GET", async () => {
+    const world = new World();
+    const response = world.send("/page", { "accept-encoding": "br, gzip" }, { tier: "shield" }, "HEAD");
+    await world.answer(200, { ...PAGE, "content-length": "1800" }, "");
+    const { fields } = await response;
+    expect([fields.get("content-encoding"), fields.get("etag"), fields.get("vary")]).toEqual([
+      "br",
+      'W/"v1"',
+      "Accept-Encoding",
+    ]);
+  });
+});
