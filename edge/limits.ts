@@ -13,11 +13,11 @@ export const EDGE_LIMITS = {
   versionsKnown: 4,
 
   // --- WebSocket handshakes for URLs that may be stored pages
-  /** An unanswered trial makes room for another after this time: some servers never answer a wrong handshake. */
-  handshakeTrialMillis: 2_000,
-  /** How long a trial counts that the origin answered with a page. A socket that is deployed there waits this long. */
+  /** An unanswered attempt makes room for another after this time: some servers never answer a wrong handshake. */
+  handshakeAttemptMillis: 2_000,
+  /** How long an attempt counts that the origin answered with a page. A socket that is deployed there waits this long. */
   handshakePageMillis: 10_000,
-  /** How long a handshake waits for a trial. Client libraries give up at about this time. */
+  /** How long a handshake waits for an attempt. Client libraries give up at about this time. */
   handshakeWaitMillis: 20_000,
 
   // --- requests that go straight to the origin

@@ -1,6 +1,6 @@
 // How many requests an origin gets at a time. A slow origin need not be overloaded: it is only if it does better with
 // fewer requests. So the limit stays at `maxConcurrent` until, for several rounds of answers, requests that are sent
-// among many fare worse than those sent among few, or until the queue never empties. Then a trial lowers the limit to
+// among many fare worse than those sent among few, or until the queue never empties. Then a reduction lowers the limit to
 // its minimum. If that does not help, the limit is lifted. If it does, the limit follows the origin's latency, as in
 // the gradient limiters of Envoy and of Netflix's concurrency-limits. It reads no clock and does not know the gate.
 // **Decided: among the requests that were sent among few, the slow ones count.** Quick files then set no standard for
@@ -25,18 +25,18 @@ const LATENCY_TOLERANCE = 2;
 const LEAST_LATENCY_MILLIS = 25;
 /** How much failures and refusals increase the cost of a round: a tenth of them doubles it. */
 const FAILURE_COST = 10;
-/** Rounds of slower answers before a trial with fewer requests: a burst is over by then. */
+/** Rounds of slower answers before a reduction: a burst is over by then. */
 const SLOW_ROUNDS = 3;
-/** A trial also begins when requests have queued for this long, and this share of the slots waits for headers. */
+/** A reduction also begins when requests have queued for this long, and this share of the slots waits for headers. */
 const BUSY_MILLIS = 10_000;
 const BUSY_SHARE = 1 / 3;
-/** How long a trial lasts, in latencies of the origin: until the other shards' trials have taken effect too. */
-const TRIAL_LATENCIES = 2;
-/** The limit during a trial, and the smallest one; a quarter of `maxConcurrent` if that is less. */
+/** How long a reduction lasts, in latencies of the origin: until the other shards' reductions have taken effect too. */
+const REDUCTION_LATENCIES = 2;
+/** The limit during a reduction, and the smallest one; a quarter of `maxConcurrent` if that is less. */
 const LEAST_CONCURRENT = 4;
 /** The most that one round multiplies a lowered limit by. */
 const LIMIT_GROWTH = 1.5;
-/** A latency that lasts this long becomes the usual one, and a trial that did not help is not repeated sooner. */
+/** A latency that lasts this long becomes the usual one, and a reduction that did not help is not repeated sooner. */
 const USUAL_LATENCY_MILLIS = 300_000;
 /** A lowered limit is lifted after this time without requests. */
 const OVERLOAD_OVER_MILLIS = 3_000;
@@ -63,7 +63,7 @@ interface Restriction {
   /** How the origin did without it. */
   readonly before: Performance;
   limit: number;
-  /** The cost with few requests; undefined until the trial has shown that they help. */
+  /** The cost with few requests; undefined until the reduction has shown that they help. */
   usual: number | undefined;
 }
 
@@ -100,7 +100,7 @@ export class ConcurrencyLimit {
   #busyRound: Performance | undefined;
   #roomAt = 0;
   #restriction: Restriction | undefined;
-  /** A cost that a trial did not lower, and until when it causes no further trial. */
+  /** A cost that a reduction did not lower, and until when it causes no further reduction. */
   #accepted = { cost: 0, until: 0 };
 
   /** `most` is at least 1, and the limit of a healthy origin. */
@@ -135,10 +135,10 @@ export class ConcurrencyLimit {
     const attempt = { sentAt };
     const isCalm = this.#pending.add(attempt).size <= this.#least;
     // An origin that shares its time among all requests delays the first ones of a burst like the others. Its overload
-    // shows only in a lasting queue. This goes by the clock, so that the shards' trials overlap.
+    // shows only in a lasting queue. This goes by the clock, so that the shards' reductions overlap.
     if (waiting === 0) this.#roomAt = sentAt;
     if (this.#busyRound !== undefined && sentAt - this.#roomAt >= BUSY_MILLIS)
-      this.#beginTrial(this.#busyRound, sentAt);
+      this.#beginReduction(this.#busyRound, sentAt);
     return (result, now) => {
       this.#pending.delete(attempt);
       this.#answeredAt = now;
@@ -185,10 +185,10 @@ export class ConcurrencyLimit {
     const mayImprove = load > this.#least && latest.cost > accepted * LATENCY_TOLERANCE;
     this.#busyRound = mayImprove && load >= this.#most * BUSY_SHARE ? latest : undefined;
     this.#suspectRounds = mayImprove && isWorse(round, this.#calm) ? this.#suspectRounds + 1 : 0;
-    if (this.#suspectRounds >= SLOW_ROUNDS) this.#beginTrial(latest, now);
+    if (this.#suspectRounds >= SLOW_ROUNDS) this.#beginReduction(latest, now);
   }
 
-  #beginTrial(before: Performance, now: EpochMillis): void {
+  #beginReduction(before: Performance, now: EpochMillis): void {
     this.#suspectRounds = 0;
     this.#busyRound = undefined;
     this.#beginRound(now);
@@ -200,9 +200,9 @@ export class ConcurrencyLimit {
     const { before, beganAt, limit } = restriction;
     if (cost * LATENCY_TOLERANCE <= before.cost) restriction.usual ??= cost;
     const { usual } = restriction;
-    const isTrialOver = now - beganAt >= TRIAL_LATENCIES * Math.max(before.latency, latencyRoundMillis);
+    const isReductionOver = now - beganAt >= REDUCTION_LATENCIES * Math.max(before.latency, latencyRoundMillis);
     const isUseless = usual === undefined || (limit === this.#least && cost >= before.cost);
-    if (isTrialOver && isUseless) {
+    if (isReductionOver && isUseless) {
       // A restriction that did help at first may be tried again at once: the origin may have become worse.
       if (usual === undefined) this.#accepted = { cost: before.cost, until: now + USUAL_LATENCY_MILLIS };
       this.#restriction = undefined;

@@ -80,7 +80,7 @@ export interface ProbedClock {
 }
 
 export interface ProbeFacts {
-  /** One for each trial. */
+  /** One for each sample. */
   readonly clock: ProbedClock[] | ProbeFault;
   /** Nested calls. It counts invocations, including the Worker's own. */
   readonly chain: ProbedCalls | ProbeFault;

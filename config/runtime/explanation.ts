@@ -23,7 +23,7 @@ export interface ExplainQuery {
   readonly live?: boolean;
 }
 
-/** One region in the order of fallback, and the reason for its rank. */
+/** One region in the order in which they are asked, and the reason for its rank. */
 export interface ExplainedRegion {
   readonly region: RegionId;
   readonly distanceKm: Kilometres;

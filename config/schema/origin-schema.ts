@@ -48,7 +48,7 @@ export const originSchema = z.strictObject({
    */
   place: z.union([regionId, coordinates]).optional(),
   /**
-   * The region that sends all origin requests for cached pages, and its fallbacks in order. The other regions follow,
+   * The region that sends all origin requests for cached pages, and those that replace it, in order. The other regions follow,
    * nearest to the origin first.
    */
   shield: z.union([regionId, z.array(regionId).min(1).superRefine(distinct)]).optional(),

@@ -27,6 +27,7 @@ import type {
   RegionList,
 } from "./messages.ts";
 import { failedRefill, faultOfRefill } from "./refill-result.ts";
+import { mayRetry, pauseAfter } from "./retry.ts";
 import { type ApiCall, type CallAnswer, type CallFailure, callApi, jsonLinesOf } from "./transport.web.ts";
 
 export type * from "./messages.ts";
@@ -184,9 +185,6 @@ interface ReadAnswer {
 const hasMember = <Value>(json: unknown, member: string & keyof Value): json is Value =>
   typeof json === "object" && json !== null && member in json;
 
-/** The statuses of faults that pass: a rate limit, and nodes that cannot be reached. */
-const PASSING: readonly number[] = [429, 502, 503, 504];
-
 /**
  * Sends a call until it is answered. Throws `MeridianError` after the last attempt, or if another one would not help.
  * `isWhole` says whether an answer has arrived in full, if its end can be recognized.
@@ -202,13 +200,9 @@ async function send(
     if (outcome.kind === "answer" && isWhole(outcome.text)) return { ...outcome, json: parseJson(outcome.text) };
     const failure: CallFailure =
       outcome.kind === "answer" ? { kind: "unreachable", cause: "the answer broke off" } : outcome;
-    const askedPause = failure.kind === "refused" ? failure.retryAfterMillis : 0;
-    const mayPass = failure.kind === "unreachable" || PASSING.includes(failure.status);
-    if (!mayPass || askedPause > CLIENT_LIMITS.clientRetryAfterMillis || attempt === CLIENT_LIMITS.clientAttempts)
-      throw errorOf(options.api, failure);
-    // Half of the pause is random, so that many clients do not return at once.
-    const ownPause = CLIENT_LIMITS.clientPauseMillis * 2 ** (attempt - 1) * (0.5 + Math.random() / 2);
-    await new Promise((resolve) => setTimeout(resolve, Math.max(askedPause, ownPause)));
+    const failed = failure.kind === "refused" ? failure : {};
+    if (!mayRetry(failed, attempt)) throw errorOf(options.api, failure);
+    await new Promise((resolve) => setTimeout(resolve, pauseAfter(failed, attempt, Math.random())));
   }
 }
 

@@ -5,6 +5,10 @@ export const CLIENT_LIMITS = {
   clientAttempts: 4,
   /** The pause before the second attempt; it doubles for each one after that, and half of it is random. */
   clientPauseMillis: 500,
+  /** The pause stops doubling here. Only the relay tries so often. */
+  clientLongestPauseMillis: 10_000,
+  /** The longest `Retry-After` that the relay obeys. */
+  clientLongestRetryAfterMillis: 60_000,
   /** The longest `Retry-After` that a call waits for. Beyond it, the caller decides. */
   clientRetryAfterMillis: 30_000,
   /** Timeout for an answer, in addition to the time for which the call itself asks the API to wait. */

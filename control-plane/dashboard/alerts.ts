@@ -131,7 +131,7 @@ function alertOf(finding: HealthFinding, now: EpochMillis): Alert {
         severity: "bad",
         title: `The link ${from} → ${to} is cut`,
         detail: `${to} has not answered ${from} for ${formatFor(instantOf(since), now)}. Requests from ${from} to ${to} fail.`,
-        action: `Nothing: other regions reach ${to}, and relay purges and requests until the link is back.`,
+        action: `Nothing: other regions reach ${to}, and pass purges and requests on until the link is back.`,
         since: instantOf(since),
       };
     }

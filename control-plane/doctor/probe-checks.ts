@@ -87,27 +87,27 @@ const MEASURABLE_MILLIS = 20;
 /** The probe's timers are due after 1 and 2 ms. A reading up to this may be theirs. */
 const HELD_MILLIS = 5;
 
-/** A slow call makes the time that has passed look longer. So one trial in which the clock caught up is enough. */
+/** A slow call makes the time that has passed look longer. So one sample in which the clock caught up is enough. */
 function checkClock({ clock }: Probes): CheckResult {
   const check = "late timers";
   if (clock === undefined) return unsettled(check, "the CDN has no such probe", OLDER_RELEASE);
   if ("fault" in clock) return unsettled(check, `a probe failed: ${clock.fault}`);
-  const trials = clock.filter(({ passedMillis }) => passedMillis >= MEASURABLE_MILLIS);
-  const [first] = trials;
+  const samples = clock.filter(({ passedMillis }) => passedMillis >= MEASURABLE_MILLIS);
+  const [first] = samples;
   if (first === undefined) return unsettled(check, "the clock did not show the time of a computation");
   const isStuck = ({ afterTimerMillis }: ProbedClock): boolean => afterTimerMillis <= HELD_MILLIS;
   const shown = ({ afterTimerMillis, passedMillis }: ProbedClock): string =>
     `it showed ${afterTimerMillis} of ${passedMillis} ms`;
-  if (trials.length === clock.length && trials.every(isStuck))
+  if (samples.length === clock.length && samples.every(isStuck))
     return problem(
       check,
       `hold an object's clock back, and it does not catch up: ${shown(first)}`,
       "Under load, a purge may be reported as complete too early. Report this to Meridian's maintainers",
     );
-  const caughtUp = trials.find(({ afterTimerMillis, passedMillis }) => afterTimerMillis >= passedMillis / 2);
-  if (caughtUp === undefined || trials.some(isStuck))
-    return unsettled(check, `the clock caught up only in part: ${shown(trials.find(isStuck) ?? first)}`);
-  return trials.some(({ inTimerMillis }) => inTimerMillis <= HELD_MILLIS)
+  const caughtUp = samples.find(({ afterTimerMillis, passedMillis }) => afterTimerMillis >= passedMillis / 2);
+  if (caughtUp === undefined || samples.some(isStuck))
+    return unsettled(check, `the clock caught up only in part: ${shown(samples.find(isStuck) ?? first)}`);
+  return samples.some(({ inTimerMillis }) => inTimerMillis <= HELD_MILLIS)
     ? ok(check, `hold an object's clock back, and it catches up: ${shown(caughtUp)}`)
     : ok(check, "do not hold an object's clock back");
 }

@@ -20,27 +20,16 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { StandingToken } from "../membership/tokens.ts";
-import type { MinVersion, Requested, Scope, Severity, TokenGrant, TokenRights } from "../purge/event.ts";
+import type { MinVersion, Scope, Severity } from "../purge/event.ts";
 import type { HubId, Vector } from "../purge/vector.ts";
-import type { AuditEntry, AuditFilter } from "./audit/entry.ts";
+import type { AuditEntry } from "./audit/entry.ts";
+import type { Message } from "./messages.ts";
 import type { RingState } from "./region-ring.ts";
 import type { RolloutRefusal } from "./rollout/messages.ts";
 
 export type ReceiptState = "accepted" | "applied" | "complete" | "partial";
 
-export interface PurgeCommand extends Requested {
-  readonly v: 1;
-  readonly scopes: readonly Scope[];
-  readonly severity: Severity;
-  readonly keepImmutable?: true;
-  readonly reason?: string;
-  readonly idempotencyKey?: string;
-  readonly settleSeconds?: number;
-  readonly minVersion?: MinVersion;
-  /** The state to wait for, for at most `timeoutSeconds`. */
-  readonly wait: "accepted" | "applied" | "complete";
-  readonly timeoutSeconds: number;
-}
+export type PurgeCommand = Message<"purges">;
 
 /** A purge's state in one region. */
 export interface RegionReceipt {
@@ -116,21 +105,10 @@ export interface Refusal {
   readonly id?: string;
 }
 
-export interface DrainCommand extends Requested {
-  readonly v: 1;
-  readonly region: RegionId;
-  readonly drained: boolean;
-}
+export type DrainCommand = Message<"drain">;
 
 /** Divides a region's keys among other shards. */
-export interface ShardsCommand extends Requested {
-  readonly v: 1;
-  readonly region: RegionId;
-  /** One for each shard. */
-  readonly weights: readonly number[];
-  /** The weights in the API's configuration, which this command overrides. */
-  readonly configured: readonly number[];
-}
+export type ShardsCommand = Message<"shards">;
 
 /**
  * The tokens that were created at run time. The hub knows every revocation that was acknowledged 20 s ago or earlier.
@@ -141,29 +119,9 @@ export interface TokenList {
 }
 
 /** Creates a token, or gives an existing one another secret. */
-export interface TokenCommand extends Requested, TokenGrant {
-  readonly v: 1;
-  /** The id of the created token that requests it: it must not be revoked yet. */
-  readonly creator?: string;
-  /** The ids of the tokens that it replaces, which remain valid until `overlapsUntil`. */
-  readonly replaces?: readonly string[];
-  readonly overlapsUntil?: EpochMillis;
-}
+export type TokenCommand = Message<"tokens">;
 
-export interface RevokeCommand extends Requested {
-  readonly v: 1;
-  readonly creator?: string;
-  /** Those of the requester. */
-  readonly rights: TokenRights;
-  readonly name: string;
-  /**
-   * The valid tokens of this name, which the requester may revoke. If there are none, an earlier revocation is
-   * repeated.
-   */
-  readonly ids: readonly string[];
-  /** Also revokes the tokens that these created, and so on. */
-  readonly withCreated?: boolean;
-}
+export type RevokeCommand = Message<"revocations">;
 
 /** A change that a majority of the hubs has stored. */
 export interface TokenChange {
@@ -177,19 +135,10 @@ export interface TokenChange {
 }
 
 /** A request for the audit log only. */
-export interface RequestCommand extends Requested {
-  readonly v: 1;
-  readonly action: string;
-  readonly outcome: string;
-  readonly count: number;
-}
+export type RequestCommand = Message<"requests">;
 
 /** At most `limit` entries after `cursor`. */
-export interface AuditQuery extends AuditFilter {
-  readonly v: 1;
-  readonly limit: number;
-  readonly cursor?: string;
-}
+export type AuditQuery = Message<"audit">;
 
 /** Newest first. `cursor` is absent on the last page; a page with a filter may be short and still have one. */
 export interface AuditPage {

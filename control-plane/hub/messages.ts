@@ -18,17 +18,7 @@ import type {
   UnshieldRequest,
 } from "../purge/wire.ts";
 import { AUDIT_LIMITS } from "./audit/limits.ts";
-import type {
-  AuditQuery,
-  DrainCommand,
-  PurgeCommand,
-  RequestCommand,
-  RevokeCommand,
-  ShardsCommand,
-  TokenCommand,
-} from "./commands.ts";
 import { HUB_LIMITS } from "./limits.ts";
-import type { EndTrialCommand, VersionCommand } from "./rollout/messages.ts";
 
 const region = z.enum(REGION_IDS);
 const hubId = z.string().regex(/^[a-z-]{2,8}\.[a-z0-9]{4,16}$/);
@@ -62,6 +52,7 @@ const version = {
   settings: z.string().max(LIMITS.versionBytes),
   kept: z.record(z.string(), z.string()),
   neverCached: z.array(z.string()).optional(),
+  /** The version that it was made from: a hub refuses it if that is not in use any more. */
   replaces: z.string(),
   ...requested,
   comment: z.string().optional(),
@@ -193,6 +184,7 @@ export const messages = {
     idempotencyKey: z.string().optional(),
     settleSeconds: z.number().optional(),
     minVersion: minVersion.optional(),
+    /** The state to wait for, for at most `timeoutSeconds`. */
     wait: z.enum(["accepted", "applied", "complete"]),
     timeoutSeconds: z.number().min(0).max(LIMITS.purgeWaitSeconds),
   }),
@@ -205,12 +197,15 @@ export const messages = {
     isAnnounced: z.literal(true).optional(),
   }),
   drain: z.object({ v: v1, region, drained: z.boolean(), ...requested }),
+  /** `weights` has one for each shard. `configured` are those in the API's configuration, which the command overrides. */
   shards: z.object({ v: v1, region, weights, configured: weights, ...requested }),
   tokens: z.object({
     v: v1,
     ...requested,
     ...grant,
+    /** The id of the created token that requests it: it must not be revoked yet. */
     creator: z.string().optional(),
+    /** The ids of the tokens that it replaces, which remain valid until `overlapsUntil`. */
     replaces: texts,
     overlapsUntil: instant.optional(),
   }),
@@ -218,9 +213,12 @@ export const messages = {
     v: v1,
     ...requested,
     creator: z.string().optional(),
+    /** Those of the requester. */
     rights: z.object(rights),
     name: z.string(),
+    /** The valid tokens of this name, which the requester may revoke. Without any, an earlier revocation is repeated. */
     ids: z.array(z.string()).max(HUB_LIMITS.tokens),
+    /** Also revokes the tokens that these created, and so on. */
     withCreated: z.boolean().optional(),
   }),
   requests: z.object({ v: v1, ...request }),
@@ -236,29 +234,29 @@ export const messages = {
   versions: z.object({
     v: v1,
     ...version,
+    /** The region that tries it first; absent if all use it at once. */
     trial: z.object({ region, seconds: z.number().transform(seconds) }).optional(),
   }),
   "rollout/end": z.object({ v: v1, ...requested, reason: z.string() }),
   "dry-run": z.object({ v: v1, scopes, keepImmutable }),
-} satisfies {
+} satisfies Record<string, z.ZodType> & {
+  // Shards and edges send these, and cannot import a hub's schemas.
   sync: z.ZodType<SyncRequest>;
   changed: z.ZodType<ChangedRequest>;
   unshield: z.ZodType<UnshieldRequest>;
   reshield: z.ZodType<ReshieldRequest>;
   exchange: z.ZodType<ExchangeRequest>;
   await: z.ZodType<AwaitRequest>;
-  purges: z.ZodType<PurgeCommand>;
   owed: z.ZodType<OwedChange>;
-  drain: z.ZodType<DrainCommand>;
-  shards: z.ZodType<ShardsCommand>;
-  tokens: z.ZodType<TokenCommand>;
-  revocations: z.ZodType<RevokeCommand>;
-  requests: z.ZodType<RequestCommand>;
-  audit: z.ZodType<AuditQuery>;
-  versions: z.ZodType<VersionCommand>;
-  "rollout/end": z.ZodType<EndTrialCommand>;
   "dry-run": z.ZodType<DryRunRequest>;
 };
+
+type Frozen<Value> = Value extends string | number | boolean
+  ? Value
+  : { readonly [Name in keyof Value]: Frozen<Value[Name]> };
+
+/** A message to a hub, by its path. */
+export type Message<Path extends keyof typeof messages> = Frozen<z.output<(typeof messages)[Path]>>;
 
 const byShard = z.record(z.coerce.number().int().min(0), z.int().min(0));
 

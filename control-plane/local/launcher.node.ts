@@ -30,7 +30,7 @@ import {
 } from "./bundle/bundle.node.ts";
 import { withVariables } from "./bundle/own-build.node.ts";
 import { Cluster } from "./cluster.node.ts";
-import { Gate } from "./door/barrier.node.ts";
+import { Barrier } from "./door/barrier.node.ts";
 import { openOn } from "./door/door.node.ts";
 import {
   createControlDoor,
@@ -132,7 +132,7 @@ export interface Plan {
 /** A run with what it was made from. */
 export interface Launched {
   readonly cluster: Cluster;
-  readonly gates: NonNullable<Surroundings["gates"]>;
+  readonly barriers: NonNullable<Surroundings["barriers"]>;
   /** Change it with `usePlan`. */
   plan: Plan;
   script: Script;
@@ -185,8 +185,8 @@ async function start(plan: Plan): Promise<Launched> {
     step(`bundled the Worker (${Math.round(next.script.code.length / 1024)} KiB) and read the address database`);
     if (cluster.origin !== undefined) step(`started the example origin on ${cluster.origin.url}`);
     const notice = (text: string): void => plan.onEvent({ kind: "notice", text });
-    const gates = { front: new Gate(), control: new Gate() };
-    const run: Launched = { cluster, ...next, gates, ownLines: new OwnLines(notice) };
+    const barriers = { front: new Barrier(), control: new Barrier() };
+    const run: Launched = { cluster, ...next, barriers, ownLines: new OwnLines(notice) };
     usePlan(run, next.plan);
     const { frontDoor, control } = plan.ports;
     const at = (port: number): string => `http://127.0.0.1:${port}`;
@@ -437,7 +437,7 @@ async function openDoors(run: Launched, findAddress: Awaited<ReturnType<typeof o
     get atlas() {
       return { home: regionPlace(run.plan.config, run.plan.regions[0] ?? "enam"), country, address };
     },
-    gates: plan.options.reloads ? run.gates : undefined,
+    barriers: plan.options.reloads ? run.barriers : undefined,
     clusterKey: await plan.folder.clusterKey(),
     distances: plan.distances,
     schemes: plan.options.schemes,

@@ -100,13 +100,13 @@ export async function restart(
   next: Startable,
   beforeOpening?: () => Promise<void>,
 ): Promise<"kept" | "emptied"> {
-  const { cluster, gates } = run;
+  const { cluster, barriers } = run;
   // Under the same name, the version in use stays valid, and so do the cache keys of its routes.
   const plan = canBeVersion(next.plan) ? { ...next.plan, settingsName: run.plan.settingsName } : next.plan;
   await startExample(cluster, plan);
   // In this order, because an origin may purge before it answers.
-  await gates.front.close(FINISH_MILLIS);
-  await gates.control.close(FINISH_MILLIS);
+  await barriers.front.close(FINISH_MILLIS);
+  await barriers.control.close(FINISH_MILLIS);
   try {
     await cluster.removeRegions();
     const caches = await startRegions(run, { plan, script: next.script });
@@ -120,8 +120,8 @@ export async function restart(
     throw error;
   } finally {
     await cluster.record();
-    gates.control.open();
-    gates.front.open();
+    barriers.control.open();
+    barriers.front.open();
   }
 }
 

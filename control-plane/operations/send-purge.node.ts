@@ -1,5 +1,5 @@
 // Sends a purge, or the batches of a long list one after the other. Each has its own idempotency key, so it may be
-// repeated: after a lost connection, when the API's rate allows it again, and to wait for it a second time.
+// repeated: after a lost connection or a 503, when the API's rate allows it again, and to wait for it a second time.
 
 import { setTimeout } from "node:timers/promises";
 import type { z } from "zod";
@@ -9,6 +9,7 @@ import type { Given } from "../api/route.ts";
 import { ROUTES } from "../api/routes.ts";
 import { dryRunSchema, receiptSchema } from "../api/schemas.ts";
 import { failedRefill } from "../client/refill-result.ts";
+import { type FailedAttempt, mayRetry, pauseAfter } from "../client/retry.ts";
 import { batchesOf, fieldsOf, keyOfBatch, withoutForeignHosts } from "../lists/batches.ts";
 import type { Listed } from "../lists/read-list.ts";
 import type { ApiAnswer, ApiClient } from "./client.node.ts";
@@ -114,25 +115,37 @@ async function inTurn<Value>(
   return { answers };
 }
 
-/** Waits while the API's rate is used up, and tries once more if no answer came. */
+/** Repeats a call as the published client does. A long list uses up the API's rate, so waiting for that costs no attempt. */
 async function ask<Value extends ApiReceipt | ApiDryRun>(
   { client, query, body: common, say }: PurgeCall,
   own: PurgeCall["body"],
   as: z.ZodType<Value>,
 ): Promise<ApiAnswer<Value>> {
   const timeoutMillis = (own.timeoutSeconds ?? 0) * 1000 + OPERATION_LIMITS.answerMillis;
-  let [isRepeated, waits] = [false, 0];
+  let [failures, waits] = [0, 0];
+  let unanswered: ApiAnswer<Value> | undefined;
   for (;;) {
     const answer = await client.ask(ROUTES.purge, { query, body: { ...common, ...own } }, { as, timeoutMillis });
     if (answer.kind === "answer") return answer;
     const { failure } = answer;
-    const pause = failure.kind === "problem" && failure.problem.status === 429 ? failure.retryAfterMillis : undefined;
-    if (pause && ++waits <= RATE_WAITS) {
-      if (pause > SILENT_WAIT_MILLIS) say(`The token's rate of purges is used up: waiting for ${pause / 1000} s.`);
-      await setTimeout(pause);
-    } else if (maybeSent(failure) && !isRepeated) isRepeated = true;
-    else return answer;
+    if (maybeSent(failure)) unanswered = answer;
+    const attempt = attemptOf(failure);
+    const turn = attempt?.status === 429 ? attempt.retryAfterMillis : undefined;
+    if (turn && ++waits <= RATE_WAITS) {
+      if (turn > SILENT_WAIT_MILLIS) say(`The token's rate of purges is used up: waiting for ${turn / 1000} s.`);
+      await setTimeout(turn);
+    } else if (attempt && !turn && mayRetry(attempt, ++failures))
+      await setTimeout(pauseAfter(attempt, failures, Math.random()));
+    // A refused connection must not hide that an earlier attempt may have arrived.
+    else return failure.kind === "unreachable" ? (unanswered ?? answer) : answer;
   }
+}
+
+/** Undefined if the failure is not one of the call. */
+function attemptOf(failure: CommandFailure): FailedAttempt | undefined {
+  if (failure.kind === "problem") return { status: failure.problem.status, retryAfterMillis: failure.retryAfterMillis };
+  if (failure.kind === "not-the-api") return { status: failure.status };
+  return failure.kind === "unreachable" ? {} : undefined;
 }
 
 /** Refills after these purges. A request that fails becomes a failure in the result. */

@@ -8,6 +8,7 @@ import type { EpochMillis } from "../../config/runtime/units.ts";
 import { API_SCOPE_BURST, API_SCOPES_PER_SECOND } from "../api/access/purge-quota.ts";
 import { CLIENT_LIMITS } from "../client/limits.ts";
 import type { PurgeRequest } from "../client/messages.ts";
+import { pauseAfter } from "../client/retry.ts";
 import { type ApiEndpoint, callApi } from "../client/transport.web.ts";
 import { SCOPE_FIELDS, textOf } from "../purge/scope.ts";
 import type { Backlog, Batch } from "./backlog.ts";
@@ -16,11 +17,6 @@ import { type Outcome, outcomeOf } from "./outcome.ts";
 
 /** The pause before each batch. The many requests of one edit then share a receipt. */
 const GATHER_MILLIS = 100;
-/** The pause after a failure doubles from the first of these to the second. */
-const FIRST_RETRY_MILLIS = 500;
-const LAST_RETRY_MILLIS = 10_000;
-/** The longest `Retry-After` that is obeyed. */
-const LONGEST_RETRY_AFTER_MILLIS = 60_000;
 
 const RATE = { burst: API_SCOPE_BURST, perSecond: API_SCOPES_PER_SECOND };
 
@@ -70,7 +66,7 @@ export class Sender {
     const room = takeFrom(this.#bucket, RATE, now(), batch.length);
     if (room.kind === "refused") await pause(secondsUntil(room.bucket, RATE, batch.length) * 1000);
     while (!signal.aborted) {
-      const { outcome, retryAfterMillis = 0 } = await this.#call(batch, body);
+      const { outcome, retryAfterMillis } = await this.#call(batch, body);
       if (outcome.kind === "delivered" || outcome.kind === "refused") return this.#settle(batch, outcome);
       if (signal.aborted) return;
       const text = `Not purged yet: ${summaryOf(batch)}. ${backlog.unsent} unsent in all. Reason: ${outcome.detail}`;
@@ -78,8 +74,8 @@ export class Sender {
       if (outcome.kind === "suspect") backlog.split(batch, now());
       // A single suspect has a pause of its own, which does not delay the others.
       if (outcome.kind === "suspect" && batch.length === 1) return;
-      const own = Math.min(LAST_RETRY_MILLIS, FIRST_RETRY_MILLIS * 2 ** this.#failures++);
-      await pause(Math.max(own, Math.min(retryAfterMillis, LONGEST_RETRY_AFTER_MILLIS)));
+      // A site has one relay, so its pauses need not be random.
+      await pause(pauseAfter({ retryAfterMillis }, ++this.#failures, 1));
       if (outcome.kind === "suspect" || backlog.isOvertaken(batch)) return;
     }
   }

@@ -1,5 +1,5 @@
 // A request that asks the region for its crowd. It outlives its own client for as long as followers wait, and passes
-// its reply on to them. A large object's head counts as a complete response: each follower joins the segments itself.
+// its reply on to them. A large object's manifest counts as a complete response: each follower joins the segments itself.
 //
 // Waiting must not delay requests that gain nothing from it. So the last response decides how many leaders ask at once:
 //

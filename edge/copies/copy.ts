@@ -21,7 +21,7 @@ import type { Entry } from "../store/entry.ts";
 import type { CacheKey } from "../tier/tier.ts";
 import type { CopyGrant } from "../tier/wire.ts";
 
-/** `seen` and `changes` are its stamp. The head of a large object has `segments`, and an empty body. */
+/** `seen` and `changes` are its stamp. The manifest of a large object has `segments`, and an empty body. */
 export interface Copy extends Entry, Pick<CopyGrant, "id" | "vary" | "cleared"> {
   readonly body: Uint8Array;
   readonly changes: ChangeCount;

@@ -143,7 +143,7 @@ export class EdgeCache {
     switch (reply.kind) {
       case "referral":
         return reply;
-      case "head": {
+      case "manifest": {
         const copy = keep(new Uint8Array(), reply.answer.facts.head.segments);
         return { ...reply, answer: { ...reply.answer, segmentsName: segmentsName(request, copy) } };
       }
@@ -163,7 +163,7 @@ export class EdgeCache {
 
   /**
    * A copy's status, fields and body, with the request's conditions and range applied. If that needs bytes of a large
-   * object, it is the whole head with `segmentsName`, as from a shard.
+   * object, it is the whole manifest with `segmentsName`, as from a shard.
    */
   #contentOf(copy: Copy, request: CopyRequest, { waitUntil }: CopyPorts): CopyContent {
     const { response, body, segments } = copy;

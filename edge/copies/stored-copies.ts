@@ -60,7 +60,7 @@ export async function writeStoredCopy(
   await Promise.all([put(vary, head, body), put(BY_CODING, { kind: "variants", vary }, new Uint8Array())]);
 }
 
-/** The name under which the store may have the segments of a head; undefined if they are personal. */
+/** The name under which the store may have the segments of a manifest; undefined if they are personal. */
 export const segmentsName = (request: CopyRequest, { id, vary, response }: Copy): string | undefined =>
   mayBeStored(request, vary, response.fields) ? `${id}\n${nameOf(request, vary)}` : undefined;
 

@@ -57,7 +57,7 @@ export function setWaits(waits: Waits): void {
 export function bePatient(): void {
   setWaits("endless");
   Object.assign(EDGE_LIMITS, {
-    handshakeTrialMillis: ENDLESS_MILLIS,
+    handshakeAttemptMillis: ENDLESS_MILLIS,
     handshakePageMillis: ENDLESS_MILLIS,
     handshakeWaitMillis: ENDLESS_MILLIS,
   });

@@ -1,7 +1,7 @@
 // The fields in which Meridian itself tells an origin about one client: its address, country, device class and trace.
 // No request brings their values along, so no variant can be selected by them, and a response that varies by one is
 // its client's own. The requests of two clients that differ in everything but the cache key are
-// forwarded on trial, so a field that forwarded.ts or a route's `request.set` gains is known here at once.
+// forwarded as a test, so a field that forwarded.ts or a route's `request.set` gains is known here at once.
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Route } from "../../config/schema/schema.ts";

@@ -2,7 +2,7 @@
 // fields of a handshake to a request, and an origin without a socket there ignores them and renders the page. So only a
 // few handshakes for a cache key are tried at a time, until one opens a connection. If the origin answers them with a
 // page, further ones are ordinary requests for a while (RFC 9110 section 7.8). A socket may share its URL with a page
-// and accept only some handshakes, so no client gets all the trials. Every trial expires: the platform may end a
+// and accept only some handshakes, so no client gets all the attempts. Every attempt expires: the platform may end a
 // request before it reports its result.
 
 import { shortHash } from "../../config/runtime/hash.ts";
@@ -14,12 +14,12 @@ import type { Fields } from "../http/fields.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
 /** Handshakes that an isolate tries for one cache key until a connection opens. Each may cost the origin a page. */
-export const HANDSHAKE_TRIALS = 6;
-/** Those of one client, which must not use up the trials of the others. */
-export const CLIENT_HANDSHAKE_TRIALS = 3;
-/** How long after a connection has opened the handshakes for its key need no trial. */
+export const HANDSHAKE_ATTEMPTS = 6;
+/** Those of one client, which must not use up the attempts of the others. */
+export const CLIENT_HANDSHAKE_ATTEMPTS = 3;
+/** How long after a connection has opened the handshakes for its key need no attempt. */
 const KNOWN_SOCKET_MILLIS = 600_000;
-/** Cache keys whose trials an isolate remembers, each in up to 2 KiB. */
+/** Cache keys whose attempts an isolate remembers, each in up to 2 KiB. */
 export const HANDSHAKE_KEYS = 256;
 /** Handshakes that may begin to wait in an isolate. With `handshakeWaitMillis`, this limits their number. */
 const WAITING_HANDSHAKES = { burst: 1_024, perSecond: 100 };
@@ -35,7 +35,7 @@ export interface Handshake {
 /** `send` it to the origin and report the result, `wait` and ask again, or serve it as an `ordinary` request. */
 export type HandshakeVerdict = "send" | "wait" | "ordinary";
 
-interface HandshakeTrial {
+interface HandshakeAttempt {
   readonly handshake: Handshake;
   readonly state: "sent" | "page";
   readonly expiresAt: number;
@@ -44,7 +44,7 @@ interface HandshakeTrial {
 interface KeyState {
   /** Until then, the key is known to have a socket. */
   socketUntil: number;
-  trials: readonly HandshakeTrial[];
+  attempts: readonly HandshakeAttempt[];
 }
 
 /** The fields by which origins accept or decline a handshake. */
@@ -60,18 +60,18 @@ export function handshakeOf(key: string, url: string, fields: Fields, address: s
 /** Other statuses refuse one client or report a failure, and say nothing about the URL. */
 const isPage = (status: number): boolean => (status >= 200 && status < 300) || [301, 308, 404, 410].includes(status);
 
-/** Whether these trials leave none for the handshake. */
-const leaveNone = (trials: readonly HandshakeTrial[], { client, form }: Handshake): boolean =>
-  trials.length >= HANDSHAKE_TRIALS ||
-  trials.filter(({ handshake }) => handshake.client === client).length >= CLIENT_HANDSHAKE_TRIALS ||
-  trials.some(({ handshake }) => handshake.form === form);
+/** Whether these attempts leave none for the handshake. */
+const leaveNone = (attempts: readonly HandshakeAttempt[], { client, form }: Handshake): boolean =>
+  attempts.length >= HANDSHAKE_ATTEMPTS ||
+  attempts.filter(({ handshake }) => handshake.client === client).length >= CLIENT_HANDSHAKE_ATTEMPTS ||
+  attempts.some(({ handshake }) => handshake.form === form);
 
 /** What one isolate knows about the handshakes for its most recently used keys. */
 export class Handshakes {
   readonly #keys = new Map<string, KeyState>();
   #waiting: Bucket | undefined;
 
-  /** Whether one more handshake may wait for a trial. */
+  /** Whether one more handshake may wait for an attempt. */
   mayWait(now: EpochMillis): boolean {
     const { kind, bucket } = takeFrom(this.#waiting, WAITING_HANDSHAKES, now);
     this.#waiting = bucket;
@@ -81,28 +81,31 @@ export class Handshakes {
   /** What to do with a handshake at this moment. */
   decide(handshake: Handshake, now: EpochMillis): HandshakeVerdict {
     const known = this.#stateOf(handshake, now);
-    const pages = known.trials.filter(({ state }) => state === "page");
+    const pages = known.attempts.filter(({ state }) => state === "page");
     if (now < known.socketUntil)
       return pages.some((page) => page.handshake.form === handshake.form) ? "ordinary" : "send";
     if (leaveNone(pages, handshake)) return "ordinary";
-    if (leaveNone(known.trials, handshake)) return "wait";
-    known.trials = [...known.trials, { handshake, state: "sent", expiresAt: now + EDGE_LIMITS.handshakeTrialMillis }];
+    if (leaveNone(known.attempts, handshake)) return "wait";
+    known.attempts = [
+      ...known.attempts,
+      { handshake, state: "sent", expiresAt: now + EDGE_LIMITS.handshakeAttemptMillis },
+    ];
     return "send";
   }
 
   /** Reports the status of the response to a handshake that was sent. */
   answered(handshake: Handshake, status: number, now: EpochMillis): void {
     const known = this.#stateOf(handshake, now);
-    const others = known.trials.filter((trial) => trial.handshake.form !== handshake.form);
+    const others = known.attempts.filter((attempt) => attempt.handshake.form !== handshake.form);
     const pages = others.filter(({ state }) => state === "page");
-    const page: HandshakeTrial = { handshake, state: "page", expiresAt: now + EDGE_LIMITS.handshakePageMillis };
-    known.trials = isPage(status) && !leaveNone(pages, handshake) ? [...others, page] : others;
+    const page: HandshakeAttempt = { handshake, state: "page", expiresAt: now + EDGE_LIMITS.handshakePageMillis };
+    known.attempts = isPage(status) && !leaveNone(pages, handshake) ? [...others, page] : others;
     if (status === 101) known.socketUntil = now + KNOWN_SOCKET_MILLIS;
   }
 
   #stateOf({ key }: Handshake, now: EpochMillis): KeyState {
-    const known = this.#keys.get(key) ?? { socketUntil: 0, trials: [] };
-    known.trials = known.trials.filter(({ expiresAt }) => now < expiresAt);
+    const known = this.#keys.get(key) ?? { socketUntil: 0, attempts: [] };
+    known.attempts = known.attempts.filter(({ expiresAt }) => now < expiresAt);
     setLatest(this.#keys, key, known, HANDSHAKE_KEYS);
     return known;
   }

@@ -8,6 +8,7 @@
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { unescapedOnce } from "../../config/runtime/spelling/unescaping.ts";
+import { isProtected } from "../../config/schema/protection.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { isPlain, readingsOf } from "./folded-path.ts";
 import {
@@ -27,16 +28,6 @@ export type RouteChoice =
   | { readonly kind: "none" }
   /** Two routes protect different readings of the path, each in its own way. */
   | { readonly kind: "ambiguous"; readonly routes: readonly Route[] };
-
-/** Whether using another route would weaken a restriction: on access, rate, place, or storing. */
-export const isProtected = ({ mode, residency, actions }: Route): boolean =>
-  mode === "bypass" ||
-  residency !== undefined ||
-  actions?.signed !== undefined ||
-  actions?.jwt !== undefined ||
-  actions?.access !== undefined ||
-  actions?.rateLimit !== undefined ||
-  actions?.waitingRoom !== undefined;
 
 /**
  * The routes that a request for this host, path and method may use, under either value of `strictPaths` and whichever

@@ -8,7 +8,7 @@ import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { configuredShields, originPlace, regionPlace, regionsOf } from "../../config/schema/places.ts";
 import type { Config, Origin } from "../../config/schema/schema.ts";
 
-/** The first shield and one fallback, unless the origin names more. Each costs every change a message. */
+/** The first shield and one to replace it, unless the origin names more. Each costs every change a message. */
 const LEAST_SHIELDS = 2;
 
 /**

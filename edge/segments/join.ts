@@ -1,12 +1,12 @@
-// Turns a reply that is the head of a large object into the object (large-response.ts). The head may turn out to be of no
-// use: the object was replaced, or the head is a copy whose bytes the data centre lacks.
+// Turns a reply that is the manifest of a large object into the object (large-response.ts). The manifest may turn out to be of no
+// use: the object was replaced, or the manifest is a copy whose bytes the data centre lacks.
 
 import { millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
 import { contextOf } from "../request/context.ts";
 import type { DataCentreStore } from "../store/data-centre-store.ts";
-import type { HeadAnswer } from "../tier/reply.ts";
+import type { ManifestAnswer } from "../tier/reply.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import { type AskAgain, type EdgeSegmentPorts, LargeResponse } from "./large-response.ts";
 import { NearSegments } from "./near-segments.ts";
@@ -26,17 +26,17 @@ interface JoinOptions extends Pick<EdgeSegmentPorts, "askOrigin"> {
   readonly isLast: boolean;
 }
 
-/** The response for which a head stands. */
+/** The response for which a manifest stands. */
 export function joinSegments(
   serving: AdmittedRequest,
-  { answer, region }: { readonly answer: HeadAnswer; readonly region: RegionId },
+  { answer, region }: { readonly answer: ManifestAnswer; readonly region: RegionId },
   { ring, isLast, askOrigin }: JoinOptions,
   ports: JoinPorts,
 ): Promise<UpstreamAnswer | AskAgain> {
   const { method, fields, admitted } = serving;
   const owners = ports.segmentOwners(serving, region);
   const { segments, details } = answer.facts.head;
-  // Only a head that the edge has copied has a name.
+  // Only a manifest that the edge has copied has a name.
   const { segmentsName: name } = answer;
   const store = name === undefined ? undefined : ports.store(admitted);
   const nearPorts = store && { store, now: owners.now, waitUntil: ports.waitUntil };

@@ -1,7 +1,7 @@
-// The edge's response from a large object: it has the head, and joins the segments from their owners. Freshness, purges
-// and conditions were decided on the head. Every segment request names the version, so a response never mixes
+// The edge's response from a large object: it has the manifest, and joins the segments from their owners. Freshness, purges
+// and conditions were decided on the manifest. Every segment request names the version, so a response never mixes
 // versions. The response begins only once its first bytes have arrived, and until then another one can replace it.
-// A head that is a copy leads to segments in the data centre's store. The edge answers without the region only if that
+// A manifest that is a copy leads to segments in the data centre's store. The edge answers without the region only if that
 // store has all bytes of the response, so that `meridian-edge;hit` is true.
 
 import { LIMITS } from "../../config/limits.ts";
@@ -16,7 +16,7 @@ import type { ByteRange } from "../http/range.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
 import { releaseFailure } from "../store/release.ts";
 import { FAILURES, SEGMENT_FAILURES } from "../tier/failures.ts";
-import type { HeadAnswer } from "../tier/reply.ts";
+import type { ManifestAnswer } from "../tier/reply.ts";
 import type { TierRequest, UpstreamAnswer, UpstreamFailure, UpstreamResult } from "../tier/tier.ts";
 import type { ResponseFacts } from "../tier/wire.ts";
 import { assemble, type Need, type OpenedSegment, type Pace, SegmentError } from "./assemble.ts";
@@ -54,7 +54,7 @@ interface BegunResponse {
 
 type Start = BegunResponse | { readonly kind: "replaced" } | UpstreamFailure;
 
-/** The head must be requested from its shard: the object has been replaced or purged, or its bytes are not near. */
+/** The manifest must be requested from its shard: the object has been replaced or purged, or its bytes are not near. */
 export type AskAgain = "replaced" | "not-near";
 
 /** How much of a response is stored, or that the rest is no longer available. */
@@ -68,18 +68,18 @@ const FROM_NEAR: SegmentFacts = { answered: { outcome: "hit", by: "edge" }, cach
 export class LargeResponse {
   readonly #ports: EdgeSegmentPorts;
   readonly #request: TierRequest;
-  readonly #head: HeadAnswer;
+  readonly #manifest: ManifestAnswer;
   readonly #isLast: boolean;
   /** Segments that this response had fetched before it read them. They are stored by then. */
   readonly #fetchedEarly = new Set<number>();
 
   /** `head`: a shard's answer to `request`. `isLast`: the request fails if the object was replaced. */
-  constructor(ports: EdgeSegmentPorts, request: TierRequest, head: HeadAnswer, isLast: boolean) {
+  constructor(ports: EdgeSegmentPorts, request: TierRequest, manifest: ManifestAnswer, isLast: boolean) {
     this.#isLast = isLast;
     this.#ports = ports;
     this.#request = request;
-    this.#head = head;
-    discard(head.body);
+    this.#manifest = manifest;
+    discard(manifest.body);
   }
 
   /** The response, or an error in its place. */
@@ -100,30 +100,30 @@ export class LargeResponse {
       if (again.kind !== "begun") return this.#instead(again);
       if (!this.#isOutlived(again)) return this.#released(again, started, survey.share);
       discard(again.answer.body);
-      if (between(this.#head.requestAt, this.#ports.now()) >= LIMITS.requestBudgetMillis) break;
+      if (between(this.#manifest.requestAt, this.#ports.now()) >= LIMITS.requestBudgetMillis) break;
     }
     return this.#instead(FAILURES.tooLate);
   }
 
   get #isEdgeHit(): boolean {
-    return this.#head.facts.answered.by === "edge";
+    return this.#manifest.facts.answered.by === "edge";
   }
 
-  /** If the head had to come from a shield, so will the segments. A player may want only the first of them. */
+  /** If the manifest had to come from a shield, so will the segments. A player may want only the first of them. */
   get #pace(): Pace {
-    return this.#head.facts.timings.shield === undefined || isPlayed(this.#request) ? "slow-start" : "full-window";
+    return this.#manifest.facts.timings.shield === undefined || isPlayed(this.#request) ? "slow-start" : "full-window";
   }
 
   /** The response from the data centre's store, under the edge's own lease. */
   async #beginNear(): Promise<UpstreamAnswer | "not-near"> {
-    const { head, ...facts } = this.#head.facts;
-    const indexes = segmentsWith(head.segments, bytesWanted(this.#request, this.#head, head.segments));
+    const { head: manifest, ...facts } = this.#manifest.facts;
+    const indexes = segmentsWith(manifest.segments, bytesWanted(this.#request, this.#manifest, manifest.segments));
     // A single segment is looked for at once.
     if (indexes.length > 1 && (await this.#ports.near?.listedAmong(indexes))?.size !== indexes.length)
       return "not-near";
     const started = await this.#start();
     if (started.kind !== "begun") return "not-near";
-    if (this.#head.mayRelease?.()) return { ...started.answer, facts: { ...facts, inSegments: true } };
+    if (this.#manifest.mayRelease?.()) return { ...started.answer, facts: { ...facts, inSegments: true } };
     discard(started.answer.body);
     return "not-near";
   }
@@ -131,9 +131,9 @@ export class LargeResponse {
   /** Reads the first bytes of the object. Only their owner can renew the lease. */
   async #start(from: "anywhere" | "owner" = "anywhere"): Promise<Start> {
     const { segment, onOpen, near, askOrigin } = this.#ports;
-    const { facts } = this.#head;
+    const { facts } = this.#manifest;
     const { segments } = facts.head;
-    // The head's shard has just found that none of the purges it knows invalidates the head.
+    // The manifest's shard has just found that none of the purges it knows invalidates the manifest.
     const headSeen = join(facts.seen ?? EMPTY_VECTOR, facts.vector ?? EMPTY_VECTOR);
     let first: BegunResponse["first"];
     let requested = 0;
@@ -148,13 +148,13 @@ export class LargeResponse {
       }
       if (isFirst && this.#isEdgeHit) throw new SegmentError(SEGMENT_FAILURES.unavailable);
       const asked = isFirst ? { index, headSeen } : { index };
-      const result = await segment(segmentRequest(this.#request, this.#head, asked, need));
+      const result = await segment(segmentRequest(this.#request, this.#manifest, asked, need));
       const opened = segmentIn(result, { ...segments, index });
       if (isFirst && result.kind === "answer") first = result;
       const source = near?.storing(index, opened.source) ?? opened.source;
       return { source, isStored: opened.isStored && !this.#fetchedEarly.has(index) };
     };
-    const answer = withContent(this.#request, this.#head, (range: ByteRange) => {
+    const answer = withContent(this.#request, this.#manifest, (range: ByteRange) => {
       const served = Promise.withResolvers<ServedBytes>();
       onOpen(served.promise);
       near?.closeAfter(served.promise);
@@ -182,16 +182,16 @@ export class LargeResponse {
     return { kind: "begun", answer: { ...answer, body: { kind: "stream", length, open: () => rest } }, first };
   }
 
-  /** Nothing is surveyed if the origin has just sent or confirmed the head. */
+  /** Nothing is surveyed if the origin has just sent or confirmed the manifest. */
   async #survey(): Promise<Survey> {
-    const { facts } = this.#head;
+    const { facts } = this.#manifest;
     if (facts.answered.by === "origin") return { kind: "surveyed", share: undefined };
     const { segments, arrivingUpTo = -1 } = facts.head;
-    const ranges = bytesWanted(this.#request, this.#head, segments);
+    const ranges = bytesWanted(this.#request, this.#manifest, segments);
     const indexes = segmentsWith(segments, ranges).slice(0, SHARD_LIMITS.heldAsked);
     const [index = 0, ...more] = indexes;
     // Whether the first segment was stored is known when it arrives. The others are looked up.
-    const question = segmentRequest(this.#request, this.#head, { index }, "now");
+    const question = segmentRequest(this.#request, this.#manifest, { index }, "now");
     const held = more.length === 0 ? new Set(indexes) : await this.#held(question, indexes);
     // Downloads that were given up leave first segments, so the last one is the most likely to come from the origin.
     const missing = isPlayed(this.#request) ? undefined : more.findLast((one) => !held.has(one));
@@ -215,7 +215,7 @@ export class LargeResponse {
   async #isReplaced(index: number): Promise<boolean> {
     const { after, segment } = this.#ports;
     this.#fetchedEarly.add(index);
-    const status = segment(segmentRequest(this.#request, this.#head, { index }, "now")).then((result) => {
+    const status = segment(segmentRequest(this.#request, this.#manifest, { index }, "now")).then((result) => {
       if (result.kind === "answer") discard(result.body);
       return result.status;
     });
@@ -223,11 +223,11 @@ export class LargeResponse {
   }
 
   /**
-   * For how long the response may be released, counted from the head's request. The first segment's owner has checked
-   * the head against the purges that it knows, so its lease counts like that of the head's shard.
+   * For how long the response may be released, counted from the manifest's request. The first segment's owner has checked
+   * the manifest against the purges that it knows, so its lease counts like that of the manifest's shard.
    */
   #validFor({ first }: BegunResponse): ResponseFacts["validFor"] {
-    const { facts, requestAt } = this.#head;
+    const { facts, requestAt } = this.#manifest;
     if (first === undefined || first === "near") return facts.validFor;
     const byOwner = first.facts?.validFor;
     if (facts.validFor === undefined || byOwner === undefined) return facts.validFor;
@@ -236,7 +236,7 @@ export class LargeResponse {
 
   #isOutlived(begun: BegunResponse): boolean {
     const validFor = this.#validFor(begun);
-    return validFor !== undefined && between(this.#head.requestAt, this.#ports.now()) > validFor;
+    return validFor !== undefined && between(this.#manifest.requestAt, this.#ports.now()) > validFor;
   }
 
   /** `fetching`: the first start, which shows where the first segment came from. */
@@ -246,9 +246,9 @@ export class LargeResponse {
     return this.#afterWait({ ...begun.answer, facts: { ...facts, inSegments: true } });
   }
 
-  /** A response whose head is stored is not a hit if its bytes have to be fetched. */
+  /** A response whose manifest is stored is not a hit if its bytes have to be fetched. */
   #factsOf(first: SegmentFacts | undefined, expected: ServedBytes | undefined): ResponseFacts {
-    const { head, ...facts } = this.#head.facts;
+    const { head: manifest, ...facts } = this.#manifest.facts;
     if (expected === undefined || first === undefined) return facts;
     const isFetched = first.answered.outcome !== "hit";
     const above = isFetched ? first.cacheStatus.slice(0, -1) : [];
@@ -261,7 +261,7 @@ export class LargeResponse {
     // The only segment counted as stored until now; its response shows that it was fetched.
     const share = isFetched && expected.fetched === 0 ? { stored: 0, fetched: expected.stored } : expected;
     if (share.fetched === 0) return facts;
-    const forwarded = { kind: "forwarded", reason: "partial", stored: true, share, ...head.details } as const;
+    const forwarded = { kind: "forwarded", reason: "partial", stored: true, share, ...manifest.details } as const;
     const member = cacheStatusMember("meridian-shard", isFetched ? { ...forwarded, status: 206 } : forwarded);
     const answered =
       share.stored > 0 ? ({ outcome: "partial", by: "shard" } as const) : ({ outcome: "miss", by } as const);
@@ -272,10 +272,10 @@ export class LargeResponse {
   #instead(reason: Exclude<Start, BegunResponse>): UpstreamAnswer | "replaced" {
     if (reason.kind === "replaced" && !this.#isLast) return "replaced";
     const failure = reason.kind === "replaced" ? FAILURES.alwaysPurged : reason;
-    const { vector = EMPTY_VECTOR, drained = [], timings } = this.#head.facts;
+    const { vector = EMPTY_VECTOR, drained = [], timings } = this.#manifest.facts;
     const outcome = { kind: "failed", detail: failure.code } as const;
     const failed = releaseFailure(this.#request, failure, { outcome, vector, drained, timings });
-    return this.#afterWait({ ...this.#head, ...failed });
+    return this.#afterWait({ ...this.#manifest, ...failed });
   }
 
   /** The wait counts as the shards' time. As time on the way, it would make the region look slow. */

@@ -1,7 +1,7 @@
-// How a large object travels between tiers. The shard that owns its head answers with the head alone, and the receiver
+// How a large object travels between tiers. The shard that owns its manifest answers with the manifest alone, and the receiver
 // requests the segments from their owners. **Decided: no shard joins segments of its own region.** The platform charges
 // an object's calls to its newest request and ends a chain at 16, so shards that keep calling each other reach that
-// limit. An edge's calls all have the same depth. The bytes of a download also stay out of the shard with the head.
+// limit. An edge's calls all have the same depth. The bytes of a download also stay out of the shard with the manifest.
 
 import { LIMITS } from "../../config/limits.ts";
 import { millis } from "../../config/runtime/units.ts";
@@ -13,22 +13,22 @@ import type { ByteRange } from "../http/range.ts";
 import { withoutOwnFields } from "../http/validate.ts";
 import { selectContent } from "../store/release.ts";
 import { SEGMENT_FAILURES } from "../tier/failures.ts";
-import { contentOf, type HeadAnswer } from "../tier/reply.ts";
+import { contentOf, type ManifestAnswer } from "../tier/reply.ts";
 import type { TierRequest, Upstream, UpstreamResult } from "../tier/tier.ts";
 import type { RequestContext, SegmentAsked } from "../tier/wire.ts";
 import { assemble, type Need, type OpenedSegment, SegmentError } from "./assemble.ts";
 import { isSegment, SEGMENT_REPLACED } from "./segments.ts";
 
-/** Whether the sender of a request can use a head without its body. Senders of earlier releases cannot. */
-export const takesHead = ({ takesHead, askedAs, tier }: RequestContext): boolean =>
+/** Whether the sender of a request can use a manifest without its body. Senders of earlier releases cannot. */
+export const takesManifest = ({ takesHead, askedAs, tier }: RequestContext): boolean =>
   takesHead === (askedAs === "earlier-owner" ? askedAs : tier);
 
-/** The response to `request` that a head stands for, with the request's range applied. `openAt` provides the bytes. */
+/** The response to `request` that a manifest stands for, with the request's range applied. `openAt` provides the bytes. */
 export function withContent(
   { method, fields: asked, context: { requestId } }: TierRequest,
-  answer: HeadAnswer,
+  answer: ManifestAnswer,
   openAt: (range: ByteRange) => ByteSource,
-): HeadAnswer {
+): ManifestAnswer {
   const length = answer.facts.head.segments.total;
   const fields = Fields.from(answer.fields);
   fields.set("content-length", `${length}`);
@@ -36,10 +36,10 @@ export function withContent(
   return { ...answer, ...selectContent({ method, fields: asked, requestId }, { status: answer.status, fields }, body) };
 }
 
-/** The request for a segment of the object whose head answered `request`. */
+/** The request for a segment of the object whose manifest answered `request`. */
 export function segmentRequest(
   request: TierRequest,
-  { fields, facts }: HeadAnswer,
+  { fields, facts }: ManifestAnswer,
   segment: Pick<SegmentAsked, "index" | "headSeen">,
   need: Need,
 ): TierRequest {
@@ -69,15 +69,15 @@ export function segmentIn(result: UpstreamResult, asked: SegmentAsked): OpenedSe
 }
 
 /**
- * A shard's next tier, with a body for each head that it answers with. A shard that stores the head never reads that
- * body. One that only relays the response does, and each segment is then requested from the next tier.
+ * A shard's next tier, with a body for each manifest that it answers with. A shard that stores the manifest never reads that
+ * body. One that only passes the response on does, and each segment is then requested from the next tier.
  */
 export const withBodies =
   (upstream: Upstream): Upstream =>
   async (request) => {
     const result = await upstream({ ...request, context: { ...request.context, takesHead: "shield" } });
     const reply = result.kind === "answer" ? contentOf(result) : undefined;
-    if (reply?.kind !== "head") return result;
+    if (reply?.kind !== "manifest") return result;
     const { answer } = reply;
     discard(answer.body);
     const { segments } = answer.facts.head;

@@ -1,6 +1,6 @@
 // The segments of a large object in the data centre's store, for one response. Their names contain the identity of one
-// fetch or revalidation of the head, and only a head that may be released leads to them. So nothing has to judge or
-// delete them: after a purge or a change the head has another identity, even if the origin reuses its entity tag.
+// fetch or revalidation of the manifest, and only a manifest that may be released leads to them. So nothing has to judge or
+// delete them: after a purge or a change the manifest has another identity, even if the origin reuses its entity tag.
 // The store cannot list its records, so one more record says which segments it probably has. That is only a hint.
 
 import { addMillis, between, type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
@@ -34,7 +34,7 @@ export class NearSegments {
   /** The list, if this response has read it. */
   #listed: ReadonlySet<number> | undefined;
 
-  /** `name`: that of the head's fill. `freshFor`: how long the head can still be used. */
+  /** `name`: that of the manifest's fill. `freshFor`: how long the manifest can still be used. */
   constructor(ports: NearPorts, name: string, set: SegmentSet, freshFor: Millis) {
     this.#ports = ports;
     this.#name = name;

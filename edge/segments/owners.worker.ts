@@ -1,4 +1,4 @@
-// The edge's way to the owners of a large object's segments: shards of the region that sent the head, chosen by each
+// The edge's way to the owners of a large object's segments: shards of the region that sent the manifest, chosen by each
 // segment's own key.
 
 import { NODE_URL } from "../../config/node/ask-node.worker.ts";

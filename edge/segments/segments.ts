@@ -1,6 +1,6 @@
 // The segments of large objects: which objects are split, which segments a range needs, and whether a response is the
 // requested segment. All segments of an object share one strong entity tag, so that bytes of two versions never mix
-// (RFC 9110 sections 8.8.1, 15.3.7.3); the tag is part of each segment's key. Freshness belongs to the head, an
+// (RFC 9110 sections 8.8.1, 15.3.7.3); the tag is part of each segment's key. Freshness belongs to the manifest, an
 // ordinary entry without a body. Purges apply to each segment as to any entry.
 // RFC 9110 also lets a `Last-Modified` serve for `If-Range` (sections 8.8.2.2, 13.1.5), but it is not used:
 // reproducible builds and restored backups keep one date over all versions, so a download could mix them unnoticed.
@@ -21,7 +21,7 @@ export const SEGMENT_BYTES = 1 * MiB;
 /** An object larger than this share of the memory for entries is stored in segments: whole ones unbalance shards. */
 const SEGMENTED_ABOVE_SHARE = 1 / 20;
 
-/** An owner's status when the object has been replaced, or a purge has invalidated its head. */
+/** An owner's status when the object has been replaced, or a purge has invalidated its manifest. */
 export const SEGMENT_REPLACED = 412;
 /** A shard's status when it does not have the segment, and was not to fetch it. */
 export const SEGMENT_ABSENT = 416;

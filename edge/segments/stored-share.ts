@@ -13,7 +13,7 @@ export interface ServedBytes {
   readonly fetched: number;
 }
 
-/** The bytes of the object with this head that a request receives. */
+/** The bytes of the object with this manifest that a request receives. */
 export function bytesWanted(
   { fields }: TierRequest,
   head: Pick<TierResponse, "status" | "fields">,

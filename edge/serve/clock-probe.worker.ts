@@ -9,20 +9,20 @@ import { NATIVE_TIMERS } from "../../config/runtime/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 
 /** One slow call must not decide the result. */
-const TRIALS = 3;
+const SAMPLES = 3;
 /** Steps of each computation: 30 to 90 ms on an idle processor. */
 const STEPS = 30_000_000;
 
 /** `call` sends a message to another object. Neither it nor anything else in this object may start a timer. */
 export async function probeClock(call: () => Promise<unknown>): Promise<ProbedClock[]> {
-  const trials: ProbedClock[] = [];
+  const samples: ProbedClock[] = [];
   // The first call starts the other object.
   await call();
-  while (trials.length < TRIALS) trials.push(await trial(call));
-  return trials;
+  while (samples.length < SAMPLES) samples.push(await sample(call));
+  return samples;
 }
 
-async function trial(call: () => Promise<unknown>): Promise<ProbedClock> {
+async function sample(call: () => Promise<unknown>): Promise<ProbedClock> {
   const { now, start, nextEvent } = NATIVE_TIMERS;
   const startedAt = now();
   const { promise, resolve } = Promise.withResolvers<Omit<ProbedClock, "passedMillis">>();

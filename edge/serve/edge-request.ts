@@ -83,7 +83,7 @@ const MOST = {
   /** As a leader, for one admission. */
   leads: EDGE_LIMITS.leaderAttempts,
   regions: EDGE_LIMITS.regionAttempts,
-  /** Of a large object. A head that lacks its bytes is asked for once more, because no copy answers the second time. */
+  /** Of a large object. A manifest that lacks its bytes is asked for once more, because no copy answers the second time. */
   objectVersions: SHARD_LIMITS.fetchAttempts,
 } as const;
 
@@ -177,7 +177,7 @@ export class EdgeRequest {
     const request = new EdgeRequest(edge, ports, { received, requestId, arrivedAt, countryOf: () => undefined });
     request.#own = { only };
     for (let state = request.#toRegions(serving); ; state = await request.#step(state)) {
-      if (state.at === "reply" && state.reply.kind !== "head") return state.reply;
+      if (state.at === "reply" && state.reply.kind !== "manifest") return state.reply;
     }
   }
 
@@ -499,7 +499,7 @@ export class EdgeRequest {
     switch (reply.kind) {
       case "refused":
         return this.#fallBack(query, troubleOf(reply.code), reply);
-      case "head":
+      case "manifest":
         return this.#join(query, reply);
       case "referral":
       case "response": {
@@ -529,17 +529,17 @@ export class EdgeRequest {
     return this.#firstRegion({ ...query, regions, isUndated: query.isUndated || silent === undefined });
   }
 
-  /** Replaces a large object's head by the object. If the head is of no use, a copy of it would be found again. */
-  async #join(query: Query, head: RegionsReply & { readonly kind: "head" }): Promise<State> {
+  /** Replaces a large object's manifest by the object. If the manifest is of no use, a copy of it would be found again. */
+  async #join(query: Query, manifest: RegionsReply & { readonly kind: "manifest" }): Promise<State> {
     const { serving } = query;
-    const { region } = head;
+    const { region } = manifest;
     const replaced = serving.replaced ?? 0;
     const ring = this.#edge.regions.rings.of(serving.admitted.config, region).version;
     const isLast = replaced + 1 >= MOST.objectVersions;
     const direct = withoutShards(serving);
     const askOrigin = direct && ((part: Fields) => askForPart(direct, part, this.#edge, this.#ports));
-    const answer = await joinSegments(serving, head, { ring, isLast, askOrigin }, this.#ports);
-    if (typeof answer !== "string") return { at: "reply", query, reply: { ...head, kind: "response", answer } };
+    const answer = await joinSegments(serving, manifest, { ring, isLast, askOrigin }, this.#ports);
+    if (typeof answer !== "string") return { at: "reply", query, reply: { ...manifest, kind: "response", answer } };
     return this.#toRegions(answer === "replaced" ? { ...serving, replaced: replaced + 1 } : serving, true);
   }
 
@@ -685,7 +685,7 @@ function isOutlived({ isOwn, answer: { facts, requestAt } }: Content | Referral,
   if (facts?.validFor === undefined || isOwn) return false;
   // No purge concerns an error of Meridian's own. As a late reply, it would lead round a full gate or an open breaker.
   if (facts.answered.by === "none") return false;
-  // mutant: relay-outlives-lease
+  // mutant: reply-outlives-lease
   return now - requestAt > facts.validFor;
 }
 

@@ -14,7 +14,7 @@ type Take = (answer: UpstreamAnswer) => Promise<RegionReply<Content | Referral>>
 
 /** Whether another region's reply answers the client without a further request to the origin. */
 export const isFromCache = (reply: RegionsReply): boolean =>
-  (reply.kind === "response" || reply.kind === "head") && reply.answer.facts?.answered.by !== "none";
+  (reply.kind === "response" || reply.kind === "manifest") && reply.answer.facts?.answered.by !== "none";
 
 /** One such call. Its owner calls either `ownReply` or `drop`. */
 export class SilentCall {

@@ -8,14 +8,14 @@ import type { Verdict } from "../../control-plane/purge/purge-set.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import { decideReuse, type Reuse } from "../http/reuse.ts";
 import { selectingNames, unlistedIn } from "../request/withheld.ts";
-import { decide, mayFallBack, type SharingDecision } from "../sharing/decide.ts";
+import { decide, mayStandBy, type SharingDecision } from "../sharing/decide.ts";
 import type { Known } from "../sharing/known.ts";
 import { type Predictor, presentOf } from "../sharing/predictor.ts";
 import { mayAnswer } from "../sharing/recipient.ts";
 import { suits } from "../sharing/suitability.ts";
 import { type Entry, purgeTargetOf } from "../store/entry.ts";
 import type { TierRequest } from "../tier/tier.ts";
-import type { Kept, Relayed } from "./fetch/flight.ts";
+import type { Kept, Unkept } from "./fetch/flight.ts";
 import { answersFromPart } from "./fetch/part-wanted.ts";
 import { needsOtherVariant } from "./fetch/selection.ts";
 import { isProvenByConfirmation, type Trust, trustOf } from "./purges/cut-off.ts";
@@ -39,7 +39,7 @@ export interface LookupPlan {
   /** The fields that are expected to select variants of its URL. */
   readonly vary: readonly string[];
   /** An entry that the request may get only if the origin fails, because its cookies are not cleared. */
-  readonly fallback?: Found | undefined;
+  readonly standby?: Found | undefined;
 }
 
 export class Judge {
@@ -73,18 +73,18 @@ export class Judge {
     const { sharing, vary } = this.planWith(shardRequest, found.kind === "entry" ? found.entry : undefined);
     if (found.kind !== "entry" || sharing.kind === "stored") return { sharing, vary, found };
     const reason = sharing.kind === "scout" ? "stale" : "vary-miss";
-    const fallback = this.#isFallback(shardRequest, found.entry, { sharing, vary }) ? usableOnError(found) : undefined;
-    return { sharing, vary, found: { kind: "miss", reason }, fallback };
+    const standby = this.#isStandby(shardRequest, found.entry, { sharing, vary }) ? usableOnError(found) : undefined;
+    return { sharing, vary, found: { kind: "miss", reason }, standby };
   }
 
-  /** Whether an entry is such a fallback. That includes URLs whose fills fail, since an outage begins that way. */
-  #isFallback(shardRequest: ShardRequest, { response }: Entry, { sharing, vary }: Omit<LookupPlan, "found">): boolean {
+  /** Whether an entry is such a standby. That includes URLs whose fills fail, since an outage begins that way. */
+  #isStandby(shardRequest: ShardRequest, { response }: Entry, { sharing, vary }: Omit<LookupPlan, "found">): boolean {
     const { store, now } = this.#ports;
     const { key, request, visitor, policy } = shardRequest;
     if (request.context.tier !== "shard" || sharing.kind === "fill") return false;
     if (sharing.kind === "private" && sharing.reason !== "fill-fails") return false;
     if (!suits(response, visitor, policy) || needsOtherVariant(shardRequest, vary, store.varyOf(key))) return false;
-    return mayFallBack(this.recall(shardRequest).known, visitor, response, now());
+    return mayStandBy(this.recall(shardRequest).known, visitor, response, now());
   }
 
   /** What is known of a request's URL, and the fields that are expected to select its variants. */
@@ -174,7 +174,7 @@ export class Judge {
    *
    * A 304 counts only with a strong ETag, which proves that the stored body is still the origin's.
    */
-  releasableUntil(shardRequest: ShardRequest, result: Kept | Relayed): EpochMillis | undefined {
+  releasableUntil(shardRequest: ShardRequest, result: Kept | Unkept): EpochMillis | undefined {
     if (this.trust(shardRequest) !== "ask") return undefined;
     const { answer } = result;
     const { knowledge, now } = this.#ports;
@@ -195,7 +195,7 @@ export class Judge {
     return valid === undefined ? undefined : millis(Math.max(0, between(arrivedAt, now()) + valid));
   }
 
-  #isTooOld(shardRequest: ShardRequest, result: Kept | Relayed): boolean {
+  #isTooOld(shardRequest: ShardRequest, result: Kept | Unkept): boolean {
     const until = this.releasableUntil(shardRequest, result);
     return until !== undefined && this.#ports.now() > until;
   }
@@ -212,7 +212,7 @@ export class Judge {
   }
 
   /** Whether an unstored response may be older than a purge. Purges do not apply to one client's own response. */
-  isPurgedRelay(shardRequest: ShardRequest, result: Relayed): boolean {
+  isPurgedUnkept(shardRequest: ShardRequest, result: Unkept): boolean {
     const { answer, seen, shared, reason } = result;
     const isForAll = shared || reason === "fill-differs" || answer.facts?.differs === true;
     if (!isForAll && (answer.facts === undefined || answer.facts.personal === true)) return false;
@@ -226,8 +226,8 @@ export class Judge {
     return seen === entry.seen ? entry : { ...entry, seen };
   }
 
-  /** The stamp of a relayed response for the requesting tier. */
-  stampOfRelay({ url, request }: ShardRequest, { answer, seen }: Relayed): Vector {
+  /** The stamp of an unkept response for the requesting tier. */
+  stampOfUnkept({ url, request }: ShardRequest, { answer, seen }: Unkept): Vector {
     return stampFor(request.context, this.#ports.knowledge.purges, purgeTargetOf(url, answer), seen);
   }
 }

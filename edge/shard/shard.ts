@@ -93,7 +93,7 @@ export class ShardCore {
     this.#reloads = new Reloads(ports);
     const ways = {
       above: normaliseAnswers(ports.upstream),
-      askHead: (request: KeyedRequest) => this.#askHead(request),
+      askManifest: (request: KeyedRequest) => this.#askManifest(request),
     };
     this.#large = new LargeObjects({ ...this.#ports, ...ways }, this.#judge);
     const longPolls = others && new LongPollNews(others, ports.now);
@@ -183,7 +183,7 @@ export class ShardCore {
   }
 
   /** See `OwnerPorts`. */
-  async #askHead(request: KeyedRequest): Promise<UpstreamAnswer | undefined> {
+  async #askManifest(request: KeyedRequest): Promise<UpstreamAnswer | undefined> {
     const { others, now } = this.#ports;
     const owner = others?.ring.otherOwner(request.keyed.key);
     if (others !== undefined && owner !== undefined) {

@@ -39,7 +39,7 @@ import { learnWatch } from "../observe/tail.worker.ts";
 import { addCounts, addSentAlong, announce, collected, countComparison, shardTally } from "../observe/tally.worker.ts";
 import type { OtherShards } from "../ring/own-ring.ts";
 import { OwnRing } from "../ring/own-ring.ts";
-import { takesHead } from "../segments/manifest.ts";
+import { takesManifest } from "../segments/manifest.ts";
 import { decodedText, digesterWith } from "../sharing/content.worker.ts";
 import type { EntryStore } from "../store/entries.ts";
 import { releaseFailure } from "../store/release.ts";
@@ -267,7 +267,7 @@ export class Shard extends NodeObject {
       if (this.#knowledge.leaseLeft > 0) this.#recall.resume();
       this.#count();
       if (!("status" in answer)) return Response.json(answer, { status: 409 });
-      if (answer.facts.head !== undefined && !takesHead(tierRequest.context)) return ofOtherRelease();
+      if (answer.facts.head !== undefined && !takesManifest(tierRequest.context)) return ofOtherRelease();
       const version = this.#versions.newsFor(tierRequest.context);
       const facts = factsForSender(tierRequest, answer, configOf(this.env));
       const told = { ...answer, facts: { ...facts, version: version ?? facts.version, isIdle } };

@@ -108,7 +108,7 @@ export function decide(known: Known, visit: Visit, stored: Stored | undefined, n
 }
 
 /** Whether a visitor may get the stored response during an outage: yes with a new `theme=dark`, no with a login. */
-export const mayFallBack = (known: Known, visitor: VisitorFacts, response: Head, now: EpochMillis): boolean =>
+export const mayStandBy = (known: Known, visitor: VisitorFacts, response: Head, now: EpochMillis): boolean =>
   uncleared(known, visitor, response, now).every((trait) => isProbablyHarmless(known.comparisons, trait));
 
 /** The traits that keep a visitor from a shared response. */

@@ -17,7 +17,7 @@ export interface Entry {
   readonly kind: "entry";
   readonly response: StoredResponse;
   readonly body: Uint8Array | undefined;
-  /** The segments that contain the body, if this is the head of a large object. */
+  /** The segments that contain the body, if this is the manifest of a large object. */
   readonly segments?: SegmentSet | undefined;
   /** The part of the object that the body is, if not all of it. */
   readonly part?: HeldPart | undefined;
@@ -45,12 +45,12 @@ export interface HeldPart {
 }
 
 /** The entry of an object that is stored in segments. */
-export type Head = Entry & { readonly segments: SegmentSet };
+export type Manifest = Entry & { readonly segments: SegmentSet };
 
-export const isHead = (entry: Entry): entry is Head => entry.segments !== undefined;
+export const isManifest = (entry: Entry): entry is Manifest => entry.segments !== undefined;
 
-/** A head's segments, as other nodes request them. Its present fields decide whether they are immutable. */
-export const segmentsOfHead = ({ segments, target }: Head): SegmentSet => ({
+/** A manifest's segments, as other nodes request them. Its present fields decide whether they are immutable. */
+export const segmentsOfManifest = ({ segments, target }: Manifest): SegmentSet => ({
   ...segments,
   isImmutable: target.isImmutable,
 });

@@ -15,12 +15,12 @@ export class StoreHealth {
   #failures = 0;
   #pausedAt = 0;
 
-  /** Whether a pause is in effect, or its trial has not succeeded yet. */
+  /** Whether a pause is in effect, or the read after it has not succeeded yet. */
   get isFailing(): boolean {
     return this.#failures >= STORE_FAILURES;
   }
 
-  /** Whether a read may begin. A trial starts the next pause at once, because its request may end without a result. */
+  /** Whether a read may begin. The first read after a pause starts the next one at once, because its request may end without a result. */
   admits(now: EpochMillis): boolean {
     if (!this.isFailing) return true;
     // A clock that was set back must not prolong the pause.

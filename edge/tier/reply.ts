@@ -2,10 +2,10 @@
 // handles a closed set of replies.
 
 import type { UpstreamAnswer } from "./tier.ts";
-import type { CopyGrant, HeadFacts, ResponseFacts, ShareGrant } from "./wire.ts";
+import type { CopyGrant, ManifestFacts, ResponseFacts, ShareGrant } from "./wire.ts";
 
-/** An answer that consists of a large object's head. */
-export type HeadAnswer = UpstreamAnswer & { readonly facts: ResponseFacts & { readonly head: HeadFacts } };
+/** An answer that consists of a large object's manifest. */
+export type ManifestAnswer = UpstreamAnswer & { readonly facts: ResponseFacts & { readonly head: ManifestFacts } };
 
 /** What the receiver may do with a reply besides sending it to its client. */
 interface Grants {
@@ -15,11 +15,11 @@ interface Grants {
   readonly share: ShareGrant | undefined;
 }
 
-/** A reply from which a client can be answered. The edge joins the segments of a `head`. */
+/** A reply from which a client can be answered. The edge joins the segments of a `manifest`. */
 export type Content = Grants &
   (
     | { readonly kind: "response"; readonly answer: UpstreamAnswer }
-    | { readonly kind: "head"; readonly answer: HeadAnswer }
+    | { readonly kind: "manifest"; readonly answer: ManifestAnswer }
   );
 
 /** The request is private for `reason`, and the edge should send it to the origin. */
@@ -44,5 +44,5 @@ export function contentOf(answer: UpstreamAnswer): Content {
   const isOwn = personal === true;
   return head === undefined
     ? { kind: "response", answer, isOwn, copy, share }
-    : { kind: "head", answer: answer as HeadAnswer, isOwn, copy, share };
+    : { kind: "manifest", answer: answer as ManifestAnswer, isOwn, copy, share };
 }

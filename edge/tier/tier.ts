@@ -88,9 +88,9 @@ export interface UpstreamAnswer {
   readonly busy?: Promise<unknown> | undefined;
   /** The origin that sent it, if it is not the route's own but another one of the same site. */
   readonly origin?: string;
-  /** For the head of a large object that the edge has copied: its segments' name in the data centre's store. */
+  /** For the manifest of a large object that the edge has copied: its segments' name in the data centre's store. */
   readonly segmentsName?: string | undefined;
-  /** For such a head that no shard has released: checks lease and purges again, once the first bytes are there. */
+  /** For such a manifest that no shard has released: checks lease and purges again, once the first bytes are there. */
   readonly mayRelease?: () => boolean;
 }
 

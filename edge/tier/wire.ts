@@ -170,7 +170,7 @@ export interface RequestContext {
    */
   readonly askedAs?: "owner" | "earlier-owner" | "replica";
   /**
-   * The sender takes a large object's head without its body, from a receiver in this role. Shards of earlier releases
+   * The sender takes a large object's manifest without its body, from a receiver in this role. Shards of earlier releases
    * copy the context, but the role then differs.
    */
   readonly takesHead?: "shard" | "shield" | "earlier-owner";
@@ -320,8 +320,11 @@ export interface ResponseFacts {
    * A purge gives the origin time to settle: waiting requests may share the response, but no tier below may store it.
    */
   readonly settling?: true;
-  /** The response is a large object's head. It has no body, and the request's range has not been applied. */
-  readonly head?: HeadFacts;
+  /**
+   * The response is a large object's manifest. It has no body, and the request's range has not been applied.
+   * Earlier releases read this member, `takesHead` and `headSeen` by these names.
+   */
+  readonly head?: ManifestFacts;
   /** The stored and fetched bytes are counted when the body ends, because they are known only then. */
   readonly inSegments?: true;
   /** Set on answers that no tier below may store or share. */
@@ -408,7 +411,7 @@ export interface Demand {
   readonly waits: boolean;
 }
 
-/** The segments of one object, as its head describes them. */
+/** The segments of one object, as its manifest describes them. */
 export interface SegmentSet {
   /** Bytes of the whole object. */
   readonly total: number;
@@ -416,7 +419,7 @@ export interface SegmentSet {
   readonly size: number;
   /** The strong entity tag that every segment must have. */
   readonly etag: string;
-  /** The variant under which the head is stored. Servers may use one tag for several languages. */
+  /** The variant under which the manifest is stored. Servers may use one tag for several languages. */
   readonly variant: string;
   /**
    * Fields that select that variant in addition to the route's own. Every request for a segment must send them to the
@@ -424,16 +427,16 @@ export interface SegmentSet {
    */
   readonly selecting?: readonly string[];
   /**
-   * The head's tags. Responses with parts omit most fields (RFC 9110 section 15.3.7), and purges must find the
+   * The manifest's tags. Responses with parts omit most fields (RFC 9110 section 15.3.7), and purges must find the
    * segments.
    */
   readonly tags: readonly string[];
-  /** The head is an immutable file, so purges that spare it also spare its segments. */
+  /** The manifest is an immutable file, so purges that spare it also spare its segments. */
   readonly isImmutable?: true | undefined;
 }
 
-/** What the receiver of a head must know to join the object. */
-export interface HeadFacts {
+/** What the receiver of a manifest must know to join the object. */
+export interface ManifestFacts {
   readonly segments: SegmentSet;
   /** The segments up to this index come from a whole body. Requesting one out of order would cost the origin more. */
   readonly arrivingUpTo?: number;
@@ -446,12 +449,12 @@ export interface SegmentAsked extends SegmentSet {
   readonly index: number;
   /** The object has a content coding. */
   readonly isEncoded?: true;
-  /** A response begins with this segment. The owner checks that no purge beyond these invalidates the head. */
+  /** A response begins with this segment. The owner checks that no purge beyond these invalidates the manifest. */
   readonly headSeen?: Vector;
   /** The owner must answer from its store or not at all. */
   readonly onlyStored?: true;
   /**
-   * The owner asks the shard with the head. `arriving`: for the segment of a whole body that is under way. `any`: the
+   * The owner asks the shard with the manifest. `arriving`: for the segment of a whole body that is under way. `any`: the
    * origin ignores ranges, so that shard requests such a body if necessary.
    */
   readonly fromWhole?: "arriving" | "any";

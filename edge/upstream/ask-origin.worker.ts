@@ -287,7 +287,7 @@ function contentFor({ content, context }: UpstreamRequest): OriginRequest<never>
 }
 
 /**
- * Whether a response with status 200 will be stored or relayed as a whole, so that a short body is best read at once.
+ * Whether a response with status 200 will be stored or passed on as a whole, so that a short body is best read at once.
  */
 export const isForWhole = ({ method, fields, context }: UpstreamRequest): boolean =>
   method === "GET" && !context.passes && !fields.has("range");

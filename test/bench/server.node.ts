@@ -75,10 +75,12 @@ export async function startSubject(
 ): Promise<Subject> {
   const imported = <Module>(path: string): Promise<Module> => import(pathToFileURL(join(checkout, path)).href);
   const { compiledText } = await imported<typeof Compiled>("config/version/compiled.ts");
-  // Up to 0.9.0, the local run was a folder deeper.
-  const tools = existsSync(join(checkout, "control-plane/tools")) ? "tools/" : "";
+  // Earlier releases have the bundler in other folders.
+  const folder = ["local/bundle", "local/prepare", "tools/local/prepare"].find((one) =>
+    existsSync(join(checkout, `control-plane/${one}/bundle.node.ts`)),
+  );
   const { bundleProject, bundleWorker, COMPATIBILITY } = await imported<typeof Bundle>(
-    `control-plane/${tools}local/prepare/bundle.node.ts`,
+    `control-plane/${folder}/bundle.node.ts`,
   );
   let originRequests = 0;
   const origin = createServer((request, response) => {

@@ -12,6 +12,7 @@ import { epochMillis } from "../../config/runtime/units.ts";
 import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
 import { clientNetwork, parseIpNetwork } from "../../config/runtime/world/ip-network.ts";
 import { parseMeridianFrom } from "../../config/runtime/world/meridian-from.ts";
+import { isProtected } from "../../config/schema/protection.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
 import { parsePlaces } from "../../control-plane/latency/places.ts";
 import { probesOf, purgeTarget, SCOPE_DEPTH } from "../../control-plane/purge/purge-target.ts";
@@ -33,7 +34,7 @@ import { cacheKey, canonicalUrls, wholeTarget } from "../../edge/request/cache-k
 import { originPath } from "../../edge/request/rewrite.ts";
 import { readingsOf } from "../../edge/route/folded-path.ts";
 import { matchRoute } from "../../edge/route/match-route.ts";
-import { chooseRoute, isProtected } from "../../edge/route/protected-route.ts";
+import { chooseRoute } from "../../edge/route/protected-route.ts";
 import { resolveOrigin } from "../../origin/resolve-origin.ts";
 import { CONFIGURATIONS } from "./configurations.ts";
 import { INHERITED, textOf } from "./inputs.ts";

@@ -91,12 +91,12 @@ export const CASES: readonly SmallCase[] = [
   ),
   leases(
     "two answers that outlive their lease on their way to the edge",
-    { requests: 2, instants: [900, 1_800, 2_400], stored: true, slow: ["relay"] },
-    "relay-outlives-lease",
+    { requests: 2, instants: [900, 1_800, 2_400], stored: true, slow: ["reply"] },
+    "reply-outlives-lease",
   ),
   leases(
     "an edge's copy, and answers to the edge that are long under way",
-    { requests: 2, instants: [900, 2_700], stored: true, copied: true, slow: ["relay"] },
+    { requests: 2, instants: [900, 2_700], stored: true, copied: true, slow: ["reply"] },
     "edge-lease-from-the-answer",
     "edge-lease-for-ever",
   ),

@@ -41,7 +41,7 @@ export interface LeasePlan {
   readonly instants: readonly number[];
   /** Whether the object is stored before anything happens. */
   readonly stored: boolean;
-  readonly slow: readonly ("lease" | "fill" | "relay")[];
+  readonly slow: readonly ("lease" | "fill" | "reply")[];
   /** The object was requested at the beginning, so the shard has a lease, and the edge has a lease and a copy. */
   readonly copied?: true;
   /**
@@ -195,7 +195,7 @@ class LeaseRace implements Case {
 
   async #request(index: number): Promise<void> {
     const ports = edgePorts(CONFIG, NEAR, {
-      askShard: (_to, request) => this.#relay(request),
+      askShard: (_to, request) => this.#reply(request),
       renewLease: (_to, request) => this.#leaseEdge(request),
     });
     const received = { method: "GET", url: URL, fields: new Fields() };
@@ -213,18 +213,18 @@ class LeaseRace implements Case {
 
   async #leaseEdge(request: EdgeLeaseRequest): Promise<EdgeLeaseResponse> {
     const answer = { v: 1, lease: await this.#shard.leaseEdge(request, CONFIG) } as const;
-    if (this.#plan.copied) await this.#takesTime("relay");
+    if (this.#plan.copied) await this.#takesTime("reply");
     return answer;
   }
 
   /** From the edge to the shard at once, and back. */
-  async #relay(request: TierRequest) {
+  async #reply(request: TierRequest) {
     const requestAt = this.#now();
     const answer = await this.#shard.handle(request);
     if (!("status" in answer)) return { kind: "lost" } as const;
     const { status, facts } = answer;
     const body: Body = answer.body.kind === "bytes" ? streamOf(answer.body.bytes) : answer.body;
-    await this.#takesTime("relay");
+    await this.#takesTime("reply");
     const common = { kind: "answer", requestAt, responseAt: this.#now(), timings: {} } as const;
     return { kind: "answer", answer: { ...common, status, fields: Fields.from(answer.fields), facts, body } } as const;
   }

@@ -264,7 +264,7 @@ export const MUTANTS: readonly Mutant[] = [
     family: "last-lease",
   },
   {
-    name: "relay-outlives-lease",
+    name: "reply-outlives-lease",
     breaks: "an answer that was in flight for longer than its lease is released",
     check: "old-after-complete",
     change: { part: "value", to: "false" },

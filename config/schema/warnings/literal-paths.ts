@@ -2,8 +2,9 @@
 // compares them as text, so an access rule for `/admin/.*` does not guard `/admin/users`. Paths that real sites have must
 // get no warning: `/wiki/Special:Search`, `/wiki/Mercury_(planet)`, `/odata/$metadata`, `/c++/*`, `/favicon.*`.
 
+import { isProtected } from "../protection.ts";
 import { below, type Report } from "../rules.ts";
-import type { Config, Route } from "../schema.ts";
+import type { Config } from "../schema.ts";
 import { inline } from "../written-route.ts";
 
 /** Alternatives of one pattern that a warning spells out. */
@@ -25,15 +26,16 @@ export function checkPaths({ routes }: Config, report: Report): void {
     const inRoute = below(report, "routes", position);
     for (const [index, path] of (match.paths ?? []).entries()) {
       // `/admin.*` may mean files, like `/favicon.*`. It is worth a warning where a mistake leaves pages open.
-      checkPattern(path, isGuard(route) ? path.replace(/\.\*$/, "*") : path, below(inRoute, "match", "paths", index));
+      checkPattern(
+        path,
+        isProtected(route) ? path.replace(/\.\*$/, "*") : path,
+        below(inRoute, "match", "paths", index),
+      );
     }
     checkRules(actions.redirect?.paths ?? [], below(inRoute, "actions", "redirect", "paths"));
     checkRules(actions.rewrite ?? [], below(inRoute, "actions", "rewrite"));
   }
 }
-
-const isGuard = ({ mode, actions = {} }: Route): boolean =>
-  mode === "bypass" || (actions.access ?? actions.jwt ?? actions.signed ?? actions.rateLimit) !== undefined;
 
 function checkRules(rules: readonly Readonly<Record<"from" | "to", string>>[], report: Report): void {
   for (const [index, { from, to }] of rules.entries()) {

@@ -84,7 +84,7 @@ export const probesSchema = z
       .meta({ description: "This request's Accept-Encoding as the Worker sees it, and cf.clientAcceptEncoding" }),
     clock: orFault(z.array(clockSchema)).optional().meta({
       description:
-        "For each trial, an object's clock in a late timer's callback, in the next event, and after a call. Earlier releases leave it out",
+        "For each sample, an object's clock in a late timer's callback, in the next event, and after a call. Earlier releases leave it out",
     }),
     chain: callsSchema.meta({
       description: "How many invocations nested calls reached, and the error that ended them",

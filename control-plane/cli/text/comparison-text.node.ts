@@ -63,7 +63,7 @@ export function percent(ratio: number): string {
   return `${change > 0 ? "+" : ""}${change} %`;
 }
 
-/** Why the gate fails: the limit, and what exceeds it. */
+/** Why the build fails: the limit, and what exceeds it. */
 export const slowdownText = ({ text }: SlowdownLimit, changes: readonly QuantileChange[]): string =>
   `Slower than ${text} allows: ${changes
     .map(({ place, kind, percentile, before, after }) => {

@@ -9,24 +9,14 @@
 import type { EpochMillis, Seconds } from "../../../config/runtime/units.ts";
 import type { ActiveVersions, VersionContent, VersionId } from "../../../config/runtime/version.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import type { Requested } from "../../purge/event.ts";
+import type { Message } from "../messages.ts";
 import type { RequestCounts } from "./trial.ts";
 
 /** Writes a version, and has regions use it. */
-export interface VersionCommand extends VersionContent, Requested {
-  readonly v: 1;
-  /** The version that it was made from: a hub refuses it if that is not in use any more. */
-  readonly replaces: VersionId;
-  readonly comment?: string;
-  /** The region that tries it first; absent if all use it at once. */
-  readonly trial?: { readonly region: RegionId; readonly seconds: Seconds };
-}
+export type VersionCommand = Message<"versions">;
 
 /** Ends a trial: every region returns to the version before. */
-export interface EndTrialCommand extends Requested {
-  readonly v: 1;
-  readonly reason: string;
-}
+export type EndTrialCommand = Message<"rollout/end">;
 
 export interface VersionSummary {
   readonly id: VersionId;

@@ -1,4 +1,4 @@
-// The gate for continuous integration: which slowdown fails a build. A change exceeds a limit only if the least
+// Which slowdown fails a build in continuous integration. A change exceeds a limit only if the least
 // possible one does, so chance alone does not fail a build.
 
 import type { ProbeKind } from "../plan.ts";

@@ -7,14 +7,14 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 const isEndless = ({ headers, url = "" }: IncomingMessage): boolean =>
   headers.accept === "text/event-stream" || /^\/v1\/tail(?:\?|$)/.test(url);
 
-export class Gate {
+export class Barrier {
   #closed: PromiseWithResolvers<void> | undefined;
   readonly #inProgress = new Set<ServerResponse>();
   /** How often it has been closed. */
   closings = 0;
   #onIdle: (() => void) | undefined;
 
-  /** Resolves when the gate opens; undefined while it is open. */
+  /** Resolves when the barrier opens; undefined while it is open. */
   get opening(): Promise<void> | undefined {
     return this.#closed?.promise;
   }

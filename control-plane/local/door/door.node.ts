@@ -15,7 +15,7 @@ import { PURGE_NOT_HERE, PURGE_REFUSAL } from "../../../config/runtime/purge-met
 import { KiB, type Millis, millis } from "../../../config/runtime/units.ts";
 import { lingerAfterAnswer } from "../link/early-answer.node.ts";
 import { PortInUse } from "../prepare/free-ports.node.ts";
-import type { Gate } from "./barrier.node.ts";
+import type { Barrier } from "./barrier.node.ts";
 import { type Handed, hand, handUpgrade, type ProxyPassage } from "./proxy.node.ts";
 import { abandonedPurge, purgeIn, type UnseenPurge } from "./refused-purges.node.ts";
 import { requestTarget } from "./request-target.ts";
@@ -38,7 +38,7 @@ export interface DoorOptions {
   /** The door's name in `Proxy-Status`. */
   readonly name: string;
   readonly choose: (request: IncomingMessage) => ProxyPassage;
-  readonly gate?: Gate | undefined;
+  readonly barrier?: Barrier | undefined;
   /** Called with the outcome of each request, and its time, which is zero for a WebSocket. */
   readonly onHanded?: (request: IncomingMessage, handed: Handed, took: Millis) => void;
   /** Called with the door's port for each purge that Node cannot parse, or whose sender has left. */
@@ -49,7 +49,7 @@ export interface DoorOptions {
 
 /** Makes a door; `listen` opens it. */
 export function createDoor(options: DoorOptions): Server {
-  const { name, gate, connections = DOOR_CONNECTIONS } = options;
+  const { name, barrier, connections = DOOR_CONNECTIONS } = options;
   /** Connections beyond the limit, which were already answered. */
   const refused = new WeakSet<Duplex>();
   const notePurge = (purge: UnseenPurge | undefined): void => {
@@ -128,7 +128,7 @@ export function createDoor(options: DoorOptions): Server {
   server.on("upgrade", async (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     if (refused.has(socket)) return;
     socket.on("error", () => socket.destroy());
-    while (gate?.opening) await gate.opening;
+    while (barrier?.opening) await barrier.opening;
     try {
       const passage = passageOf(request, options);
       if (passage.kind !== "passage") {
@@ -151,24 +151,24 @@ export function createDoor(options: DoorOptions): Server {
 }
 
 /**
- * Like `hand`, once the gate is open. A request that outlasts the gate's patience, such as a long poll, loses its region.
+ * Like `hand`, once the barrier is open. A request that outlasts the barrier's patience, such as a long poll, loses its region.
  * If it may be repeated, it goes to the restarted ones.
  */
 async function handThrough(
   request: IncomingMessage,
   response: ServerResponse,
   passage: ProxyPassage,
-  { gate, choose }: DoorOptions,
+  { barrier, choose }: DoorOptions,
 ): Promise<Handed> {
-  if (gate === undefined) return hand(request, response, passage);
-  for (let isLate = gate.opening !== undefined; ; isLate = true) {
-    while (gate.opening) await gate.opening;
+  if (barrier === undefined) return hand(request, response, passage);
+  for (let isLate = barrier.opening !== undefined; ; isLate = true) {
+    while (barrier.opening) await barrier.opening;
     if (response.destroyed) return { kind: "abandoned" };
     const { targets, onSilent } = isLate ? choose(request) : passage;
-    const { closings } = gate;
-    gate.pass(request, response);
+    const { closings } = barrier;
+    barrier.pass(request, response);
     const handed = await hand(request, response, { ...passage, targets, onSilent });
-    if (handed.kind !== "refused" || handed.status !== 503 || gate.closings === closings) return handed;
+    if (handed.kind !== "refused" || handed.status !== 503 || barrier.closings === closings) return handed;
   }
 }
 

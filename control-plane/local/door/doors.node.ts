@@ -19,7 +19,7 @@ import { nearestDataCentre } from "../../../config/runtime/world/data-centres.ts
 import { roundTrip } from "../../../config/runtime/world/distance.ts";
 import type { Coordinates, RegionId } from "../../../config/runtime/world/regions.ts";
 import { LOCAL_LIMITS } from "../limits.ts";
-import type { Gate } from "./barrier.node.ts";
+import type { Barrier } from "./barrier.node.ts";
 import { createDoor, type DoorOptions } from "./door.node.ts";
 import { type Atlas, type Door, nearestFirst, placeClient } from "./nearest.ts";
 import type { Handed, ProxyField, ProxyTarget } from "./proxy.node.ts";
@@ -36,7 +36,7 @@ export interface Surroundings {
   readonly controlPort: (region: RegionId) => number;
   readonly clusterKey: string;
   /** Only in a run that can be reloaded. */
-  readonly gates?: { readonly front: Gate; readonly control: Gate } | undefined;
+  readonly barriers?: { readonly front: Barrier; readonly control: Barrier } | undefined;
   /** Whether distances are emulated. */
   readonly distances: "emulated" | "none";
   /** `claimed`: the front door asserts https for a client that asks for it. Only for tests. */
@@ -75,7 +75,7 @@ export function createFrontDoor(surroundings: Surroundings, onHanded?: DoorOptio
   };
   return createDoor({
     name: "meridian-front-door",
-    gate: surroundings.gates?.front,
+    barrier: surroundings.barriers?.front,
     choose: (request) => {
       const place = placeOf(request, surroundings);
       // An edge delays only the start of a message, so a WebSocket goes to the region's own, over the whole distance.
@@ -108,7 +108,7 @@ export function createControlDoor(
 ): Server {
   return createDoor({
     name: "meridian-control-door",
-    gate: surroundings.gates?.control,
+    barrier: surroundings.barriers?.control,
     choose: () => ({
       targets: nearestFirst(surroundings.atlas.home, surroundings.doors()).map((door) => ({
         host: "127.0.0.1",

@@ -1,5 +1,5 @@
 // Places a client of the local front door, and orders the regions as anycast would for it: the live, undrained region
-// at the least emulated distance first, then the fallbacks. Residency and preferences are the edge's decision: like the
+// at the least emulated distance first, then the others. Residency and preferences are the edge's decision: like the
 // network that it emulates, the front door has no routes.
 
 import { roundTrip } from "../../../config/runtime/world/distance.ts";

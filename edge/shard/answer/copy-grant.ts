@@ -12,7 +12,7 @@ import { isOriginError } from "../../http/store.ts";
 import { versionOf } from "../../http/validate.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import { wholeStatus } from "../../sharing/outline.ts";
-import { type Entry, isHead } from "../../store/entry.ts";
+import { type Entry, isManifest } from "../../store/entry.ts";
 import type { TierResponse } from "../../tier/tier.ts";
 import type { Clearance, CopyGrant } from "../../tier/wire.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
@@ -27,9 +27,9 @@ export interface CopyPorts {
   readonly now: () => EpochMillis;
 }
 
-/** Whether an entry is small enough for a copy, or is the head of an object whose segments are. */
+/** Whether an entry is small enough for a copy, or is the manifest of an object whose segments are. */
 export const fitsEdge = (entry: Entry): boolean =>
-  isHead(entry) ||
+  isManifest(entry) ||
   (entry.body !== undefined && entry.part === undefined && entry.body.byteLength <= EDGE_LIMITS.copyBytes);
 
 /** What the request's edge must know to keep a fresh entry; undefined if it may not. */

@@ -12,11 +12,11 @@ import { Fields } from "../../http/fields.ts";
 import { ttlOf } from "../../http/terms.ts";
 import type { OtherShards } from "../../ring/own-ring.ts";
 import { isDisagreement } from "../../sharing/reasons.ts";
-import { bodyOf, type Entry, isHead } from "../../store/entry.ts";
+import { bodyOf, type Entry, isManifest } from "../../store/entry.ts";
 import { factsOf, type ReleaseFacts, releaseEntry, releaseFailure } from "../../store/release.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import { type Handover, lastOf, type Timings, timeSpent } from "../../tier/wire.ts";
-import type { Kept, Relayed } from "../fetch/flight.ts";
+import type { Kept, Unkept } from "../fetch/flight.ts";
 import { selectionFacts } from "../fetch/selection.ts";
 import type { Judge, JudgePorts } from "../judge.ts";
 import type { LeaseUse } from "../purges/purge-knowledge.ts";
@@ -69,7 +69,7 @@ export class Releaser {
   }
 
   /** A response that is not stored. `detail` is the reason, for `Cache-Status`. */
-  relayed(shardRequest: ShardRequest, result: Relayed, why: ForwardReason, detail = result.reason): TierResponse {
+  passedOn(shardRequest: ShardRequest, result: Unkept, why: ForwardReason, detail = result.reason): TierResponse {
     const { answer, reason } = result;
     const { tier } = shardRequest.request.context;
     const outcome = withDetails(forwarded(why, answer, detail), shardRequest);
@@ -78,7 +78,7 @@ export class Releaser {
       until: this.#judge.releasableUntil(shardRequest, result),
     });
     const chosen = selectionFacts(this.#ports, shardRequest, result);
-    const seen = this.#judge.stampOfRelay(shardRequest, result);
+    const seen = this.#judge.stampOfUnkept(shardRequest, result);
     const facts = factsOf(tier, { ...releasing, chosen }, { seen, bornAt: answer.facts?.bornAt });
     const body: Body = shardRequest.request.method === "HEAD" ? { kind: "none" } : answer.body;
     // `personal` keeps lower tiers from storing or sharing a response. They may store a part, and share a shared error.
@@ -126,7 +126,7 @@ export class Releaser {
     const releasing = this.releasing(shardRequest, withDetails(outcome, shardRequest, ttl), from);
     const chosen = selectionFacts(this.#ports, shardRequest, result);
     const stamped = this.#judge.stamped(request, entry);
-    if (!isHead(entry)) {
+    if (!isManifest(entry)) {
       const effective = this.#large.sendsWholeObject(shardRequest, entry, body) ? withoutRange(request) : request;
       return releaseEntry(effective, stamped, body, { ...releasing, chosen });
     }

@@ -15,7 +15,7 @@ import { evaluateConditions, notModifiedFields } from "../../http/validate.ts";
 import { variantKey } from "../../http/vary.ts";
 import { mayAnswer } from "../../sharing/recipient.ts";
 import type { VisitorFacts } from "../../sharing/visitor.ts";
-import { type Entry, isHead } from "../../store/entry.ts";
+import { type Entry, isManifest } from "../../store/entry.ts";
 import type { CacheKey, UpstreamAnswer, UpstreamRequest } from "../../tier/tier.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
 import type { ShardStore } from "../store/shard-store.ts";
@@ -124,7 +124,7 @@ export function siblingOf(
   const usable: Entry[] = [];
   for (const form of ACCEPTED_FORMS) {
     const item = store.inMemory(key, variantKey(names, inForm(request, form).fields));
-    if (item?.kind !== "entry" || isHead(item) || item.part !== undefined) continue;
+    if (item?.kind !== "entry" || isManifest(item) || item.part !== undefined) continue;
     if (!plainFacts(item.response.fields)?.shared) continue;
     if (mayAnswer(item.response, visitor, "same-variant") !== "yes") continue;
     const verdict = knowledge.purges.verdict(item.target, item.seen);

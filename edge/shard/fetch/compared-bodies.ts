@@ -26,7 +26,7 @@ const GATHERED_BYTES = 2 * MiB;
 
 /** Adds the promise of a digest to a visitor's own cacheable response, if a comparison may need it. */
 export function digested(ports: FetchPorts, fetch: Fetch, result: FetchResult): FetchResult {
-  if (result.kind !== "relay" || result.reason !== "scout" || result.answer.madeOf === "header") return result;
+  if (result.kind !== "unkept" || result.reason !== "scout" || result.answer.madeOf === "header") return result;
   const { answer } = result;
   const { status, fields, body } = answer;
   const { visitor } = fetch;
@@ -40,12 +40,12 @@ export function digested(ports: FetchPorts, fetch: Fetch, result: FetchResult): 
   }
   // The buffer reads ahead of a slow client, because others may be waiting for the digest.
   const buffer = new BodyBuffer("unread", ports.hold);
-  const relayed = bodyFrom(buffer, answer);
+  const passedOn = bodyFrom(buffer, answer);
   const digester = ports.digester(fields.get("content-encoding"));
   const content = pump(ports.after, digesting(sourceOf(ports, fetch, body), digester), buffer, body.length).then(() =>
     buffer.isComplete ? digester.end() : void digester.cancel(),
   );
-  return { ...result, answer: { ...answer, body: relayed }, content };
+  return { ...result, answer: { ...answer, body: passedOn }, content };
 }
 
 /** Waits for the bodies that are needed to judge a fill; undefined if its header is enough. Never rejects. */

@@ -15,7 +15,7 @@ import { isOriginError } from "../../http/store.ts";
 import { ttlOf } from "../../http/terms.ts";
 import { fieldsOfVariant, ownNames, variantKey } from "../../http/vary.ts";
 import { suits } from "../../sharing/suitability.ts";
-import { type Entry, isHead } from "../../store/entry.ts";
+import { type Entry, isManifest } from "../../store/entry.ts";
 import { FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { HeldVariant } from "../store/shard-store.ts";
@@ -102,7 +102,7 @@ function fits({ decode }: FetchPorts, fetch: Fetch, { vary, variant, entry }: He
   if (!suits(entry.response, visitor, policy)) return false;
   if (variantKey(vary, request.fields) === variant) return true;
   // The segments of a large object are stored under its variant.
-  if (isHead(entry) || !(isAccepted(fetch, entry) || (decode && codingOf(entry)))) return false;
+  if (isManifest(entry) || !(isAccepted(fetch, entry) || (decode && codingOf(entry)))) return false;
   const allowed = entry.response.fields.get("access-control-allow-origin");
   const isAllowed = !visitor.isCrossOrigin || allowed === "*" || allowed === request.fields.get("origin");
   const isFree = (name: string): boolean => name === "accept-encoding" || (name === "origin" && isAllowed);

@@ -13,7 +13,7 @@ import type { UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import type { Change, Handover } from "../../tier/wire.ts";
 
 /** The result of a fetch, known as soon as the response's header has arrived. */
-export type FetchResult = Kept | Relayed | { readonly kind: "failed"; readonly failure: UpstreamFailure };
+export type FetchResult = Kept | Unkept | { readonly kind: "failed"; readonly failure: UpstreamFailure };
 
 /** A response that is being stored. All waiting requests may use it, even if one of the three flags prevents storing. */
 export interface Kept {
@@ -40,8 +40,8 @@ export interface Kept {
 }
 
 /** A response that is forwarded without being stored. */
-export interface Relayed extends Unstored, Pick<Kept, "withheld"> {
-  readonly kind: "relay";
+export interface Unkept extends Unstored, Pick<Kept, "withheld"> {
+  readonly kind: "unkept";
   readonly answer: UpstreamAnswer;
   readonly seen: Vector;
   /** Resolves to the digest of a visitor's own body when that has ended, or to undefined if it has none. */

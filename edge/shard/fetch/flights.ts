@@ -15,7 +15,6 @@ import { flightMemory } from "../../body/flight-memory.ts";
 import { Cancellation, InFlight, waitFor } from "../../body/in-flight.ts";
 import { discard } from "../../body/source.ts";
 import { isForAllCodings } from "../../http/compression.ts";
-import { loopOf } from "../../http/forwardable.ts";
 import { insistenceOf } from "../../http/reuse.ts";
 import { isOriginError } from "../../http/store.ts";
 import type { Terms } from "../../http/terms.ts";
@@ -33,6 +32,7 @@ import type { Upstream, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.
 import type { Change } from "../../tier/wire.ts";
 import { inForm, siblingOf } from "../coding/siblings.ts";
 import type { Judge } from "../judge.ts";
+import { hasLooped } from "../request/miss-plan.ts";
 import { flightKeyOf, type ShardRequest, timeLeft, withBudget } from "../request/shard-request.ts";
 import { type FetchResult, type Flight, type Kept, mayAffect, mayJoin } from "./flight.ts";
 import { answerUnder, type FetchPurpose, offerOf, RecentHandovers, urgencyOf, weightOf } from "./handover.ts";
@@ -82,7 +82,7 @@ interface OfOneKey {
 /** Cancels an unstored body whose request has left. No other request would read it. */
 const discardUnread = ({ head }: Flight): void =>
   void head.then((result) => {
-    if (result.kind === "relay") discard(result.answer.body);
+    if (result.kind === "unkept") discard(result.answer.body);
   });
 
 export class Flights {
@@ -342,7 +342,7 @@ export class Flights {
       // Now that its `Vary` is known, requests in other codings may read along, also if it began as a scout.
       if (result.kind === "kept" && shared && this.#inFlight.has(flight))
         this.#inFlight.list(flight, arrivingKeyOf(shardRequest, ofKey.names));
-      if (result.kind === "relay" && result.vary !== undefined) learned(result.vary);
+      if (result.kind === "unkept" && result.vary !== undefined) learned(result.vary);
       if (result.kind === "failed") finished();
     });
     if (shared && isWhole) this.#spare.addScout(head);
@@ -406,11 +406,6 @@ const comparedKeyOf = (asked: ShardRequest, names: readonly string[]): string =>
   `compared\n${flightKeyOf({ ...asked, request: inForm(asked.request, "") }, names)}`;
 
 const contentOf = ({ request }: ShardRequest): number => request.content?.byteLength ?? 0;
-
-/**
- * Whether a request has passed through Meridian before (RFC 8586), so that a flight under way may be waiting for it.
- */
-export const hasLooped = ({ request }: ShardRequest): boolean => loopOf(request.fields.get("cdn-loop")) > 0;
 
 /** The error for a request that could neither join nor start a flight. */
 export const joinFailure = (shardRequest: ShardRequest): UpstreamFailure =>

@@ -24,7 +24,7 @@ import { SEGMENT_BYTES, segmentSetOf } from "../../segments/segments.ts";
 import type { BeginDigest } from "../../sharing/content.ts";
 import type { FillAllowance } from "../../sharing/fill-allowance.ts";
 import type { Predictor } from "../../sharing/predictor.ts";
-import { type Entry, isHead, purgeTargetOf } from "../../store/entry.ts";
+import { type Entry, isManifest, purgeTargetOf } from "../../store/entry.ts";
 import { ORIGIN_FAILURES } from "../../tier/failures.ts";
 import type { CacheKey, TierRequest, Upstream, UpstreamAnswer } from "../../tier/tier.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
@@ -116,7 +116,7 @@ export interface Fetched {
 }
 
 /** Forwards a response without storing it. Only an error can be shared with all waiting requests (error-body.ts). */
-export async function relay(
+export async function passOn(
   ports: FetchPorts,
   fetch: Fetch,
   { answer, seen }: Fetched,
@@ -134,15 +134,15 @@ export async function relay(
   }
   const { withheld } = fetch;
   if (hasUnlisted && withheld)
-    return { kind: "relay", answer, seen, shared: false, reason: "vary-withheld", vary, withheld };
-  if (fetch.own !== undefined && !isShareable) return { kind: "relay", answer, seen, shared: false, reason, withheld };
+    return { kind: "unkept", answer, seen, shared: false, reason: "vary-withheld", vary, withheld };
+  if (fetch.own !== undefined && !isShareable) return { kind: "unkept", answer, seen, shared: false, reason, withheld };
   // A fill that forwards everything is not anonymous, so `no-store` may protect what its client has sent.
   const isOfClient = reason === "no-store" && fetch.route.forward === "all";
   const isDeclined = reason === "shield-error" && fetch.request.context.fill?.isSpare === true;
   const isFirstError = isDeclined || (fetch.expects?.follows === "success" && isErrorOfOrigin(answer));
-  if (!isShareable || isOfClient) return { kind: "relay", answer, seen, shared: false, reason, isFirstError };
+  if (!isShareable || isOfClient) return { kind: "unkept", answer, seen, shared: false, reason, isFirstError };
   const shared = {
-    kind: "relay",
+    kind: "unkept",
     answer,
     seen,
     shared: true,
@@ -153,7 +153,7 @@ export async function relay(
   if (answer.body.kind !== "stream") return shared;
   const body = await readErrorBody(sourceOf(ports, fetch, answer.body), answer.body.length, ports);
   if (body === "broken") return { kind: "failed", failure: ORIGIN_FAILURES.errorBroken };
-  if (body.kind === "stream") return { kind: "relay", answer: { ...answer, body }, seen, shared: false, reason };
+  if (body.kind === "stream") return { kind: "unkept", answer: { ...answer, body }, seen, shared: false, reason };
   return { ...shared, answer: { ...answer, body } };
 }
 
@@ -163,7 +163,7 @@ export function keep(ports: FetchPorts, fetch: Fetch, fetched: Fetched, response
   const total = answer.body.kind === "stream" ? answer.body.length : undefined;
   const whole = listing(ports, fetch, fetched, response, { total });
   const { entry, store, ...listed } = whole;
-  if (answer.body.kind === "stream" && isHead(entry)) {
+  if (answer.body.kind === "stream" && isManifest(entry)) {
     return keepInSegments(ports, fetch, whole, { answer, covered: { first: 0, last: entry.segments.total - 1 } });
   }
   if (answer.body.kind !== "stream") {
@@ -197,7 +197,7 @@ export function keep(ports: FetchPorts, fetch: Fetch, fetched: Fetched, response
 const isExpectedTooLarge = ({ wasTooLarge, facts }: UpstreamAnswer): boolean =>
   wasTooLarge ?? facts?.cacheStatus.at(-1)?.endsWith(";detail=too-large") ?? false;
 
-/** Stores a large object's head at once. The shards that own its segments then read the bytes `covered` from here. */
+/** Stores a large object's manifest at once. The shards that own its segments then read the bytes `covered` from here. */
 export function keepInSegments(
   ports: FetchPorts,
   fetch: Fetch,
@@ -207,7 +207,7 @@ export function keepInSegments(
   store(undefined);
   ports.finished(fetch.flight);
   const isUnranged = answer.status === 200 && fetch.part?.kind === "aligned";
-  if (isHead(entry)) ports.large.take(fetch, entry, { answer, covered, isUnranged });
+  if (isManifest(entry)) ports.large.take(fetch, entry, { answer, covered, isUnranged });
   return { kind: "kept", ...listed, entry, settling: false, buffer: undefined, answer };
 }
 

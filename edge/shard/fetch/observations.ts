@@ -19,7 +19,7 @@ import type { ResponseOutline } from "../../tier/wire.ts";
 import { isHeldBack } from "../../upstream/only-once.ts";
 import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import type { FetchResult, Relayed } from "./flight.ts";
+import type { FetchResult, Unkept } from "./flight.ts";
 
 /** Statuses for a malformed or oversized request, such as one with too many cookies. */
 const CLIENT_FAULTS: ReadonlySet<number> = new Set([400, 414, 431]);
@@ -64,7 +64,7 @@ export function ofOwnAnswer(
 }
 
 /** The observation for a shared fill whose response was not stored. */
-export function ofUnstoredFill(request: Asked, { answer, reason }: Relayed): Observation | undefined {
+export function ofUnstoredFill(request: Asked, { answer, reason }: Unkept): Observation | undefined {
   if (isErrorOfOrigin(answer)) return { kind: "fill-fails" };
   const visitor = asFill(request.visitor);
   const shareability = shareabilityOfAnswer({ ...request, visitor }, answer);

@@ -1,4 +1,4 @@
-// Handles a 206 or 416 in response to a fill. `bytes 0-1048575/50000000` becomes a large object's head and first
+// Handles a 206 or 416 in response to a fill. `bytes 0-1048575/50000000` becomes a large object's manifest and first
 // segment. `bytes 0-99/100` is stored as a 200. Any other part of a small object is stored as it is, until more is
 // needed. Parts are joined only under one strong ETag (RFC 9111 section 3.4, RFC 9110 section 15.3.7.3). A 206 without
 // a valid `Content-Range` is forwarded and never stored.
@@ -19,7 +19,7 @@ import { isReusable } from "../../sharing/ranges.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { FetchResult } from "./flight.ts";
-import { type Fetch, type Fetched, type FetchPorts, keep, keepInSegments, listing, relay, sourceOf } from "./keep.ts";
+import { type Fetch, type Fetched, type FetchPorts, keep, keepInSegments, listing, passOn, sourceOf } from "./keep.ts";
 import { shareabilityOfAnswer } from "./observations.ts";
 import { type PartWanted, partToAsk } from "./part-wanted.ts";
 
@@ -53,24 +53,24 @@ export async function concludePart(
   if (answer.status === 416 && part.kind !== "rest" && (part.kind === "verbatim" || !request.fields.has("if-range"))) {
     // One client's range beyond the end says nothing about what others get.
     ports.finished(fetch.flight);
-    return { kind: "relay", answer, seen, shared: false, reason: "status" };
+    return { kind: "unkept", answer, seen, shared: false, reason: "status" };
   }
   const isWhole = where?.first === 0 && where.last === where.total - 1;
   if (!isWhole && leavesStored(ports, fetch, answer)) {
     ports.finished(fetch.flight);
-    return { kind: "relay", answer, seen, shared: false, reason: "part" };
+    return { kind: "unkept", answer, seen, shared: false, reason: "part" };
   }
   // If the fill asked for exactly the request's range, as a shield does for a shard, its answer needs no second fetch.
   const isAsAsked = part.range === request.fields.get("range") && part.ifRange === request.fields.get("if-range");
-  const relayed = (reason: string): Promise<FetchResult> | AskAgain =>
+  const passedOn = (reason: string): Promise<FetchResult> | AskAgain =>
     isAsAsked || isDropped(fetch, answer)
-      ? relay(ports, fetch, fetched, { reason, isShareable: false })
+      ? passOn(ports, fetch, fetched, { reason, isShareable: false })
       : fetchAgain(fetch, answer, "verbatim");
-  if (where === undefined || answer.body.kind !== "stream" || fetch.unsegmented) return relayed("status");
+  if (where === undefined || answer.body.kind !== "stream" || fetch.unsegmented) return passedOn("status");
   const fields = fieldsOfWhole(answer.fields, where.total);
   const decision = decideWhole(fetch, fields, answer, bornAt);
   if (decision.kind === "refuse" || answer.facts?.personal === true) {
-    return relayed(decision.kind === "refuse" ? decision.reason : "personal");
+    return passedOn(decision.kind === "refuse" ? decision.reason : "personal");
   }
   const response = { status: 200, fields, terms: decision.terms };
   if (isWhole) {
@@ -82,10 +82,10 @@ export async function concludePart(
   if (listed.settling) {
     if (part.kind !== "verbatim") return fetchAgain(fetch, answer, "verbatim");
     ports.finished(fetch.flight);
-    return { kind: "relay", answer, seen, shared: false, reason: "settling" };
+    return { kind: "unkept", answer, seen, shared: false, reason: "settling" };
   }
   if (listed.entry.segments !== undefined) return keepInSegments(ports, fetch, listed, { answer, covered: where });
-  if (where.total > EDGE_LIMITS.entryBytes || !isReusable(response)) return relayed("part");
+  if (where.total > EDGE_LIMITS.entryBytes || !isReusable(response)) return passedOn("part");
   switch (part.kind) {
     case "aligned":
       return fetchAgain(fetch, answer, "whole");
@@ -130,7 +130,7 @@ const decideWhole = (fetch: Fetch, fields: Fields, answer: UpstreamAnswer, bornA
     fetch.policy,
   );
 
-/** Relays a part and stores as much of it as arrives. */
+/** Passes a part on and stores as much of it as arrives. */
 function keepPart(
   ports: FetchPorts,
   fetch: Fetch,
@@ -147,7 +147,7 @@ function keepPart(
     ports.finished(fetch.flight);
     buffer.release();
   });
-  return { kind: "relay", answer: { ...answer, body }, seen: entry.seen, shared: false, reason: "part" };
+  return { kind: "unkept", answer: { ...answer, body }, seen: entry.seen, shared: false, reason: "part" };
 }
 
 /** Joins the part to the stored one, or fetches everything where that is not allowed. */

@@ -18,7 +18,7 @@ import { digested, disagreementOf, onceComparable } from "./compared-bodies.ts";
 import { fromDroppedFile, isDropped, wouldEvictFile } from "./dropped-file.ts";
 import type { FetchResult } from "./flight.ts";
 import { onceRead } from "./form-pages.ts";
-import { type Fetch, type Fetched, type FetchPorts, keep, listing, relay } from "./keep.ts";
+import { type Fetch, type Fetched, type FetchPorts, keep, listing, passOn } from "./keep.ts";
 import { shareabilityOfAnswer } from "./observations.ts";
 import { concludePart } from "./part-fill.ts";
 import { ownByVary, selection, senderOf, withheldOf, withheldToReport, withWithheld } from "./selection.ts";
@@ -85,14 +85,14 @@ function conclude(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): Fetc
   const fetched = { answer, seen };
   // The shield's own error, such as an overload, says nothing about the URL. All waiting requests share it.
   if (answer.facts?.answered.by === "none")
-    return relay(ports, fetch, fetched, { reason: "shield-error", isShareable: true });
+    return passOn(ports, fetch, fetched, { reason: "shield-error", isShareable: true });
   if (answer.status === 304 && confirm !== undefined) return mergeConfirmation(ports, fetch, confirm, fetched);
-  if (ownBy !== undefined) return relay(ports, fetch, fetched, { reason: ownBy, isShareable: false });
+  if (ownBy !== undefined) return passOn(ports, fetch, fetched, { reason: ownBy, isShareable: false });
   // mutant: scout-stored
-  if (fetch.own !== undefined) return relayOwn(ports, fetch, fetched);
+  if (fetch.own !== undefined) return passOnOwn(ports, fetch, fetched);
   const disagreement = disagreementOf(ports, fetch, answer);
   // mutant: any-fill-is-shared
-  if (disagreement !== undefined) return relay(ports, fetch, fetched, { reason: disagreement, isShareable: false });
+  if (disagreement !== undefined) return passOn(ports, fetch, fetched, { reason: disagreement, isShareable: false });
   const bornAt = bornAtOfAnswer(answer);
   if (fetch.part !== undefined && (answer.status === 206 || answer.status === 416)) {
     return concludePart(ports, { ...fetch, part: fetch.part }, { ...fetched, bornAt }).then((result) =>
@@ -107,14 +107,14 @@ function conclude(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): Fetc
   if (decision.kind === "refuse" || answer.facts?.personal === true || request.method !== "GET") {
     const reason = decision.kind === "refuse" ? decision.reason : request.method === "GET" ? "personal" : "method";
     const isShareable = decision.kind === "refuse" && decision.shareable && answer.facts?.personal !== true;
-    return relay(ports, fetch, fetched, { reason, isShareable });
+    return passOn(ports, fetch, fetched, { reason, isShareable });
   }
   // mutant: error-stored-instead
   if (wouldReplaceByError(ports, fetch, answer.status) || isOneClientsError(ports, fetch, answer)) {
-    return relay(ports, fetch, fetched, { reason: "status", isShareable: !fetch.personal });
+    return passOn(ports, fetch, fetched, { reason: "status", isShareable: !fetch.personal });
   }
   if (wouldEvictFile(ports, fetch, answer))
-    return relay(ports, fetch, fetched, { reason: "status", isShareable: false });
+    return passOn(ports, fetch, fetched, { reason: "status", isShareable: false });
   return keep(ports, fetch, fetched, { status: answer.status, fields: answer.fields, terms: decision.terms });
 }
 
@@ -129,9 +129,9 @@ function isOneClientsError(ports: FetchPorts, { route, policy, key, request }: F
   return ports.failedClients.add(key, senderOf(request), ports.now()) === "only-client";
 }
 
-function relayOwn(ports: FetchPorts, fetch: Fetch, fetched: Fetched): Promise<FetchResult> {
+function passOnOwn(ports: FetchPorts, fetch: Fetch, fetched: Fetched): Promise<FetchResult> {
   const reason = whyOwn(fetch, fetched.answer);
-  return relay(ports, fetch, fetched, { reason, isShareable: false }).then((result) => digested(ports, fetch, result));
+  return passOn(ports, fetch, fetched, { reason, isShareable: false }).then((result) => digested(ports, fetch, result));
 }
 
 /** Why the response to a whole request is not stored. `scout`: only because the request was whole. */
@@ -172,7 +172,7 @@ async function mergeConfirmation(
     // The new fields forbid storing it: it answers this request and is dropped.
     const body =
       confirm.body === undefined ? ({ kind: "none" } as const) : ({ kind: "bytes", bytes: confirm.body } as const);
-    return relay(ports, fetch, { answer: { ...whole, body }, seen }, { reason: decision.reason, isShareable: false });
+    return passOn(ports, fetch, { answer: { ...whole, body }, seen }, { reason: decision.reason, isShareable: false });
   }
   const response = { status: confirm.response.status, fields, terms: decision.terms };
   // The row on disk keeps its old age and stamp. A prefetch rewrites it, so that the page is fresh after a restart too.

@@ -55,7 +55,7 @@ export const detailsOf = ({
 const MADE_OF = { stored: "other-coding", dropped: "dropped-at-origin" } as const;
 
 /**
- * The outcome of a fetch: stored and released, or relayed for the reason `notKept`. An answer made from a stored
+ * The outcome of a fetch: stored and released, or passed on for the reason `notKept`. An answer made from a stored
  * response is a hit, because no request was forwarded (RFC 9211 section 2.1); one made from another request's fill is
  * collapsed.
  */

@@ -1,5 +1,5 @@
-// A shard's part in large objects, which are stored as a *head* without a body, and as segments spread over the shards
-// (edge/segments/manifest.ts). It serves heads and its own segments, and holds a body while the segments' owners read it.
+// A shard's part in large objects, which are stored as a *manifest* without a body, and as segments spread over the shards
+// (edge/segments/manifest.ts). It serves manifests and its own segments, and holds a body while the segments' owners read it.
 
 import { sharesOf } from "../../../config/runtime/memory-budget.ts";
 import type { Millis } from "../../../config/runtime/units.ts";
@@ -8,10 +8,10 @@ import { received } from "../../body/received.ts";
 import { type Body, discard } from "../../body/source.ts";
 import type { ByteRange } from "../../http/range.ts";
 import { segmentedAbove } from "../../segments/segments.ts";
-import { type Entry, type Head, segmentsOfHead } from "../../store/entry.ts";
+import { type Entry, type Manifest, segmentsOfManifest } from "../../store/entry.ts";
 import { FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
-import type { HeadFacts, SegmentAsked } from "../../tier/wire.ts";
+import type { ManifestFacts, SegmentAsked } from "../../tier/wire.ts";
 import type { Judge } from "../judge.ts";
 import { detailsOf } from "../request/lookup-result.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
@@ -51,25 +51,29 @@ export class LargeObjects {
     return this.#owner.flights;
   }
 
-  /** Takes over the body, with the bytes `covered`, that came with a head. `isUnranged`: the origin ignored a range. */
+  /** Takes over the body, with the bytes `covered`, that came with a manifest. `isUnranged`: the origin ignored a range. */
   take(
     object: ObjectRequest,
-    head: Head,
+    manifest: Manifest,
     { answer, covered, isUnranged }: { answer: UpstreamAnswer; covered: ByteRange; isUnranged: boolean },
   ): void {
-    const wanted = wantedOf(object, { ...segmentsOfHead(head), index: 0 });
+    const wanted = wantedOf(object, { ...segmentsOfManifest(manifest), index: 0 });
     const above = answer.facts?.head;
     if (above?.arrivingUpTo !== undefined) this.#bodies.markAbove(wanted, above.arrivingUpTo);
     // The next tier has the segments, and their owners will ask it. This body has not been opened.
     if (above !== undefined || answer.body.kind !== "stream") return;
     if (isUnranged) this.#bodies.markUnranged(wanted);
     const source = received(answer.body, object.route.origin, this.#ports, "segmentReadBytes");
-    this.#bodies.take(wanted, { source, covered, stamp: { seen: head.seen, bornAt: head.response.terms.bornAt } });
+    this.#bodies.take(wanted, {
+      source,
+      covered,
+      stamp: { seen: manifest.seen, bornAt: manifest.response.terms.bornAt },
+    });
   }
 
-  /** What an edge or shard needs to fetch a head's segments. `ttl`: the head's remaining freshness. */
-  factsOf(asked: ShardRequest, head: Head, ttl: Millis): HeadFacts {
-    const segments = segmentsOfHead(head);
+  /** What an edge or shard needs to fetch a manifest's segments. `ttl`: the manifest's remaining freshness. */
+  factsOf(asked: ShardRequest, manifest: Manifest, ttl: Millis): ManifestFacts {
+    const segments = segmentsOfManifest(manifest);
     this.unsteady.noteReleased(asked.url, segments);
     const arrivingUpTo = this.#bodies.arrivingUpTo(wantedOf(asked, { ...segments, index: 0 }));
     return { segments, arrivingUpTo, details: { ttl, ...detailsOf(asked) } };
@@ -85,7 +89,7 @@ export class LargeObjects {
     const wanted = wantedOf(asked, segment);
     const answer = await (segment.fromWhole === undefined ? this.#owner : this.#bodies).answer(wanted);
     if (headSeen === undefined || answer.kind !== "segment") return answer;
-    // 1. The head is released under a lease, and its first segment is requested.
+    // 1. The manifest is released under a lease, and its first segment is requested.
     // 2. The lease expires, or a purge of this object arrives.
     // 3. The bytes arrive, but the response may no longer begin.
     const isRefused = this.#judge.trust(await this.#judge.withLease(asked)) === "refuse";

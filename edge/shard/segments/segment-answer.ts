@@ -52,7 +52,7 @@ export function segmentEntry(
   ]);
   const none = millis(0);
   const windows = { freshFor: none, staleWhileRevalidateFor: none, staleIfErrorFor: none };
-  // A segment needs no lifetime, because it is served only while its head may be.
+  // A segment needs no lifetime, because it is served only while its manifest may be.
   const terms = { bornAt, ...windows, mustRevalidate: true, alwaysRevalidate: true };
   const response = { status: 206, fields, terms };
   const common = { kind: "entry", checkedVersion: -1, uses: 0 } as const;

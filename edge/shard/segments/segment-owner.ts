@@ -1,6 +1,6 @@
 // Serves a segment at the shard that owns it. A missing segment is fetched once for all waiting requests: from a
-// download in progress at the head's shard, or else as a range from the next tier. ETag and length must match the
-// head's. If they do not, the file has been replaced at the origin, and this shard invalidates it in its region.
+// download in progress at the manifest's shard, or else as a range from the next tier. ETag and length must match the
+// manifest's. If they do not, the file has been replaced at the origin, and this shard invalidates it in its region.
 
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { Urgency } from "../../../origin/ports.ts";
@@ -26,8 +26,8 @@ import { mayBeStored, type SegmentPorts, type WantedSegment } from "./wanted-seg
 
 export interface OwnerPorts extends SegmentPorts {
   readonly invalidate: (change: ShardChange) => Promise<unknown>;
-  /** Sends a request to the shard of this region that owns the object's head. Undefined if it does not answer. */
-  readonly askHead: (request: KeyedRequest) => Promise<UpstreamAnswer | undefined>;
+  /** Sends a request to the shard of this region that owns the object's manifest. Undefined if it does not answer. */
+  readonly askManifest: (request: KeyedRequest) => Promise<UpstreamAnswer | undefined>;
 }
 
 interface ComingSegment {
@@ -129,7 +129,7 @@ export class SegmentOwner {
   /** The answer that should contain the segment. */
   async #ask(wanted: WantedSegment, vector: Vector): Promise<UpstreamResult> {
     const { request, segment } = wanted;
-    const arriving = await this.#askHead(wanted, vector, "arriving");
+    const arriving = await this.#askManifest(wanted, vector, "arriving");
     if (arriving !== undefined) return arriving;
     const { first, last } = rangeOf(segment, segment.index);
     const fields = Fields.from(request.fields);
@@ -143,11 +143,11 @@ export class SegmentOwner {
     if (answer.kind === "failure" || isSegment(answer, segment)) return answer;
     if (!mayBeStored(wanted, answer) || mismatchOf(answer, segment) === "replaced") return answer;
     discard(answer.body);
-    return (await this.#askHead(wanted, vector, "any")) ?? SEGMENT_FAILURES.unavailable;
+    return (await this.#askManifest(wanted, vector, "any")) ?? SEGMENT_FAILURES.unavailable;
   }
 
-  /** The answer of the shard with the head; undefined if it has no body with this segment. */
-  async #askHead(
+  /** The answer of the shard with the manifest; undefined if it has no body with this segment. */
+  async #askManifest(
     wanted: WantedSegment,
     vector: Vector,
     fromWhole: SegmentAsked["fromWhole"],
@@ -156,10 +156,10 @@ export class SegmentOwner {
     // Shards of earlier releases know only `onlyStored`.
     const segment = { ...wanted.segment, fromWhole, onlyStored: true } as const;
     const context = { ...request.context, vector, segment, askedAs: "owner" } as const;
-    const answer = await this.#ports.askHead({ ...request, keyed: wanted, context });
+    const answer = await this.#ports.askManifest({ ...request, keyed: wanted, context });
     if (answer?.facts === undefined) return undefined;
     if (answer.status === SEGMENT_ABSENT) return void discard(answer.body);
-    // The head's shard is in the same tier, so it appears in neither `Cache-Status` nor `Server-Timing`.
+    // The manifest's shard is in the same tier, so it appears in neither `Cache-Status` nor `Server-Timing`.
     const madeOf = answer.facts.answered.outcome === "hit" ? "stored" : undefined;
     return { ...answer, madeOf, facts: { ...answer.facts, cacheStatus: [] }, timings: {} };
   }

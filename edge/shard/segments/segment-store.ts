@@ -1,5 +1,5 @@
 // The segments in a shard's store. A segment takes its age and its known purges from its own fetch,
-// and its tags from its head. It has no freshness: the head alone decides that.
+// and its tags from its manifest. It has no freshness: the manifest alone decides that.
 
 import { between, millis, seconds, toMillis } from "../../../config/runtime/units.ts";
 import { policyOf } from "../../http/terms.ts";

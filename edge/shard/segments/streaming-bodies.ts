@@ -1,4 +1,4 @@
-// Downloads of large objects in progress at the shard that has their head. The owners of segments ask here before they
+// Downloads of large objects in progress at the shard that has their manifest. The owners of segments ask here before they
 // ask the next tier, so a 1 GB video costs the origin one fill instead of a thousand ranges.
 //
 // A download also starts if the origin ignores a segment's range (RFC 9110 section 14.2). The origin is then asked for
@@ -99,7 +99,7 @@ export class StreamingBodies {
     setLatest(this.#above, hash32(setId), { last, until }, REMEMBERED_OBJECTS);
   }
 
-  /** See `HeadFacts`. */
+  /** See `ManifestFacts`. */
   arrivingUpTo(wanted: WantedSegment): number | undefined {
     if (this.#isUnranged(wanted)) return countOf(wanted.segment) - 1;
     const lasts = this.#current(wanted).map(({ body }) => body.last);

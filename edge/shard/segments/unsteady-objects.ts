@@ -22,7 +22,7 @@ interface Replacement {
   /** The purges that were known then. A later purge of the URL discards this record. */
   readonly seen: Vector;
   readonly isRepeated: boolean;
-  /** The hash of the entity tag of the latest head that has been released since. */
+  /** The hash of the entity tag of the latest manifest that has been released since. */
   next?: number;
 }
 
@@ -39,7 +39,7 @@ export class UnsteadyObjects {
     return this.#current(url)?.isRepeated === true;
   }
 
-  /** Records that a head of this version answers a request. */
+  /** Records that a manifest of this version answers a request. */
   noteReleased(url: string, { etag }: ObjectVersion): void {
     const known = this.#current(url);
     if (known !== undefined) known.next = hash32(etag);

@@ -14,7 +14,7 @@ import type { Policy } from "../../http/terms.ts";
 import { variantKey } from "../../http/vary.ts";
 import { SEGMENT_BYTES } from "../../segments/segments.ts";
 import type { ScoutNote } from "../../sharing/predictor.ts";
-import { type Entry, isHead } from "../../store/entry.ts";
+import { type Entry, isManifest } from "../../store/entry.ts";
 import { bytesHeld } from "../../store/held-bytes.ts";
 import type { CacheKey } from "../../tier/tier.ts";
 import type { Change, RequestContext } from "../../tier/wire.ts";
@@ -110,8 +110,8 @@ const FIRST_RATE = { burst: SHELF_FIRST_WRITE_BURST, perSecond: SHELF_FIRST_WRIT
 type RowKind = keyof typeof RATES;
 const kindOf = ({ objectBytes }: Entry): RowKind => (objectBytes === undefined ? "response" : "segment");
 
-/** Whether an entry is the head or a segment of a large object. */
-const isLarge = (entry: Entry): boolean => kindOf(entry) === "segment" || isHead(entry);
+/** Whether an entry is the manifest or a segment of a large object. */
+const isLarge = (entry: Entry): boolean => kindOf(entry) === "segment" || isManifest(entry);
 
 export class Shelf {
   readonly #rows: ShelfRows;

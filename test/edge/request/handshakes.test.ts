@@ -5,9 +5,9 @@ import { epochMillis } from "../../../config/runtime/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import {
-  CLIENT_HANDSHAKE_TRIALS,
+  CLIENT_HANDSHAKE_ATTEMPTS,
+  HANDSHAKE_ATTEMPTS,
   HANDSHAKE_KEYS,
-  HANDSHAKE_TRIALS,
   type Handshake,
   Handshakes,
   handshakeOf,
@@ -29,7 +29,7 @@ test.each([200, 301, 404])(
   "after a few pages with status %d, handshakes are ordinary requests for a while",
   (status) => {
     const table = new Handshakes();
-    expect(arrive(table, CROWD, status)).toHaveLength(HANDSHAKE_TRIALS);
+    expect(arrive(table, CROWD, status)).toHaveLength(HANDSHAKE_ATTEMPTS);
     expect(table.decide(from(200), epochMillis(EDGE_LIMITS.handshakePageMillis - 1))).toBe("ordinary");
     expect(table.decide(from(200), epochMillis(EDGE_LIMITS.handshakePageMillis))).toBe("send");
   },
@@ -45,7 +45,7 @@ test("once a connection has opened, no handshake waits, and pages lock nobody el
 test.each([200, undefined])("one client's wrong handshakes, answered with %s, leave trials for others", (status) => {
   const table = new Handshakes();
   const wrong = CROWD.map((_, index) => from(1, `wrong-${index}`));
-  expect(arrive(table, wrong, status)).toHaveLength(CLIENT_HANDSHAKE_TRIALS);
+  expect(arrive(table, wrong, status)).toHaveLength(CLIENT_HANDSHAKE_ATTEMPTS);
   expect(table.decide(from(2), NOW)).toBe("send");
 });
 
@@ -58,8 +58,8 @@ test.each([302, 400, 401, 502])("status %d does not mark a URL as a page", (stat
 test("trials that are never answered expire", () => {
   const table = new Handshakes();
   arrive(table, CROWD);
-  expect(table.decide(from(200), epochMillis(EDGE_LIMITS.handshakeTrialMillis - 1))).toBe("wait");
-  expect(table.decide(from(200), epochMillis(EDGE_LIMITS.handshakeTrialMillis))).toBe("send");
+  expect(table.decide(from(200), epochMillis(EDGE_LIMITS.handshakeAttemptMillis - 1))).toBe("wait");
+  expect(table.decide(from(200), epochMillis(EDGE_LIMITS.handshakeAttemptMillis))).toBe("send");
 });
 
 test("the least recently used key is forgotten", () => {

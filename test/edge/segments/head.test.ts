@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { MiB } from "../../../config/runtime/units.ts";
-import { takesHead } from "../../../edge/segments/manifest.ts";
+import { takesManifest } from "../../../edge/segments/manifest.ts";
 import { bodyOf, bytesOf, LargeOrigin, untilDoneBehind } from "../../fixtures/large-origin.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";
 
@@ -15,7 +15,7 @@ test.each([
   ["a shard of an earlier release that copies an edge's context", { tier: "shield", takesHead: "shard" }, false],
   ["a new owner of an earlier release", { tier: "shard", askedAs: "earlier-owner", takesHead: "shard" }, false],
 ])("whether %s takes a head without its body", (_sender, context, expected) => {
-  expect(takesHead(context as never)).toBe(expected);
+  expect(takesManifest(context as never)).toBe(expected);
 });
 
 test("a shard that does not store its shield's head reads the segments from the shield for its client", async () => {

@@ -4,7 +4,7 @@
 import { randomBytes } from "node:crypto";
 import { createServer, get, type IncomingMessage } from "node:http";
 import { expect, test } from "vitest";
-import { CLIENT_HANDSHAKE_TRIALS } from "../../../edge/request/handshakes.ts";
+import { CLIENT_HANDSHAKE_ATTEMPTS } from "../../../edge/request/handshakes.ts";
 import { echoWebSocket } from "../../../origin/example/websocket.node.ts";
 import { addSite, cdn, listen } from "./cdn.node.ts";
 
@@ -57,7 +57,7 @@ test("a crowd with the fields of a handshake gets the stored page", async () => 
   await cdn.prime("/page");
   pages = 0;
   expect(await crowd(200, (index) => shake("/page", `other-${index}`))).toEqual(["a page"]);
-  expect(pages).toBe(CLIENT_HANDSHAKE_TRIALS);
+  expect(pages).toBe(CLIENT_HANDSHAKE_ATTEMPTS);
 });
 
 test("a wrong handshake, however often it is repeated, does not lock a right one out", async () => {

@@ -1,0 +1,28 @@
+// When a call to the control API is repeated, and after which pause. The published client, the command line and the
+// relay all go by this. A purge has an idempotency key, so repeating it is always safe.
+
+import { CLIENT_LIMITS } from "./limits.ts";
+
+/** The statuses of faults that pass: a rate limit, and nodes that cannot be reached. */
+const PASSING: readonly number[] = [429, 502, 503, 504];
+
+/** An attempt that has failed. It has no status if no answer came. */
+export interface FailedAttempt {
+  readonly status?: number | undefined;
+  readonly retryAfterMillis?: number | undefined;
+}
+
+/**
+ * Whether a caller that somebody waits for tries again after so many failures in a row. The relay never gives up: nobody
+ * else would purge.
+ */
+export const mayRetry = ({ status, retryAfterMillis = 0 }: FailedAttempt, failures: number): boolean =>
+  (status === undefined || PASSING.includes(status)) &&
+  retryAfterMillis <= CLIENT_LIMITS.clientRetryAfterMillis &&
+  failures < CLIENT_LIMITS.clientAttempts;
+
+/** The pause in milliseconds. Half of it depends on `random`, from 0 to 1, so that many clients do not return at once. */
+export function pauseAfter({ retryAfterMillis = 0 }: FailedAttempt, failures: number, random: number): number {
+  const own = Math.min(CLIENT_LIMITS.clientLongestPauseMillis, CLIENT_LIMITS.clientPauseMillis * 2 ** (failures - 1));
+  return Math.max(own * (0.5 + random / 2), Math.min(retryAfterMillis, CLIENT_LIMITS.clientLongestRetryAfterMillis));
+}

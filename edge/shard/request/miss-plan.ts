@@ -1,0 +1,54 @@
+// Decides how a request gets its response if no stored one answers: which kind of flight it needs, and whether it first
+// waits for the flights of others. Who may share a response is decided before, in sharing/decide.ts.
+
+import { loopOf } from "../../http/forwardable.ts";
+import { onlyIfCached } from "../../http/reuse.ts";
+import type { FlightKind } from "../../sharing/after-fetch.ts";
+import type { SharingDecision } from "../../sharing/decide.ts";
+import type { ShardRequest } from "./shard-request.ts";
+
+export interface MissFacts {
+  readonly sharing: SharingDecision;
+  /** The kind of flight that an earlier result calls for. */
+  readonly needs: FlightKind | undefined;
+  /** Its URL varies by a header that the request has, and that fills never send. */
+  readonly hasUnlistedField: boolean;
+  /** A fill would fetch much more than its range, and nobody could use that. */
+  readonly wantsOnlyItsRange: boolean;
+}
+
+export interface MissPlan {
+  /** The flight that it joins or starts, unless it waits. */
+  readonly flightKind: FlightKind;
+  /** Flights of others will show what it may share, if any are under way. */
+  readonly awaitsOthers: boolean;
+}
+
+/** The plan for a request that no stored response answers. */
+export function planMiss(shardRequest: ShardRequest, facts: MissFacts): MissPlan {
+  const { sharing, needs, hasUnlistedField } = facts;
+  if (sharing.kind === "private" || needs === "own-request" || hasUnlistedField)
+    return { flightKind: "own-request", awaitsOthers: false };
+  const needsFill = sharing.kind === "compare" || (sharing.kind === "scout" && sharing.awaitsFill === true);
+  const awaitsOthers = needsFill && !wantsOnlyStored(shardRequest) && !hasLooped(shardRequest);
+  return { flightKind: flightKindOf(shardRequest, facts), awaitsOthers };
+}
+
+function flightKindOf(
+  { request, personal }: ShardRequest,
+  { sharing, needs, wantsOnlyItsRange }: MissFacts,
+): FlightKind {
+  if (sharing.kind === "compare") return "own-request";
+  // The response to a HEAD shows nothing that others could wait for.
+  if (sharing.kind === "scout" && needs === undefined)
+    return sharing.group === undefined || request.method === "HEAD" ? "own-request" : "scout";
+  if (wantsOnlyItsRange) return "own-request";
+  return needs === "own-fill" || personal || (request.context.changed ?? 0) > 1 ? "own-fill" : "shared-fill";
+}
+
+/** Whether the request wants only a stored response. */
+export const wantsOnlyStored = ({ request, policy }: ShardRequest): boolean =>
+  request.context.askedAs === "earlier-owner" || onlyIfCached(request.fields, policy);
+
+/** Whether a request has passed through Meridian before (RFC 8586), so that a flight under way may be waiting for it. */
+export const hasLooped = ({ request }: ShardRequest): boolean => loopOf(request.fields.get("cdn-loop")) > 0;
