@@ -16,8 +16,8 @@ const execArgv = process.version.startsWith("v24.")
   ? ["--external-memory-accounted-in-global-limit", "--initial-old-space-size=512"]
   : [];
 
-/** Properties with thousands of cases take seconds on two busy cores. The timeout is not an assertion. */
-const units = { testTimeout: 30_000 } as const;
+/** A test of seconds takes ten times as long on a busy machine. These timeouts only end a hang. */
+const units = { testTimeout: 180_000, hookTimeout: 180_000, expect: { poll: { timeout: 100_000 } } } as const;
 
 /**
  * Real processes and sockets. A poll may last almost as long as its test, instead of a second: how soon a condition is
@@ -52,6 +52,7 @@ export default defineConfig({
     sequence: { sequencer: LongFilesFirst },
     globalSetup: ["test/fixtures/bundle-once.node.ts"],
     silent: "passed-only",
+    fsModuleCache: true,
     // Its advice is to give up the isolation that is chosen below.
     experimental: { diagnostics: false },
     // The long runs show their progress file by file. `npm test` lists only failures (package.json).
@@ -67,7 +68,7 @@ export default defineConfig({
       project("isolated", 0, units),
       project("first", 1, processes),
       // The work is fixed, and how long it takes depends on the machine's load. `.ci/run` limits the whole run.
-      project("proof", 2, { execArgv, testTimeout: 0 }),
+      project("proof", 2, { execArgv, testTimeout: 0, hookTimeout: 0 }),
       project("timed", 3, { ...processes, maxWorkers: 1 }),
       project("alerts", 4, processes),
       project("scenario", 5, processes),

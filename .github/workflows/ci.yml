@@ -1,4 +1,4 @@
-# Runs .ci/run. The tests install Debian 12's packages as root, so the job runs in a container of that system.
+# Runs the parts of .ci/run side by side. The tests install Debian 12's packages as root, so each job runs in a container of that system.
 # This file passes actionlint, but has not run on GitHub yet.
 name: CI
 
@@ -16,6 +16,10 @@ concurrency:
 
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [units, proofs, timed, scenarios, sites]
     runs-on: ubuntu-24.04
     # Longer than the script's own limit, so that a run that hangs still prints its report.
     timeout-minutes: 90
@@ -36,7 +40,8 @@ jobs:
           apt-get install -y -qq --no-install-recommends procps
           npm install --global npm@11
       - name: Install micromamba, with which a test installs SeaweedFS
+        if: matrix.part == 'sites'
         uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}

@@ -64,7 +64,7 @@ export type HubNote =
       readonly folds: PurgeSet["folds"];
     };
 
-/** Permits for long leases, which came with at least the events of `vector` (receipts/long-leases.ts). */
+/** Permits for long leases, which came with at least the events of `vector` (leases/long-leases.ts). */
 export interface LongLeasePermits {
   readonly vector: Vector;
   readonly length: Millis;

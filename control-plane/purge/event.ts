@@ -95,7 +95,7 @@ export interface TokenRights {
   readonly tags?: readonly string[];
 }
 
-/** What a token may do, and until when. Hubs store it; the control API interprets it (api/access/access.ts). */
+/** What a token may do, and until when. Hubs store it; the control API interprets it (access/access.ts). */
 export interface TokenGrant extends TokenRights {
   readonly name: string;
   /** The lower-case hex SHA-256 of the token's text, which is stored nowhere. */

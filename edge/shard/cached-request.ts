@@ -106,7 +106,6 @@ type Phase =
   | ({ readonly at: "fetch" } & Fetching)
   /** `left`: how long the client still waits. */
   | ({ readonly at: "header"; readonly left: Millis } & Joined)
-  | ({ readonly at: "result" } & Arrived)
   | { readonly at: "done"; readonly answer: TierResponse };
 
 interface Looking {
@@ -184,9 +183,6 @@ export class CachedRequest {
           break;
         case "header":
           phase = await this.#header(phase, phase.left);
-          break;
-        case "result":
-          phase = this.#result(phase);
           break;
         case "done":
           return phase.answer;
@@ -361,14 +357,14 @@ export class CachedRequest {
     const isFill = waitedFor?.kind === "kept" && !(joined.isLeader && joined.flight.isWhole);
     const content = isFill && flights.observer.contentFor(shardRequest);
     if (content) await waitFor(content, timeLeft(shardRequest, ports.now()), ports.after, this.#signal);
-    if (this.#signal?.aborted) return { ...phase, at: "result", result: waitedFor };
+    if (this.#signal?.aborted) return this.#result({ ...phase, result: waitedFor });
     // 1. A request arrives under a lease and waits here.
     // 2. The lease expires, and a purge completes without this shard.
     // 3. The fetch returns: without a new lease its response could be older than that purge.
     this.#request = await judge.withLease(shardRequest);
     const { handover, slot } = waitedFor?.kind === "failed" ? waitedFor.failure : {};
     if (handover !== undefined && judge.trust(this.#request) !== "refuse") return this.#handOver(phase, handover, slot);
-    return { ...phase, at: "result", result: waitedFor };
+    return this.#result({ ...phase, result: waitedFor });
   }
 
   /** The flight got no connection (fetch/handover.ts). Its leader goes back to its edge, and the others look up again. */
@@ -416,7 +412,7 @@ export class CachedRequest {
     return judge.trust(this.#request) !== "refuse";
   }
 
-  /** Runs in the task of the event loop in which `header` ends: a body that has ended may not be readable in the next. */
+  /** Follows `header` without a wait: a body that has ended may not be readable after one. */
   #result(arrived: Arrived): Phase {
     const { ports, judge } = this.#parts;
     const { found, joined } = arrived;

@@ -7,7 +7,6 @@ const HELP = `Usage: npm run bench -- [part] [options]
 
   (none)      what hits, misses and encoded pages cost beside their floors and nginx (--help tells its options)
   start-up    the processor time that a new isolate needs for the deployed script, beside a bare Worker
-  hits        what purges do to hits: hundreds a second, thousands of scopes in one
   idle        the first hit and miss after pauses of 12, 50 and 85 s, at emulated distances
   first-page  a new isolate's first page in Brazil, with and without its data centre's lease
   purges      lone purges from each of nine regions: applied and complete, in multiples of the distance
@@ -15,7 +14,6 @@ const HELP = `Usage: npm run bench -- [part] [options]
   refill      a purge of everything with a refill of 200 pages, in five regions at their distances
   recording   what metrics, top lists, self-checks, the request log and traces add to a hit
   own-code    what a team's code that only passes requests on adds to a hit
-  uncached    requests that no cache can answer: uploads and bypassed ones, from three regions at their distances
   overload    responses in time while a shard gets up to four times as many requests as it can process; --local: the
               same for a region of the local run
   busy        failed and slow requests and purges of the local run, beside eight busy loops
@@ -29,10 +27,7 @@ const HELP = `Usage: npm run bench -- [part] [options]
   traces      hit ratios of the store on request traces, beside LRU and the best possible
   tiers       where the requests of a trace are answered: memory, disk, shield, origin
   disk        hits from a shard's disk, beside those from its memory
-  memory      the memory of each region's process under a mixed load for minutes
   deploy      what clients and the origin notice when all objects of three regions are reset by a deployment
-  connections ten thousand connections at once to a running front door (--url)
-  alarms      how often saved runs of \`meridian latency\` that should be equal differ (files)
   door        what a hit through the local front door costs in all processes, beside a bare Worker
   downloads   what a cold download of 50 MiB and the second one cost, beside their floor
   reload      the time from saving a file to the first changed response of the local run
@@ -40,10 +35,8 @@ const HELP = `Usage: npm run bench -- [part] [options]
 
 /** By name: the script, and its default options, which precede the given ones. */
 const PARTS: Readonly<Record<string, readonly [script: string, ...options: string[]]>> = {
-  alarms: ["./equal-runs.node.ts"],
   "at-rest": ["./at-rest.node.ts"],
   busy: ["./busy.node.ts"],
-  connections: ["./connections.node.ts"],
   cookies: ["./cookies.node.ts"],
   crowd: ["./crowd.node.ts"],
   deploy: ["./deploy.node.ts"],
@@ -51,15 +44,12 @@ const PARTS: Readonly<Record<string, readonly [script: string, ...options: strin
   downloads: ["./downloads.node.ts"],
   "first-page": ["./first-page.node.ts"],
   "healthy-origin": ["./healthy-origin.node.ts"],
-  hits: ["./hits-under-purges.node.ts"],
   idle: ["./first-hit.node.ts"],
   large: ["./large.node.ts"],
   locality: ["./locality.node.ts"],
   log: ["./log.node.ts"],
   recording: ["./recording.node.ts"],
   "own-code": ["./own-code.node.ts"],
-  uncached: ["./uncached.node.ts"],
-  memory: ["./memory.node.ts"],
   "new-urls": ["./new-urls.node.ts"],
   overload: ["./overload.node.ts"],
   refill: ["./refill.node.ts"],

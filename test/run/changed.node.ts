@@ -1,21 +1,31 @@
-// `npm run test:changed`: runs `npm test`, and then the slow tests and the mutants that belong to the changed files.
+// `npm run test:changed`: checks the types, the style of the changed files, and runs the unit tests of their folders.
+// `--slow` runs all of `npm test`, and then the slow tests and the mutants that belong to the changed files.
 // A change is everything that differs from the commit where this branch left its upstream or `main`, committed or not.
 
 import { execFileSync, spawnSync } from "node:child_process";
-import { dirname } from "node:path";
+import { existsSync, watch } from "node:fs";
+import { dirname, join } from "node:path";
 import { parseArgs } from "node:util";
 import { ROOT, readTree } from "../tidy/source-tree.ts";
 import { kindOf } from "./kinds.ts";
 import { runInLanes } from "./lanes.node.ts";
-import { slowTestsFor } from "./selection.ts";
+import { quickTestsFor, slowTestsFor } from "./selection.ts";
 
-const USAGE = `Usage: npm run test:changed -- [--since COMMIT] [--list]
+const USAGE = `Usage: npm run test:changed -- [--slow | --watch] [--since COMMIT] [--list]
 
+  --slow          run all of npm test, and the scenarios and proofs for the changed folders
+  --watch         check each file when it is saved, until Ctrl-C
   --since COMMIT  test what has changed since this commit (default: the upstream branch, or else main)
-  --list          print the slow tests, and run nothing`;
+  --list          print the selected tests, and run nothing`;
+
+const FOLDERS = ["config", "control-plane", "docs", "edge", "origin", "test"];
+/** An editor's save is several events, and a formatter follows it. */
+const SETTLE_MILLIS = 200;
 
 const git = (...words: readonly string[]): string =>
   execFileSync("git", words, { cwd: ROOT, encoding: "utf8", stdio: "pipe" });
+
+const pathsIn = (text: string): string[] => text.split("\0").filter((path) => path !== "");
 
 const isCommit = (name: string): boolean =>
   spawnSync("git", ["rev-parse", "--verify", "--end-of-options", `${name}^{commit}`], { cwd: ROOT }).status === 0;
@@ -25,10 +35,11 @@ function refuse(problem: string): never {
   process.exit(2);
 }
 
-function readOptions(): { since?: string; list?: boolean; help?: boolean } {
+function readOptions(): { since?: string; slow?: boolean; watch?: boolean; list?: boolean; help?: boolean } {
+  const flag = { type: "boolean" } as const;
   try {
-    const options = { since: { type: "string" }, list: { type: "boolean" }, help: { type: "boolean" } } as const;
-    return parseArgs({ options }).values;
+    return parseArgs({ options: { since: { type: "string" }, slow: flag, watch: flag, list: flag, help: flag } })
+      .values;
   } catch (error) {
     return refuse((error as Error).message);
   }
@@ -38,35 +49,68 @@ function readOptions(): { since?: string; list?: boolean; help?: boolean } {
 function changedSince(since: string): string[] {
   const base = git("merge-base", "HEAD", since).trim();
   const tracked = git("diff", "--name-only", "--no-renames", "-z", base, "--");
-  const untracked = git("ls-files", "--others", "--exclude-standard", "-z");
-  return (tracked + untracked).split("\0").filter((path) => path !== "");
+  return pathsIn(tracked + git("ls-files", "--others", "--exclude-standard", "-z"));
 }
 
-const { since = ["@{upstream}", "main"].find(isCommit) ?? "HEAD", list, help } = readOptions();
-if (help) {
-  console.log(USAGE);
-  process.exit(0);
-}
-if (!isCommit(since)) refuse(`"${since}" is no commit of this repository.`);
+/** Runs a program, and returns whether it succeeded. */
+const succeeds = (command: string, ...words: readonly string[]): boolean =>
+  spawnSync(command, words, { cwd: ROOT, stdio: "inherit" }).status === 0;
 
-const changed = changedSince(since);
-const slow = slowTestsFor(changed, readTree(".ts"));
-console.log(
-  changed.length === 0
-    ? `No file has changed since ${since}, so no slow test is selected. --since names an earlier commit.`
-    : [`Files changed since ${since}: ${changed.length}. Slow tests for them: ${slow.length}.`, ...slow].join("\n  "),
-);
-
-/** Runs an npm script, and ends this process if it fails. */
-function runScript(name: string): void {
-  const { status } = spawnSync("npm", ["run", name], { cwd: ROOT, stdio: "inherit" });
-  if (status !== 0) process.exit(status ?? 1);
+/** Runs every check, also after one has failed, and returns whether all have passed. */
+function checkQuickly(changed: readonly string[]): boolean {
+  const present = changed.filter((path) => existsSync(ROOT + path));
+  const tests = quickTestsFor(changed, readTree(".ts"));
+  const style = ["check", "--diagnostic-level=warn", "--no-errors-on-unmatched", "--files-ignore-unknown=true"];
+  const vitest = ["run", "--config", "test/vitest.config.ts", "--reporter", "minimal"];
+  return ![
+    succeeds("npm", "run", "-s", "types"),
+    present.length === 0 || succeeds("biome", ...style, ...present),
+    succeeds("vitest", ...vitest, ...tests.map((path) => ROOT + path)),
+  ].includes(false);
 }
 
-if (!list) {
-  runScript("test");
-  if (slow.some((path) => kindOf(path) === "sites")) runScript("pretest:sites");
+async function checkSlowly(changed: readonly string[], slow: readonly string[]): Promise<number> {
+  if (!succeeds("npm", "test")) return 1;
+  if (slow.some((path) => kindOf(path) === "sites") && !succeeds("npm", "run", "pretest:sites")) return 1;
   // test/sim/mutants.test.ts selects its mutants by this variable.
   process.env.MERIDIAN_CHANGED_FOLDERS = [...new Set(changed.map(dirname))].join();
-  if (slow.length > 0) process.exitCode = await runInLanes(slow);
+  return slow.length > 0 ? runInLanes(slow) : 0;
+}
+
+/** Watches the folders that git knows, and so not the packages of the sites. Saves during a check cause the next one. */
+function checkOnSave(): void {
+  const saved = new Set<string>();
+  let timer: NodeJS.Timeout | undefined;
+  const check = (): void => {
+    const changed = changedSince("HEAD").filter((path) => saved.has(path));
+    saved.clear();
+    if (changed.length === 0) return;
+    console.log(`\nChecking ${changed.join(", ")}`);
+    console.log(checkQuickly(changed) ? "Passed." : "FAILED.");
+  };
+  const files = pathsIn(git("ls-files", "--cached", "--others", "--exclude-standard", "-z", ...FOLDERS));
+  for (const folder of new Set(files.map(dirname).filter((one) => existsSync(ROOT + one)))) {
+    watch(ROOT + folder, (_event, name) => {
+      saved.add(join(folder, name ?? ""));
+      clearTimeout(timer);
+      timer = setTimeout(check, SETTLE_MILLIS);
+    });
+  }
+  console.log("Save a file to check it. Ctrl-C ends this.");
+}
+
+const { since = ["@{upstream}", "main"].find(isCommit) ?? "HEAD", ...options } = readOptions();
+if (!isCommit(since)) refuse(`"${since}" is no commit of this repository.`);
+if (options.watch && (options.slow || options.list)) refuse("--watch cannot be combined with --slow or --list.");
+
+if (options.help) console.log(USAGE);
+else if (options.watch) checkOnSave();
+else {
+  const changed = changedSince(since);
+  const tests = (options.slow ? slowTestsFor : quickTestsFor)(changed, readTree(".ts"));
+  const summary = `Files changed since ${since}: ${changed.length}. Test files for them: ${tests.length}.`;
+  console.log(changed.length === 0 ? `${summary} --since names an earlier commit.` : summary);
+  if (options.list) console.log(tests.join("\n"));
+  else if (options.slow) process.exitCode = await checkSlowly(changed, tests);
+  else process.exitCode = checkQuickly(changed) ? 0 : 1;
 }

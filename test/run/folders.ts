@@ -1,6 +1,6 @@
-// Which slow tests belong to which folder or page, for `npm run test:changed`. A path has the tests of its longest entry.
+// Which slow tests belong to which folder or page, for `npm run test:changed -- --slow`. A path has the tests of its longest entry.
 // An entry names the tests that are about its folder, not all that run its code: CI runs those. With `npm test`, each
-// entry should take less than ten minutes. Invariant: every slow test has an entry (selection.test.ts).
+// entry should take less than ten minutes. Invariant: every slow test has an entry, or mirrors its folder (selection.test.ts).
 
 const scenarios = (names: string): string[] => below("scenario", names);
 const platform = (names: string): string[] => below("platform", names);
@@ -8,11 +8,16 @@ const sites = (names: string): string[] => below("sites", names);
 const below = (folder: string, names: string): string[] => names.split(" ").map((name) => `${folder}/${name}`);
 
 const DASHBOARD = scenarios("dashboard dashboard-live dashboard-site dashboard-views");
+const OWN_CODE = [
+  ...scenarios("local/own-code local/own-bindings own-bindings like-wrangler earlier-workers"),
+  "package/edits",
+  "package/libraries",
+];
 
 /** Test files by the beginning of a changed path. A name is a path below `test/`, without its endings. */
 export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "config/": [...scenarios("guides rollout upgrade"), "platform/scenarios"],
-  "config/deployment/": ["package/wrangler-file", "package/guide"],
+  "config/deployment/": ["package/wrangler-file", "package/guide", "tidy/deploy"],
   "config/examples/": ["package/examples", "package/libraries", "platform/own-code"],
   "config/own-worker/": ["package/install"],
   "config/runtime/metrics/": scenarios("alerts traces"),
@@ -29,11 +34,16 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/chaos/": scenarios("local/chaos"),
   "control-plane/cli/": scenarios("local/up local/closed-output local/tokens one-cdn top-cookies"),
   "control-plane/client/": ["scenario/client-package", ...sites("api next wordpress-plugin")],
-  "control-plane/cost/": ["cost/current"],
+  "control-plane/cost/": ["cost/current", "cost/quiet-site"],
   "control-plane/dashboard/": DASHBOARD,
   "control-plane/deploy/": ["package/guide", "package/first-deployment"],
   "control-plane/doctor/": [...scenarios("local/doctor local/doctor-site"), ...platform("doctor origin-times")],
-  "control-plane/hub/": [...scenarios("hub complete durability idle"), "platform/gossip", "sim/gossip-scale"],
+  "control-plane/hub/": [
+    ...scenarios("hub complete durability idle"),
+    "platform/gossip",
+    "sim/gossip-scale",
+    "sim/idle",
+  ],
   "control-plane/hub/rollout/": scenarios("rollout long-lease"),
   "control-plane/init/": ["package/tutorial", ...sites("better-auth django express nginx")],
   "control-plane/input/": scenarios("prefetch local/tokens"),
@@ -44,14 +54,11 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     ...scenarios("local/link local/silent-edge local/stalled-regions local/up hostile-requests upgrade wrangler-dev"),
     "package/edits",
   ],
-  "control-plane/local/own-code/": [
-    ...scenarios("local/own-code local/own-bindings own-bindings like-wrangler earlier-workers"),
-    "package/edits",
-    "package/libraries",
-  ],
+  "control-plane/local/bundle/": OWN_CODE,
+  "control-plane/local/own-code/": OWN_CODE,
   "control-plane/local/watch/": ["scenario/local/up", "package/edits"],
   "control-plane/membership/": [...scenarios("hub drain"), "sim/gossip-scale"],
-  "control-plane/meter/": [...scenarios("control-plane top-cookies idle"), "cost/current"],
+  "control-plane/meter/": [...scenarios("control-plane top-cookies idle"), "cost/current", "cost/counts"],
   "control-plane/monitoring/": scenarios("alerts"),
   "control-plane/operations/": scenarios("local/tokens one-cdn rollout"),
   "control-plane/package/": ["scenario/own-node", "package/install"],
@@ -74,7 +81,12 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/changes/": [...scenarios("one-cdn own-writes"), "sites/react-router"],
   "edge/coalescing/": [...scenarios("abandoned sharing one-cdn deploys"), "sim/exhaustive"],
   "edge/copies/": [...scenarios("complete long-lease"), "platform/store", "sim/exhaustive"],
-  "edge/http/": [...scenarios("conformance differential"), ...platform("fields tags"), "sites/live-stream"],
+  "edge/http/": [
+    ...scenarios("conformance differential"),
+    "fuzz/fuzz",
+    ...platform("fields tags"),
+    "sites/live-stream",
+  ],
   "edge/local/": scenarios("advance local/up local/data-centres own-bindings own-habits test-api"),
   "edge/observe/": [...scenarios("traces top-cookies"), "cost/current"],
   "edge/own-code/": [
@@ -98,6 +110,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/shard/": [
     ...scenarios("compression deploys sharing"),
     ...platform("connections objects"),
+    "sim/first-seeds",
     "cost/fallback",
     "sim/exhaustive",
   ],
@@ -122,6 +135,8 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "origin/object-path.ts": sites("seaweedfs"),
   "origin/s3.worker.ts": sites("seaweedfs"),
 
+  "test/bench/log/": below("bench/log", "log wait"),
+  "test/differential/": ["differential/checks"],
   "test/platform/fixture/": ["platform/rules"],
   "wrangler.toml": ["scenario/wrangler-dev", "package/wrangler-file"],
 };

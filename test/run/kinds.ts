@@ -14,14 +14,18 @@ const PATTERNS = {
     "test/scenario/{complete,conformance,dashboard-live,deploys,durability,local/chaos,long-lease,region-shards}.test.ts",
     "test/platform/doctor.test.ts",
   ],
-  scenario: ["test/scenario/**/*.test.ts"],
+  /** With the tests that run wrangler's own build, and the relay as a process. */
+  scenario: ["test/scenario/**/*.test.ts", "test/tidy/deploy.test.ts", "test/control-plane/relay/relay.test.ts"],
   platform: ["test/platform/*.test.ts"],
   sites: ["test/sites/*.test.ts"],
   package: ["test/package/*.test.ts"],
-  /** The simulator with all its seeds, mutants and orders, and the script on virtual time. They only compute. */
+  /** Tests that only compute, and for long: the simulator, the script on virtual time, and the largest properties. */
   proof: [
-    "test/sim/{simulate,mutants,exhaustive,gossip-scale}.test.ts",
-    "test/cost/{current,fallback,round-trips,slow-objects}.test.ts",
+    "test/sim/{simulate,first-seeds,mutants,exhaustive,gossip-scale,idle}.test.ts",
+    "test/cost/{counts,current,fallback,quiet-site,round-trips,slow-objects}.test.ts",
+    "test/{bench/log/{log,wait},differential/checks,fuzz/fuzz}.test.ts",
+    "test/edge/{advice/closed-loop,serve/frameworks,shard/fetch/selection,sharing/{learn,visitors}}.test.ts",
+    "test/control-plane/hub/{folded,lease,speed}.test.ts",
   ],
   /** Units that need a process of their own: they replace globals and leave timers behind, or measure the heap. */
   isolated: ["test/**/*.worker.test.ts", "test/**/{held-bytes,body-buffer}.test.ts"],
@@ -34,6 +38,14 @@ const KINDS = Object.keys(PATTERNS) as Kind[];
 
 /** The kinds that `npm test` runs. */
 export const QUICK_KINDS: readonly Kind[] = ["unit", "isolated", "first"];
+
+/** The other kinds, by the part of `.ci/run` that runs them. */
+export const SLOW_PARTS: Readonly<Record<string, readonly Kind[]>> = {
+  proofs: ["proof"],
+  timed: ["timed", "alerts"],
+  scenarios: ["scenario", "platform"],
+  sites: ["sites", "package"],
+};
 
 /** The kind of the file at this path from the root; undefined if it is no test file. */
 export const kindOf = (path: string): Kind | undefined =>

@@ -7,8 +7,8 @@ import { kindOf } from "./kinds.ts";
 
 /** The files that take much longer than others of their kind, in the order in which they start. CI prints candidates. */
 export const LONG_FILES: readonly string[] = [
-  "test/sim/first-seeds.test.ts",
   "test/sim/simulate.test.ts",
+  "test/sim/first-seeds.test.ts",
   "test/cost/current.test.ts",
   "test/scenario/memory.test.ts",
   "test/platform/downloads.test.ts",

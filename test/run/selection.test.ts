@@ -1,10 +1,11 @@
 // `npm run test:changed` selects the tests of a change, and its table keeps up with the project's files.
 
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { filePaths, readTree } from "../tidy/source-tree.ts";
+import { filePaths, ROOT, readTree } from "../tidy/source-tree.ts";
 import { TESTS_OF_FOLDERS } from "./folders.ts";
-import { kindOf } from "./kinds.ts";
-import { isSlow, slowTestsFor, testsOfFolder } from "./selection.ts";
+import { kindOf, QUICK_KINDS, SLOW_PARTS } from "./kinds.ts";
+import { isSlow, quickTestsFor, slowTestsFor, testsOfFolder } from "./selection.ts";
 
 const paths = filePaths();
 const tree = readTree(".ts");
@@ -14,8 +15,28 @@ test("every entry of the table begins the path of a file", () => {
   expect(Object.keys(TESTS_OF_FOLDERS).filter((start) => !paths.some((path) => path.startsWith(start)))).toEqual([]);
 });
 
-test("the table names every slow test and no other file, except for the mutants, which their tags select", () => {
-  expect([...new Set([...listed, "test/sim/mutants.test.ts"])].sort()).toEqual(paths.filter(isSlow));
+test("the table names every slow test and no other file, except for mirrors, and the mutants, which their tags select", () => {
+  const isMirror = (path: string) => /^test\/(?:config|control-plane|edge|origin)\//.test(path);
+  const others = paths.filter((path) => isSlow(path) && !isMirror(path));
+  expect([...new Set([...listed, "test/sim/mutants.test.ts"])].sort()).toEqual(others);
+});
+
+test("a quick check runs the rules of the house, and the folder's own tests with its long ones", () => {
+  const own = (changed: string) => quickTestsFor([changed], tree).filter((path) => !path.startsWith("test/tidy/"));
+  expect(own("edge/sharing/decide.ts")).toEqual(
+    paths.filter((path) => /^test\/edge\/sharing\/[^/]+test\.ts$/.test(path)),
+  );
+  expect(own("control-plane/dashboard/view/site/new.tsx")).toContain("test/control-plane/dashboard/site.test.ts");
+  expect(own("control-plane/relay/sender.node.ts")).not.toContain("test/control-plane/relay/relay.test.ts");
+  expect(own("test/edge/observe/recorded.ts")).toContain("test/edge/observe/count.test.ts");
+  expect(quickTestsFor([], tree)).toContain("test/tidy/imports.test.ts");
+});
+
+test("every kind runs in npm test or in one part of CI, and the workflow has all parts", () => {
+  const kinds = [...QUICK_KINDS, ...Object.values(SLOW_PARTS).flat()];
+  expect(kinds.toSorted()).toEqual([...new Set(paths.flatMap((path) => kindOf(path) ?? []))].sort());
+  const parts = ["units", ...Object.keys(SLOW_PARTS)];
+  expect(readFileSync(`${ROOT}.github/workflows/ci.yml`, "utf8")).toContain(`part: [${parts.join(", ")}]`);
 });
 
 test("a file has the first kind that matches it", () => {

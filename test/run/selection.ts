@@ -1,5 +1,6 @@
-// Selects the slow tests for a change: those that belong to a changed folder, and those whose own code has changed.
-// Imports cannot select them for the product's code, because every scenario runs all of it. So folders.ts has a table.
+// Selects the tests for a change: those that belong to a changed folder, and those whose own code has changed. Imports
+// cannot select them for the product's code, because every scenario runs all of it, and a third of the units load some
+// files. So units are found by their mirrored paths, and folders.ts has a table for the others.
 
 import { resolveImport, type SourceFile } from "../tidy/source-tree.ts";
 import { TESTS_OF_FOLDERS } from "./folders.ts";
@@ -21,12 +22,40 @@ export function testsOfFolder(path: string): readonly string[] {
   return TESTS_OF_FOLDERS[longest]?.map((name) => `test/${name}.test.ts`) ?? [];
 }
 
+/** The rules of the house, which concern every file. */
+const HOUSE_RULES = "test/tidy/";
+
+/** The tests that mirror a source file's folder, or the nearest one above it that has any. */
+function mirrorsOf(path: string, tests: readonly string[]): readonly string[] {
+  if (path.endsWith(".md")) return tests.filter((test) => folderOf(test) === "test/manual/");
+  if (path.startsWith("test/") || !path.includes("/")) return [];
+  const own = tests.filter((test) => folderOf(test) === `test/${folderOf(path)}`);
+  return own.length > 0 ? own : mirrorsOf(folderOf(path).slice(0, -1), tests);
+}
+
+const testsIn = (tree: readonly SourceFile[]): string[] =>
+  tree.map(({ path }) => path).filter((path) => kindOf(path) !== undefined);
+
+/** The sorted paths of the tests that answer within a minute for a change in one folder. They start no CDN. */
+export function quickTestsFor(changed: readonly string[], tree: readonly SourceFile[]): string[] {
+  const tests = testsIn(tree);
+  const isUnit = (path: string): boolean => kindOf(path) === "unit" || kindOf(path) === "isolated";
+  const mirrors = new Set(changed.flatMap((path) => mirrorsOf(path, tests)));
+  const importers = withImporters(changed, tree);
+  return tests.filter((path) =>
+    mirrors.has(path)
+      ? isUnit(path) || kindOf(path) === "proof"
+      : isUnit(path) && (importers.has(path) || path.startsWith(HOUSE_RULES)),
+  );
+}
+
 /** The sorted paths of the slow tests for these changed paths. `tree` has the project's TypeScript files. */
 export function slowTestsFor(changed: readonly string[], tree: readonly SourceFile[]): string[] {
   const hasMutant = ({ path, text }: SourceFile): boolean =>
     /^\s*\/\/ mutant: /m.test(text) && changed.some((each) => folderOf(each) === folderOf(path));
   const selected = new Set([
     ...changed.flatMap(testsOfFolder),
+    ...changed.flatMap((path) => mirrorsOf(path, testsIn(tree))),
     ...withImporters(changed, tree),
     ...(tree.some(hasMutant) ? [MUTANTS] : []),
   ]);

@@ -92,7 +92,10 @@ describe("caching", () => {
 
   test("an origin's error is forwarded and not stored", async () => {
     expect((await cdn.visit("/fail?status=500")).status).toBe(500);
-    const broken = await cdn.visit("/fail?how=reset");
+    const seen = await cdn.visit("/fail?how=reset");
+    expect([seen.status, seen.headers["content-type"]]).toEqual([502, "text/html; charset=utf-8"]);
+    expect(seen.text).toMatch(/This page is not available.*<code>origin-/s);
+    const broken = await cdn.visit("/fail?how=reset", undefined, { headers: { accept: "*/*" } });
     expect(broken.status).toBe(502);
     expect(JSON.parse(broken.text)).toMatchObject({ status: 502, code: expect.stringMatching(/^origin-/) });
     expect(broken.headers["proxy-status"]).toMatch(/^meridian;error=/);

@@ -124,7 +124,7 @@ describe.skipIf(process.platform !== "linux")("what is sent on a route with resi
     expect(await visit("/bound/", late, OTHERS)).toEqual(new Set([503]));
     const refused = await cdn.visit("/bound/a", "DE");
     expect([refused.status, refused.headers["retry-after"]]).toEqual([503, "1"]);
-    expect(JSON.parse(refused.text)).toMatchObject({ code: "regions-lost" });
+    expect(refused.text).toContain("regions-lost");
     // The edge that accepts a connection has the request in memory, and tries to send it to the allowed regions.
     const { files, links } = await search(late, OTHERS);
     expect({ files, links: links.filter((link) => !/>[we]eur$/.test(link)) }).toEqual({ files: [], links: [] });

@@ -67,9 +67,12 @@ test("a page's second request is a hit, without any wait in the test", async () 
   }
 });
 
-test("a visitor from Japan gets from the shield what Europe has cached, until a purge of its path", async () => {
+test("a visitor from Japan gets what Europe has cached without the origin, until a purge of its path", async () => {
   await cdn.cached("/moved");
-  expect((await cdn.fetch("/moved", { from: "JP" })).cache).toMatchObject({ tier: "shield", region: "apac" });
+  const since = await cdn.mark();
+  // On a busy machine the edge may ask again, and then the region's own shard answers.
+  expect((await cdn.fetch("/moved", { from: "JP" })).cache).toMatchObject({ region: "apac" });
+  expect(await cdn.originRequests("/moved", { since })).toEqual([]);
   edition = 2;
   expect(await cdn.purge({ urls: ["/moved"] })).toMatchObject({ state: "complete" });
   expect(await (await cdn.fetch("/moved", { from: "JP" })).text()).toBe("/moved 2");

@@ -52,49 +52,52 @@ export const importArrows: Rule = (files) =>
       .map((target) => `${file.path} imports ${target}, against the arrows`);
   });
 
-/** The entries of `edge/`, from the top down. */
-const EDGE_LAYERS = [
-  ...[
-    "local",
-    "worker.ts",
-    "own-code",
-    "serve",
-    "shard",
-    "action",
-    "coalescing",
-    "copies",
-    "version",
-    "segments",
-    "upstream",
-  ],
-  ...[
-    "changes",
-    "regions",
-    "store",
-    "observe",
-    "advice",
-    "sharing",
-    "request",
-    "route",
-    "ring",
-    "tier",
-    "body",
-    "http",
-  ],
-  "limits.ts",
-];
+/** The entries of a folder, from the top down. */
+const LAYERS: Readonly<Record<string, string>> = {
+  config: `examples own-worker meridian.config.ts example.config.ts schema.ts node version deployment schema legacy runtime
+    typescript`,
+  "control-plane": `cli testing chaos latency deploy doctor init local monitoring package worker.ts dashboard cost
+    operations relay site client api meter hub lists input access membership purge`,
+  edge: `local worker.ts own-code serve shard action coalescing copies version segments upstream changes regions store
+    observe advice sharing request route ring tier body http limits.ts`,
+};
+/** It has limits of all of `config/`, in the units of `config/runtime/`, whose other files read it. */
+const WITHOUT_LAYER = "config/limits.ts";
 
-/** Imports inside `edge/` run downward. */
-export const edgeLayers: Rule = (files) => {
-  const layerOf = (path: string): number => EDGE_LAYERS.indexOf(path.split("/")[1] ?? "");
-  return files
-    .filter(({ path }) => path.startsWith("edge/"))
-    .flatMap((file) => {
-      if (layerOf(file.path) < 0) return [`${file.path} has no layer in test/tidy/import-rules.ts`];
-      return targetsOf(file)
-        .filter((target) => target.startsWith("edge/") && layerOf(target) < layerOf(file.path))
-        .map((target) => `${file.path} imports ${target}, which lies above it`);
-    });
+/** Imports inside these folders run downward. */
+export const layers: Rule = (files) =>
+  Object.entries(LAYERS).flatMap(([top, order]) => {
+    const layerOf = (path: string): number => order.split(/\s+/).indexOf(path.split("/")[1] ?? "");
+    const isInside = (path: string): boolean => path.startsWith(`${top}/`) && path !== WITHOUT_LAYER;
+    return files
+      .filter(({ path }) => isInside(path))
+      .flatMap((file) => {
+        if (layerOf(file.path) < 0) return [`${file.path} has no layer in test/tidy/import-rules.ts`];
+        return targetsOf(file)
+          .filter((target) => isInside(target) && layerOf(target) < layerOf(file.path))
+          .map((target) => `${file.path} imports ${target}, which lies above it`);
+      });
+  });
+
+/** Folders that lie side by side do not import each other in a circle, at any depth. Types count. */
+export const noFolderCircles: Rule = (files) => {
+  const imported = new Map<string, Set<string>>();
+  for (const file of files.filter(({ path }) => !path.startsWith("test/"))) {
+    for (const target of targetsOf(file)) {
+      const [from, to] = [file.path.split("/").slice(0, -1), target.split("/").slice(0, -1)];
+      const depth = from.findIndex((name, index) => name !== to[index]);
+      // The arrows govern the top folders. A folder's own files may use its subfolders, and be used by them.
+      if (depth < 1 || depth >= to.length) continue;
+      const [source = "", goal = ""] = [from, to].map((names) => names.slice(0, depth + 1).join("/"));
+      imported.set(source, (imported.get(source) ?? new Set()).add(goal));
+    }
+  }
+  return [...imported].flatMap(([folder, goals]) => {
+    const reached = new Set(goals);
+    // The loop also visits the folders that it adds.
+    for (const one of reached) for (const next of imported.get(one) ?? []) reached.add(next);
+    return reached.has(folder) ? [`${folder}/ is in a circle of folders`] : [];
+  });
 };
 
 /** Only tools and a clone's installer import tools, so nothing that is deployed depends on them. */
@@ -163,7 +166,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   commander: ["control-plane/cli/"],
   wrangler: ["control-plane/deploy/"],
   "@cloudflare/workers-utils": ["control-plane/deploy/"],
-  unenv: ["control-plane/local/own-code/"],
+  unenv: ["control-plane/local/bundle/"],
   picocolors: ["control-plane/cli/"],
   "cli-table3": ["control-plane/cli/"],
   "playwright-core": ["control-plane/doctor/"],

@@ -6,12 +6,13 @@ import {
   cachedFetches,
   commandLineOnTop,
   consoleCalls,
-  edgeLayers,
   fileReads,
   globalFetches,
   importArrows,
+  layers,
   libraryHomes,
   nativeTimers,
+  noFolderCircles,
   runtimeSplit,
   toolsApart,
   wholeZod,
@@ -25,11 +26,20 @@ test("the tree has files to check", () => {
   expect(tree.length).toBeGreaterThan(50);
 });
 
-test("imports between the edge's folders run downward", () => {
-  expect(edgeLayers(tree)).toEqual([]);
-  expect(edgeLayers(file("edge/store/a.ts", 'import type { A } from "../shard/a.ts";'))).toHaveLength(1);
-  expect(edgeLayers(file("edge/shard/a.ts", 'import type { A } from "../store/a.ts";'))).toEqual([]);
-  expect(edgeLayers(file("edge/a.ts", ""))).toHaveLength(1);
+test("imports between the folders of config, control-plane and edge run downward", () => {
+  expect(layers(tree)).toEqual([]);
+  expect(layers(file("edge/store/a.ts", 'import type { A } from "../shard/a.ts";'))).toHaveLength(1);
+  expect(layers(file("edge/shard/a.ts", 'import type { A } from "../store/a.ts";'))).toEqual([]);
+  expect(layers(file("edge/a.ts", ""))).toHaveLength(1);
+  expect(layers(file("control-plane/hub/a.ts", 'import type { A } from "../api/a.ts";'))).toHaveLength(1);
+  expect(layers(file("config/runtime/a.ts", 'import type { A } from "../schema/a.ts";'))).toHaveLength(1);
+});
+
+test("no folders import each other in a circle", () => {
+  expect(noFolderCircles(tree)).toEqual([]);
+  const chain = [...file("edge/x/a/1.ts", 'import "../b/1.ts";'), ...file("edge/x/b/2.ts", 'import "../c/d/1.ts";')];
+  expect(noFolderCircles(chain)).toEqual([]);
+  expect(noFolderCircles([...chain, ...file("edge/x/c/2.ts", 'import type { A } from "../a/2.ts";')])).toHaveLength(3);
 });
 
 test("users' files have one reader", () => {

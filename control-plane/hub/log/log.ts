@@ -52,7 +52,7 @@ export interface Checkpoint extends Pick<LogBase, "standing" | "records"> {
  * - `changes`: the latest changes by unsafe methods (change-log.ts)
  * - `unshielded`: the URLs of such changes that the region's shields may lack (unshielded-urls.ts)
  * - `owed`: such changes that wait to become a purge (owed-changes.ts)
- * - `longLeases`: until when edges may have long leases (receipts/long-leases.ts)
+ * - `longLeases`: until when edges may have long leases (leases/long-leases.ts)
  * - `claims`, `claimed`: the hubs that may permit such leases, and this hub's claim that all have
  * (peers/lease-claims.ts)
  * - `ring`: the region's ring (region-ring.ts)

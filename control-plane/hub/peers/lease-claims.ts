@@ -1,4 +1,4 @@
-// Which hubs may have permitted long leases (receipts/long-leases.ts). A hub that counts a region out by time alone
+// Which hubs may have permitted long leases (leases/long-leases.ts). A hub that counts a region out by time alone
 // must wait for them, whatever configuration it has itself. So a hub first opens a *claim*, and permits long leases
 // only once every other hub has stored it. It closes the claim when it permits none any more and the last has expired.
 // A claim is a counter, odd while it is open. All claims are a vector, which every exchange carries in both directions,

@@ -3,7 +3,7 @@
 // majority has it, so this hub has it too, or its leases from before have expired. Hearings are renewed in the
 // background after half their time, by traffic.
 // After a pause, older hearings still permit provisional leases, for routes that serve while cut off: receipts wait
-// `cutOffServeMillis` longer for such routes anyway (receipts/lease-times.ts). heartbeat.ts keeps them that recent.
+// `cutOffServeMillis` longer for such routes anyway (leases/lease-times.ts). heartbeat.ts keeps them that recent.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { between, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";

@@ -12,6 +12,7 @@ const HAS_REMEDY: Record<PrivateReason | "scout" | "other-cache", boolean> = {
   "event-stream": false,
   "fill-differs": true,
   "fill-fails": true,
+  "form-token": true,
   method: false,
   "must-understand": false,
   "never-usable": true,
@@ -23,6 +24,7 @@ const HAS_REMEDY: Record<PrivateReason | "scout" | "other-cache", boolean> = {
   scout: false,
   "set-cookie": true,
   status: false,
+  "too-large": true,
   "too-many-tags": true,
   vary: true,
 };

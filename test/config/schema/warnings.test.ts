@@ -29,6 +29,15 @@ const warned = (...routes: object[]): string[] => settingWarnings(configOf(route
 const redirects = (...from: string[]) => ({ redirect: { paths: from.map((one) => ({ from: one, to: "/new" })) } });
 
 test.each([
+  { actions: { waitingRoom: { visitorsPerMinute: 10 } } },
+  { actions: { rateLimit: { requests: 10, perSeconds: 1 } } },
+  { residency: ["weur"] },
+  { mode: "bypass" },
+])("a route with %j is warned of /tickets.*, which would guard nothing", (guard) => {
+  expect(warned({ match: { paths: ["/tickets.*"] }, ...guard }, {}).join()).toContain('write "/tickets*"');
+});
+
+test.each([
   ["/admin/.*", "/admin/users"],
   ["/admin.*", "/admin/users"],
   ["/admin/(.+)", "/admin/users"],

@@ -1,16 +1,15 @@
-// A Next.js-like site with real processes and sockets: correct in every region with its preset, and correct but
-// reported without it. Also requests with empty content.
+// A Next.js-like site with real processes and sockets: cached with its preset, and reported without it.
+// test/edge/serve/frameworks.test.ts checks each client's response. Also requests with empty content.
 
 import { createServer } from "node:http";
 import { request } from "undici";
-import { describe, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { Fields } from "../../../edge/http/fields.ts";
-import { navigationFields } from "../../fixtures/browser-fields.ts";
 import { cacheStatusOf, HIT } from "../../fixtures/cluster.node.ts";
 import { SITES } from "../../fixtures/framework-sites.ts";
 import { addSite, cdn, listen } from "./cdn.node.ts";
 
-const { answer, visits } = SITES.next;
+const { answer } = SITES.next;
 const plain = (path: string): string => path.replace(/^\/plain/, "");
 
 /** The site. Under /plain it exists a second time, on a route without the preset. */
@@ -32,19 +31,6 @@ addSite("next", { url: await listen(origin), shield: "enam" }, [
 
 const get = (region: "weur" | "apac", path: string, headers: Record<string, string>) =>
   cdn.prime(`${cdn.cluster.edges[region]}${path}`, undefined, { headers });
-const wanted = (path: string, fields: Record<string, string>) =>
-  answer({ method: "GET", path, fields: Fields.from(Object.entries({ ...navigationFields(), ...fields })) }).body;
-
-describe.each(["", "/plain"])("a Next.js site under %j", (prefix) => {
-  test("gives each client what the site itself would send, in every region, after any other client", async () => {
-    for (const region of ["weur", "apac", "weur"] as const) {
-      for (const { path, fields } of visits) {
-        expect((await get(region, `${prefix}${path}`, fields)).text).toBe(wanted(path, fields));
-      }
-    }
-  });
-});
-
 test("with the preset a Next.js site's data are answered from the cache; without it, Cache-Status, explain and the metric say why not", async () => {
   const fields = { rsc: "1", "next-router-state-tree": "tree" };
   for (const path of ["/told", "/plain/told"]) await get("weur", path, fields);

@@ -1,5 +1,6 @@
 // Purges of an origin that lags, as clients in two regions see them: after each purge the origin returns the old page until
 // the test releases the new one. The page itself shows which version clients get.
+// test/edge/shard/purges/ has the variations.
 
 import { afterAll, describe, expect, test } from "vitest";
 import { type Answer, cacheStatusOf, HIT } from "../../fixtures/cluster.node.ts";
@@ -10,7 +11,7 @@ const origin = await startPlainOrigin();
 afterAll(() => origin.stop());
 
 addSite("lagging", { url: origin.url, shield: "enam" }, [
-  { name: "lagging", match: { paths: ["/early", "/settles", "/short", "/named"] } },
+  { name: "lagging", match: { paths: ["/settles", "/named"] } },
 ]);
 
 const PLACES = ["DE", "US"];
@@ -36,17 +37,6 @@ async function purgedTooEarly(path: string, wishes: object): Promise<{ readonly 
   return json as { id: string };
 }
 
-test("without a settle time the old page is stored again, although the purge was complete", async () => {
-  await purgedTooEarly("/early", {});
-  expect(texts(await everywhere("/early"))).toEqual(["old", "old"]);
-  publish("/early", "new");
-  const after = await everywhere("/early");
-  expect([texts(after), hits(after)]).toEqual([
-    ["old", "old"],
-    [true, true],
-  ]);
-});
-
 describe("with a settle time", () => {
   test("no client gets the old page once the origin has the new one, and nothing is stored in the meantime", async () => {
     const { id } = await purgedTooEarly("/settles", { settleSeconds: 600 });
@@ -61,14 +51,7 @@ describe("with a settle time", () => {
     expect((await cdn.api(`/v1/purges/${id}`)).json).toMatchObject({ settleSeconds: 600, state: "complete" });
   });
 
-  test("responses are stored again after the settle time", async () => {
-    await purgedTooEarly("/short", { settleSeconds: 1 });
-    publish("/short", "new");
-    await expect.poll(async () => hits(await everywhere("/short"))).toEqual([true, true]);
-    expect(texts(await everywhere("/short"))).toEqual(["new", "new"]);
-  });
-
-  test("and at once if the purge names the old page's tag", async () => {
+  test("the new page is stored at once if the purge names the old page's tag", async () => {
     await purgedTooEarly("/named", { settleSeconds: 600, minVersion: { notEtags: ['"old"'] } });
     expect(texts(await everywhere("/named"))).toEqual(["old", "old"]);
     expect(hits(await everywhere("/named"))).toEqual([false, false]);

@@ -90,7 +90,7 @@ export class Clients implements Load {
       const answer = await this.#cdn.visit(page.path, place, { headers, timeoutMillis: PATIENCE_MILLIS });
       const { status } = answer;
       const isPage = status === 200 || status === 206;
-      if (!isPage) this.#count(`status ${status} ${/"code":"([\w-]+)"/.exec(answer.text)?.[1] ?? ""}`.trim());
+      if (!isPage) this.#count(`status ${status} ${/(?:"code":"|<code>)([\w-]+)/.exec(answer.text)?.[1] ?? ""}`.trim());
       this.#book.judge(
         {
           page,

@@ -153,11 +153,25 @@ describe("what is sent", () => {
     expect(api.asked[0]?.body).toMatchObject({ everything: true });
   });
 
-  it("is repeated once with the same key if the connection breaks before an answer", async () => {
+  it("is repeated with the same key if the connection breaks before an answer", async () => {
     const run = await purge((_asked, count) => (count === 1 ? "hang up" : receipt()), ["--tag", "t"]);
     expect(run.exit).toBe(0);
     expect(api.asked).toHaveLength(2);
     expect(api.asked[1]?.body?.idempotencyKey).toBe(api.asked[0]?.body?.idempotencyKey);
+  });
+
+  it("is repeated with the same key after a 503, and not after a refusal", async () => {
+    const callsAfter = async (code: "hub-unreachable" | "invalid-body") => {
+      const cdn = new FakeApi();
+      const address = await cdn.start(() =>
+        cdn.asked.length === 1 ? problemReply(code, "no") : { status: 200, body: RECEIPT },
+      );
+      const { exit } = await runCommand(register, ["purge", "--tag", "a", "--api", address]);
+      await cdn.stop();
+      return [exit, cdn.asked.length, new Set(cdn.asked.map(({ body }) => JSON.stringify(body))).size];
+    };
+    expect(await callsAfter("hub-unreachable")).toEqual([0, 2, 1]);
+    expect((await callsAfter("invalid-body")).slice(1)).toEqual([1, 1]);
   });
 
   it("is not reported as possibly accepted if nothing was sent", async () => {
