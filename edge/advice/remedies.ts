@@ -158,8 +158,10 @@ function lifetimePrice(misses: Misses, { traffic }: Evidence): string {
   const stream = misses.some((one) => partOf(one) === "segment")
     ? "A live stream that starts again there needs new names for its segments."
     : "All guests get the same response, so it must be neither personal nor translated.";
-  const unseen = traffic ? "" : " Leave out what visitors edit: they would save over newer changes.";
-  return `Without a purge, they are old for up to five minutes after a change. ${stream}${unseen}`;
+  const unseen = traffic
+    ? ""
+    : " Leave out pages that visitors edit: one who starts from an old copy would undo newer edits.";
+  return `Without a purge, a change takes up to five minutes to show. ${stream}${unseen}`;
 }
 
 /** Whether HTML went to a crawler or a script, on a site whose pages browsers open. That is not worth a list of paths. */
@@ -239,7 +241,7 @@ const BAR_UNKNOWN_COOKIES: SettingRemedy = {
   fits: ({ miss, route }) => isRendered(miss) && route.unknownCookies === undefined,
   settings: () => ({ unknownCookies: "origin" }),
   finding: () => undefined,
-  price: () => "The route sends visitors with unknown cookies to the origin, which may read them.",
+  price: () => "Visitors with unknown cookies get no hits, because a cookie may change the page.",
 };
 
 /** The remedies, with the setting that makes a new lifetime safe if they need it. */

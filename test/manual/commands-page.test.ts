@@ -15,17 +15,18 @@ describe("the page of commands", () => {
     expect(page).not.toContain(ROOT);
   });
 
-  test("has subcommands with their defaults and examples, the common options once, and no hidden option", () => {
+  test("has subcommands with their defaults and exit codes, the common options once, and no example or hidden option", () => {
     const program = new Command();
     addCommonOptions(program.command("a").description("do a").command("b").description("do b"))
       .argument("<host>", "such as *.example")
       .option("--limit <n>", "how many", "20")
       .addOption(new Option("--secret").hideHelp())
-      .addHelpText("after", "\nExample:\n  npx meridian a b c");
+      .addHelpText("after", "\nExample:\n  npx meridian a b c\n\nExit codes: 0 done, 3 half.");
     const page = commandsPage(program);
-    expect(page).toContain("### a b\n\n`npx meridian a b [options] [--api] [--token] [--json] <host>`\n\nDo b.");
+    expect(page).toContain("### a b\n\n`a b [options] [--api] [--token] [--json] <host>`\n\nDo b.");
     expect(page).toContain('- `host`: such as \\*.example\n- `--limit <n>`: how many (default: "20")');
-    expect(page).toContain("```text\nExample:\n  npx meridian a b c\n```");
+    expect(page).toContain("Exit codes: 3 half.");
+    expect(page).not.toContain("a b c");
     expect(page.match(/--api <url>/g)).toHaveLength(1);
     expect(page).not.toContain("--secret");
   });
@@ -35,7 +36,7 @@ describe("the page of commands", () => {
     const a = program.command("a");
     for (const one of [a.command("b"), a.command("c"), program.command("d")]) one.option("--all", "every one");
     const page = commandsPage(program);
-    expect(page).toContain("`npx meridian a c [--all]`");
+    expect(page).toContain("`a c [--all]`");
     expect(page.match(/every one/g)).toHaveLength(2);
   });
 

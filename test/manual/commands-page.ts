@@ -1,6 +1,6 @@
-// The page of all commands, docs/commands.md: arguments, options, defaults and examples come from the command line's
-// own definitions, as `--help` prints them. The page describes the installed package, so it has none of the paths that
-// `--help` prints in a clone.
+// The page of all commands, docs/commands.md: arguments, options, defaults and exit codes come from the command line's
+// own definitions, as `--help` prints them. Examples and notes are left to `--help` and to the pages on each topic. The page describes
+// the installed package, so it has none of the paths that `--help` prints in a clone.
 
 import { Command, Help, type Option } from "commander";
 import { addCommonOptions } from "../../control-plane/cli/common-options.node.ts";
@@ -58,7 +58,7 @@ export function unlistedVariables(files: readonly SourceFile[]): string[] {
 const help = new Help();
 const COMMON = addCommonOptions(new Command()).options;
 
-const INTRODUCTION = `Run each command as \`npx meridian COMMAND\`; \`--help\` prints its part of this page, and \`npx meridian --version\` the
+const INTRODUCTION = `Run each command as \`npx meridian COMMAND\`; \`--help\` adds examples and notes, and \`npx meridian --version\` prints the
 version. Results go to standard output and messages to standard error.
 
 A repeated list adds up: \`--places JP --places DE\`. If an option takes one value and gets two, the last one counts, with
@@ -107,15 +107,14 @@ function sectionsOf(command: Command, above: readonly string[], described: Descr
     ...(repeated.length < options.length ? ["[options]"] : []),
     ...repeated.map(({ long }) => `[${long}]`),
   ];
-  const usage = ["npx meridian", ...names, command.usage().replace("[options]", flags.join(" ")).trim()];
+  const usage = [...names, command.usage().replace("[options]", flags.join(" ")).trim()];
   const aliases = command.aliases().map((alias) => `Also called ${code(alias)}.`);
-  const notes = notesOf(command);
   return [
     `${"#".repeat(names.length + 1)} ${names.join(" ")}`,
     code(usage.join(" ").trim()),
     [sentence(prose(command.description())), ...aliases].join(" "),
     ...(rows.length > 0 ? [list(rows)] : []),
-    ...(notes === "" ? [] : [`\`\`\`text\n${notes}\n\`\`\``]),
+    ...notesOf(command),
     ...command.commands.flatMap((below) => sectionsOf(below, names, described)),
   ];
 }
@@ -134,8 +133,8 @@ const optionRow = (option: Option): string[] => [
   `${prose(help.optionDescription(option))}${option.mandatory ? " (required)" : ""}`,
 ];
 
-/** What `--help` prints after the options: examples, notes, and the exit codes that the page's table does not explain. */
-function notesOf(command: Command): string {
+/** Of what `--help` prints after the options: lists of values, and the exit codes that the page's table does not explain. */
+function notesOf(command: Command): string[] {
   let notes = "";
   command.configureHelp({ formatHelp: () => "" });
   command.configureOutput({
@@ -144,11 +143,12 @@ function notesOf(command: Command): string {
     },
   });
   command.outputHelp();
-  return notes
-    .replaceAll(/\b(?:0 done|1 failed|2 bad usage), /g, "")
-    .replace("Exit codes:", "Special exit codes:")
-    .replace(/^\n+/, "")
-    .trimEnd();
+  const lists = notes.match(/^(?!.*Examples?:$).+\n(?: {2}\S.* {2}.*\n)+/gm) ?? [];
+  const exitCodes = notes.match(/^Exit codes?\b.*(?:\n.+)*/gm) ?? [];
+  return [
+    ...lists.filter((one) => !one.startsWith(" ")).map((one) => `\`\`\`text\n${one}\`\`\``),
+    ...exitCodes.map((one) => prose(one.replaceAll(/\b(?:0 done|1 failed|2 bad usage), /g, ""))),
+  ];
 }
 
 /** Plain text as Markdown that shows the same. */

@@ -1,4 +1,4 @@
-// The differential test with fixed seeds (docs/testing.md). `npm run differential` tries more sites, with new seeds.
+// The differential test with fixed seeds (.github/TESTING.md). `npm run differential` tries more sites, with new seeds.
 
 import { expect, test } from "vitest";
 import { startMeridian } from "../differential/caches/meridian.node.ts";

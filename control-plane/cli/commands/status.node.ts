@@ -25,7 +25,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   addCommonOptions(
     program
       .command("status")
-      .description("show regions, traffic, hubs and the latest purges")
+      .description("show the site's traffic, the regions and the latest purges")
       .option("--watch [seconds]", `repeat at this interval (default: ${WATCH_SECONDS}) until Ctrl-C`, atLeastOne),
   )
     .addHelpText(

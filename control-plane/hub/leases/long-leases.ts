@@ -2,6 +2,8 @@
 // lack. A shard may grant them while its own lease lasts, if the hub permitted that with it. Edges cannot be notified,
 // so no acknowledgement ends this wait, and it does not matter what becomes of the shard. The log has each permit
 // before the shard does. Without such a route nothing is written, and nothing waits.
+// An edge counts from before its request, and uses the shorter of the permitted length and its route's. So long leases under a
+// permit have expired after `leaseMillis`, its margin, the length and 3 % of it, whatever the configuration is by then.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";

@@ -3,6 +3,9 @@
 // only once every other hub has stored it. It closes the claim when it permits none any more and the last has expired.
 // A claim is a counter, odd while it is open. All claims are a vector, which every exchange carries in both directions,
 // and which merges by maxima. A release without long leases does not return it, so none are permitted beside its hubs.
+// The minute for a claim and that for `whenCutOff: "serve"` do not add up, because a region that is cut off permits nothing.
+// A hub that finds an open claim of an earlier log of its region assumes a permit of a minute that lacks every purge. In case
+// no claim is left, a new log also assumes one of the deployed length.
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";

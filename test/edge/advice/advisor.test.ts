@@ -56,7 +56,7 @@ describe("a lifetime", () => {
         "    npx meridian token create --name cms --scopes webhook --hosts site.test",
         "    npx meridian purge --host site.test",
         "  Gain: about 75 % of the observed requests become hits.",
-        "  Price: The route sends visitors with unknown cookies to the origin, which may read them. Without a purge, they are old for up to five minutes after a change. All guests get the same response, so it must be neither personal nor translated. Leave out what visitors edit: they would save over newer changes.",
+        "  Price: Visitors with unknown cookies get no hits, because a cookie may change the page. Without a purge, a change takes up to five minutes to show. All guests get the same response, so it must be neither personal nor translated. Leave out pages that visitors edit: one who starts from an old copy would undo newer edits.",
       ].join("\n"),
     );
     expect(printed(probed({ "/": {} }, { isPurged: true }))).toContain("The site's purges make them new.");
