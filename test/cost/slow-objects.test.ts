@@ -85,7 +85,8 @@ test("a shard whose queue grows is still spared, and so is the origin", async ()
   };
   const visits = await site.until(many(3_000, (one) => site.visit(`/${one % FILES}`, { after: 5 * one })));
   const lately = visits.slice(2_000);
-  expect(new Set(failed(lately).map(({ text }) => JSON.parse(text).code))).toEqual(new Set(["region-overloaded"]));
+  const codes = failed(lately).map(({ text }) => /Error 503, <code>(.+?)<\/code>/.exec(text)?.[1]);
+  expect(new Set(codes)).toEqual(new Set(["region-overloaded"]));
   expect(lately.filter(({ cacheStatus }) => cacheStatus.includes(";hit")).length).toBeGreaterThan(450);
   expect(site.asked.length).toBeLessThan(100);
 });

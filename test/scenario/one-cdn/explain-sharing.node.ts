@@ -75,7 +75,7 @@ test("the command prints the reason and its remedy", async () => {
   await expect
     .poll(() => explain("/text?cache-control=private", "--live"))
     .toMatch(new RegExp(`${text}.\\n\\nWhat to do:\\n[^]*the origin sends Cache-Control: private. No setting helps.`));
-  expect(await explain("/text", "--header", "Cookie: PHPSESSID=1")).toMatch(
-    /which caches\n +private +bypass-cookie: .*as logged-in users do/,
-  );
+  const asMember = await explain("/text", "--header", "Cookie: PHPSESSID=1", "--verbose");
+  expect(asMember).toMatch(/^Not cached: .*as logged-in users do/);
+  expect(asMember).toMatch(/which caches\n +private +bypass-cookie: .*as logged-in users do/);
 });
