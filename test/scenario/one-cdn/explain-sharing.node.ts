@@ -77,5 +77,5 @@ test("the command prints the reason and its remedy", async () => {
     .toMatch(new RegExp(`${text}.\\n\\nWhat to do:\\n[^]*the origin sends Cache-Control: private. No setting helps.`));
   const asMember = await explain("/text", "--header", "Cookie: PHPSESSID=1", "--verbose");
   expect(asMember).toMatch(/^Not cached: .*as logged-in users do/);
-  expect(asMember).toMatch(/which caches\n +private +bypass-cookie: .*as logged-in users do/);
+  expect(asMember).toMatch(/which caches\n +region +none: the edge sends it straight to the origin/);
 });
