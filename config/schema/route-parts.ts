@@ -31,6 +31,11 @@ export const ttlSchema = z.strictObject({
    * paths such as `/cart`, `/account` and `/health`.
    */
   pageSeconds: durationSeconds.optional(),
+  /**
+   * How long a page whose `pageSeconds` have passed is still served while it is refreshed in the background, also by the
+   * shield. A purge ends that at once. It never applies to JSON, or to a lifetime that the origin gives.
+   */
+  pageStaleSeconds: durationSeconds.optional(),
   /** Lifetimes by status, for errors to which the origin gives none (`{ 404: 5 }`). */
   byStatus: z
     .record(
