@@ -110,20 +110,18 @@ function whyNoPath(path: string): string | undefined {
   return 'must have no segment "." or "..": paths are compared without them';
 }
 
+/** A host without port, or `*.example.com` for its subdomains. */
+export const hostPattern = z
+  .string()
+  .regex(
+    /^(\*\.)?[a-z0-9_-]+(\.[a-z0-9_-]+)*$|^\[[0-9a-f:]+\]$/,
+    'a lower-case host without scheme, port or path, or "*." and a host; international names as "xn--..."',
+  );
+
 /** Which requests a route is for; all given parts must match. */
 export const matchSchema = z.strictObject({
   /** Exact hosts without port, or `*.example.com` for its subdomains. */
-  hosts: z
-    .array(
-      z
-        .string()
-        .regex(
-          /^(\*\.)?[a-z0-9_-]+(\.[a-z0-9_-]+)*$|^\[[0-9a-f:]+\]$/,
-          'a lower-case host without scheme, port or path, or "*." and a host; international names as "xn--..."',
-        ),
-    )
-    .min(1)
-    .optional(),
+  hosts: z.array(hostPattern).min(1).optional(),
   /** Paths: exact, or ending in `*` for everything below; `*.jpg` matches by ending. */
   paths: z
     .array(z.string().superRefine(rule(whyNoPath)))

@@ -12,7 +12,7 @@ import { controlAccessSchema } from "./control-access.ts";
 import { FRAMEWORK_NAMES } from "./frameworks.ts";
 import { originSchema } from "./origin-schema.ts";
 import { HOP_BY_HOP } from "./reserved-fields.ts";
-import { keySchema, matchSchema, selectingFields, ttlSchema } from "./route-parts.ts";
+import { hostPattern, keySchema, matchSchema, selectingFields, ttlSchema } from "./route-parts.ts";
 import {
   coordinates,
   distinctFields,
@@ -170,6 +170,11 @@ export const routeSchema = z.strictObject({
    * logged-in visitor's save also purges all pages, feeds and JSON of the host, for a program that cannot purge.
    */
   invalidation: z.enum(["region", "everywhere", "site", "never"]).default("region"),
+  /**
+   * Further hosts whose pages a save purges, with `invalidation: "site"`: for editors who work at `cms.example.com`, or
+   * a site with a host for each language. The request's own host and its aliases are always purged.
+   */
+  invalidationHosts: z.array(hostPattern).min(1).max(32).optional(),
   /** Whether `Cache-Status` includes the cache key, for debugging which requests share a cached response. */
   showKey: z.boolean().default(false),
   /**

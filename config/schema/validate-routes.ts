@@ -27,6 +27,9 @@ export function checkRoutes(config: Config, report: Report): void {
       const detail = `can never be used: the earlier route ${covering.name} matches all its requests; put this one first`;
       reportRoute(detail, "match");
     }
+    if (route.invalidationHosts !== undefined && route.invalidation !== "site") {
+      reportRoute('needs invalidation: "site", by which a save purges pages', "invalidationHosts");
+    }
     checkRegionsOfRoute(route, config, reportRoute);
     checkCookiesAndVariants(route, reportRoute);
     checkSafePost(route, reportRoute);

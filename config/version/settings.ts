@@ -154,6 +154,7 @@ function rulesOf(route: Route, { origins }: Config): string {
   const {
     actions,
     edgeLeaseSeconds,
+    invalidationHosts,
     changedIn: _changedIn,
     address: _address,
     otherAddresses: _others,

@@ -36,7 +36,10 @@ function checkLifetimes(route: Route, report: Report): void {
   if (ttl.pageSeconds !== undefined && ttl.edgeSeconds !== undefined) {
     report("edgeSeconds applies to pages too; remove one of the two", "pageSeconds");
   }
-  for (const window of ["staleWhileRevalidateSeconds", "staleIfErrorSeconds"] as const) {
+  if (ttl.pageStaleSeconds && ttl.pageSeconds === undefined) {
+    report("it is only for pages that have their lifetime from pageSeconds; add that", "pageStaleSeconds");
+  }
+  for (const window of ["staleWhileRevalidateSeconds", "staleIfErrorSeconds", "pageStaleSeconds"] as const) {
     if (ttl.maxStaleSeconds !== 0 || ttl[window] === 0 || ttl[window] === usual[window]) continue;
     report("maxStaleSeconds is 0; remove one of the two", window);
   }

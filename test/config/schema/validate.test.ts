@@ -47,6 +47,14 @@ test("validation does not change a valid configuration, even after a round trip 
   expect(validate(JSON.parse(JSON.stringify(once.config)))).toEqual(once);
 });
 
+test("further hosts for a save are written like those of a match, and need a route whose saves purge the site", () => {
+  const errorsFor = (invalidation: string, ...invalidationHosts: string[]): string[] =>
+    errorsOf(withRoute({ invalidation, invalidationHosts }));
+  expect(errorsFor("site", "www.shop.example", "*.shop.example")).toEqual([]);
+  expect(errorsFor("site", "https://shop.example")).toEqual([expect.stringContaining("invalidationHosts[0]: ")]);
+  expect(errorsFor("everywhere", "shop.example")).toEqual([expect.stringContaining('needs invalidation: "site"')]);
+});
+
 describe("valid", () => {
   test.each([
     ["the smallest", base],

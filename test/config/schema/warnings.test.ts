@@ -120,6 +120,8 @@ test.each<[string, object, string]>([
   ["ttl", { match: { methods: ["POST"] }, ttl: { edgeSeconds: 5 } }, "safePost"],
   ["ttl.fileSeconds", { ttl: { defaultSeconds: 5, fileSeconds: 600 } }, "a route of their own"],
   ["ttl.staleIfErrorSeconds", { ttl: { maxStaleSeconds: 0, staleIfErrorSeconds: 600 } }, "maxStaleSeconds"],
+  ["ttl.pageStaleSeconds", { ttl: { pageStaleSeconds: 600 } }, "from pageSeconds"],
+  ["ttl.pageStaleSeconds", { ttl: { pageSeconds: 5, pageStaleSeconds: 600, maxStaleSeconds: 0 } }, "maxStaleSeconds"],
 ])("%s gets a warning in %j", (place, route, advice) => {
   expect(warned(route)).toEqual([expect.stringContaining(`routes[0].${place}: `)]);
   expect(warned(route)[0]).toContain(advice);
