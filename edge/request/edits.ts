@@ -1,6 +1,7 @@
 // Tells an editor's save from other writes, for routes with `invalidation: "site"` and for the advice that names them.
-// In doubt a write is an edit: a needless purge costs a fetch, and a missing one leaves old pages. A cookie proves
-// nothing, because anybody can send one. So the hubs pace these purges (control-plane/hub/owed-changes.ts).
+// If the owner has named the editors' paths, every write there is a save. Only on a route for the whole site must names
+// and cookies tell saves from logins and carts. In doubt a write is an edit: a needless purge costs a fetch, and a
+// missing one leaves old pages. Anybody can send a cookie, so the hubs pace these purges (control-plane/hub/owed-changes.ts).
 
 import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -24,20 +25,33 @@ export interface AnsweredRequest {
 const LOGIN = /\/(?:_|wp-)?(?:log|sign)[-_]?in(?:\.\w+|\/)?$/;
 
 /** Whether the origin has carried out a POST, PUT or the like. Not so for a beacon, a 307, or a redirect to a login. */
-export function isWrite({ method, request, status, response }: AnsweredRequest): boolean {
-  if (isSafe(method) || status > 303 || status === 301 || request.get("sec-fetch-mode") === "no-cors") return false;
+export function isWrite({ method, url, request, status, response }: AnsweredRequest): boolean {
+  if (isSafe(method) || status > 303 || request.get("sec-fetch-mode") === "no-cors") return false;
   const [target = ""] = (response.get("location") ?? "").split("?", 1);
-  return status < 300 || !LOGIN.test(target);
+  // A saved page may be named "login". Its form then leads back to its own path.
+  return status < 300 || !LOGIN.test(target) || target.replace(/^\w+:\/\/[^/]*/, "") === partsOfUrl(url).path;
 }
 
-const ACTIONS =
-  "(?:wp-)?log-?(?:in|out)|sign[-_]?(?:in|out|up)|register|sessions?|token|search|preview|heartbeat|ping|keep-?alive";
-/** In lower case only, because a wiki may have a page named Search. */
-const NO_EDIT_PATH = new RegExp(`/(?:carts?|baskets?|checkouts?)(?:[/.]|$)|/_?(?:${ACTIONS})(?:\\.\\w+|/)?$`);
-const NO_EDIT_QUERY = new RegExp(`[?&](?:action|do)=(?:${ACTIONS})(?:&|$)`);
+/** Tests whether a URL's path ends in one of `names`, or its action is one. A wiki's page `Search` is not `search`. */
+function actionTest(names: string): (url: string) => boolean {
+  const inPath = new RegExp(`/_?(?:${names})(?:\\.\\w+|/)?$`);
+  const inQuery = new RegExp(`[?&](?:action|do)=(?:${names})(?:&|$)`);
+  return (url) => inPath.test(partsOfUrl(url).path) || inQuery.test(url);
+}
+
+const namesHeartbeat = actionTest("heartbeat|ping|keep-?alive");
+const namesOtherAction = actionTest(
+  "(?:wp-)?log-?(?:in|out)|sign[-_]?(?:in|out|up)|register|sessions?|token|search|preview",
+);
+const CART = /\/(?:carts?|baskets?|checkouts?)(?:[/.]|$)/;
 
 /** Whether a URL is named like a login, a cart, a search or a heartbeat. */
-export const namesNoEdit = (url: string): boolean => NO_EDIT_PATH.test(partsOfUrl(url).path) || NO_EDIT_QUERY.test(url);
+export const namesNoEdit = (url: string): boolean =>
+  namesHeartbeat(url) || namesOtherAction(url) || CART.test(partsOfUrl(url).path);
+
+/** Whether the owner has declared the paths of this route as those where editors save. */
+const isBackOffice = ({ invalidation, match: { paths } }: Route): boolean =>
+  invalidation === "site" && paths !== undefined && !paths.some((path) => path === "/*" || path === "*");
 
 /** Who has sent a request. `maybe-member`: it has a cookie that no list knows, which may be a login. */
 export function senderKindOf({ request, route }: AnsweredRequest): "member" | "maybe-member" | "guest" {
@@ -50,8 +64,10 @@ export function senderKindOf({ request, route }: AnsweredRequest): "member" | "m
 /** Whether a request may have changed the site's pages. */
 export function isEdit(answered: AnsweredRequest): boolean {
   const { url, route, request, response, at } = answered;
+  if (!isWrite(answered)) return false;
   const sender = senderKindOf(answered);
-  if (!isWrite(answered) || sender === "guest" || namesNoEdit(url)) return false;
+  if (isBackOffice(route)) return (sender !== "guest" || request.has("cookie")) && !namesHeartbeat(url);
+  if (sender === "guest" || namesNoEdit(url)) return false;
   const isLogin = ({ name }: Cookie): boolean => roleOf({ name, value: "1" }, route) === "session";
   const set = response.all("set-cookie").map((line) => cookieSetBy(line, at));
   if (sender !== "member") return !set.some((cookie) => isLogin(cookie) && !cookie.isDeleted);

@@ -15,6 +15,7 @@ test.each([
   ["DELETE /api/posts/1", { "x-api-key": "1" }, { status: 204 }, true],
   ["POST /wikiedit", { cookie: "fossil-4f1c=ann" }, { status: 302 }, true],
   ["POST /Tea", MEMBER, setting("sessionid=renewed"), true],
+  ["POST /Tea", MEMBER, { status: 301, fields: { location: "/Tea" } }, true],
   ["POST /Tea", {}, { status: 303 }, false],
   ["POST /Tea", { cookie: "_ga=1; csrftoken=2" }, { status: 303 }, false],
   ["POST /Tea", MEMBER, { status: 403 }, false],
@@ -33,6 +34,37 @@ test.each([
   const cdn = new TwoTiers(SITE, () => said);
   await cdn.get(target, fields, method);
   expect(cdn.purgedTags).toEqual(purges ? ["meridian-pages:site.test"] : []);
+});
+
+const redirect = (status: number, location: string) => ({ status, fields: { location } });
+
+test.each([
+  ["POST /admin/content", MEMBER, redirect(301, "/admin/content"), true],
+  ["PATCH /admin/pages/signup", MEMBER, {}, true],
+  ["POST /admin/sessions", MEMBER, {}, true],
+  ["POST /admin/categories/baskets/12", MEMBER, {}, true],
+  ["POST /admin/index.php?action=preview", MEMBER, {}, true],
+  ["POST /admin/pages/login", MEMBER, redirect(303, "http://site.test/admin/pages/login?saved"), true],
+  ["POST /admin/tea", { cookie: "consent_manager_editor=ann" }, {}, true],
+  ["POST /admin/tea", { cookie: "editor=ann" }, setting("sessionid=renewed"), true],
+  ["PUT /admin/tea", { authorization: "Bearer 1" }, {}, true],
+  ["POST /admin/tea", {}, {}, false],
+  ["POST /admin/tea", MEMBER, { status: 422 }, false],
+  ["POST /admin/tea", MEMBER, redirect(308, "/admin/tea/"), false],
+  ["POST /admin/tea", MEMBER, redirect(301, "/admin/login?next=/admin/tea"), false],
+  ["POST /admin/heartbeat", MEMBER, {}, false],
+  ["POST /admin/count", { ...MEMBER, "sec-fetch-mode": "no-cors" }, {}, false],
+])("on the editors' own paths, %s with %j, answered with %j, purges: %s", async (line, fields, said, purges) => {
+  const [method, target] = line.split(" ");
+  const cdn = new TwoTiers({ match: { paths: ["/admin/*"] }, mode: "bypass", invalidation: "site" }, () => said);
+  await cdn.get(target, fields, method);
+  expect(cdn.purgedTags).toEqual(purges ? ["meridian-pages:site.test"] : []);
+});
+
+test("a route for /* covers the whole site, so a cart's write purges nothing there", async () => {
+  const cdn = new TwoTiers({ ...SITE, match: { paths: ["/*"] } }, () => ({}));
+  await cdn.get("/cart/items", MEMBER, "POST");
+  expect(cdn.purgedTags).toEqual([]);
 });
 
 test("without the setting, a save purges nothing", async () => {
