@@ -97,7 +97,8 @@ describe.each(SENDERS)(
       const world = new ShardWorld();
       for (const sentContext of sent("/request") as RequestContext[]) {
         // With these, the answer would be a segment or a referral instead of the shield's.
-        const { segment: _segment, referable: _referable, cacheable: _cacheable, ...context } = sentContext;
+        const { segment: _segment, referable: _referable, ...asking } = sentContext;
+        const { cacheable: _cacheable, longPoll: _longPoll, ...context } = asking;
         // With a digest to compare, the shard would request the segments of the sample's head.
         const fill = context.fill?.like
           ? { ...context.fill, like: { ...context.fill.like, digest: undefined } }
