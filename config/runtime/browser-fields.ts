@@ -31,6 +31,14 @@ export const BROWSER_LANGUAGE = "en-US,en;q=0.9";
  */
 export const FILL_AGENT = "Mozilla/5.0 (compatible; Meridian)";
 
+/** The same under `key.device`, with the words by which a theme for telephones or tablets knows them. */
+export const DEVICE_AGENTS = {
+  mobile: `${FILL_AGENT} (Linux; Android 10; K) Mobile Safari/537.36`,
+  tablet: `${FILL_AGENT} (Linux; Android 10; Tablet) Safari/537.36`,
+  desktop: FILL_AGENT,
+  bot: FILL_AGENT,
+} as const;
+
 /** The field lines of a browser without cookies that opens a URL. Explanations assume them by default. */
 export const NAVIGATION_LINES: readonly string[] = [
   "Accept-Encoding: gzip, deflate, br, zstd",

@@ -60,6 +60,8 @@ export const processTerminal = (): Terminal => ({
 /** The terminal itself edits the line, so Ctrl-C ends the process as it does at any other time. */
 async function askLine(prompt: string): Promise<string | undefined> {
   process.stderr.write(forTerminal(prompt));
+  // After Ctrl-D, no line and no second end would come.
+  if (process.stdin.readableEnded) return void process.stderr.write("\n");
   const lines = createInterface({ input: process.stdin, terminal: false });
   const { value, done } = await lines[Symbol.asyncIterator]().next();
   lines.close();

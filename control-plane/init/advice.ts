@@ -1,6 +1,6 @@
 // The settings for a site, from a look at some of its responses. They are meant to work unedited. What only the site's
-// owner can know is a note, and what no setting can mend is a warning. A lifetime is given only to what is known to be
-// the same for all visitors: files, and the pages that WordPress shows to guests.
+// owner can know is an answer (questions.ts) or a note, and what no setting can mend is a warning. Without an answer, a
+// lifetime is given only to what is known to be the same for all visitors: files, and WordPress's pages for guests.
 
 import { isFromFileServer } from "../../config/runtime/file-server.ts";
 import { FRAMEWORKS, type Framework, withFramework } from "../../config/schema/frameworks.ts";
@@ -11,19 +11,17 @@ import { hasFormToken } from "../../edge/advice/form-token.ts";
 import { FILE_ENDINGS, isFile } from "../site/page-links.ts";
 import { cookieNamesOf, htmlOf, pathOnly, variesBy } from "../site/response.ts";
 import { isFromZoneCache, ZONE_SIGNS } from "../site/zone-signs.ts";
-import { isPrivate, purgeWarnings, saysHowLong } from "./lifetimes.ts";
+import { isAmongPages, patternsOf } from "./editors.ts";
+import { isPrivate, isPurgedByItself, purgeWarnings, saysHowLong } from "./lifetimes.ts";
+import type { MobileTheme } from "./mobile-theme.ts";
 import { type OriginAdvice, originAdvice } from "./origin-advice.ts";
 import { type Recognized, recognize } from "./programs.ts";
+import { type Answers, PRICE_OF_PAGES } from "./questions.ts";
 import { listed, type Seen } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
+import { type AdvisedRoute, wordPressFolderOf, wordPressFolders, wordPressRoutes } from "./wordpress.ts";
 
 type RouteInput = ConfigInput["routes"][number];
-
-/** A route, and sentences for the comment above it. */
-interface AdvisedRoute {
-  readonly route: RouteInput;
-  readonly notes: readonly string[];
-}
 
 /** The origin `site` and its routes, for a site that is made with the programs in `names`. */
 export interface Advice extends OriginAdvice, Pick<Recognized, "names"> {
@@ -38,6 +36,11 @@ export const routesInUse = ({ routes }: Advice): Route[] =>
 const SHORT_LIFE_SECONDS = 300;
 /** A path does not prove a file: `/chart.js` may be JSON. The cache applies this lifetime by each response. */
 const FOR_FILES = { fileSeconds: SHORT_LIFE_SECONDS } as const;
+/** A program that never expected a cache has not said which cookies change its pages, and a login may have any name. */
+const FOR_PAGES = {
+  ttl: { pageSeconds: SHORT_LIFE_SECONDS, pageStaleSeconds: 3600 },
+  unknownCookies: "origin",
+} as const;
 /** WordPress has not agreed to sharing its pages, so it has not said which cookies change them. */
 const FOR_WORDPRESS = { ttl: { defaultSeconds: SHORT_LIFE_SECONDS }, unknownCookies: "origin" } as const;
 /** Where its plugins answer for one visitor or one moment. No first page needs to link there. */
@@ -51,19 +54,61 @@ const UNSHARED_IN_WORDPRESS: readonly string[] = [
 /** Parameters of campaigns do not change a page. */
 const KEY = { query: "except-campaigns" } as const;
 
-/** The settings for a site. */
-export function adviceOn(survey: SiteSurvey): Advice {
+/** The settings for a site. `mobileTheme` matters only if the owner lets guests share pages. */
+export function adviceOn(survey: SiteSurvey, answers: Answers = {}, mobileTheme?: MobileTheme): Advice {
   const { seen } = survey;
   const site = recognize(seen);
   const isForge = site.programs.has("Gitea or Forgejo");
   const origin = originAdvice(survey, site);
+  const { editors = [], cachePages } = answers;
+  const isAnswered = cachePages !== undefined || answers.editors !== undefined;
+  const needsSaves = isAnswered && site.framework === "wordpress" && !isPurgedByItself(seen, site.names);
+  const folders = [
+    ...(needsSaves ? wordPressFolders(survey) : []),
+    ...editors.flatMap((path) => wordPressFolderOf(path) ?? []),
+  ];
+  const ofWordPress = wordPressRoutes([...new Set(folders)]);
+  const others = editors.filter((path) => wordPressFolderOf(path) === undefined);
+  const routes = isForge
+    ? routesForForge()
+    : routesFor(survey, site.framework, { cachePages, mobileTheme, ofWordPress });
+  const isWiki = others.some((path) => isAmongPages(path, survey));
+  const offices = others.filter((path) => !isAmongPages(path, survey));
+  const isRenewed = editors.length + folders.length > 0;
   return {
     ...origin,
-    routes: isForge ? routesForForge() : routesFor(survey, site.framework),
+    routes: [...backOffice(offices), ...(isWiki ? routes.map(withSaves) : routes)],
     names: site.names,
-    warnings: [...origin.warnings, ...(isForge ? [] : purgeWarnings(seen, site)), ...zoneWarnings(seen)],
+    warnings: [
+      ...origin.warnings,
+      ...(isForge ? (cachePages ? [NO_PAGES_OF_FORGE] : []) : purgeWarnings(seen, site, isRenewed)),
+      ...zoneWarnings(seen),
+    ],
   };
 }
+
+/** It comes first, so that no other route caches an editor's download or takes an upload. */
+function backOffice(paths: readonly string[]): AdvisedRoute[] {
+  if (paths.length === 0) return [];
+  const match = { paths: patternsOf(paths) };
+  return [
+    {
+      route: { name: "editors", match, origin: "site", mode: "bypass", invalidation: "site" },
+      notes: ["Nothing here is cached, and a logged-in editor's save purges the pages. Files stay cached."],
+    },
+  ];
+}
+
+/** A wiki's page may be named like a file, so every cached route purges. Carts and accounts are no pages. */
+function withSaves({ route, notes }: AdvisedRoute): AdvisedRoute {
+  if (route.mode === "bypass" || route.name === "unshared") return { route, notes };
+  const why =
+    "With invalidation, a member's write purges the pages. A write without any cookie renews only its own URL.";
+  return { route: { ...route, invalidation: "site" }, notes: route.match ? notes : [...notes, why] };
+}
+
+const NO_PAGES_OF_FORGE =
+  "The pages of Gitea and Forgejo get no lifetime, because guests would still read a repository that has become private.";
 
 /** One warning for each setting of the zone that has changed responses. */
 function zoneWarnings(seen: readonly Seen[]): string[] {
@@ -84,35 +129,56 @@ function routesForForge(): AdvisedRoute[] {
   ];
 }
 
-function routesFor({ seen, byLanguage, hasOnlyFiles }: SiteSurvey, framework: Framework | undefined): AdvisedRoute[] {
+/** What follows from the owner's answers. */
+interface Choices extends Pick<Answers, "cachePages"> {
+  readonly mobileTheme: MobileTheme | undefined;
+  readonly ofWordPress: readonly AdvisedRoute[];
+}
+
+function routesFor(
+  { seen, byLanguage, hasOnlyFiles }: SiteSurvey,
+  framework: Framework | undefined,
+  { cachePages, mobileTheme, ofWordPress }: Choices,
+): AdvisedRoute[] {
   const silent = seen.filter((one) => one.status === 200 && !saysHowLong(one));
   const withToken = silent.filter((one) => hasFormToken(htmlOf(one)));
   // A form on the first page is probably on every page.
   const isSilentWordPress =
-    framework === "wordpress" && silent.some((one) => one === seen[0] && !withToken.includes(one));
+    cachePages === undefined &&
+    framework === "wordpress" &&
+    silent.some((one) => one === seen[0] && !withToken.includes(one));
   const onDisk = isSilentWordPress ? [] : silent.filter(isPageOnDisk);
   // The lifetime of a file from the zone's cache may be the zone's, whatever its value.
   const mayBeSilent = [...silent, ...seen.filter((one) => one.status === 200 && isFromZoneCache(one))];
   const hasSilentFiles = framework === "wordpress" || onDisk.length > 0 || mayBeSilent.some(({ path }) => isFile(path));
   // A private response is made from the whole request anyway. Next.js's middleware also acts on pages that were not
   // seen.
-  const translated = byLanguage.filter((one) => framework === "next" || isSilentWordPress || mayBeStored(one));
+  const translated = byLanguage.filter(
+    (one) => framework === "next" || isSilentWordPress || cachePages || mayBeStored(one),
+  );
   const varying = otherVariants(seen, framework);
   const cookies = hasOnlyFiles && ({ unknownCookies: "ignore" } as const);
   const common = { origin: "site", key: KEY, ...cookies, ...(varying.length > 0 && { detectVary: true }) };
   const preset = framework && { framework };
-  const languages = translated.length > 0 && { variantHeaders: ["Accept-Language"] };
-  const pages = { ...common, ...preset, ...languages, clientCacheControl: "except-reload" } as const;
+  const variantHeaders = [
+    ...(translated.length > 0 ? ["Accept-Language"] : []),
+    ...(mobileTheme === "by-browser" ? ["User-Agent"] : []),
+  ];
+  const variants = {
+    ...(variantHeaders.length > 0 && { variantHeaders }),
+    ...(mobileTheme === "by-device" && { key: { ...KEY, device: true } }),
+  };
+  const pages = { ...common, ...preset, ...variants, clientCacheControl: "except-reload" } as const;
   const routes: AdvisedRoute[] = [];
   const add = (route: RouteInput, ...notes: readonly (string | false)[]): void =>
     void routes.push({ route, notes: notes.filter((note) => note !== false) });
-  if (isSilentWordPress) {
+  if (isSilentWordPress && ofWordPress.length === 0) {
     add(
       { name: "programs", match: { paths: ["/wp-json/*", "/wp-cron.php"] }, origin: "site", mode: "bypass" },
       "The lifetime of pages does not suit these.",
     );
   }
-  if (hasSilentFiles || translated.length > 0) {
+  if (hasSilentFiles || translated.length > 0 || mobileTheme !== undefined) {
     const built = framework === "next" ? ["/_next/static/*", "/_next/image"] : [];
     const paths = [...built, ...FILE_ENDINGS.map((ending) => `*.${ending}`)];
     add(
@@ -120,18 +186,29 @@ function routesFor({ seen, byLanguage, hasOnlyFiles }: SiteSurvey, framework: Fr
       hasSilentFiles &&
         "Files without a lifetime are shared for five minutes, so a personal one needs Cache-Control: private. If you purge after each change, raise fileSeconds.",
       translated.length > 0 && "Files are stored once for all languages.",
+      mobileTheme !== undefined && "Files are stored once for all devices.",
     );
   }
-  routes.push(...routesOnDisk(onDisk, seen, pages));
+  // The scripts and styles of WordPress's back office are the same for everybody.
+  routes.push(...ofWordPress, ...(cachePages === undefined ? routesOnDisk(onDisk, seen, pages) : []));
   if (isSilentWordPress) {
-    const paths = [...new Set([...UNSHARED_IN_WORDPRESS, ...withToken.map(exactPath)])];
+    // WordPress's own routes have taken its back office, and left most of its API.
+    const usual = UNSHARED_IN_WORDPRESS.map((path) => (ofWordPress.length > 0 ? path.replace("admin", "json") : path));
+    const paths = [...new Set([...usual, ...withToken.map(exactPath)])];
     add(
       { name: "unshared", match: { paths }, ...pages },
       "Carts, accounts, health checks and pages with a form's token get no lifetime. Add yours if they have other paths.",
     );
   }
   add(
-    { name: "all", ...pages, ...(isSilentWordPress && FOR_WORDPRESS) },
+    { name: "all", ...pages, ...(isSilentWordPress && FOR_WORDPRESS), ...(cachePages && { ...FOR_PAGES, ...cookies }) },
+    cachePages === true &&
+      `Guests share HTML pages to which the site gives no lifetime. ${PRICE_OF_PAGES.join(" ")} If pages differ by country, set key.country.`,
+    cachePages === true &&
+      !hasOnlyFiles &&
+      "Visitors with an unknown cookie get their pages from the site, because it may be a login: npx meridian top names such cookies for ignoreCookies.",
+    mobileTheme !== undefined &&
+      `Telephones get other pages: ${mobileTheme === "by-device" ? "key.device keeps them apart" : "variantHeaders stores one for each browser. For more hits, let the site read Meridian-Device, and set key.device instead"}.`,
     "Visitors with a common session cookie get their own pages. If your login cookie has an unusual name, add it to bypassCookies.",
     hasOnlyFiles &&
       "Every response was a file, and a file server reads no cookies: with unknownCookies, visitors who have some get cached pages at once. Remove it if a program answers other paths of this site.",
@@ -142,7 +219,8 @@ function routesFor({ seen, byLanguage, hasOnlyFiles }: SiteSurvey, framework: Fr
     translated.length > 0 &&
       `Responses depend on Accept-Language without saying so in Vary: ${listed(translated)}. variantHeaders keeps the languages apart.`,
     varying.length > 0 && `Responses vary by ${varying.join(", ")}: detectVary stores each variant.`,
-    seen.some((one) => variesBy(one).includes("user-agent")) &&
+    mobileTheme === undefined &&
+      seen.some((one) => variesBy(one).includes("user-agent")) &&
       "Responses vary by User-Agent, but Meridian stores one for all browsers. If telephones get other pages, set key.device.",
   );
   return routes;

@@ -7,7 +7,7 @@ import { type Lifetime, lifetimeOf } from "../../edge/http/freshness.ts";
 import { selectDirectives } from "../../edge/http/targeted.ts";
 import { ageAt, bornAt, policyOf, targetsOf } from "../../edge/http/terms.ts";
 import { longTimeText, staysOldForLong } from "../site/long-lifetimes.ts";
-import { fieldsOf, sentAt } from "../site/response.ts";
+import { fieldsOf, htmlOf, sentAt } from "../site/response.ts";
 import type { Recognized } from "./programs.ts";
 import { listed, type Seen } from "./seen.ts";
 
@@ -46,10 +46,14 @@ const expectsPurges = (one: Seen): boolean => tagsIn(fieldsOf(one)).length > 0;
 export const isPurgedByItself = (seen: readonly Seen[], names: readonly string[]): boolean =>
   seen.some(expectsPurges) || names.includes("Ghost");
 
-/** Warnings about what would stay old for long after a change. */
-export function purgeWarnings(seen: readonly Seen[], { framework, names }: Recognized): readonly string[] {
+/** Warnings about what would stay old for long after a change. `isRenewed`: editors' saves purge the pages. */
+export function purgeWarnings(
+  seen: readonly Seen[],
+  { framework, names }: Recognized,
+  isRenewed: boolean,
+): readonly string[] {
   if (isPurgedByItself(seen, names)) return [];
-  const good = seen.filter(({ status }) => status === 200);
+  const good = seen.filter((one) => one.status === 200 && !(isRenewed && htmlOf(one) !== ""));
   const long = good.filter((one) => staysOldForLong(one.path, one, ownSeconds(one) ?? 0));
   if (long.length === 0) return [];
   const longest = longTimeText(Math.max(...long.map((one) => ownSeconds(one) ?? 0)));

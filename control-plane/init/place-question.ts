@@ -1,8 +1,8 @@
 // Asks a person where the origin runs. Only an answer confirms a proposal: at the end of the input, the place stays
 // unknown.
 
-import { REGION_IDS, REGIONS } from "../../config/runtime/world/regions.ts";
-import { type PlaceChoice, parsePlace, placeText } from "./place.ts";
+import { REGION_IDS } from "../../config/runtime/world/regions.ts";
+import { type PlaceChoice, parsePlace, placeText, regionText } from "./place.ts";
 import type { PlaceProposal } from "./place-proposal.ts";
 
 /** The person at the terminal. */
@@ -17,13 +17,9 @@ const DOES_NOT_KNOW = /^(?:\?|unknown|(?:i )?don'?t know)$/i;
 /** Asks until the answer is a place, or says that the person knows none. */
 export async function askForPlace(proposal: PlaceProposal, { say, ask }: Dialogue): Promise<PlaceChoice> {
   const isProposed = proposal.kind === "guessed";
-  say("\nWhere does the site's server run in production? Every miss goes through the region nearest to it.");
-  for (const id of REGION_IDS) say(`  ${id.padEnd(9)}${REGIONS[id].name} (${REGIONS[id].city})`);
-  say(
-    isProposed
-      ? `${placeText(proposal.place)} is a guess: ${proposal.basis}.`
-      : `There is no proposal, because ${proposal.reason}.`,
-  );
+  say("Where does the site's server run in production? Every miss goes through the region nearest to it.");
+  for (const ids of [REGION_IDS.slice(0, 6), REGION_IDS.slice(6)]) say(`  ${ids.map(regionText).join(", ")}`);
+  if (isProposed) say(`${placeText(proposal.place)} is a guess: ${proposal.basis}.`);
   const prompt = `A region, latitude,longitude, or ? if you do not know [${isProposed ? placeText(proposal.place) : "?"}]: `;
   for (;;) {
     const answer = (await ask(prompt))?.trim();

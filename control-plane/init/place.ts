@@ -46,7 +46,8 @@ export const placeText = (place: OriginPlace): string =>
 /** What `parsePlace` accepts, as the object of a sentence. */
 export const PLACE_FORMS = `latitude,longitude such as 50.1,8.7, or a region: ${REGION_IDS.map(regionText).join(", ")}`;
 
-const pointOf = (place: OriginPlace): Coordinates => (typeof place === "string" ? REGIONS[place].place : place);
+/** A place as coordinates. */
+export const pointOf = (place: OriginPlace): Coordinates => (typeof place === "string" ? REGIONS[place].place : place);
 const tripTo = (place: OriginPlace, region: RegionId): number => roundTrip(pointOf(place), REGIONS[region].place);
 
 /** The one of `regions` that is nearest to a place. */

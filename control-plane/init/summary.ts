@@ -1,25 +1,46 @@
 // What `init` recognized and decided, in a few lines for the terminal. The configuration's comments have the details.
 // What it calls cached is the advisor's forecast, which asks the functions that decide for real requests.
 
+import { NAVIGATION_LINES } from "../../config/runtime/browser-fields.ts";
 import { explainCause } from "../../config/runtime/causes.ts";
+import { seconds } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { routeOf } from "../../edge/advice/evidence.ts";
 import { forecastOf } from "../../edge/advice/forecast.ts";
+import { hasFormToken } from "../../edge/advice/form-token.ts";
 import { missOf } from "../../edge/advice/miss.ts";
 import type { Probe } from "../../edge/advice/probes.ts";
 import type { Lifetime } from "../../edge/http/freshness.ts";
 import { routeForUrl } from "../../edge/request/cache-key.ts";
 import { withoutPlatformCookies } from "../../edge/request/cookies.ts";
 import { cookiesSetBy } from "../../edge/sharing/guest-cookies.ts";
-import { fieldsOf, pathOnly } from "../site/response.ts";
+import { detourFrom, RECIPE, whyNoSharedPages } from "../site/limits-of-help.ts";
+import { probeOf } from "../site/probe.ts";
+import { cookieNamesOf, fieldsOf, htmlOf, pathOnly } from "../site/response.ts";
 import { isFromZoneCache, isThroughCloudflare } from "../site/zone-signs.ts";
 import type { Advice } from "./advice.ts";
-import { routesInUse } from "./advice.ts";
-import { probesOf } from "./hit-advice.ts";
-import { isPrivate, lifetimeOn, ownSeconds } from "./lifetimes.ts";
-import { type PlaceChoice, placeNotes } from "./place.ts";
+import { adviceOn, routesInUse } from "./advice.ts";
+import { isPrivate, isPurgedByItself, lifetimeOn, ownSeconds } from "./lifetimes.ts";
+import { type PlaceChoice, placeNotes, pointOf, regionsFor } from "./place.ts";
+import { viteBaseOf } from "./programs.ts";
+import type { Answers } from "./questions.ts";
 import { listed, type Seen } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
+
+/** What to say first if no answer would give the site's pages hits. */
+export function whyNoHelp(survey: SiteSurvey): readonly string[] {
+  const route = routesInUse(adviceOn(survey)).at(-1) as Route;
+  const reason = whyNoSharedPages(
+    survey.seen.map((one) => ({ path: one.path, response: one, cookies: cookieNamesOf(one), route })),
+  );
+  return reason === undefined ? [] : [`Meridian can cache this site's files, but not its pages: ${reason}.`, RECIPE];
+}
+
+/** What to say first if no region is near the server. */
+export function detourOf(choice: PlaceChoice): readonly string[] {
+  const detour = choice.kind === "unknown" ? undefined : detourFrom(pointOf(choice.place), regionsFor(choice));
+  return detour === undefined ? [] : [`Meridian may make this site slower: ${detour}.`];
+}
 
 /** One line for the site, one for its host, and one for each way in which its pages and files are treated. */
 export function summaryOf(survey: SiteSurvey, advice: Advice): readonly string[] {
@@ -37,9 +58,55 @@ export function summaryOf(survey: SiteSurvey, advice: Advice): readonly string[]
       ? [row("Zone", "Cloudflare answers for the server, and may change its responses")]
       : []),
     ...[...groups].map(([treatment, group]) => treatmentRow(treatment, group)),
-    ...(last?.variantHeaders === undefined ? [] : [row("Languages", "each language of a page is cached apart")]),
+    ...(last?.variantHeaders?.includes("Accept-Language")
+      ? [row("Languages", "each language of a page is cached apart")]
+      : []),
+    ...(last?.key?.device || last?.variantHeaders?.includes("User-Agent")
+      ? [row("Telephones", "they get other pages, which are cached apart")]
+      : []),
     ...(hasOnlyFiles ? [row("Cookies", "unknown ones are ignored, because the site serves only files")] : []),
+    ...editorsRows(inUse),
   ];
+}
+
+function editorsRows(routes: readonly Route[]): string[] {
+  const saving = routes.filter(({ invalidation }) => invalidation === "site");
+  const offices = saving.flatMap(({ mode, match: { paths = [], when } }) => (mode === "bypass" && !when ? paths : []));
+  const named = offices.filter((path) => !path.endsWith("*")).join(", ");
+  const texts = [
+    named !== "" && `nothing at ${named} is cached, and a save there purges the pages`,
+    saving.some(({ mode }) => mode === "cache") && "a member's write anywhere purges the pages",
+    saving.some(({ name }) => name === "wp-admin") &&
+      "Trash and scheduled posts purge only with the plugin: docs/recipes.md#wordpress",
+  ];
+  return texts
+    .filter((text) => text !== false)
+    .map((text, index) => (index === 0 ? row("Editors", text) : " ".repeat(LABEL_WIDTH) + text));
+}
+
+/** What the owner should know about the answers, given or not. */
+export function hintsOn({ seen, door }: SiteSurvey, advice: Advice, { cachePages }: Answers): readonly string[] {
+  if (seen.some((one) => viteBaseOf(one) !== undefined)) {
+    return [
+      cachePages
+        ? "This is a development server, and a cached page hides your changes. Serve a build instead."
+        : "A development server is not cached, so hot reload works. To see hits, serve a build.",
+    ];
+  }
+  const routes = routesInUse(advice);
+  if (cachePages) {
+    const isRenewed =
+      isPurgedByItself(seen, advice.names) || routes.some(({ invalidation }) => invalidation === "site");
+    return isRenewed ? [] : ["Nothing purges the pages. To show a change at once:  npx meridian purge --everything"];
+  }
+  const wouldGain = (one: Seen): boolean => {
+    const route = routeOf(routes, `http://${door}${one.path}`) as Route;
+    const ttl = { ...route.ttl, pageSeconds: seconds(1) };
+    return lifetimeOn(route, one).freshFor === 0 && lifetimeOn({ ...route, ttl }, one).source === "page";
+  };
+  return cachePages === undefined && seen.some(wouldGain)
+    ? ["To let guests share pages for five minutes, run this again with:  --cache-pages --editors /admin --force"]
+    : [];
 }
 
 /** The lines about the origin's place. */
@@ -66,7 +133,7 @@ function treatmentRow(treatment: Treatment, group: readonly Seen[]): string {
 const BY_SOURCE: Readonly<Record<Lifetime["source"], Treatment>> = {
   origin: "Cached: for as long as the site says",
   route: "Cached: for five minutes, because the site gives no lifetime",
-  page: "Cached: for five minutes, because the site gives no lifetime",
+  page: "Cached: for five minutes, and an hour more while they are refreshed; alike in all countries",
   heuristic: "Cached: for a tenth of their age at most, because the site gives no lifetime",
   stream: "Cached: for a second, because the stream may be live",
   silent: "Not cached: the site gives no lifetime",
@@ -76,10 +143,12 @@ function treatmentOf(one: Seen, survey: SiteSurvey, routes: readonly Route[]): T
   const [first, next] = probesOf(one, survey);
   // The last route matches everything.
   const route = routeOf(routes, first.url) as Route;
+  if (route.mode === "bypass") return "Not cached: their route bypasses the cache";
   const cause = missCauseOf(first, one, route);
   if (one.zoneSigns?.includes("browser-ttl") && ownSeconds(one) === undefined)
     return "Unknown: Cloudflare hides the server's lifetime";
   const { source, isUsedUp } = lifetimeOn(route, one);
+  if (source === "page" && hasFormToken(htmlOf(one))) return "Not cached: a form has a token";
   if (cause === undefined && source === "origin" && isFromZoneCache(one))
     return "Cached: for as long as the site says, but Cloudflare may have raised that";
   if (cause === undefined)
@@ -97,6 +166,21 @@ function treatmentOf(one: Seen, survey: SiteSurvey, routes: readonly Route[]): T
   const seconds = ownSeconds(one);
   if (seconds === undefined) return BY_SOURCE.silent;
   return `Checked: with the site for each request${seconds > 0 ? ", because it never purges" : ""}`;
+}
+
+const BROWSER = Object.fromEntries(NAVIGATION_LINES.map((line) => line.split(": ") as [string, string]));
+
+/** A guest's first request for a URL, and the next one. */
+function probesOf(one: Seen, { door, byLanguage }: SiteSurvey): readonly [first: Probe, next: Probe] {
+  const { path, returning } = one;
+  const url = `http://${door}${path}`;
+  const needs = byLanguage.includes(one) ? ["accept-language"] : undefined;
+  const first = probeOf(url, BROWSER, one);
+  const next = returning && probeOf(url, { ...BROWSER, cookie: returning.cookie }, returning.response);
+  return [
+    { ...first, needs, isFirstVisit: true },
+    { ...(next ?? first), needs },
+  ];
 }
 
 /** Why requests like a probe of `one` would miss; undefined if they would be hits. */

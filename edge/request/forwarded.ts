@@ -9,7 +9,7 @@
 // In both, the client's identity comes from trusted facts (client.ts), never from its own X-Forwarded-For or similar
 // fields. RFC 9110 section 7.6 (forwarding), RFC 7239 (Forwarded), RFC 8586 (CDN-Loop).
 
-import { FILL_AGENT } from "../../config/runtime/browser-fields.ts";
+import { DEVICE_AGENTS, FILL_AGENT } from "../../config/runtime/browser-fields.ts";
 import { isClaim } from "../../config/schema/reserved-fields.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { Fields } from "../http/fields.ts";
@@ -96,9 +96,9 @@ function keyFields(input: ForwardInput): Fields {
   const { hasContent = false } = input;
   const fields = new Fields();
   fields.append("host", originHost);
-  // A constant: some origins refuse requests without this field, and the client's own value would be an input that no
+  // Set by the key: some origins refuse requests without this field, and the client's own value would be an input that no
   // key contains.
-  fields.append("user-agent", FILL_AGENT);
+  fields.append("user-agent", route.key.device ? DEVICE_AGENTS[deviceOf(request)] : FILL_AGENT);
   const own = [...route.key.headers.map((name) => name.toLowerCase()), ...candidateNames(route)];
   const names = new Set([...own, ...selecting]);
   for (const name of names) {

@@ -11,6 +11,7 @@ import { ROUTES } from "../../api/routes.ts";
 import { checkConfiguration } from "../../deploy/configuration-checks.ts";
 import { checkCdn, checkOwnCode, checkReach, checkRefusedPurges, checkWebhooks } from "../../doctor/cdn-checks.ts";
 import type { CheckResult } from "../../doctor/check-result.ts";
+import { checkDetours, checkSharedPages } from "../../doctor/help-checks.ts";
 import { checkMachine } from "../../doctor/machine-checks.ts";
 import { checkOrigins } from "../../doctor/origin-checks.ts";
 import { checkPlainHttp } from "../../doctor/plain-http-checks.ts";
@@ -128,6 +129,8 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   begin("this machine");
   const machine = await machineFacts(config ? regionsOf(config) : [], ownRun ?? (isOther ? "other" : (run ?? "none")));
   const results = [
+    ...checkSharedPages(visited),
+    ...(config ? checkDetours(config) : []),
     ...checkMachine({ ...machine, memoryMiB: config?.memoryMiB }),
     ...checkConfiguration(configuration, isProbed ? "platform" : runsOn),
     ...checkOwnCode(

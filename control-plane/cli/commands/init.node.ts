@@ -1,4 +1,4 @@
-// `meridian init URL`: looks at a site and writes a first configuration for it, with comments, in place of the
+// `meridian init URL`: looks at a site, asks its owner, and writes a first configuration with comments in place of the
 // example's. It adds a wrangler configuration if the project has none for Meridian.
 
 import { existsSync } from "node:fs";
@@ -10,15 +10,16 @@ import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
 import { addressesOf } from "../../init/addresses.node.ts";
 import { adviceOn } from "../../init/advice.ts";
 import { configurationText } from "../../init/configuration-text.ts";
+import { hostsOf, parseEditors } from "../../init/editors.ts";
 import { isFixedHost } from "../../init/find-host.ts";
 import { servedState } from "../../init/folder-warnings.node.ts";
-import { hitAdvice } from "../../init/hit-advice.ts";
 import { askerOf } from "../../init/look.node.ts";
+import { findMobileTheme } from "../../init/mobile-theme.ts";
 import { type OriginPlace, PLACE_FORMS, type PlaceChoice, parsePlace } from "../../init/place.ts";
 import { proposePlace } from "../../init/place-proposal.ts";
 import { askForPlace } from "../../init/place-question.ts";
-import { viteBaseOf } from "../../init/programs.ts";
-import { placeSummary, summaryOf } from "../../init/summary.ts";
+import { askOwner } from "../../init/questions.ts";
+import { detourOf, hintsOn, placeSummary, summaryOf, whyNoHelp } from "../../init/summary.ts";
 import { type SiteSurvey, survey } from "../../init/survey.ts";
 import { DEFAULT_CONFIG, EXAMPLE_CONFIG, loadConfiguration } from "../../local/prepare/configuration.node.ts";
 import { DEFAULT_FRONT_DOOR, portPlan } from "../../local/prepare/ports.ts";
@@ -34,7 +35,6 @@ import { addWranglerFile } from "../../package/wrangler-file.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { monthlyRequests } from "../option-values.node.ts";
 import { giveUp, processTerminal, type Terminal } from "../terminal.node.ts";
-import { whatToDo } from "../text/advice-text.node.ts";
 
 /** How long the whole look of `init` may take. */
 const WHOLE_LOOK_MILLIS = 120_000;
@@ -43,6 +43,8 @@ const WHOLE_LOOK_MILLIS = 120_000;
 const OTHER_FRONT_DOOR = 9787;
 
 interface InitOptions {
+  readonly cachePages?: true;
+  readonly editors?: string;
   readonly host?: string;
   readonly place?: OriginPlace;
   readonly requests?: number;
@@ -56,6 +58,12 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .command("init")
     .description("look at a site, and write a first configuration for it")
     .argument("<url>", "the site's address, without the CDN")
+    .option("--cache-pages", "let guests share pages for five minutes (default: asked in a terminal)")
+    .option(
+      "--editors <path>",
+      "where editors work, such as /admin, or / for a wiki; their saves purge the pages (default: asked in a terminal)",
+      editorsOption,
+    )
     .option("--host <name>", "the site's name, if its server has several sites (default: found by trying)", parseHost)
     .option(
       "--place <place>",
@@ -74,6 +82,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       `
 Examples:
   npx meridian init https://www.my-site.example
+  npx meridian init https://www.my-site.example --cache-pages --editors /admin
   npx meridian init localhost:3000 --place weur --print
   npx meridian init http://192.0.2.7 --host www.my-site.example
 
@@ -84,7 +93,7 @@ It requests the page and some of what it links to.`,
 
 async function init(
   text: string,
-  { host, place, requests, print, force }: InitOptions,
+  { cachePages, editors, host, place, requests, print, force }: InitOptions,
   command: Command,
   terminal: Terminal,
 ): Promise<void> {
@@ -106,35 +115,39 @@ async function init(
   if (isLoopback(url.hostname) && /\bmeridian/i.test(found.seen[0]?.fields["cache-status"] ?? "")) {
     return giveUp(terminal, `${url.origin} is a local run of Meridian: give the address of the server behind it`);
   }
-  const advice = adviceOn(found);
+  const parsed = editors === undefined ? undefined : parseEditors(editors, hostsOf(found));
+  if (parsed?.kind === "invalid") return command.error(withDocumentPaths(`error: --editors: ${parsed.reason}`));
+  const tell = (write: Terminal["err"]) => (line: string) => write(withDocumentPaths(line));
   // With --print, the output is the configuration alone.
-  const say = print === true ? terminal.err : terminal.out;
-  for (const line of summaryOf(found, advice)) say(line);
+  const [say, warn] = [tell(print === true ? terminal.err : terminal.out), tell(terminal.err)];
+  const obstacle = whyNoHelp(found);
+  for (const line of obstacle) say(line);
   const choice: PlaceChoice = place === undefined ? await findPlace(found, terminal) : { kind: "given", place };
-  for (const line of placeSummary(choice)) say(line);
+  for (const line of detourOf(choice)) say(line);
+  const [{ ask }, given] = [terminal, { cachePages, editors: parsed?.paths }];
+  const answers = ask === undefined ? given : await askOwner(given, found, { ask, say: warn });
+  const advice = adviceOn(found, answers, answers.cachePages ? await findMobileTheme(asker(), found) : undefined);
   const configuration = withDocumentPaths(
     configurationText(advice, choice, IS_CLONE ? "./schema/schema.ts" : "meridian", requests),
   );
+  if (ask !== undefined) warn("");
+  for (const line of [...summaryOf(found, advice), ...placeSummary(choice)]) say(line);
   if (print === true) terminal.out(configuration.trimEnd());
   else {
     await writeFile(DEFAULT_CONFIG, configuration);
     makeStateFolder();
     const written = addWranglerFile();
-    if (written !== undefined) say(`Wrote ${shown(written)}, for deployments.`);
-    const up = `npx meridian up${port === DEFAULT_FRONT_DOOR ? "" : ` --port ${port}`}`;
-    say(`Wrote ${CONFIG_NAME}. Its comments say what to decide. To run it:  ${up}`);
+    const also = written === undefined ? "" : `, and ${shown(written)} for deployments`;
+    say(`Wrote ${CONFIG_NAME}, whose comments explain each route${also}.`);
   }
-  const isDevelopment = found.seen.some((one) => viteBaseOf(one) !== undefined);
-  if (isDevelopment) say("A development server is not cached, so hot reload works. To see hits, serve a build.");
-  else for (const line of whatToDo(hitAdvice(found, advice), [], terminal)) say(line);
   const losses = lostFields(found.seen.map(({ fields }) => ({ get: (name) => fields[name] })))
     .map(lossText)
     .map(({ finding, advice }) => `The site ${finding}. ${advice}.`);
-  const { folder } = PROJECT;
-  const ofFolder = IS_CLONE ? [] : await servedState(asker(), found, folder);
-  for (const warning of [...advice.warnings, ...losses, ...ofFolder])
-    terminal.err(withDocumentPaths(`warning: ${warning}`));
-  if (print !== true) say("To deploy it:  npx meridian wrangler login, and then  npx meridian deploy");
+  const ofFolder = IS_CLONE ? [] : await servedState(asker(), found, PROJECT.folder);
+  for (const warning of [...advice.warnings, ...losses, ...ofFolder]) warn(`warning: ${warning}`);
+  if (obstacle.length === 0) for (const line of hintsOn(found, advice, answers)) say(line);
+  const up = `npx meridian up${port === DEFAULT_FRONT_DOOR ? "" : ` --port ${port}`}`;
+  say(print === true ? `Save it as ${CONFIG_NAME}, and run:  ${up}` : `Next, run:  ${up}`);
   terminal.exit(EXIT.done);
 }
 
@@ -142,6 +155,13 @@ async function init(
 async function findPlace({ origin, seen }: SiteSurvey, { ask, err }: Terminal): Promise<PlaceChoice> {
   const proposal = proposePlace(seen, await addressesOf(new URL(origin).hostname));
   return ask === undefined ? proposal : askForPlace(proposal, { ask, say: err });
+}
+
+/** The option may be repeated. Its hosts are checked after the look, which finds the site's name. */
+function editorsOption(text: string, earlier = ""): string {
+  const parsed = parseEditors(text);
+  if (parsed.kind === "invalid") throw new InvalidArgumentError(parsed.reason);
+  return `${earlier} ${text}`;
 }
 
 function placeOption(text: string): OriginPlace {

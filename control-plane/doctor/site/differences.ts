@@ -7,6 +7,7 @@ import { explainCause } from "../../../config/runtime/causes.ts";
 import { parseSetCookie } from "../../site/cookie-jar.ts";
 import { languageOf } from "../../site/page-facts.ts";
 import { isThrottled, mediaTypeOf, pathAndQuery, redirectTarget, type SeenResponse } from "../../site/response.ts";
+import { departureFrom, patternOf, type TextPattern, wordsOf } from "../../site/stable-text.ts";
 import { type CheckResult, problem, warning } from "../check-result.ts";
 import { headerAdvice, onRoute, privateHeaders, variantAdvice, variationsOf } from "./header-advice.ts";
 import { missCauseOf, withoutDoctor } from "./misses.ts";
@@ -18,7 +19,6 @@ import {
   type SideVisits,
   stableValue,
 } from "./observation.ts";
-import { departureFrom, patternOf, type TextPattern, wordsOf } from "./stable-text.ts";
 
 const VISITORS = [0, 1] as const;
 

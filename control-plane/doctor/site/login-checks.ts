@@ -4,12 +4,12 @@
 
 import { anyOf } from "../../../edge/route/match-route.ts";
 import { mediaTypeOf, pathAndQuery, type SeenResponse } from "../../site/response.ts";
+import { wordsOf } from "../../site/stable-text.ts";
 import { type CheckResult, ok, problem, warning } from "../check-result.ts";
 import { isComparable } from "./differences.ts";
 import { onRoute, privateHeaders } from "./header-advice.ts";
 import { missCauseOf } from "./misses.ts";
 import { hostsOfSite, type ObservedUrl } from "./observation.ts";
-import { wordsOf } from "./stable-text.ts";
 
 export type LoginFacts =
   | { readonly kind: "not-compared"; readonly reason: string; readonly advice: string }

@@ -6,9 +6,11 @@ import * as z from "zod";
 import { originKind } from "../../../config/deployment/platform-settings.ts";
 import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
+import { actionsSchema } from "../../../config/schema/action-schema.ts";
 import { withFramework } from "../../../config/schema/frameworks.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { type Config, type Origin, type Route, routeSchema } from "../../../config/schema/schema.ts";
+import { withSiteActions } from "../../../config/schema/site-actions.ts";
 import type { TopsAnswer } from "../../api/observe/top.ts";
 import { ROUTES } from "../../api/routes.ts";
 import type { RunRecord } from "../../local/state/state-files.ts";
@@ -129,10 +131,15 @@ async function runningSettings(client: ApiClient): Promise<RunningSettings | und
   if (state.kind === "failed") return undefined;
   const version = await client.ask(ROUTES.version, { parameters: { id: state.value.version } });
   if (version.kind === "failed") return undefined;
-  return runningSchema.safeParse(version.value).data;
+  const { data } = runningSchema.safeParse(version.value);
+  return data && withSiteActions(data);
 }
 
-const runningSchema = z.object({ origins: z.record(z.string(), originSchema), routes: z.array(routeSchema) });
+const runningSchema = z.object({
+  origins: z.record(z.string(), originSchema),
+  routes: z.array(routeSchema),
+  actions: actionsSchema.optional(),
+});
 
 /** The front door of a CDN on this machine. */
 async function localDoor({ client, run }: SiteSources): Promise<string | undefined> {

@@ -3,6 +3,7 @@
 
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
+import { DESKTOP_AGENT, TELEPHONE_AGENT } from "../../site/agents.ts";
 import type { ConnectionFault } from "../../site/connection-faults.ts";
 import { CookieJar } from "../../site/cookie-jar.ts";
 import {
@@ -43,13 +44,8 @@ interface SiteVisitor {
 /** The two visitors of a comparison, who keep their cookies from one URL to the next. */
 export type VisitorPair = readonly [SiteVisitor, SiteVisitor];
 
-const agentOf = (system: string, product: string): string =>
-  `Mozilla/5.0 (${system}) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 ${product}/537.36 meridian-doctor`;
-const DESKTOP = { language: BROWSER_LANGUAGE, agent: agentOf("X11; Linux x86_64", "Safari") };
-const TELEPHONE = {
-  language: "de-DE,de;q=0.9,fr;q=0.8,es;q=0.7",
-  agent: agentOf("Linux; Android 10; K", "Mobile Safari"),
-};
+const DESKTOP = { language: BROWSER_LANGUAGE, agent: DESKTOP_AGENT };
+const TELEPHONE = { language: "de-DE,de;q=0.9,fr;q=0.8,es;q=0.7", agent: TELEPHONE_AGENT };
 
 const emptyJars = (): SiteVisitor["jars"] => ({ direct: new CookieJar(), through: new CookieJar() });
 

@@ -8,8 +8,8 @@ import { differencesOf } from "../../../control-plane/doctor/site/differences.ts
 import { loginCookiesIn } from "../../../control-plane/doctor/site/login-cookie.ts";
 import { missCauseOf } from "../../../control-plane/doctor/site/misses.ts";
 import { whyNoCookie } from "../../../control-plane/doctor/site/site-facts.node.ts";
-import { departureFrom, wordsOf } from "../../../control-plane/doctor/site/stable-text.ts";
 import { CookieJar } from "../../../control-plane/site/cookie-jar.ts";
+import { departureFrom, wordsOf } from "../../../control-plane/site/stable-text.ts";
 
 const differs = (direct: string, through: string): boolean => {
   const hosts = ["origin.example:8080", "a.example"];

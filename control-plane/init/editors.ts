@@ -1,0 +1,54 @@
+// Where a site's editors work: how a person writes that, and the routes on which a save purges the site's pages.
+// A back office is a whole folder, because nobody can list its kinds of saves. It never covers the site's first page:
+// where editors and guests use the same paths, the pages stay cached and every member's write purges them.
+
+import { anyOf } from "../../edge/route/match-route.ts";
+import { pathOnly } from "../site/response.ts";
+import type { SiteSurvey } from "./survey.ts";
+
+/** Folders and scripts without a final slash, or `/` for the whole site. */
+export type EditorPaths = readonly string[];
+
+/** The paths in a text, or a sentence that says what is wrong with it. */
+export type ParsedEditors =
+  | { readonly kind: "paths"; readonly paths: EditorPaths }
+  | { readonly kind: "invalid"; readonly reason: string };
+
+const SCRIPT = /\.(?:php|cgi|pl|py|aspx?|jsp|cfm|html?)$/i;
+const EXAMPLE = "Give a path such as /admin, several with commas between them, or / for a wiki or forum.";
+
+/** Reads paths or URLs, separated by commas or spaces. A URL must have one of `hosts`, if those are known yet. */
+export function parseEditors(text: string, hosts?: readonly string[]): ParsedEditors {
+  const invalid = (reason: string): ParsedEditors => ({ kind: "invalid", reason });
+  const paths: string[] = [];
+  // A comma in a query separates nothing.
+  for (const word of text.match(/[^\s,?#]*[?#](?:\S*[^\s,])?|[^\s,]+/g) ?? []) {
+    const [first = ""] = word.split(/[/?#]/, 1);
+    const isUrl = /[.:]|^localhost$/.test(first) && !SCRIPT.test(first);
+    const [, host, written = ""] = (isUrl ? /^(?:https?:\/\/)?([^/?#]*)([^?#]*)/i : /^()([^?#]*)/).exec(word) ?? [];
+    const path = `/${written.replace(/^\/|\/\*?$/g, "")}`.replace(/^\/\*$/, "/");
+    const isPath = /^(?:\/|(?:\/(?!\.+(?:\/|$))(?:[\p{L}\p{M}\p{N}_.~@+=-]|%(?!2[ef])[\da-f]{2})+)+)$/iu.test(path);
+    if (!isPath || word.startsWith("-") || (isUrl && !URL.canParse(`http://${host}`)))
+      return invalid(`${JSON.stringify(word)} is no path. ${EXAMPLE}`);
+    if (isUrl && hosts?.some((own) => nameOf(own) === nameOf(host)) === false) {
+      return invalid(
+        `${host} is not this site's host, ${hosts[0]}. If it is another name of this site, give only the path. For editors on another host, see invalidationHosts in docs/settings.md.`,
+      );
+    }
+    // A folder's index script stands for the folder.
+    paths.push((SCRIPT.test(path) ? path.replace(/\/index\.\w+$/i, "") : path) || "/");
+  }
+  return paths.length === 0 ? invalid(EXAMPLE) : { kind: "paths", paths: [...new Set(paths)] };
+}
+
+const nameOf = (host = ""): string => new URL(`http://${host}`).hostname.replace(/^localhost$/, "127.0.0.1");
+
+/** The hosts by which a person may name the site. */
+export const hostsOf = ({ host, origin, door }: SiteSurvey): string[] => [host, new URL(origin).host, door];
+
+/** The patterns of a folder and everything below it, so that `/admin` does not cover `/administration-tips`. */
+export const patternsOf = (paths: EditorPaths): string[] => paths.flatMap((path) => [path, `${path}/*`]);
+
+/** Whether guests read pages at this path too. */
+export const isAmongPages = (path: string, { seen: [first] }: SiteSurvey): boolean =>
+  path === "/" || anyOf(patternsOf([encodeURI(path).replaceAll("%25", "%")]))(pathOnly(first?.path ?? "/"));

@@ -1,0 +1,11 @@
+// The two browsers as which `init` and `doctor` ask a site, to find out whether telephones get other pages.
+// Both name the tool at their end, so that the site's owner can tell its requests in a log.
+
+const agentOf = (system: string, product: string): string =>
+  `Mozilla/5.0 (${system}) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 ${product}/537.36 meridian-doctor`;
+
+/** The `User-Agent` of a computer's browser. */
+export const DESKTOP_AGENT = agentOf("X11; Linux x86_64", "Safari");
+
+/** The `User-Agent` of a telephone's browser. */
+export const TELEPHONE_AGENT = agentOf("Linux; Android 10; K", "Mobile Safari");

@@ -1,0 +1,56 @@
+// The two cases in which no setting makes a site fast, which `init` and `doctor` name before anything else: the program
+// lets no two guests share a page, or no region is near its server.
+
+import { roundTrip } from "../../config/runtime/world/distance.ts";
+import { type Coordinates, REGION_IDS, REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
+import type { Route } from "../../config/schema/schema.ts";
+import { selectDirectives } from "../../edge/http/targeted.ts";
+import { targetsOf } from "../../edge/http/terms.ts";
+import { hasUnsharedName } from "../../edge/http/unshared-paths.ts";
+import { roleOf } from "../../edge/request/cookies.ts";
+import { fieldsOf, htmlOf, type SeenResponse } from "./response.ts";
+
+/** What a guest has got for a path, and the names of the cookies that the site has given that guest by then. */
+export interface GuestsPage {
+  readonly path: string;
+  readonly response: SeenResponse;
+  readonly cookies: readonly string[];
+  readonly route: Route;
+}
+
+/** What to do about a program that shares no pages. */
+export const RECIPE =
+  "For a shop or another program that you cannot edit, follow docs/own-code.md#cache-a-program-that-you-cannot-edit";
+
+/** Why guests can share neither the first page nor most others, as a clause; undefined if they can. */
+export function whyNoSharedPages(seen: readonly GuestsPage[]): string | undefined {
+  const reasons = seen
+    .filter(({ path, response }) => response.status === 200 && htmlOf(response) !== "" && !hasUnsharedName(path))
+    .map(whyUnshared);
+  return reasons.filter(Boolean).length > reasons.length / 2 ? reasons[0] : undefined;
+}
+
+function whyUnshared({ response, cookies, route }: GuestsPage): string | undefined {
+  const { directives } = selectDirectives(fieldsOf(response), targetsOf(route));
+  // A program that gives its pages a lifetime expects a cache, so its other cookies are compared.
+  const roles = directives.sMaxAge || directives.maxAge ? ["session"] : ["session", "unknown"];
+  const sessions = cookies.filter((name) => !name.endsWith("=") && roles.includes(roleOf({ name, value: "1" }, route)));
+  if (sessions.length > 0) return `the site gives every guest a cookie (${sessions.slice(0, 3).join(", ")})`;
+  if (!directives.noStore && !directives.private) return undefined;
+  return `the site marks its pages as ${directives.noStore ? "no-store" : "private"}`;
+}
+
+/** From this round trip on, the way to a region takes longer than a fast server saves by a hit. */
+const FAR_MILLIS = 40;
+
+/** The detour from a server at `place` to the nearest of `regions`, as a clause; undefined if the platform has one nearby. */
+export function detourFrom(place: Coordinates, regions: readonly RegionId[]): string | undefined {
+  const nearestOf = (ids: readonly RegionId[]): { readonly city: string; readonly trip: number } | undefined =>
+    ids
+      .map((id) => REGIONS[REGIONS[id].runsIn ?? id])
+      .map(({ city, place: there }) => ({ city, trip: Math.round(roundTrip(place, there)) }))
+      .toSorted((a, b) => a.trip - b.trip)[0];
+  const used = nearestOf(regions);
+  if (used === undefined || (nearestOf(REGION_IDS)?.trip ?? 0) < FAR_MILLIS) return undefined;
+  return `no region is near the server, so for visitors there the way through ${used.city} adds about ${used.trip} ms to a hit, and ${2 * used.trip} ms to a miss`;
+}
