@@ -7,6 +7,8 @@ import { parseIpAddress } from "../runtime/world/ip-address.ts";
 import { originBinding } from "../schema/origin-binding.ts";
 import type { Config, Origin } from "../schema/schema.ts";
 import type { ConfigError } from "../schema/schema-errors.ts";
+import { formatPath } from "../schema/schema-errors.ts";
+import { writtenActions } from "../schema/site-actions.ts";
 import type { BuiltEnvironment, OriginKind } from "./environments.ts";
 import { hostPattern, mayShareZone, type PublicRoute, siteRoutes } from "./public-routes.ts";
 
@@ -145,11 +147,11 @@ export function deployedFaults(
     const faults = kind === undefined ? [] : originFaults(name, origin, kind, entrances);
     return faults.map(({ path, detail }) => ({ path, detail }));
   });
-  const ofRoutes = config.routes.flatMap(({ actions }, index) => {
-    const binding = actions?.rateLimit?.binding;
+  const ofRoutes = writtenActions(config).flatMap(([actions, ...place]) => {
+    const binding = actions.rateLimit?.binding;
     if (binding === undefined || isBound(binding)) return [];
     const detail = `names the binding ${binding}, which the deployment does not have`;
-    return [{ path: `routes[${index}].actions.rateLimit.binding`, detail }];
+    return [{ path: formatPath([...place, "rateLimit", "binding"]), detail }];
   });
   return [...ofOrigins, ...ofRoutes];
 }

@@ -6,6 +6,7 @@
 import { sendAgain } from "../runtime/object-fault.ts";
 import { isRegionId, type RegionId } from "../runtime/world/regions.ts";
 import type { Config, ConfigInput } from "../schema/schema.ts";
+import { withSiteActions } from "../schema/site-actions.ts";
 import type { CompiledConfig } from "../version/compiled.ts";
 import { type CallDepth, withDepth } from "./call-depth.ts";
 import { boundAs, type Environment } from "./environment.worker.ts";
@@ -41,7 +42,10 @@ export const builtEnvironments = (env: Environment): NonNullable<CompiledConfig[
 function compiledFor(env: Environment): CompiledConfig {
   const source = env.MERIDIAN_CONFIG ?? bundled;
   if (source === undefined) throw new Error("the script has no configuration");
-  if (compiled?.source !== source) compiled = { source, ...(JSON.parse(source) as CompiledConfig) };
+  if (compiled?.source !== source) {
+    const read = JSON.parse(source) as CompiledConfig;
+    compiled = { source, ...read, config: withSiteActions(read.config) };
+  }
   return compiled;
 }
 

@@ -181,6 +181,8 @@ export interface Explanation {
   readonly origin: { readonly name: string; readonly url: string };
   /** Path and query for the origin; absent unless the route rewrites them. */
   readonly originPath?: string;
+  /** The names of the route's actions by where they are written, and of the site's that it switches off. Absent without any. */
+  readonly actions?: Readonly<Record<"site" | "route" | "off", readonly string[]>>;
   /** The handlers of meridian.worker.ts, which an explanation does not run; absent without any. */
   readonly ownCode?: readonly ("fetch" | "fetchOrigin")[];
   /** The others of its site, in the order in which they are asked if it fails; absent if there are none. */

@@ -94,7 +94,7 @@ const leadsAway = rule(({ from, to }: FromTo) => {
   return loops ? `must lead away from ${from}, or the redirect would loop` : undefined;
 }, "to");
 
-/** What a route does in addition to caching; docs/routes.md has examples and the order. */
+/** What a site or a route does in addition to caching; docs/routes.md has examples and the order. */
 export const actionsSchema = z.strictObject({
   /**
    * Access by country or address. `deny` wins. With `allow`, only clients on one of its lists may use the route. A
@@ -281,3 +281,17 @@ export const actionsSchema = z.strictObject({
 
 /** A route's actions with their defaults. */
 export type Actions = z.output<typeof actionsSchema>;
+
+type WithSwitches<Of> = { [Name in keyof Of]: Of[Name] | false };
+/** What a route says about actions: its own, and `false` for those of the site that it switches off. */
+export type OwnActions = WithSwitches<Actions>;
+
+/** The type of its output has no switches, because validation takes them out (site-actions.ts). */
+export const ownActionsSchema = z.strictObject(
+  Object.fromEntries(
+    Object.entries(actionsSchema.shape).map(([name, action]) => [
+      name,
+      action.unwrap().or(z.literal(false)).optional(),
+    ]),
+  ),
+) as z.ZodType as z.ZodType<Actions, WithSwitches<z.input<typeof actionsSchema>>>;

@@ -20,7 +20,13 @@ const GUARDS: Readonly<Record<keyof Actions, boolean>> = {
   errorPages: false,
 };
 
-const GUARDING = (Object.keys(GUARDS) as (keyof Actions)[]).filter((action) => GUARDS[action]);
+/** The actions that keep clients out. */
+export const GUARDING = (Object.keys(GUARDS) as (keyof Actions)[]).filter((action) => GUARDS[action]);
 
-export const isProtected = ({ mode, residency, actions }: Route): boolean =>
-  mode === "bypass" || residency !== undefined || GUARDING.some((action) => actions?.[action] !== undefined);
+/** Whether a route has a protection of its own. The guards of the site are in `hasSiteGuardsOf`. */
+export const isProtected = ({ mode, residency, actions, actionsFrom }: Route): boolean =>
+  mode === "bypass" || residency !== undefined || GUARDING.some((action) => (actionsFrom?.route ?? actions)?.[action]);
+
+/** Whether `route` has every guard that `other` has from the site. Only a switch can make that false. */
+export const hasSiteGuardsOf = (route: Route, { actionsFrom }: Route): boolean =>
+  actionsFrom === undefined || GUARDING.every((action) => !actionsFrom.site[action] || route.actionsFrom?.site[action]);

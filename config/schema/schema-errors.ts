@@ -39,7 +39,9 @@ function describe(issue: Issue, path: Path, schema: z.ZodType, input: unknown): 
     }
     case "invalid_union": {
       // If the value resembles one alternative, only that one is checked; otherwise all alternatives are listed.
-      const fitting = issue.errors.filter((branch) => branch.every((inner) => inner.path.length > 0));
+      const fitting = isSwitch(issue.errors.at(-1))
+        ? issue.errors.slice(0, -1)
+        : issue.errors.filter((branch) => branch.every((inner) => inner.path.length > 0));
       const only = fitting.length === 1 ? fitting[0] : undefined;
       if (only !== undefined) return only.flatMap((inner) => describe(inner, [...path, ...inner.path], schema, input));
       // A typo in a field's name makes an object resemble none of them.
@@ -59,6 +61,10 @@ function describe(issue: Issue, path: Path, schema: z.ZodType, input: unknown): 
       return at(`${missing}must be ${expectation(issue)}`);
   }
 }
+
+/** Whether the alternative is `false`, which switches an action off. No other value resembles it. */
+const isSwitch = ([issue]: readonly Issue[] = []): boolean =>
+  issue?.code === "invalid_value" && issue.values.join() === "false";
 
 const unknownField = (key: string, path: Path, known: readonly string[]): ConfigError => ({
   path: formatPath([...path, key]),

@@ -7,7 +7,7 @@ import { LIMITS } from "../limits.ts";
 import type { HandledUnder, VersionId } from "../runtime/version.ts";
 import { CONTINENTS, preferenceOf } from "../runtime/world/continents.ts";
 import { countryPlace } from "../runtime/world/country-places.ts";
-import { actionsSchema } from "./action-schema.ts";
+import { type Actions, actionsSchema, type OwnActions, ownActionsSchema } from "./action-schema.ts";
 import { controlAccessSchema } from "./control-access.ts";
 import { FRAMEWORK_NAMES } from "./frameworks.ts";
 import { originSchema } from "./origin-schema.ts";
@@ -228,8 +228,8 @@ export const routeSchema = z.strictObject({
    * handshake goes to the origin. `false`: `Upgrade` is ignored, as RFC 9110 section 7.8 allows.
    */
   websocket: z.boolean().optional(),
-  /** Changes to requests and responses, in the order of docs/routes.md. */
-  actions: actionsSchema.optional(),
+  /** Its own `actions`, which add to those of the site. `{ access: false }` switches the site's `access` off here. */
+  actions: ownActionsSchema.optional(),
 });
 
 /** A participating region: its place and shards. */
@@ -263,6 +263,8 @@ export const configSchema = z.strictObject({
   }),
   /** Rules for sets of URLs; the first that matches a request is used. */
   routes: z.array(routeSchema).min(1).max(256),
+  /** Checks, redirects and changes of requests and responses on every route, in the order of docs/routes.md. */
+  actions: actionsSchema.optional(),
   /**
    * From 48 to 100: the memory that each isolate (a running instance of the Worker) may use. Of the default, 40 MiB are
    * for cached responses; of 64, 20 MiB.
@@ -280,7 +282,8 @@ export const configSchema = z.strictObject({
   /**
    * Whether a path that an origin may interpret as belonging to a protected route (`//vip/a`, `/vip%2Fa`,
    * `/x/..;/vip/a`, `/VIP/a`) is handled by that route. Protected are routes with `signed`, `jwt`, `access`,
-   * `rateLimit`, `waitingRoom`, `residency` or `mode: "bypass"`. If two of them match, the path is refused.
+   * `rateLimit`, `waitingRoom`, `residency` or `mode: "bypass"`. If two of them match, the path is refused. A guard
+   * of the whole site counts only against routes that switch it off.
    */
   strictPaths: z.boolean().default(true),
   /**
@@ -307,6 +310,11 @@ export type Config = Omit<z.output<typeof configSchema>, "routes"> & {
 export type RegionConfig = z.output<typeof regionSchema>;
 export type Origin = z.output<typeof originSchema>;
 export type Route = z.output<typeof routeSchema> & {
+  /**
+   * What its `actions` were merged from: those of the site that it has not switched off, and what it says itself. Absent
+   * if there was nothing to merge.
+   */
+  readonly actionsFrom?: { readonly site: Actions; readonly route: OwnActions } | undefined;
   /** The version in which its rules last changed at run time (config/version/settings.ts); absent if they never did. */
   readonly changedIn?: VersionId;
   /**

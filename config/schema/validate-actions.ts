@@ -1,27 +1,98 @@
-// Rules between a route's actions and the rest of the configuration. Above all the key must still determine the
+// Rules between actions and the rest of the configuration. Above all the key must still determine the
 // request: on a cached `forward: "key"` route an action may add only a constant or a part of the key to the origin's
-// request.
+// request. Each fault is reported once, where its action is written.
 
+import { remembered } from "../runtime/memoized.ts";
 import { KiB } from "../runtime/units.ts";
+import type { Actions } from "./action-schema.ts";
 import { originGroup } from "./origin-group.ts";
 import { readsAs } from "./reserved-fields.ts";
-import { placesOf, type Report } from "./rules.ts";
+import { below, placesOf, type Report } from "./rules.ts";
 import type { Config, Route } from "./schema.ts";
+import { layersOf, writtenActions } from "./site-actions.ts";
 
 /** All custom error pages together: every isolate has them in memory, as part of the configuration. */
 export const ERROR_PAGES_CHARACTERS = 128 * KiB;
 
-/** Reports all faults of one route's actions. */
-export function checkActions(route: Route, config: Config, report: Report): void {
-  const { redirect, cors, request, response } = route.actions ?? {};
-  for (const [index, host] of (redirect?.hosts?.from ?? []).entries()) {
-    if (!Object.hasOwn(config.aliases, host)) continue;
-    const detail = `is an alias of ${config.aliases[host]} and serves its pages, so it cannot also be redirected`;
-    report(detail, "redirect", "hosts", "from", index);
+/** Reports all faults of the actions. Those of the site are merged into the routes. */
+export function checkActions(config: Config, report: Report): void {
+  for (const [{ redirect }, ...place] of writtenActions(config)) {
+    for (const [index, host] of (redirect?.hosts?.from ?? []).entries()) {
+      if (!Object.hasOwn(config.aliases, host)) continue;
+      const detail = `is an alias of ${config.aliases[host]} and serves its pages, so it cannot also be redirected`;
+      report(detail, ...place, "redirect", "hosts", "from", index);
+    }
   }
-  if (cors !== undefined && route.match.methods?.includes("OPTIONS") === false) {
-    report('needs "OPTIONS" in match.methods: CORS preflights use this method', "cors");
+  const faultsOfSite = new Map<string, string[]>();
+  for (const [index, route] of config.routes.entries()) {
+    const { site, route: own } = layersOf(route);
+    const inRoute = below(report, "routes", index, "actions");
+    if (own.cors !== undefined && !takesPreflights(route)) inRoute(NEEDS_OPTIONS, "cors");
+    checkFields(own, route, config, inRoute);
+    checkBoth(site, own, route, inRoute);
+    checkFields(site, route, config, (...fault) =>
+      remembered(faultsOfSite, JSON.stringify(fault), () => []).push(route.name),
+    );
   }
+  for (const [fault, names] of faultsOfSite) {
+    const [detail, ...path] = JSON.parse(fault) as Parameters<Report>;
+    const routes = `${names.length > 1 ? "routes" : "route"} ${names.join(", ")}`;
+    report(
+      `${detail} (on the ${routes}; actions: { ${String(path[0])}: false } switches it off there)`,
+      "actions",
+      ...path,
+    );
+  }
+  // Any route that has the site's rule can answer the preflights for the others.
+  if (config.actions?.cors !== undefined && !config.routes.some(takesPreflights))
+    report(NEEDS_OPTIONS, "actions", "cors");
+  checkErrorPagesTogether(config, report);
+}
+
+const NEEDS_OPTIONS = 'needs "OPTIONS" in match.methods: CORS preflights use this method';
+const takesPreflights = ({ match }: Route): boolean => match.methods?.includes("OPTIONS") !== false;
+
+/** Refuses a route's actions that would weaken those of the site, or that cannot be joined with them. */
+function checkBoth(site: Actions, own: Actions, { match }: Route, report: Report): void {
+  const refuse = (rule: string, ...path: PropertyKey[]): void =>
+    report(`${rule}; if the two must differ, move the site's ${String(path[0])} to the routes that need it`, ...path);
+  for (const [id, secret] of site.signed === undefined ? [] : Object.entries(own.signed?.keys ?? {})) {
+    if (site.signed?.keys[id] !== secret) refuse("must be one of the site's keys", "signed", "keys", id);
+  }
+  if (site.jwt !== undefined && own.jwt !== undefined) {
+    for (const name of ["issuer", "keys", "cookie", "audience"] as const) {
+      const isAdded = own.jwt[name] === undefined || (name === "audience" && site.jwt[name] === undefined);
+      if (!isAdded && own.jwt[name] !== site.jwt[name]) refuse("must be the same as the site's", "jwt", name);
+    }
+    for (const [name, values] of Object.entries(site.jwt.claims ?? {})) {
+      const isWider = own.jwt.claims?.[name]?.some((value) => !values.includes(value));
+      if (isWider) refuse("must have only values that the site accepts", "jwt", "claims", name);
+    }
+  }
+  const [wide, narrow] = [site.redirect?.hosts, own.redirect?.hosts];
+  const mayMatch = (host: string): boolean =>
+    match.hosts?.some((one) => one === host || (one.startsWith("*") && host.endsWith(one.slice(1)))) ?? true;
+  if (
+    wide &&
+    narrow &&
+    wide.to !== narrow.to &&
+    wide.from.some((host) => mayMatch(host) && !narrow.from.includes(host))
+  ) {
+    refuse(`must be ${wide.to}, as for the site`, "redirect", "hosts", "to");
+  }
+  for (const side of ["request", "response"] as const) {
+    for (const [name, value] of Object.entries(own[side]?.add ?? {})) {
+      const [, other] =
+        Object.entries(site[side]?.add ?? {}).find(([one]) => one.toLowerCase() === name.toLowerCase()) ?? [];
+      const isList = typeof value === "string" && typeof other === "string" && !/^set-cookie$/i.test(name);
+      if (other !== undefined && !isList) refuse("must not be added by the site too", side, "add", name);
+    }
+  }
+}
+
+/** Checks the rules for headers that a route has from one place. */
+function checkFields({ request, response }: Actions, route: Route, config: Config, report: Report): void {
+  const { cors, request: inForce } = route.actions ?? {};
   for (const [kind, fields] of Object.entries(cors === undefined ? {} : (response ?? {}))) {
     for (const [place, name] of placesOf(fields)) {
       if (!/^access-control-/i.test(name)) continue;
@@ -33,6 +104,8 @@ export function checkActions(route: Route, config: Config, report: Report): void
   );
   for (const kind of ["set", "add"] as const) {
     for (const [name, value] of Object.entries(request?.[kind] ?? {})) {
+      // The route may have replaced the site's value.
+      if (typeof value !== "string" && inForce?.[kind]?.[name] !== value) continue;
       const lower = name.toLowerCase();
       if (secrets.some((secret) => readsAs(lower, secret))) {
         report(`must not be ${lower}: it is the origin's secretHeader`, "request", kind, name);
@@ -64,9 +137,9 @@ function whyUnkeyed({ mode, forward, key }: Route, fact: string): string | undef
 }
 
 /** The limit for all pages together: the configuration is sent as one text. */
-export function checkErrorPagesTogether({ routes }: Config, report: Report): void {
-  const total = routes
-    .flatMap(({ actions }) => actions?.errorPages ?? [])
+function checkErrorPagesTogether(config: Config, report: Report): void {
+  const total = writtenActions(config)
+    .flatMap(([{ errorPages = [] }]) => errorPages)
     .reduce((sum, { body }) => sum + body.length, 0);
   if (total <= ERROR_PAGES_CHARACTERS) return;
   report(`have error pages of ${total} characters in total; at most ${ERROR_PAGES_CHARACTERS} are allowed`, "routes");

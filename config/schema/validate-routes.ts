@@ -7,7 +7,7 @@ import { withFramework } from "./frameworks.ts";
 import { regionsOf } from "./places.ts";
 import type { Report } from "./rules.ts";
 import type { Config, Route } from "./schema.ts";
-import { checkActions, checkErrorPagesTogether } from "./validate-actions.ts";
+import { checkActions } from "./validate-actions.ts";
 
 /** Reports all faults of the routes of a configuration that matches the schema. */
 export function checkRoutes(config: Config, report: Report): void {
@@ -35,9 +35,8 @@ export function checkRoutes(config: Config, report: Report): void {
     checkSafePost(route, reportRoute);
     checkEdgeLease(route, reportRoute);
     checkTimes(route, config, reportRoute);
-    checkActions(route, config, (detail, ...path) => reportRoute(detail, "actions", ...path));
   }
-  checkErrorPagesTogether(config, report);
+  checkActions(config, report);
 }
 
 function checkRegionsOfRoute({ residency, prefer, websocket }: Route, config: Config, report: Report): void {

@@ -4,6 +4,7 @@
 // fields only apply if the shape is right.
 
 import { whyNoBudget } from "../runtime/memory-budget.ts";
+import { isJsonObject } from "../runtime/parse-json.ts";
 import { readShape } from "../runtime/read-shape.ts";
 import { normalHost } from "../runtime/spelling/normal-host.ts";
 import type { RegionId } from "../runtime/world/regions.ts";
@@ -15,6 +16,7 @@ import { configuredShields, regionsOf } from "./places.ts";
 import type { Report } from "./rules.ts";
 import { type Config, configSchema } from "./schema.ts";
 import { type ConfigError, describeIssues } from "./schema-errors.ts";
+import { asOwn, withSiteActions } from "./site-actions.ts";
 import { checkRoutes } from "./validate-routes.ts";
 
 export type Validation =
@@ -28,22 +30,25 @@ const validConfigSchema = configSchema.superRefine((config, context) => {
   checkHosts(config, report);
   const noBudget = whyNoBudget(config.memoryMiB);
   if (noBudget !== undefined) report(noBudget, "memoryMiB");
-  checkRoutes(config, report);
+  checkRoutes(withSiteActions(config), report);
 });
 
 /** Validates a configuration as written, and fills in its defaults. Never throws for any `input`. */
 export function validate(input: unknown): Validation {
   const result = validateStored(input);
-  const errors = result.kind === "valid" ? lostCharacters(result.config) : [];
+  const errors =
+    result.kind === "valid" ? lostCharacters({ ...result.config, routes: result.config.routes.map(asOwn) }) : [];
   return errors.length === 0 ? result : { kind: "invalid", errors };
 }
 
 /** The same for a version, which may be in use already: earlier releases stored settings with lost characters. */
 export function validateStored(input: unknown): Validation {
-  const { upgraded } = upgradeSettings(input);
+  // A configuration that is valid already has the site's actions in its routes.
+  const routes = isJsonObject(input) && Array.isArray(input.routes) && input.routes.map(asOwn);
+  const { upgraded } = upgradeSettings(routes ? { ...input, routes } : input);
   const parsed = readShape(validConfigSchema, upgraded);
   if (!parsed.success) return { kind: "invalid", errors: describeIssues(parsed.error.issues, configSchema, upgraded) };
-  return { kind: "valid", config: { ...parsed.data, routes: parsed.data.routes.map(withFramework) } };
+  return { kind: "valid", config: withSiteActions({ ...parsed.data, routes: parsed.data.routes.map(withFramework) }) };
 }
 
 /** The regions that can be in each jurisdiction. */

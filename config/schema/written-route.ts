@@ -1,8 +1,10 @@
 // Settings as lines of a configuration file, laid out as the project's formatter would. A route is written as its owner
-// would write it: without what the defaults and its framework add. Texts are quoted, so none can end its line of code.
+// would write it: without what the defaults, its framework and the site's actions add. Texts are quoted, so none can end
+// its line of code.
 
 import { FRAMEWORKS } from "./frameworks.ts";
 import { type Route, routeSchema } from "./schema.ts";
+import { asOwn } from "./site-actions.ts";
 
 const WIDTH = 120;
 /** A route's depth in the file. */
@@ -60,7 +62,8 @@ const isEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.
 const without = (values: Members, defaults: Members): Members =>
   Object.fromEntries(Object.entries(values).filter(([name, value]) => !isEqual(value, defaults[name])));
 
-function ownMembers(route: Route): Members | undefined {
+function ownMembers(merged: Route): Members | undefined {
+  const route = asOwn(merged);
   const settings = Object.keys(routeSchema.shape).flatMap((name) =>
     name in route ? [[name, route[name as keyof Route]]] : [],
   );

@@ -4,12 +4,14 @@
 
 import type { BuiltEnvironment } from "../deployment/environments.ts";
 import type { Config, ConfigInput } from "../schema/schema.ts";
+import { asOwn } from "../schema/site-actions.ts";
 import { validate } from "../schema/validate.ts";
 import { withAddresses } from "./settings.ts";
 
 /** The compiled configuration; `written` is the same without defaults. */
 export interface CompiledConfig {
   readonly written: ConfigInput;
+  /** In JSON, its routes lack the site's actions, which may be large. `withSiteActions` shares them between the routes. */
   readonly config: Config;
   /** Those of wrangler.toml, in a script that is built for a deployment. */
   readonly environments?: readonly BuiltEnvironment[];
@@ -21,7 +23,7 @@ export function compiledText(written: unknown): string {
   if (result.kind === "valid") {
     return JSON.stringify({
       written: written as ConfigInput,
-      config: withAddresses(result.config),
+      config: withAddresses({ ...result.config, routes: result.config.routes.map(asOwn) }),
     } satisfies CompiledConfig);
   }
   const faults = result.errors.map(({ path, detail }) => `${path}: ${detail}`);

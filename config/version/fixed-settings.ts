@@ -1,6 +1,6 @@
-// The settings that no version can change: all but routes and origins. The control API names each by a digest, so that
-// `meridian config` can say which settings of a file need a deployment. **Decided: no value leaves the CDN.** A
-// collector's URL may contain a key, and every token that may read gets this answer.
+// The settings that no version can change: all but routes, origins and actions. The control API names each by a
+// digest, so that `meridian config` can say which settings of a file need a deployment. **Decided: no value leaves the
+// CDN.** A collector's URL may contain a key, and every token that may read gets this answer.
 
 import { isJsonObject } from "../runtime/parse-json.ts";
 import { type Config, configSchema } from "../schema/schema.ts";
@@ -13,7 +13,7 @@ export async function fixedSettings(
   config: Config,
   sha256: (text: string) => string | Promise<string>,
 ): Promise<FixedSettings> {
-  const names = Object.keys(configSchema.shape).filter((name) => name !== "origins" && name !== "routes");
+  const names = Object.keys(configSchema.shape).filter((name) => !["origins", "routes", "actions"].includes(name));
   const digestOf = async (name: string): Promise<readonly [string, string]> => {
     const text = JSON.stringify([name, config[name as keyof Config]], inOrder);
     return [name, await sha256(text)];

@@ -12,20 +12,28 @@ import { originGroup } from "../schema/origin-group.ts";
 import type { Config, ConfigInput, Route } from "../schema/schema.ts";
 import type { ConfigError } from "../schema/schema-errors.ts";
 import { sentSecrets } from "../schema/secrets.ts";
+import { asOwn, isEmpty } from "../schema/site-actions.ts";
 import { type Validation, validateStored } from "../schema/validate.ts";
 import { tooLarge, utf8Length } from "./size.ts";
 
 /** The part of a configuration that can change at run time, as it is written. */
-export type Settings = Pick<ConfigInput, "origins" | "routes">;
+export type Settings = Pick<ConfigInput, "origins" | "routes" | "actions">;
+
+/** Only that part, with the site's actions in one place. Earlier releases refuse `actions`, so an empty one is left out. */
+export const settingsIn = ({ origins, routes, actions }: Settings): Settings => ({
+  origins,
+  routes: routes.map(asOwn),
+  ...(!isEmpty(actions) && { actions }),
+});
 
 /** That part of a configuration as JSON, as a version stores it. */
-export const settingsText = ({ origins, routes }: Settings): string => JSON.stringify(withFormat({ origins, routes }));
+export const settingsText = (settings: Settings): string => JSON.stringify(withFormat(settingsIn(settings)));
 
 /**
  * A name for the compiled settings as they are written. A version counts until a deployment changes them. A later
  * release with other defaults does not.
  */
-export const nameOfCompiled = ({ origins, routes }: Settings): string => shortHash(JSON.stringify({ origins, routes }));
+export const nameOfCompiled = (settings: Settings): string => shortHash(JSON.stringify(settingsIn(settings)));
 
 /** The compiled configuration with these settings, or the faults of the result. Never throws. */
 export function withSettings(compiled: Config, settings: string): Validation {
@@ -36,10 +44,11 @@ export function withSettings(compiled: Config, settings: string): Validation {
   if (typeof parsed !== "object" || parsed === null) return invalid("", "must be an object with origins and routes");
   const migrated = migrateSettings({ ...parsed });
   if (migrated.kind === "refused") return invalid("", migrated.detail);
-  const { origins, routes, ...others } = migrated.settings;
+  const { origins, routes, actions, ...others } = migrated.settings;
   const fixed = Object.keys(others).map((path) => ({ path, detail: "cannot change at run time: deploy it" }));
   if (fixed.length > 0) return { kind: "invalid", errors: fixed };
-  const result = validateStored({ ...compiled, origins, routes });
+  const { actions: _replaced, ...fixedPart } = compiled;
+  const result = validateStored({ ...fixedPart, origins, routes, ...(actions !== undefined && { actions }) });
   const errors = result.kind === "invalid" ? [] : secretsForOthers(compiled, result.config);
   return errors.length === 0 ? result : { kind: "invalid", errors };
 }
@@ -153,6 +162,7 @@ function rulesOf(route: Route, { origins }: Config): string {
   const { match, residency, prefer, whenCutOff, edgeCache, websocket, showKey, invalidation, ...rest } = route;
   const {
     actions,
+    actionsFrom,
     edgeLeaseSeconds,
     invalidationHosts,
     changedIn: _changedIn,

@@ -5,6 +5,7 @@
 import { LIMITS } from "../limits.ts";
 import { MiB } from "../runtime/units.ts";
 import type { Config } from "../schema/schema.ts";
+import { asOwn } from "../schema/site-actions.ts";
 
 /** Routes and origins as JSON with their defaults: 10,000 redirects with two paths of 120 bytes, and 256 routes. */
 export const SETTINGS_BYTES = 3 * MiB;
@@ -26,8 +27,12 @@ export const tooLarge = (bytes: number): string =>
   "replace redirects by patterns, or leave the rarest to the origin";
 
 /** Why valid routes and origins cannot be a version; undefined if they can. */
-export function whyTooLarge({ origins, routes }: Pick<Config, "origins" | "routes">): string | undefined {
-  const bytes = utf8Length(JSON.stringify({ origins, routes }));
+export function whyTooLarge({
+  origins,
+  routes,
+  actions,
+}: Pick<Config, "origins" | "routes" | "actions">): string | undefined {
+  const bytes = utf8Length(JSON.stringify({ origins, routes: routes.map(asOwn), actions }));
   return bytes > SETTINGS_BYTES ? tooLarge(bytes) : undefined;
 }
 

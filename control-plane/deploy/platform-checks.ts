@@ -4,6 +4,7 @@
 import { fileOf, originBindings, type PlatformSettings, sectionOf } from "../../config/deployment/platform-settings.ts";
 import { originBinding } from "../../config/schema/origin-binding.ts";
 import type { Config } from "../../config/schema/schema.ts";
+import { layersOf } from "../../config/schema/site-actions.ts";
 import { error, type Finding, warning } from "./deploy-checks.ts";
 import { checkHosts } from "./host-checks.ts";
 
@@ -21,16 +22,23 @@ const CACHE_FLAGS = [
 /** A binding's place in the configuration, its name, and a line of wrangler.toml that declares it. */
 type NamedBinding = readonly [path: string, binding: string, line: string];
 
+/** The rate limits of each route and of the site, with the place where they are written. */
+const rateLimitsOf = ({ routes, actions }: Config) => [
+  ...routes.map((route) => [`route ${route.name}: actions.rateLimit`, layersOf(route).route.rateLimit] as const),
+  ["actions.rateLimit", actions?.rateLimit] as const,
+];
+
 /** The platform's bindings that the configuration names. */
-function bindingsOf({ telemetry: { requestLog }, routes }: Config): NamedBinding[] {
-  const limits = routes.flatMap(({ name, actions: { rateLimit } = {} }, index): NamedBinding[] => {
+function bindingsOf(config: Config): NamedBinding[] {
+  const { requestLog } = config.telemetry;
+  const limits = rateLimitsOf(config).flatMap(([place, rateLimit], index): NamedBinding[] => {
     if (rateLimit?.binding === undefined) return [];
     const { binding, requests, perSeconds } = rateLimit;
     // The platform has only these two periods.
     const period = perSeconds <= 10 ? 10 : 60;
     const simple = `{ limit = ${requests * Math.ceil(period / perSeconds)}, period = ${period} }`;
     const line = `ratelimits = [{ name = "${binding}", namespace_id = "${1001 + index}", simple = ${simple} }]`;
-    return [[`route ${name}: actions.rateLimit.binding`, binding, line]];
+    return [[`${place}.binding`, binding, line]];
   });
   if (typeof requestLog?.to !== "object") return limits;
   const { bucket } = requestLog.to;
@@ -93,8 +101,8 @@ export function checkPlatform(settings: PlatformSettings, config: Config): Findi
 }
 
 /** A binding has numbers of its own, and `RateLimit` in responses names only the route's. */
-const checkRates = ({ ratelimits = [] }: PlatformSettings, { routes }: Config): Finding[] =>
-  routes.flatMap(({ name, actions: { rateLimit } = {} }) => {
+const checkRates = ({ ratelimits = [] }: PlatformSettings, config: Config): Finding[] =>
+  rateLimitsOf(config).flatMap(([place, rateLimit]) => {
     const bound = ratelimits.find((binding) => binding.name === rateLimit?.binding)?.simple;
     if (rateLimit === undefined || bound === undefined) return [];
     const { requests, perSeconds, binding } = rateLimit;
@@ -102,5 +110,5 @@ const checkRates = ({ ratelimits = [] }: PlatformSettings, { routes }: Config): 
     const detail =
       `allows ${requests} requests in ${perSeconds} s, and its binding ${binding} allows ${bound.limit} in ${bound.period} s: ` +
       "both apply, but responses name only the first; give both the same numbers, with 10 or 60 seconds";
-    return [warning(`route ${name}: actions.rateLimit`, detail)];
+    return [warning(place, detail)];
   });

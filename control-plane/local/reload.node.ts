@@ -33,7 +33,7 @@ const TAKE_OVER_MILLIS = 5_000;
 /** The settings that differ between two plans, and that no version can change. */
 export function fixedChanges(before: Plan, after: Plan): string[] {
   const of = ({ options: { config, written }, regions }: Plan): Readonly<Record<string, unknown>> => {
-    const { origins: _origins, routes: _routes, ...fixed } = config;
+    const { origins: _origins, routes: _routes, actions: _actions, ...fixed } = config;
     // The first region is home, and a local run has its own default for `shelfMiB`.
     return { ...fixed, regions: [config.regions, regions], shelfMiB: written?.shelfMiB };
   };

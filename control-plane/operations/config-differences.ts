@@ -4,6 +4,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { isJsonObject } from "../../config/runtime/parse-json.ts";
+import { actionsSchema } from "../../config/schema/action-schema.ts";
 import { withFramework } from "../../config/schema/frameworks.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { routeSchema } from "../../config/schema/schema.ts";
@@ -22,7 +23,7 @@ export function differences(before: WrittenSettings, after: WrittenSettings): Di
 }
 
 /** The settings with all defaults, and routes by their names. What is invalid stays as it is written. */
-function named({ origins, routes }: WrittenSettings): object {
+function named({ origins, routes, actions = {} }: WrittenSettings): object {
   const filled = routes.map((route) => {
     const read = routeSchema.safeParse(route).data;
     return read === undefined ? route : withFramework(read);
@@ -32,6 +33,7 @@ function named({ origins, routes }: WrittenSettings): object {
     origins: Object.fromEntries(
       Object.entries(origins).map(([name, origin]) => [name, originSchema.safeParse(origin).data ?? origin]),
     ),
+    actions: actionsSchema.safeParse(actions).data ?? actions,
     routes: Object.fromEntries(byName),
     "order of routes": byName.map(([name]) => name).join(", "),
   };
@@ -80,7 +82,7 @@ function itemsOf(list: readonly unknown[]): ReadonlyMap<string, number> {
 /** A whole route or origin that is new or gone: only the fields that say something about it. */
 function withoutDefaults(path: string, value: unknown): unknown {
   const [kind, ...names] = path.split(".");
-  if (!isJsonObject(value) || names.length !== 1) return value;
+  if (!isJsonObject(value) || names.length !== 1 || kind === "actions") return value;
   const usual =
     kind === "routes" ? routeSchema.safeParse({ name: "x", origin: "x" }) : originSchema.safeParse({ url: "http://x" });
   const defaults = usual.data as Readonly<Record<string, unknown>>;

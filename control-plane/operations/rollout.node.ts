@@ -19,6 +19,14 @@ export async function hasSettings(client: ApiClient, id: string, settings: Writt
   return version.kind === "answer" && differences(version.value, settings).length === 0;
 }
 
+/** The site's actions in the present version; undefined if it has none, or if the API does not answer. */
+export async function presentActions(client: ApiClient): Promise<WrittenSettings["actions"]> {
+  const state = await client.ask(ROUTES.config, {});
+  if (state.kind === "failed") return undefined;
+  const version = await client.ask(ROUTES.version, { parameters: { id: state.value.version } });
+  return version.kind === "answer" ? version.value.actions : undefined;
+}
+
 /**
  * Why these settings need no trial; undefined if they do, or if the API does not answer. A trial without visitors waits
  * for three minutes and fails.

@@ -13,6 +13,8 @@ import { type Validation, validateStored } from "../../config/schema/validate.ts
 export interface WrittenSettings {
   readonly origins: Readonly<Record<string, unknown>>;
   readonly routes: readonly unknown[];
+  /** Those of the whole site. */
+  readonly actions?: Readonly<Record<string, unknown>> | undefined;
 }
 
 type Validated = Pick<Config, "origins" | "routes">;
@@ -31,7 +33,7 @@ export function asWritten(inRun: Validated, file: WrittenSettings, validated: Va
     const index = validated.routes.findIndex(({ name }) => name === route.name);
     return withoutFilled(route, ROUTE_DEFAULTS, written.routes[index], validated.routes[index]);
   });
-  return { origins: Object.fromEntries(origins), routes };
+  return { origins: Object.fromEntries(origins), routes, ...(file.actions && { actions: file.actions }) };
 }
 
 /** One origin or route. The file lacks those that the run has added. */
@@ -50,5 +52,5 @@ export const ALL_REGIONS = Object.fromEntries(REGION_IDS.map((region) => [region
  * The settings with all defaults, and what is wrong with them. Whether they suit the deployment's regions and retention
  * is for the control API.
  */
-export const checkSettings = ({ origins, routes }: WrittenSettings): Validation =>
-  validateStored({ origins, routes, regions: ALL_REGIONS, maxRetentionSeconds: durationSeconds.maxValue });
+export const checkSettings = ({ origins, routes, actions }: WrittenSettings): Validation =>
+  validateStored({ origins, routes, actions, regions: ALL_REGIONS, maxRetentionSeconds: durationSeconds.maxValue });

@@ -8,7 +8,6 @@
 import { normalHost } from "../../config/runtime/spelling/normal-host.ts";
 import { withoutSignature } from "../../config/runtime/spelling/signed-url.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import type { Route } from "../../config/schema/schema.ts";
 import { type FieldLine, Fields } from "../http/fields.ts";
 import type { Admitted, RefusedRequest } from "../request/admit.ts";
 import { withoutRemoved } from "../request/field-rules.ts";
@@ -18,9 +17,17 @@ import { isPreflight, preflightFields } from "./cors.ts";
 import type { ErrorPages } from "./error-page.ts";
 import { type RateTable, rateFields, rateKey } from "./rate-limit.ts";
 import { redirectOf } from "./redirect.ts";
-import type { RouteActions } from "./route-actions.ts";
+import { type Counting, type RouteActions, SITE } from "./route-actions.ts";
 import { checkSignature, mayBeSigned, takeSignature } from "./signed-url.ts";
-import { askAgain, enterRoom, type RoomPorts, type RoomRule, turnRate, waitingPage } from "./waiting-room.ts";
+import {
+  askAgain,
+  enterRoom,
+  type RoomOwner,
+  type RoomPorts,
+  type RoomRule,
+  turnRate,
+  waitingPage,
+} from "./waiting-room.ts";
 
 export interface Arriving {
   readonly admitted: Admitted;
@@ -38,8 +45,8 @@ export interface BeforePorts {
    * Counts a request at a rate-limiting binding of the platform, and returns whether it is within the binding's limit.
    */
   readonly isWithinRate: (binding: string, key: string) => Promise<boolean>;
-  /** For the route's waiting room. */
-  readonly room: (route: Route, rule: RoomRule) => RoomPorts;
+  /** For a waiting room. */
+  readonly room: (route: RoomOwner, rule: RoomRule) => RoomPorts;
   /** Checks a JSON Web Token; "no-keys" if its issuer's keys cannot be had. */
   readonly checkToken: (
     token: string,
@@ -74,29 +81,29 @@ export type Before =
 export async function actBefore(actions: RouteActions, arriving: Arriving, ports: BeforePorts): Promise<Before> {
   const { admitted, method, fields, local, now } = arriving;
   const { address, scheme } = admitted.client;
-  if (actions.access !== undefined) {
-    const access = accessOf(actions.access, { address, country: admitted.place.country });
+  for (const rules of actions.access) {
+    const access = accessOf(rules, { address, country: admitted.place.country });
     // mutant: access-rules-ignored
     if (access.kind === "denied") return refuse(403, access.code, access.detail, []);
   }
   const preflight = isPreflight(method, fields);
   if (preflight && actions.cors !== undefined) {
-    const { rateLimit: rate } = actions;
+    const [name = SITE, rate] = actions.rateLimits.at(-1) ?? [];
     return {
       kind: "answered",
       what: "preflight",
       status: 204,
       fields: preflightFields(actions.cors, fields),
-      said: rate === undefined ? [] : rateFields(rate, ports.rates.peek(admitted.route.name, rate, address, now)),
+      said: rate === undefined ? [] : rateFields(rate, ports.rates.peek(name, rate, address, now)),
     };
   }
   let said: readonly FieldLine[] = [];
-  if (actions.rateLimit !== undefined) {
+  for (const [name, rate] of actions.rateLimits) {
     // Preflights that the origin answers are limited too, but not at the expense of the requests that they announce.
-    const counted = preflight ? `preflights of ${admitted.route.name}` : admitted.route.name;
-    const taken = ports.rates.take(counted, actions.rateLimit, address, now);
-    said = rateFields(actions.rateLimit, taken);
-    const { requests, perSeconds, binding } = actions.rateLimit;
+    const counted = preflight ? `preflights of ${name}` : name;
+    const taken = ports.rates.take(counted, rate, address, now);
+    said = rateFields(rate, taken);
+    const { requests, perSeconds, binding } = rate;
     if (taken.kind === "refused") {
       const detail = `A client may make ${requests} requests in ${perSeconds} s here. Try again in ${taken.wait} s.`;
       return refuse(429, "too-many-requests", detail, said);
@@ -116,23 +123,25 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
   }
   const signed = await checkSigned(actions, arriving, ports, said);
   if (signed.kind === "refused") return signed;
-  const known = actions.jwt === undefined ? signed : await checkJwt(actions.jwt, arriving, signed, ports);
-  if (known.kind === "refused") return known;
-  // A preflight cannot show the pass of its visitor.
-  const room = preflight ? undefined : actions.waitingRoom;
-  const entered = room === undefined ? known : await enter(room, arriving, known, ports);
+  let entered = actions.jwt === undefined ? signed : await checkJwt(actions.jwt, arriving, signed, ports);
+  for (const room of actions.waitingRooms) {
+    // A preflight cannot show the pass of its visitor.
+    if (entered.kind === "on" && !preflight) entered = await enter(room, arriving, entered, ports);
+  }
   if (entered.kind === "refused" || actions.removed.length === 0) return entered;
   return { ...entered, fields: withoutRemoved(entered.fields, actions.removed) };
 }
 
 /** The request as its route receives it, once the visitor may enter. */
 async function enter(
-  rule: RoomRule,
+  [name, rule]: Counting<RoomRule>,
   { now }: Arriving,
   { admitted, fields, said }: Before & { kind: "on" },
   ports: BeforePorts,
 ): Promise<Before & { kind: "on" | "refused" }> {
-  const { route, client } = admitted;
+  const { config, client } = admitted;
+  // All routes must ask the same shard for turns in the site's room.
+  const route = name === SITE ? { name, origin: config.routes.at(-1)?.origin ?? "" } : admitted.route;
   const visitor = { route: route.name, fields, isSecure: client.scheme === "https", now };
   const room = ports.room(route, rule);
   const turn = async () => {

@@ -4,15 +4,23 @@
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
 import type { Route } from "../../config/schema/schema.ts";
+import { layersOf } from "../../config/schema/site-actions.ts";
 import { type AccessRules, accessRules } from "./access.ts";
 import type { CorsRules } from "./cors.ts";
 import { type ErrorPages, errorPages } from "./error-page.ts";
 import { type RedirectRules, redirectRules } from "./redirect.ts";
 
+/** Counts for all routes together. No route can have this name. */
+export const SITE = "the site";
+
+/** A rule that counts requests, with the name under which it counts: `SITE`, or that of a route. */
+export type Counting<Rule> = readonly [name: string, rule: NonNullable<Rule>];
+
 export interface RouteActions {
-  readonly access: AccessRules | undefined;
-  readonly rateLimit: Actions["rateLimit"];
-  readonly waitingRoom: Actions["waitingRoom"];
+  /** A request must pass all in these lists, in which the site's come first. */
+  readonly access: readonly AccessRules[];
+  readonly rateLimits: readonly Counting<Actions["rateLimit"]>[];
+  readonly waitingRooms: readonly Counting<Actions["waitingRoom"]>[];
   readonly jwt: Actions["jwt"];
   readonly redirect: RedirectRules | undefined;
   readonly cors: CorsRules | undefined;
@@ -25,19 +33,27 @@ export interface RouteActions {
 }
 
 /** The actions of a route; undefined if it has none. */
-export const actionsOf = ({ actions }: Route): RouteActions | undefined => actions && prepared(actions);
+export const actionsOf = (route: Route): RouteActions | undefined => route.actions && prepared(route);
 
-const prepared = memoizedFor(
-  (actions: Actions): RouteActions => ({
-    access: actions.access && accessRules(actions.access),
-    rateLimit: actions.rateLimit,
-    waitingRoom: actions.waitingRoom,
+/** The site's redirects may be thousands, and all routes share them. */
+const sharedRedirects = memoizedFor(redirectRules);
+
+const prepared = memoizedFor((route: Route): RouteActions => {
+  const [{ actions = {} }, { site, route: own }] = [route, layersOf(route)];
+  const layers = [
+    [SITE, site],
+    [route.name, own],
+  ] as const;
+  return {
+    access: layers.flatMap(([, { access }]) => (access ? [accessRules(access)] : [])),
+    rateLimits: layers.flatMap(([name, { rateLimit }]) => (rateLimit ? [[name, rateLimit] as const] : [])),
+    waitingRooms: layers.flatMap(([name, { waitingRoom }]) => (waitingRoom ? [[name, waitingRoom] as const] : [])),
     jwt: actions.jwt,
-    redirect: actions.redirect && redirectRules(actions.redirect),
+    redirect: actions.redirect && sharedRedirects(actions.redirect),
     cors: actions.cors,
     signingKeys: actions.signed && new Map(Object.entries(actions.signed.keys)),
     removed: (actions.request?.remove ?? []).map((name) => name.toLowerCase()),
     response: actions.response,
     errorPages: actions.errorPages && errorPages(actions.errorPages),
-  }),
-);
+  };
+});

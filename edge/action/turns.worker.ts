@@ -6,11 +6,12 @@ import type { Environment } from "../../config/node/environment.worker.ts";
 import { nodesOf } from "../../config/node/nodes.worker.ts";
 import { after, now } from "../../config/runtime/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import type { Config, Route } from "../../config/schema/schema.ts";
+import type { Config } from "../../config/schema/schema.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { ringOf } from "../ring/ring.ts";
 import { shieldRegions } from "../route/shields.ts";
 import { giveTurn, type TurnAsked, type TurnGiven } from "./turns.ts";
+import type { RoomOwner } from "./waiting-room.ts";
 
 /**
  * The rooms of one shard. While visitors wait, each next turn is written, so that a restart lets nobody in early. Some
@@ -42,7 +43,7 @@ export class TurnsShell {
 export async function takeTurn(
   env: Environment,
   config: Config,
-  route: Route,
+  route: RoomOwner,
   perMinute: number,
 ): Promise<TurnGiven | undefined> {
   const origin = config.origins[route.origin];

@@ -14,6 +14,7 @@ import {
   seconds,
 } from "../../config/runtime/units.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
+import type { Route } from "../../config/schema/schema.ts";
 import type { FieldLine, Fields } from "../http/fields.ts";
 import { takeCookie } from "../http/take-cookie.ts";
 import type { TurnGiven } from "./turns.ts";
@@ -28,6 +29,9 @@ const CLIENT_TURNS = 10;
 const CLIENT_TURNS_SHARE = 0.25;
 
 export type RoomRule = NonNullable<Actions["waitingRoom"]>;
+
+/** A route or the site, as far as it decides which shard gives the turns. */
+export type RoomOwner = Pick<Route, "name" | "origin" | "residency">;
 
 export interface RoomPorts {
   /** Signs a text as this deployment. */

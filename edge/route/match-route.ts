@@ -75,7 +75,7 @@ function requestTest({ host, method }: RouteSubject): (candidate: CompiledRoute)
 }
 
 /** A host in lower case, without its port. */
-const hostOf = memoized((host) => host.toLowerCase().replace(/:[0-9]*$/, ""));
+export const hostOf = memoized((host) => host.toLowerCase().replace(/:[0-9]*$/, ""));
 
 /** The compiled routes, cached for each list. */
 export const compiled = memoizedFor((routes: readonly Route[]): readonly CompiledRoute[] =>

@@ -4,11 +4,12 @@
 // reading of the path (folded-path.ts) belongs to a protected route, that route applies, with the path as written. So
 // names that really contain `%2F`, `;` or capitals still work; at worst they are protected too. The request is refused
 // (400) only if two protected routes match and neither can replace the other. `strictPaths: false` turns this off, for
-// origins known to read paths in only one way.
+// origins known to read paths in only one way. A guard of the whole site protects a route only against those that switch
+// it off.
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { unescapedOnce } from "../../config/runtime/spelling/unescaping.ts";
-import { isProtected } from "../../config/schema/protection.ts";
+import { hasSiteGuardsOf, isProtected } from "../../config/schema/protection.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { isPlain, readingsOf } from "./folded-path.ts";
 import {
@@ -17,6 +18,7 @@ import {
   comparable,
   compiled,
   firstMatch,
+  hostOf,
   matchRoute,
   possibleMatches,
   type RouteSubject,
@@ -51,16 +53,37 @@ export function chooseRoute(
   paths: "strict" | "as-written",
 ): RouteChoice {
   const written = matchRoute(routes, subject);
-  if (written === undefined) return { kind: "none" };
+  if (written === undefined) return redirectingRoute(routes, subject);
   const others =
     paths === "strict"
       ? protectedReadings(routes, subject.path, (folded, matches) => [firstMatch(folded, subject, matches)])
       : NONE;
   if (others.size === 0 || (others.size === 1 && others.has(written))) return { kind: "route", route: written };
-  const claims = new Set(isProtected(written) ? [written, ...others] : others);
-  const [only] = claims;
-  if (claims.size === 1 && only !== undefined) return { kind: "route", route: only };
-  return { kind: "ambiguous", routes: [...claims] };
+  const claims = [...new Set([written, ...others])];
+  const route = claims.find((one) => claims.every((other) => canReplace(one, other)));
+  if (route !== undefined) return { kind: "route", route };
+  return { kind: "ambiguous", routes: claims.filter((claim) => needsProtection(routes).has(claim)) };
+}
+
+const canReplace = (route: Route, other: Route): boolean =>
+  route === other || (!isProtected(other) && hasSiteGuardsOf(route, other));
+
+/** The routes that not every other one can replace. */
+const needsProtection = memoizedFor(
+  (routes: readonly Route[]): ReadonlySet<Route> =>
+    new Set(routes.filter((route) => isProtected(route) || routes.some((other) => !hasSiteGuardsOf(other, route)))),
+);
+
+/**
+ * A host that the site redirects needs no route of its own: that of its target redirects it. A certificate's challenge
+ * gets none, because it would not be redirected.
+ */
+function redirectingRoute(routes: readonly Route[], subject: RouteSubject): RouteChoice {
+  const hosts = routes.find(({ actionsFrom }) => actionsFrom?.site.redirect)?.actionsFrom?.site.redirect?.hosts;
+  const host = hostOf(subject.host);
+  const isRedirected = hosts?.from.includes(host) && !subject.path.startsWith("/.well-known/acme-challenge/");
+  const route = hosts && isRedirected ? matchRoute(routes, { ...subject, host: hosts.to }) : undefined;
+  return route?.actions?.redirect?.hosts?.from.includes(host) ? { kind: "route", route } : { kind: "none" };
 }
 
 /**
@@ -75,7 +98,7 @@ export function allowsSpelling(
 ): boolean {
   const literal = chooseRoute(routes, written, paths);
   if (literal.kind !== "route") return false;
-  return literal.route === route || (literal.route.origin === route.origin && !isProtected(literal.route));
+  return literal.route.origin === route.origin && canReplace(route, literal.route);
 }
 
 /**
@@ -113,7 +136,7 @@ function protectedReadings(
   const found = new Set<Route>();
   const note = (matches: (candidate: FoldedRoute) => boolean): void => {
     for (const route of matching(folding.routes, matches)) {
-      if (route !== undefined && isProtected(route)) found.add(route);
+      if (route !== undefined && needsProtection(routes).has(route)) found.add(route);
     }
   };
   const small = new Set<string>();
@@ -125,7 +148,9 @@ function protectedReadings(
   return found;
 }
 
-const foldingOf = memoizedFor((routes: readonly Route[]) => (routes.some(isProtected) ? fold(routes) : "unprotected"));
+const foldingOf = memoizedFor((routes: readonly Route[]) =>
+  needsProtection(routes).size > 0 ? fold(routes) : "unprotected",
+);
 
 function fold(routes: readonly Route[]): Folding {
   const patterns = routes.flatMap(({ match }) => match.paths ?? []);

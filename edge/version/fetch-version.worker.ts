@@ -42,10 +42,22 @@ export async function fetchVersion(
 /** A shard knows several versions, and only edges redirect. A list of redirects may take megabytes. */
 const withoutRedirects = (config: Config): Config => ({
   ...config,
+  ...(config.actions && { actions: undefined }),
   routes: config.routes.map((route) =>
-    route.actions?.redirect === undefined ? route : { ...route, actions: { ...route.actions, redirect: undefined } },
+    route.actions?.redirect === undefined
+      ? route
+      : {
+          ...route,
+          actions: noRedirect(route.actions),
+          actionsFrom: route.actionsFrom && {
+            site: noRedirect(route.actionsFrom.site),
+            route: noRedirect(route.actionsFrom.route),
+          },
+        },
   ),
 });
+
+const noRedirect = <Of extends object>(actions: Of): Of => ({ ...actions, redirect: undefined });
 
 /** A preview explains hundreds of URLs under the same two versions, and a large one takes long to validate. */
 const validated = new WeakMap<VersionContent, Config>();

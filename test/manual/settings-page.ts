@@ -4,7 +4,7 @@
 
 import type { z } from "zod";
 import { REGION_IDS } from "../../config/runtime/world/regions.ts";
-import { actionsSchema } from "../../config/schema/action-schema.ts";
+import { actionsSchema, ownActionsSchema } from "../../config/schema/action-schema.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { keySchema, matchSchema, ttlSchema } from "../../config/schema/route-parts.ts";
 import { durationSeconds } from "../../config/schema/rules.ts";
@@ -39,7 +39,7 @@ export const SECTIONS: readonly SettingsSection[] = [
   { title: "`routes[].match`", constant: "matchSchema", schema: matchSchema },
   { title: "`routes[].key`", constant: "keySchema", schema: keySchema },
   { title: "`routes[].ttl`", constant: "ttlSchema", schema: ttlSchema },
-  { title: "`routes[].actions`", constant: "actionsSchema", schema: actionsSchema },
+  { title: "`actions`", constant: "actionsSchema", schema: actionsSchema },
 ];
 
 const isSchemaFile = ({ path }: SourceFile): boolean => path.startsWith("config/schema/");
@@ -139,6 +139,7 @@ function valuesOf(schema: z.ZodType, source: Source): string {
   const inner = withoutDefault(schema);
   const section = source.sections.find((one) => one.schema === inner);
   if (section !== undefined) return `see ${section.title}`;
+  if (inner === ownActionsSchema) return "see `actions`";
   if (inner === durationSeconds) return "seconds";
   const { type, shape, entries, values, options, element, valueType } = definitionOf(inner);
   const names = Object.values(entries ?? {});

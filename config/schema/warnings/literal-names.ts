@@ -6,6 +6,7 @@ import { isSlip } from "../../runtime/slip.ts";
 import type { Actions } from "../action-schema.ts";
 import { below, placesOf, type Report } from "../rules.ts";
 import type { Config, Route } from "../schema.ts";
+import { writtenActions } from "../site-actions.ts";
 import { inline } from "../written-route.ts";
 
 type Texts = string | Parameters<typeof placesOf>[0] | undefined;
@@ -19,11 +20,10 @@ function checkEach(texts: Texts, why: (text: string) => string | undefined, repo
 }
 
 /** Reports such texts in all settings. */
-export function checkNames({ routes, origins, aliases }: Config, report: Report): void {
-  for (const [index, route] of routes.entries()) {
-    checkRoute(route, below(report, "routes", index));
-    checkActionTexts(route.actions ?? {}, below(report, "routes", index, "actions"));
-  }
+export function checkNames(config: Config, report: Report): void {
+  const { routes, origins, aliases } = config;
+  for (const [index, route] of routes.entries()) checkRoute(route, below(report, "routes", index));
+  for (const [actions, ...place] of writtenActions(config)) checkActionTexts(actions, below(report, ...place));
   for (const [name, { sticky }] of Object.entries(origins)) {
     if (typeof sticky === "object")
       checkEach(sticky.cookie, whyNoName, below(report, "origins", name, "sticky", "cookie"));

@@ -5,6 +5,7 @@
 import { isProtected } from "../protection.ts";
 import { below, type Report } from "../rules.ts";
 import type { Config } from "../schema.ts";
+import { writtenActions } from "../site-actions.ts";
 import { inline } from "../written-route.ts";
 
 /** Alternatives of one pattern that a warning spells out. */
@@ -20,11 +21,10 @@ const BETWEEN_PATHS = /(?:,? +|\||(?<=[a-z]),)(?=\/[^ ])|\|(?=\.)/i;
 const CAPTURE = /\$(?:\d\b|(?:request_)?uri\b)|(?<=\/):[a-z_]\w*(?![\w:])|[$%]?\{\w+\}/i;
 
 /** Reports such paths in matches, redirects and rewrites. */
-export function checkPaths({ routes }: Config, report: Report): void {
-  for (const [position, route] of routes.entries()) {
-    const { match, actions = {} } = route;
+export function checkPaths(config: Config, report: Report): void {
+  for (const [position, route] of config.routes.entries()) {
     const inRoute = below(report, "routes", position);
-    for (const [index, path] of (match.paths ?? []).entries()) {
+    for (const [index, path] of (route.match.paths ?? []).entries()) {
       // `/admin.*` may mean files, like `/favicon.*`. It is worth a warning where a mistake leaves pages open.
       checkPattern(
         path,
@@ -32,8 +32,10 @@ export function checkPaths({ routes }: Config, report: Report): void {
         below(inRoute, "match", "paths", index),
       );
     }
-    checkRules(actions.redirect?.paths ?? [], below(inRoute, "actions", "redirect", "paths"));
-    checkRules(actions.rewrite ?? [], below(inRoute, "actions", "rewrite"));
+  }
+  for (const [actions, ...place] of writtenActions(config)) {
+    checkRules(actions.redirect?.paths ?? [], below(report, ...place, "redirect", "paths"));
+    checkRules(actions.rewrite ?? [], below(report, ...place, "rewrite"));
   }
 }
 

@@ -1,11 +1,13 @@
 // Finds settings that another setting cancels, such as a lifetime on a route that caches nothing. A value that equals its
 // default gets no warning, because earlier releases stored their versions with all defaults filled in.
 
+import type { Actions } from "../action-schema.ts";
 import { originGroup } from "../origin-group.ts";
 import { originSchema } from "../origin-schema.ts";
 import { ttlSchema } from "../route-parts.ts";
 import { below, type Report } from "../rules.ts";
 import type { Config, Route } from "../schema.ts";
+import { writtenActions } from "../site-actions.ts";
 import { patternCovers } from "../validate-routes.ts";
 import { inline } from "../written-route.ts";
 
@@ -16,8 +18,9 @@ export function checkOverridden(config: Config, report: Report): void {
     const inRoute = below(withoutEffect, "routes", index);
     checkLifetimes(route, below(inRoute, "ttl"));
     checkIgnoredCookies(route, below(inRoute, "ignoreCookies"));
-    checkAccess(route, below(inRoute, "actions", "access"));
   }
+  for (const [actions, ...place] of writtenActions(config))
+    checkAccess(actions, below(withoutEffect, ...place, "access"));
   const usual = originSchema.shape.failoverStatuses.parse(undefined);
   for (const name of new Set(config.routes.map(({ origin }) => origin))) {
     const hasOthers = config.origins[name]?.failoverStatuses.some((status) => !usual.includes(status));
@@ -60,8 +63,8 @@ function checkIgnoredCookies({ ignoreCookies = [], bypassCookies, key }: Route, 
   }
 }
 
-function checkAccess({ actions }: Route, report: Report): void {
-  if (actions?.access === undefined) return;
+function checkAccess(actions: Actions, report: Report): void {
+  if (actions.access === undefined) return;
   const { allow, deny } = actions.access;
   if (allow === undefined && deny === undefined) report("it admits everybody; add allow or deny");
   // nginx takes the first rule that matches, so its lists end with `deny all`.

@@ -3,8 +3,10 @@
 // warning only if it applies on none of them. A whole route that is hidden is an error (validate-routes.ts).
 
 import { spellPart } from "../../runtime/spelling/normal-url.ts";
+import type { Actions } from "../action-schema.ts";
 import { below, type Report } from "../rules.ts";
 import type { Config, Route } from "../schema.ts";
+import { layersOf } from "../site-actions.ts";
 import { allCovered, methodsCovered, patternCovers } from "../validate-routes.ts";
 import { inline } from "../written-route.ts";
 
@@ -51,13 +53,33 @@ export function checkReach(config: Config, report: Report): void {
       report(`${detail}; put this route first, or remove the path`, "routes", position, "match", "paths", index);
     }
     checkAliasedHosts(route, config, below(report, "routes", position, "match", "hosts"));
-    return [...pathRulesOf(route, paths, taken), ...hostRulesOf(route)].map((rule) => ({ ...rule, position }));
+    const { route: own } = layersOf(route);
+    return [...pathRulesOf(own, paths, taken), ...hostRulesOf(own, route)].map((rule) => ({ ...rule, position }));
   });
   const reached = new Set(rules.filter(({ whyUnreached }) => whyUnreached === undefined).map(({ id }) => id));
   for (const { id, position, place, whyUnreached } of rules) {
     if (!reached.has(id)) report(`never applies, because ${whyUnreached}`, "routes", position, "actions", ...place);
   }
+  checkSiteRules(config, (reason, ...place) => report(`never applies, because ${reason}`, "actions", ...place));
   checkGrants(config, report);
+}
+
+/** A rule of the site needs a route that has it, and matches its URL. For a redirected host, the target counts too. */
+function checkSiteRules({ actions = {}, routes }: Config, report: Report): void {
+  const having = (name: keyof Actions): Route[] => routes.filter((route) => layersOf(route).site[name] !== undefined);
+  for (const name of ["redirect", "rewrite"] as const) {
+    const paths = having(name).flatMap(({ match }) => match.paths?.map(spellPart) ?? ["/*"]);
+    for (const { place, whyUnreached } of pathRulesOf({ [name]: actions[name] }, paths, new PatternIndex())) {
+      if (whyUnreached !== undefined)
+        report(whyUnreached.replace("the route does not match", "no route matches"), ...place);
+    }
+  }
+  const { from = [], to = "" } = actions.redirect?.hosts ?? {};
+  const isMatched = (host: string): boolean => having("redirect").some(({ match }) => allCovered(match.hosts, [host]));
+  for (const [index, host] of from.entries()) {
+    if (isMatched(host) || isMatched(to.replace(/:\d+$/, ""))) continue;
+    report(`no route matches "${host}"; add that to match.hosts`, "redirect", "hosts", "from", index);
+  }
 }
 
 /** Whether `earlier` gets all requests of `route` whose paths it matches. */
@@ -67,15 +89,15 @@ const takesRequestsOf = ({ match: earlier }: Route, { match }: Route): boolean =
   methodsCovered(earlier.methods, match.methods);
 
 /** `paths`: those of the route's match. `taken`: those of earlier routes, with their names. */
-function* pathRulesOf({ actions }: Route, paths: readonly string[], taken: PatternIndex<string>): Iterable<JudgedRule> {
+function* pathRulesOf(actions: Actions, paths: readonly string[], taken: PatternIndex<string>): Iterable<JudgedRule> {
   const own = new PatternIndex<true>();
   for (const path of paths) own.add(path, true);
   const isMatched = (from: string): boolean =>
     own.covering(from) ??
     (from.endsWith("*") && paths.some((path) => path.startsWith("*") || patternCovers(from, path)));
   const lists = [
-    [["redirect", "paths"], actions?.redirect?.paths],
-    [["rewrite"], actions?.rewrite],
+    [["redirect", "paths"], actions.redirect?.paths],
+    [["rewrite"], actions.rewrite],
   ] as const;
   for (const [list, rules = []] of lists) {
     const before = new PatternIndex<string>();
@@ -97,8 +119,8 @@ function* pathRulesOf({ actions }: Route, paths: readonly string[], taken: Patte
   }
 }
 
-const hostRulesOf = ({ match, actions }: Route): JudgedRule[] =>
-  (actions?.redirect?.hosts?.from ?? []).map((host, index) => ({
+const hostRulesOf = (actions: Actions, { match }: Route): JudgedRule[] =>
+  (actions.redirect?.hosts?.from ?? []).map((host, index) => ({
     id: host,
     place: ["redirect", "hosts", "from", index],
     whyUnreached: allCovered(match.hosts, [host])

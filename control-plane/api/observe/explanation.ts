@@ -138,6 +138,14 @@ export const explanationSchema = z
       .string()
       .optional()
       .meta({ description: "Path and query for the origin; absent unless the route rewrites them" }),
+    actions: z
+      .strictObject({
+        site: z.array(z.string()).meta({ description: "Those beside `routes` that apply here" }),
+        route: z.array(z.string()).meta({ description: "The route's own" }),
+        off: z.array(z.string()).meta({ description: "Those of the site that the route switches off" }),
+      })
+      .optional()
+      .meta({ description: "The names of the actions, by where they come from; absent without any" }),
     ownCode: z
       .array(z.enum(["fetch", "fetchOrigin"]))
       .optional()

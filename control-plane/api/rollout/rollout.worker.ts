@@ -101,17 +101,16 @@ async function applyVersion(ports: ControlPorts, { context, token }: Call<unknow
   if (refusal !== undefined) return problemResponse(refusal);
   const body = await readAs(versionBodySchema, context.req.raw, API_SETTINGS_BODY_BYTES);
   if (body.kind === "problem") return problemResponse(body.problem);
-  const { origins, routes, comment, canary, trialSeconds } = body.value;
+  const { comment, canary, trialSeconds } = body.value;
   const regions = regionsOf(ports.config);
   if (canary !== undefined && canary !== "none" && !regions.includes(canary)) {
     const detail = `must be one of the configured regions: ${regions.join(", ")}`;
     return problemResponse(invalidBody([{ pointer: "/canary", detail }]).problem);
   }
-  const settings = settingsText({ origins, routes } as ConfigInput);
   const present = await presentVersion(ports);
   if (present.kind === "problem") return problemResponse(present.problem);
   const command = commandForNew(ports, {
-    settings,
+    settings: settingsAfter(present.value, body.value),
     replaces: present.value,
     ...requesterOf(ports, context),
     ...(comment && { comment }),
@@ -121,6 +120,10 @@ async function applyVersion(ports: ControlPorts, { context, token }: Call<unknow
   const trial = region === undefined ? {} : { trial: { region, seconds: seconds(trialSeconds) } };
   return send(ports, { ...command.value, ...trial });
 }
+
+/** A script that knows only origins and routes must not remove the guards of the site. */
+const settingsAfter = ({ settings }: VersionText, sent: { readonly actions?: unknown }): string =>
+  settingsText({ ...sent, actions: sent.actions ?? JSON.parse(settings).actions } as ConfigInput);
 
 async function rollback(ports: ControlPorts, { context, token }: Call<unknown>): Promise<Response> {
   const refusal = refusalOf(token);
@@ -168,10 +171,10 @@ async function rollback(ports: ControlPorts, { context, token }: Call<unknown>):
 async function previewVersion(ports: ControlPorts, { context, token }: Call<unknown>): Promise<Response> {
   const body = await readAs(previewBodySchema, context.req.raw, API_SETTINGS_BODY_BYTES);
   if (body.kind === "problem") return problemResponse(body.problem);
-  const { origins, routes, urls } = body.value;
+  const { urls } = body.value;
   const present = await presentVersion(ports);
   if (present.kind === "problem") return problemResponse(present.problem);
-  const settings = settingsText({ origins, routes } as ConfigInput);
+  const settings = settingsAfter(present.value, body.value);
   const next = commandForNew(ports, { settings, replaces: present.value, ...requesterOf(ports, context) });
   if (next.kind === "problem") return problemResponse(next.problem);
   const asked = urls ?? (await topUrls(ports, token));

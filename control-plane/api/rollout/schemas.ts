@@ -16,6 +16,9 @@ const version = z.string().meta({ description: '"0" is the compiled configuratio
 const settings = {
   origins: z.record(z.string(), z.unknown()).meta({ description: "As in meridian.config.ts" }),
   routes: z.array(z.unknown()).meta({ description: "As in meridian.config.ts" }),
+  actions: z.record(z.string(), z.unknown()).optional().meta({
+    description: "Those of the whole site. A request without this member keeps the present ones, and `{}` removes them",
+  }),
 };
 // The audit log shows it, so a line feed in it would look like another entry.
 const comment = z.string().min(1).max(200).refine(isPlain, "must be one line without control characters").optional();

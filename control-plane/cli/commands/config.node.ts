@@ -16,7 +16,14 @@ import { readSettingsFile, settingsInRun, unapplied } from "../../local/prepare/
 import type { ApiClient, FailedAnswer } from "../../operations/client.node.ts";
 import { differences } from "../../operations/config-differences.ts";
 import { findUndeployed, undeployedLines } from "../../operations/protection/undeployed-protection.node.ts";
-import { awaitRollout, hasSettings, isOvertakenBySave, isSaved, whyNoTrial } from "../../operations/rollout.node.ts";
+import {
+  awaitRollout,
+  hasSettings,
+  isOvertakenBySave,
+  isSaved,
+  presentActions,
+  whyNoTrial,
+} from "../../operations/rollout.node.ts";
 import { checkSettings, type WrittenSettings } from "../../operations/written-settings.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
 import { addCommonOptions, type CommandResult, type CommonOptions, callApi, done } from "../common-options.node.ts";
@@ -145,9 +152,12 @@ async function readFileOf({ client, command, terminal }: ConfigCall, file?: stri
   const read = await readSettingsFile(path);
   if (read.kind === "unusable") return refuse(read);
   noteOldSettings(command, read.notices);
-  const checked = checkSettings(read.settings);
-  const settings = started === undefined ? read.settings : settingsInRun(read.settings, started);
-  const inRun = settings === read.settings ? checked : checkSettings(settings);
+  // Earlier releases refuse `actions`, so `{}` is sent only to remove some.
+  const present = read.settings.actions === undefined ? await presentActions(client) : undefined;
+  const written = { ...read.settings, ...(present && { actions: read.isWhole ? {} : present }) };
+  const checked = checkSettings(written);
+  const settings = started === undefined ? written : settingsInRun(written, started);
+  const inRun = settings === written ? checked : checkSettings(settings);
   if (inRun.kind === "invalid") return refuse(invalidFile(path, inRun.errors));
   return { settings, fixed: read.fixed, tooLarge: checked.kind === "valid" ? whyTooLarge(checked.config) : undefined };
 }

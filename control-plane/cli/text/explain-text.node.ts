@@ -50,12 +50,25 @@ export function explanationText(
   ].join("\n");
 }
 
-function outlineOf({ route, origin, originPath, shard, client }: ApiExplanation): Step[] {
+function outlineOf({ route, origin, originPath, shard, client, actions }: ApiExplanation): Step[] {
   const visitor = client.country === undefined ? "this visitor" : `a visitor in ${client.country}`;
   const region: Step[] = shard ? [["region", `${shard.region}, for ${visitor}`]] : [];
   const rewritten: Step[] = originPath === undefined ? [] : [["rewritten", originPath]];
-  return [["route", route], ...region, ["origin", `${origin.name}, ${origin.url}`], ...rewritten];
+  return [
+    ["route", route],
+    ...actionSteps(actions),
+    ...region,
+    ["origin", `${origin.name}, ${origin.url}`],
+    ...rewritten,
+  ];
 }
+
+const ACTION_SOURCES = { site: "from the site", route: "from the route", off: "switched off by the route" } as const;
+
+const actionSteps = (actions: ApiExplanation["actions"]): Step[] =>
+  (["site", "route", "off"] as const).flatMap((source): Step[] =>
+    actions?.[source].length ? [["actions", `${ACTION_SOURCES[source]}: ${actions[source].join(", ")}`]] : [],
+  );
 
 function wayOf(explanation: ApiExplanation, now: number, { colours }: Terminal): Step[] {
   const { client, regions, shard, shield, origin, otherOrigins = [], cause } = explanation;
@@ -69,6 +82,7 @@ function wayOf(explanation: ApiExplanation, now: number, { colours }: Terminal):
       "route",
       `${explanation.route}, ${explanation.mode === "cache" || cause !== undefined ? "which caches" : "which forwards everything and stores nothing"}`,
     ],
+    ...actionSteps(explanation.actions),
   ];
   // The control API leaves the shard out if no cache can answer.
   const isDirect = first !== undefined && shard === undefined;

@@ -18,6 +18,8 @@ export type SettingsFile =
       readonly kind: "settings";
       readonly settings: WrittenSettings;
       readonly fixed: FixedSettings;
+      /** Whether it is a whole configuration or version. Any other file without `actions` leaves the site's alone. */
+      readonly isWhole: boolean;
       readonly notices: readonly string[];
     }
   | Unusable;
@@ -32,23 +34,28 @@ export async function readSettingsFile(path: string): Promise<SettingsFile> {
   const file = resolve(path);
   const read = await readConfiguration(file);
   if (read.kind === "unusable") return read;
-  const { origins, routes, ...rest } = isJsonObject(read.content) ? read.content : {};
+  const { origins, routes, actions, ...rest } = isJsonObject(read.content) ? read.content : {};
   if (!isJsonObject(origins) || !Array.isArray(routes)) {
     return { kind: "unusable", lines: [`${file} has no origins or no routes`] };
   }
   const others = Object.entries(rest).filter(([name]) => !("id" in rest && ABOUT_A_VERSION.includes(name)));
   const around = validate({ regions: ALL_REGIONS, ...Object.fromEntries(others), ...ANY_SETTINGS });
   if (around.kind === "invalid") return invalidFile(file, around.errors);
-  const settings = { origins, routes };
+  const settings = { origins, routes, ...(actions !== undefined && { actions }) } as WrittenSettings;
   // The control API of an earlier release would take these.
   const checked = checkSettings(settings);
-  const lost = checked.kind === "valid" ? lostCharacters(checked.config) : [];
+  const lost = checked.kind === "valid" ? lostCharacters(settings) : [];
   if (lost.length > 0) return invalidFile(file, lost);
   const fixed = Object.entries(await fixedSettings(around.config, (text) => hash("sha256", text)));
   const decided = fixed.filter(([name]) => "regions" in rest || name in rest);
-  const own = checked.kind === "valid" && { origins: checked.config.origins, routes: checked.config.routes };
+  const own = checked.kind === "valid" && {
+    origins: checked.config.origins,
+    routes: checked.config.routes,
+    actions: checked.config.actions,
+  };
   const notices = [...upgradeSettings(settings).notices, ...withoutEffect({ ...around.config, ...own }, read.repeated)];
-  return { kind: "settings", settings, fixed: Object.fromEntries(decided), notices };
+  const isWhole = "regions" in rest || "id" in rest;
+  return { kind: "settings", settings, isWhole, fixed: Object.fromEntries(decided), notices };
 }
 
 /** A file's settings that no version can change, by name. Each list is absent if it is empty. */

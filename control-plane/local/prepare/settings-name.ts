@@ -33,6 +33,7 @@ export function settingsName(written: ConfigInput, run: RunSettings): string {
   return nameOfCompiled({
     origins: { ...origins, ...Object.fromEntries(backups) },
     routes: routes.map(withoutLaterDefaults),
+    actions: written.actions,
   });
 }
 

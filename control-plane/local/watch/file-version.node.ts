@@ -70,7 +70,11 @@ async function withoutOlderTrial(client: ApiClient, savedAt: number): Promise<Co
 }
 
 const sendFile = (client: ApiClient, settings: WrittenSettings): Promise<ApiAnswer<ConfigState>> =>
-  client.ask(ROUTES.applyVersion, { body: { ...settings, canary: "none", comment: SAVED_COMMENT } }, PATIENTLY);
+  client.ask(
+    ROUTES.applyVersion,
+    { body: { ...settings, actions: settings.actions ?? {}, canary: "none", comment: SAVED_COMMENT } },
+    PATIENTLY,
+  );
 
 /** Applies a file that was saved during the run, and waits until the edges use it. Rejects if the API refuses it. */
 export const applySaved = (cluster: Cluster, { settings, savedAt }: SavedSettings): Promise<SaveOutcome> =>

@@ -6,6 +6,7 @@ import { statSync } from "node:fs";
 import { dirname, relative } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
+import { settingsIn } from "../../../config/version/settings.ts";
 import { differences } from "../../operations/config-differences.ts";
 import type { WrittenSettings } from "../../operations/written-settings.ts";
 import { ownWorkerOf } from "../bundle/bundle.node.ts";
@@ -38,8 +39,7 @@ export interface Followed {
 }
 
 /** The routes and origins of a plan, as a version has them. */
-export const settingsOf = (plan: Plan): WrittenSettings =>
-  writtenInRun(plan) ?? { origins: plan.config.origins, routes: plan.config.routes };
+export const settingsOf = (plan: Plan): WrittenSettings => writtenInRun(plan) ?? settingsIn(plan.config);
 
 export class Follower {
   readonly #run: Launched;

@@ -7,6 +7,7 @@ import { parseIpAddress } from "../../../config/runtime/world/ip-address.ts";
 import { holds, parseIpNetwork } from "../../../config/runtime/world/ip-network.ts";
 import type { Actions } from "../../../config/schema/action-schema.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
+import { layersOf } from "../../../config/schema/site-actions.ts";
 import { patternsFor, routePairs } from "./route-pairs.ts";
 
 /** A route that is stricter in the version. */
@@ -38,7 +39,20 @@ function rulesOf(route: Route, { origins }: Routing): RouteRules {
 }
 
 const stricterSettings = (applied: RouteRules, deployed: RouteRules): string[] =>
-  Object.entries(IS_ENFORCED).flatMap(([setting, isEnforced]) => (isEnforced(applied, deployed) ? [] : setting));
+  Object.entries(IS_ENFORCED).flatMap(([setting, isEnforced]) =>
+    layers(applied).every((one) => layers(deployed).some((other) => isEnforced(one, other))) ? [] : setting,
+  );
+
+/** The rules with the site's guards, and with the route's own: a request must pass both. */
+const layers = (rules: RouteRules): RouteRules[] =>
+  rules.actionsFrom === undefined
+    ? [rules]
+    : Object.values(layersOf(rules)).map(({ access, rateLimit, waitingRoom }) => ({
+        ...rules,
+        access,
+        rateLimit,
+        waitingRoom,
+      }));
 
 type Guard = keyof Actions | "origin" | "residency" | "whenCutOff" | "websocket";
 

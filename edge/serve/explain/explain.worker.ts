@@ -15,6 +15,7 @@ import { parseIpAddress } from "../../../config/runtime/world/ip-address.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { originGroup } from "../../../config/schema/origin-group.ts";
 import { regionPlace, regionsOf } from "../../../config/schema/places.ts";
+import { layersOf } from "../../../config/schema/site-actions.ts";
 import type { RegionRing } from "../../../control-plane/purge/wire.ts";
 import { ownHandlers } from "../../../origin/own-code.worker.ts";
 import { actBefore } from "../../action/before.ts";
@@ -131,6 +132,7 @@ export async function explain(
       shield: isDirect ? undefined : shield && ownerIn(shield),
       origin,
       originPath: rewritten === path ? undefined : rewritten,
+      actions: actionNames(admitted),
       ownCode: ownHandlers().length > 0 ? ownHandlers() : undefined,
       otherOrigins: otherOrigins.length > 0 ? otherOrigins : undefined,
       live: stored?.live,
@@ -157,6 +159,15 @@ async function act(ports: WorkerPorts, admitted: Admitted, { url, method, from }
   const before = await actBefore(actions, arriving, countingNobody(ports.actions()));
   if (before.kind !== "on") return { ...unchanged, edgeAnswer: edgeAnswer(before) };
   return { ...unchanged, admitted: { ...before.admitted, client: admitted.client }, fields: before.fields };
+}
+
+function actionNames({ route, config }: Admitted): Explanation["actions"] {
+  const namesIn = (actions: object = {}): string[] =>
+    Object.entries(actions).flatMap(([name, rule]) => (rule ? name : []));
+  const layers = layersOf(route);
+  const [site, own] = [namesIn(layers.site), namesIn(layers.route)];
+  const off = namesIn(config.actions).filter((name) => !site.includes(name));
+  return site.length + own.length + off.length === 0 ? undefined : { site, route: own, off };
 }
 
 function avoidedSince(region: RegionId): ExplainedRegion["avoided"] {
