@@ -137,8 +137,8 @@ async function init(
     await writeFile(DEFAULT_CONFIG, configuration);
     makeStateFolder();
     const written = addWranglerFile();
-    const also = written === undefined ? "" : `, and ${shown(written)} for deployments`;
-    say(`Wrote ${CONFIG_NAME}, whose comments explain each route${also}.`);
+    if (written !== undefined) say(`Wrote ${shown(written)}, for deployments.`);
+    say(`Wrote ${CONFIG_NAME}. Its comments explain each route.`);
   }
   const losses = lostFields(found.seen.map(({ fields }) => ({ get: (name) => fields[name] })))
     .map(lossText)

@@ -7,7 +7,6 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import example from "../../../config/example.config.ts";
-import { adviceLines } from "../../../config/runtime/advice.ts";
 import { configSchema } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { settingWarnings } from "../../../config/schema/warnings/warnings.ts";
@@ -17,7 +16,6 @@ import { adaptExample } from "../../../control-plane/init/adapt-example.node.ts"
 import { type Advice, adviceOn, routesInUse } from "../../../control-plane/init/advice.ts";
 import { configurationText } from "../../../control-plane/init/configuration-text.ts";
 import { servedState } from "../../../control-plane/init/folder-warnings.node.ts";
-import { hitAdvice } from "../../../control-plane/init/hit-advice.ts";
 import { lifetimeOn } from "../../../control-plane/init/lifetimes.ts";
 import { askerOf } from "../../../control-plane/init/look.node.ts";
 import type { AskSite, Seen } from "../../../control-plane/init/seen.ts";
@@ -399,9 +397,11 @@ describe("a lifetime", () => {
     expect(await secondsFor(() => file, "/health/", seen("ok", { "content-type": "text/plain" }))).toBe(0);
   });
 
-  test("is not advised for a page with a form's token", async () => {
+  test("is not promised for a page with a form's token", async () => {
     const found = await surveyed((_, path) => seen(path === "/" ? "<a href=/contact>" : FORM, {}));
-    expect(hitAdvice(found, adviceOn(found)).flatMap(({ paths }) => paths)).toEqual(["/"]);
+    expect(summaryOf(found, adviceOn(found, { cachePages: true }))).toContain(
+      "Not cached: /contact (a form has a token)",
+    );
   });
 
   test("is not given to a program that only links to a blog and shows its pictures", async () => {
@@ -436,6 +436,11 @@ describe("unknown cookies", () => {
     const { routes } = await advised(site);
     expect(routes.map(({ route }) => route.unknownCookies)).toEqual(routes.map(() => "ignore"));
     expect(routes.at(-1)?.notes).toContainEqual(expect.stringContaining("reads no cookies"));
+  });
+
+  test("stay ignored on a file server whose pages are cached", async () => {
+    const { routes } = adviceOn(await surveyed(files({})), { cachePages: true });
+    expect(routes.at(-1)?.route).toMatchObject({ ttl: { pageSeconds: 300 }, unknownCookies: "ignore" });
   });
 
   test.each<[string, Site]>([
@@ -518,30 +523,9 @@ describe("a look at a site", () => {
     expect(configurationText({ ...advice, warnings: ["private\u2028oops()"] }, NO_PLACE)).toContain("private?oops()");
   });
 
-  test("advises no lifetime for a translated page without keeping its languages apart", async () => {
-    const found = await surveyed(() => seen("", { "content-type": "text/html" }));
-    const advice = hitAdvice({ ...found, byLanguage: found.seen }, adviceOn(found));
-    expect(adviceLines(advice).join("\n")).toContain('variantHeaders: ["Accept-Language"]');
-  });
-
   test("says that another cache answers", async () => {
     const advice = await advised(() => seen("", { age: "3" }));
     expect(advice.originNotes).toContainEqual(expect.stringContaining("Another cache"));
-  });
-
-  test.each([
-    [{ "cache-control": "s-maxage=31536000, stale-while-revalidate" }, /^$/],
-    [{ "cache-control": "private", "cdn-cache-control": "max-age=600" }, /^$/],
-    [{ "cache-control": "max-age=60", "set-cookie": "ab=2" }, /^$/],
-    [{ "cache-control": "max-age=0" }, /ttl: \{ pageSeconds: 300 \}/],
-    [{ "cache-control": "public" }, /ttl: \{ pageSeconds: 300 \}/],
-    [{ "cache-control": "no-cache, private" }, /sends Cache-Control: no-cache, private. No setting helps/],
-    [{ "cache-control": "max-age=60", vary: "*" }, /sends Vary: \*. No setting helps/],
-    [{ "set-cookie": "ab=2" }, /sends no lifetime. No setting helps/],
-    [{ "set-cookie": "session=1; Path=/, ab=2" }, /Set-Cookie for ab, session, which counts as a login/],
-  ])("says what would give hits to a page with %j", async (fields, expected) => {
-    const found = await surveyed(settingOnce(seen("<p>", fields)));
-    expect(adviceLines(hitAdvice(found, adviceOn(found))).join("\n")).toMatch(expected);
   });
 
   test.each([
@@ -580,7 +564,7 @@ describe("the command", () => {
     const { out, err, exit } = await runCommand(register, ["init", address, "--print"]);
     expect([exit, err]).toEqual([0, expect.stringContaining("Not cached: /, /login")]);
     expect(validate(evaluated(out)).kind).toBe("valid");
-    expect(err).toMatch(/What to do:\n +\/ \(route all\): the origin sends no lifetime.\n/);
+    expect(err).toContain("run this again with:  --cache-pages");
   });
 
   test.each([

@@ -102,6 +102,13 @@ describe("on a cached route", () => {
     expect(seen).not.toHaveProperty("x-other");
   });
 
+  test("a fill's User-Agent names a telephone only if the device class is in the key", () => {
+    const agentOn = (device: boolean) =>
+      named(forward([["user-agent", "iPhone 17"]], route({ key: { device } })))["user-agent"];
+    expect(agentOn(true)).toMatch(/^Mozilla\/5.0 \(compatible; Meridian\).*Android.*Mobile/);
+    expect(agentOn(false)).toBe("Mozilla/5.0 (compatible; Meridian)");
+  });
+
   test("the device class reaches the origin only if it is in the key", () => {
     const lines: Lines = [
       ["user-agent", "Googlebot/2.1"],

@@ -1,0 +1,236 @@
+// The owner's two answers to `init`: how they are read, and the routes that follow from them.
+
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { DEVICE_AGENTS } from "../../../config/runtime/browser-fields.ts";
+import type { Route } from "../../../config/schema/schema.ts";
+import { validate } from "../../../config/schema/validate.ts";
+import { settingWarnings } from "../../../config/schema/warnings/warnings.ts";
+import { register } from "../../../control-plane/cli/commands/init.node.ts";
+import { parseEditors } from "../../../control-plane/init/editors.ts";
+import { matchRoute } from "../../../edge/route/match-route.ts";
+import { runCommand } from "../cli/run-command.ts";
+
+test.each([
+  ...["/admin", "admin", "/admin/", "admin/", "/admin/*", " /admin ", "/admin#/posts", "/admin, admin/"].map(
+    (text) => [text, ["/admin"]] as const,
+  ),
+  ...["https://www.test/admin/", "WWW.test:8443/admin", "/admin/index.php", "admin/index.php?do=a,b"].map(
+    (text) => [text, ["/admin"]] as const,
+  ),
+  ...["/", "/*", "https://www.test", "/index.php?action=edit", "/?admin"].map((text) => [text, ["/"]] as const),
+  ["admin.php?page=1", ["/admin.php"]],
+  ["/blog/admin.php", ["/blog/admin.php"]],
+  ["/panel?a=1, /api/pages büro", ["/panel", "/api/pages", "/büro"]],
+] as const)("the editors' place %j is %j", (text, paths) => {
+  expect(parseEditors(text, ["www.test"])).toEqual({ kind: "paths", paths });
+});
+
+test.each([
+  ...["", ",", "/admin*", "*.php", "/a/*/b", "/../a", "/a/%2e%2e", "//a", "/a//b", "/a/:id", '/a"', "/a\u001b[0m"],
+  ...["C:\\admin", "ftp://www.test/a", "--print", "/100%", "https://cms.test/admin", "cms.test", "https://"],
+])("%j is no place of editors", (text) => {
+  expect(parseEditors(text, ["www.test"]).kind).toBe("invalid");
+});
+
+interface Page {
+  readonly body?: string;
+  readonly fields?: Readonly<Record<string, string>>;
+}
+type Site = (path: string, sent: Readonly<Record<string, unknown>>) => Page;
+
+let site: Site;
+let address: string;
+const server = createServer(({ url = "/", headers }, response) => {
+  const { body = "<p>", fields } = site(url, headers);
+  response.writeHead(200, { "content-type": url.endsWith(".png") ? "image/png" : "text/html", ...fields }).end(body);
+});
+beforeAll(async () => {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+});
+afterAll(() => void server.close());
+
+const BLOG: Site = () => ({ body: '<a href="/tea"><img src="/logo.png">' });
+const wordPress =
+  (api = "/wp-json/", files = "", fields = {}): Site =>
+  (_, { host }) => ({
+    body: `<script src="${files}/wp-includes/a.js"></script><script src="//cdn.test/c/wp-includes/b.js"></script>`,
+    fields: { link: `<http://${host}${api}>; rel="https://api.w.org/"`, ...fields },
+  });
+
+/** Runs `init`, and checks that its configuration is valid and gets no warning. */
+async function init(of: Site, flags: string, answers?: readonly string[], start = "") {
+  site = of;
+  const words = ["init", address + start, "--print", "--place=weur", ...flags.split(" ").filter(Boolean)];
+  const { out, err, exit } = await runCommand(register, words, answers && { answers });
+  expect(exit, err).toBe(0);
+  const checked = validate(
+    new Function(out.replace(/^import .*$/m, "").replace("export default defineConfig", "return"))(),
+  );
+  if (checked.kind === "invalid") return expect.unreachable(JSON.stringify(checked.errors));
+  expect(settingWarnings(checked.config)).toEqual([]);
+  const { routes } = checked.config;
+  const routeOf = (method: string, path: string) => matchRoute(routes, { host: "a.test", method, path }) as Route;
+  return { err, routes, routeOf, last: routes.at(-1) as Route };
+}
+
+describe("the first answer", () => {
+  test("gives the route for everything a lifetime for pages, which visitors with unknown cookies do not share", async () => {
+    const { routes, last, err } = await init(BLOG, "--cache-pages");
+    expect(routes.map(({ name }) => name)).toEqual(["files", "all"]);
+    expect(last).toMatchObject({ ttl: { pageSeconds: 300, pageStaleSeconds: 3600 }, unknownCookies: "origin" });
+    expect(err).toMatch(/^Cached: +\/, \/tea \(for five minutes.*Nothing purges the pages/ms);
+  });
+
+  test.each(["", "--editors /admin"])("is not assumed with the flags %j", async (flags) => {
+    expect(JSON.stringify((await init(BLOG, flags)).routes)).not.toMatch(/page\w*Seconds/);
+  });
+
+  test("keeps languages apart", async () => {
+    const translated: Site = (_, sent) => ({ body: `${sent["accept-language"]}`.includes("fr") ? "Salut" : "Hello" });
+    expect((await init(translated, "--cache-pages")).last.variantHeaders).toEqual(["Accept-Language"]);
+  });
+
+  test("leaves a forge's pages without a lifetime", async () => {
+    const forge = await init(
+      () => ({ body: "<script>window.config = { appUrl: 1 }</script>" }),
+      "--cache-pages --editors /",
+    );
+    expect([forge.last.ttl.pageSeconds, forge.err]).toEqual([undefined, expect.stringContaining("get no lifetime")]);
+  });
+
+  let count = 0;
+  test.each<[string, (agent: string) => string, boolean, string[]]>([
+    ["a theme for telephones", (agent) => (/Mobi/.test(agent) ? "narrow" : "wide"), true, []],
+    ["such a theme and a clock", (agent) => `${/Android/.test(agent)} ${Date.now() + count++}`, true, []],
+    [
+      "a theme for known telephones",
+      (agent) => `${/Mobi/.test(agent) && agent !== DEVICE_AGENTS.mobile}`,
+      false,
+      ["User-Agent"],
+    ],
+    ["a counter", () => `visitor ${count++}`, false, []],
+    ["one theme", () => "wide", false, []],
+  ])("for a site with %s sets key.device only if that helps", async (_, bodyFor, device, variantHeaders) => {
+    const { last, routeOf } = await init(
+      (_path, sent) => ({ body: bodyFor(`${sent["user-agent"]}`) }),
+      "--cache-pages",
+    );
+    expect(last).toMatchObject({ key: { device }, variantHeaders });
+    expect(routeOf("GET", "/a.png").key.device).toBe(false);
+  });
+});
+
+describe("the second answer", () => {
+  const SAVES = { mode: "bypass", invalidation: "site" };
+
+  test("gives a back office that is uncached with its files, and ends at its folder", async () => {
+    const { routeOf } = await init(BLOG, "--cache-pages --editors admin --editors /api/pages");
+    for (const path of ["/admin", "/admin/", "/admin/a.png", "/api/pages/7"])
+      expect(routeOf("PUT", path)).toMatchObject(SAVES);
+    expect(routeOf("GET", "/administration-tips")).toMatchObject({ name: "all", invalidation: "region" });
+  });
+
+  test.each([
+    ["/", ""],
+    ["/wiki", "/wiki/Main"],
+    ["/doku.php?do=admin", "/doku.php"],
+  ])("%s leaves pages cached if guests begin at %j, and lets each write purge", async (editors, start) => {
+    const { routes } = await init(BLOG, `--cache-pages --editors ${editors}`, undefined, start);
+    expect(routes).toMatchObject(["files", "all"].map((name) => ({ name, mode: "cache", invalidation: "site" })));
+  });
+
+  test("ends the warning about long lifetimes of pages", async () => {
+    const lasting: Site = () => ({ fields: { "cache-control": "max-age=86400" } });
+    expect((await init(lasting, "")).err).toContain("Unless something purges");
+    expect((await init(lasting, "--editors /admin")).err).not.toContain("Unless something purges");
+  });
+
+  test.each([
+    ["--cache-pages", "/wp-json/", "", "", ""],
+    ["--editors /wp-admin/edit.php", "/wp-json/", "", "", ""],
+    ["--cache-pages --editors /", "/index.php?rest_route=/", "", "", ""],
+    ["--cache-pages", "/blog/wp-json/", "/blog", "/blog", "/blog"],
+    ["--cache-pages", "/wp-json/", "/wp", "/wp", ""],
+  ])("is known for WordPress with %s, its API at %s and its files in %j", async (flags, api, files, admin, home) => {
+    const { routeOf, routes, err } = await init(wordPress(api, files), flags);
+    for (const path of [`${admin}/wp-admin/post.php`, `${home}/wp-json/wp/v2/pages/2`])
+      expect(routeOf("POST", path)).toMatchObject(SAVES);
+    expect(routeOf("POST", `${admin}/wp-admin/admin-ajax.php`).invalidation).toBe("region");
+    expect(routeOf("GET", `${home}/wp-json/wc/store/cart`).ttl.defaultSeconds).toBeUndefined();
+    expect(routeOf("GET", `${admin}/wp-admin/js/a.js`).name).toBe("files");
+    expect(JSON.stringify(routes)).not.toContain("/c/");
+    expect(err).toMatch(/Trash.*plugin/);
+  });
+
+  test("is left to WordPress's plugin if that runs", async () => {
+    const { routes } = await init(wordPress("/wp-json/", "", { "surrogate-key": "wordpress" }), "--cache-pages");
+    expect(routes.map(({ name }) => name)).toEqual(["files", "all"]);
+  });
+
+  test.each([
+    ["/ad*min", "is no path"],
+    ["https://cms.test/admin", "cms.test is not this site's host"],
+  ])("%s is a usage error", async (text, words) => {
+    site = BLOG;
+    const { out, err, exit } = await runCommand(register, ["init", address, "--print", "--editors", text]);
+    expect([exit, out, err]).toEqual([2, "", expect.stringContaining(words)]);
+  });
+});
+
+describe("in a terminal", () => {
+  test.each([
+    ["", ["", "admin"], "--cache-pages --editors /admin"],
+    ["", ["maybe", " YES ", "yes", "/a b*", "/"], "--cache-pages --editors /"],
+    ["", ["n", "no"], ""],
+    ["", [], ""],
+    ["--cache-pages", ["/admin"], "--cache-pages --editors /admin"],
+    ["--editors /admin", ["y"], "--cache-pages --editors /admin"],
+  ])("the flags %j and the answers %j mean %j", async (flags, answers, meant) => {
+    expect((await init(BLOG, flags, answers)).routes).toEqual((await init(BLOG, meant)).routes);
+  });
+
+  test("WordPress's owner gets one question, and a no leaves its pages without a lifetime", async () => {
+    const { err, last, routeOf } = await init(wordPress(), "", ["n"]);
+    expect(err).not.toContain("Where do editors");
+    expect(JSON.stringify(last.ttl)).not.toMatch(/(?:page|default)Seconds/);
+    expect(routeOf("POST", "/wp-admin/post.php").invalidation).toBe("site");
+  });
+
+  test("the output is short, names the price, and ends with the next command", async () => {
+    const { err } = await init(BLOG, "", ["", "/admin"]);
+    expect(err.split("\n").length).toBeLessThanOrEqual(20);
+    expect(err).toMatch(/five minutes old.*\n.*all countries.*npx meridian up$/s);
+  });
+});
+
+test.each<[string, Site, string?]>([
+  ["a session for each guest", () => ({ fields: { "set-cookie": "PHPSESSID=1" } }), "cookie (PHPSESSID)"],
+  ["one of an unknown name", () => ({ fields: { "set-cookie": "zenid=1" } }), "cookie (zenid)"],
+  ["no-store", () => ({ fields: { "cache-control": "no-store" } }), "no-store"],
+  ["a cookie of analytics", () => ({ fields: { "set-cookie": "_ga=1" } })],
+  [
+    "pages that only Meridian may share",
+    () => ({ fields: { "cache-control": "private", "cdn-cache-control": "max-age=9" } }),
+  ],
+  [
+    "one private page",
+    (path) => ({ body: '<a href="/tea">', fields: path === "/" ? {} : { "cache-control": "private" } }),
+  ],
+])("init begins with the recipe only if no page can be shared: %s", async (_, of, reason) => {
+  const [first, second] = (await init(of, "--cache-pages")).err.split("\n");
+  expect(first).toContain(reason ?? "Site:");
+  expect(second?.includes("#cache-a-program-that-you-cannot-edit")).toBe(reason !== undefined);
+});
+
+test.each([
+  ["sam", /^Meridian may make this site slower: .*Ashburn adds about 116 ms/],
+  ["19,72.8", /^Meridian may make this site slower: .*Singapore adds about 60 ms/],
+  ["32.8,-96.8", /^Site:/],
+  ["apac-se", /^Site:/],
+])("init begins with the detour only if no region is near %s", async (place, start) => {
+  expect((await init(BLOG, `--place=${place}`)).err).toMatch(start);
+});
