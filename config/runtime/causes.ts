@@ -81,7 +81,7 @@ export const UNCACHED_CAUSES: CauseTexts = {
     advice: ASK_THE_ADVISOR,
   },
   "form-token": {
-    text: "the page has a form's token, or was too long or too slow to be searched for one, so pageSeconds leaves it out",
+    text: "the page has a form's token or a nonce, or was too long or too slow to be searched for one, so pageSeconds leaves it out",
     advice: "If guests never send that form, give the page a lifetime with fetchOrigin (docs/own-code.md).",
   },
   "cross-origin": {

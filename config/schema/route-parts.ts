@@ -27,13 +27,13 @@ export const ttlSchema = z.strictObject({
    */
   fileSeconds: durationSeconds.optional(),
   /**
-   * The lifetime of HTML pages if the origin gives none, or `max-age=0`. It leaves out pages with a form's token, and
-   * paths such as `/cart`, `/account` and `/health`.
+   * The lifetime of HTML pages if the origin gives none, or `max-age=0`. It leaves out pages with a form's token or a
+   * nonce, previews, and paths such as `/cart`, `/account` and `/health`.
    */
   pageSeconds: durationSeconds.optional(),
   /**
    * How long a page whose `pageSeconds` have passed is still served while it is refreshed in the background, also by the
-   * shield. A purge ends that at once. It never applies to JSON, or to a lifetime that the origin gives.
+   * shield. A hard purge ends that at once. It never applies to JSON, or to a lifetime that the origin gives.
    */
   pageStaleSeconds: durationSeconds.optional(),
   /** Lifetimes by status, for errors to which the origin gives none (`{ 404: 5 }`). */

@@ -19,10 +19,11 @@ import { originTag, plainFacts } from "./compression.ts";
 import { isWeak } from "./entity-tag.ts";
 import type { Fields } from "./fields.ts";
 import { parseHttpDate } from "./http-date.ts";
+import { hasNonce } from "./nonce.ts";
 import { type StreamPart, streamPartOf } from "./stream-parts.ts";
 import { type Selected, selectDirectives } from "./targeted.ts";
 import type { Policy } from "./terms.ts";
-import { hasUnsharedName } from "./unshared-paths.ts";
+import { hasUnsharedName, hasUnsharedQuery } from "./unshared-paths.ts";
 
 /** The longest guess from `Last-Modified`. A file's age does not say when it is replaced, as by a maintenance page. */
 const HEURISTIC_MILLIS = 300_000;
@@ -102,11 +103,19 @@ export function lifetimeOf(
 
 /** Whether a response is an HTML page that nothing marks as personal. A zero for CDNs alone is meant as it says. */
 function isSharedPage({ status, fields }: DatedResponse, { directives, targeted }: Selected, url = ""): boolean {
-  const isRefused = directives.noCache || directives.noStore || directives.private || targeted;
-  return status === 200 && !isRefused && HTML.test(fields.get("content-type") ?? "") && !hasUnsharedName(url);
+  if (status !== 200 || !isHtml(fields.get("content-type"))) return false;
+  if (directives.noCache || directives.noStore || directives.private) return false;
+  if (targeted || directives.sMaxAge !== undefined || /\bno-cache\b/i.test(fields.get("pragma") ?? "")) return false;
+  return !hasNonce(fields) && !hasUnsharedName(url) && !hasUnsharedQuery(url);
 }
 
-const HTML = /^(?:text\/html|application\/xhtml)/i;
+/** Whether a `Content-Type` is that of a page. */
+export const isHtml = (type: string | undefined): boolean => /^(?:text\/html|application\/xhtml)/i.test(type ?? "");
+
+/** Whether a response gets its lifetime from the route's `pageSeconds`. */
+export const hasPageLifetime = (response: DatedResponse, policy: Policy, url: string): boolean =>
+  policy.pageSeconds !== undefined &&
+  lifetimeOf(response, selectDirectives(response.fields, policy.targets), policy, url).source === "page";
 
 /** Whether a lifetime was assumed without regard to streams. A route that names playlists by their ending means them. */
 function mayBeLive(part: StreamPart | undefined, { source }: Lifetime, policy: Policy): boolean {

@@ -26,7 +26,7 @@ export type Reuse =
 export interface Circumstances {
   /** The purge verdict: `soft` makes it stale, `hard` makes it unusable. */
   readonly verdict: "alive" | "soft" | "hard";
-  /** Only the tier that serves clients may serve stale. */
+  /** The tier that serves clients may serve stale, and a shield only pages within `pageStaleSeconds`. */
   readonly mayServeStale: boolean;
   readonly policy: Policy;
 }

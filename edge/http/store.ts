@@ -177,7 +177,13 @@ function termsOf(response: StoreResponse, selected: Selected, lifetime: Lifetime
 function staleWindows(status: number, directives: Directives, lifetime: Lifetime, policy: Policy) {
   const { mustRevalidate, proxyRevalidate, noCache, sMaxAge, staleWhileRevalidate, staleIfError } = directives;
   const none = { whileRevalidate: millis(0), ifError: millis(0) };
-  if (mustRevalidate || proxyRevalidate || noCache) return { ...none, forbidden: true };
+  const isForbidden = mustRevalidate || proxyRevalidate || noCache;
+  if (lifetime.source === "page" && policy.pageStaleSeconds) {
+    // Hosts send `max-age=0, must-revalidate` with every page. The owner has overruled the one, and here the other.
+    const ifError = isForbidden ? none.ifError : toMillis(staleIfError ?? policy.staleIfErrorSeconds);
+    return { whileRevalidate: toMillis(policy.pageStaleSeconds), ifError, forbidden: false };
+  }
+  if (isForbidden) return { ...none, forbidden: true };
   const said = (window: Seconds | undefined): Millis => (window === undefined ? millis(0) : toMillis(window));
   if (sMaxAge !== undefined) {
     // s-maxage implies proxy-revalidate (RFC 9111 section 5.2.2.10), so the route's windows do not apply. But together

@@ -54,6 +54,8 @@ export interface Policy {
   readonly fileSeconds?: Seconds | undefined;
   /** The same for HTML pages only, which also replaces a lifetime of zero. */
   readonly pageSeconds?: Seconds | undefined;
+  /** How long such a page is served while it is refreshed, by shields too. */
+  readonly pageStaleSeconds?: Seconds | undefined;
   /** The route's paths name playlists by their ending, so both defaults are meant for them. */
   readonly namesPlaylists?: boolean | undefined;
   /** Freshness by status if the origin specifies none. */
@@ -86,13 +88,14 @@ export function policyOf(route: Route, maxRetentionSeconds: number): Policy {
   const known = policies.get(route);
   if (known !== undefined) return known;
   const { edgeSeconds, maxSeconds, defaultSeconds, fileSeconds, pageSeconds, byStatus } = route.ttl;
-  const { staleWhileRevalidateSeconds, staleIfErrorSeconds } = route.ttl;
+  const { pageStaleSeconds, staleWhileRevalidateSeconds, staleIfErrorSeconds } = route.ttl;
   const policy: Policy = {
     edgeSeconds: edgeSeconds === undefined ? undefined : seconds(edgeSeconds),
     maxSeconds: maxSeconds === undefined ? undefined : seconds(maxSeconds),
     defaultSeconds: defaultSeconds === undefined ? undefined : seconds(defaultSeconds),
     fileSeconds: fileSeconds === undefined ? undefined : seconds(fileSeconds),
     pageSeconds: pageSeconds === undefined ? undefined : seconds(pageSeconds),
+    pageStaleSeconds: pageStaleSeconds === undefined ? undefined : seconds(pageStaleSeconds),
     namesPlaylists: route.match.paths?.some(namesPlaylist),
     byStatus: byStatus as Readonly<Record<string, Seconds>>,
     staleWhileRevalidateSeconds: seconds(staleWhileRevalidateSeconds),

@@ -1,9 +1,12 @@
 // Names of paths that usually answer for one visitor or one moment, such as /cart and /health. They get no lifetime from
 // `ttl.pageSeconds` or from advice. The list is a second defence, after cookies and observed requests.
 
+/** These also count in a query. The others do not, because `?order=price` and `?status=open` select ordinary lists. */
+const PREVIEW_OR_TOKEN = "preview|csrf|token";
 const UNSHARED_NAMES = [
-  "carts?|baskets?|checkouts?|orders?|wishlist|(?:my-?)?accounts?|profile|me|(?:wp-)?admin|ghost|dashboard|preview",
-  "o?auth2?|sessions?|(?:wp-)?log-?(?:in|out)|sign-?(?:in|out|up)|register|password|csrf|token|userinfo|captcha",
+  PREVIEW_OR_TOKEN,
+  "carts?|baskets?|checkouts?|orders?|wishlist|(?:my-?)?accounts?|profile|me|(?:wp-)?admin|ghost|dashboard",
+  "o?auth2?|sessions?|(?:wp-)?log-?(?:in|out)|sign-?(?:in|out|up)|register|password|userinfo|captcha",
   "health(?:z|-?check)?|livez|readyz?|liveness|readiness|actuator|up|status|ping|metrics",
   // Public keys: after a rotation, new tokens would be refused until the cached keys expire.
   "jwks?|certs|keys|acme-challenge",
@@ -12,3 +15,11 @@ const UNSHARED_PATH = new RegExp(`/_{0,2}(?:${UNSHARED_NAMES.join("|")})(?:[/._]
 
 /** Whether a path, or that of an absolute URL, has such a name. */
 export const hasUnsharedName = (url: string): boolean => UNSHARED_PATH.test(url.replace(/^\w+:\/\/[^/]*|\?.*/gs, ""));
+
+const UNSHARED_PARAMETER = new RegExp(`^[^=]*(?:${PREVIEW_OR_TOKEN})|=(?:${PREVIEW_OR_TOKEN})$`, "i");
+
+/** Whether a URL's query is that of a draft or of a link for one visitor: `?live-preview`, `?mode=preview`, `?apiToken=1`. */
+export function hasUnsharedQuery(url: string): boolean {
+  const query = /\?(.*)/s.exec(url)?.[1] ?? "";
+  return query.split("&").some((parameter) => UNSHARED_PARAMETER.test(parameter));
+}

@@ -8,6 +8,7 @@ import { equalsStrongly, equalsWeakly, tagsIn } from "./entity-tag.ts";
 import { Fields } from "./fields.ts";
 import { withoutHopByHop, withoutInternal } from "./forwardable.ts";
 import { parseHttpDate } from "./http-date.ts";
+import { isNoncePolicy } from "./nonce.ts";
 import type { Policy, StoredResponse } from "./terms.ts";
 
 type Validated = Pick<StoredResponse, "status" | "fields">;
@@ -25,6 +26,9 @@ const OF_THE_BYTES: ReadonlySet<string> = new Set([
   "repr-digest",
   "digest",
 ]);
+
+/** Whether the field `name` of a response holds only for that response's body. */
+const isOfBytes = (fields: Fields, name: string): boolean => OF_THE_BYTES.has(name) || isNoncePolicy(fields, name);
 
 /**
  * Internal fields of a response that has passed a team's `fetchOrigin` (own-code/whole.worker.ts): the origin's own
@@ -140,13 +144,14 @@ export function headSays(stored: Validated, head: Validated): "same" | "changed"
 export function mergeNotModified(stored: Pick<StoredResponse, "fields">, update: { readonly fields: Fields }): Fields {
   const news = withoutInternal(withoutHopByHop(update.fields));
   const replaced = new Set(["age", "date"]);
+  const stays = (name: string): boolean => name === "etag" || isOfBytes(stored.fields, name) || isOfBytes(news, name);
   if (update.fields.has(HOOK_FIELDS.original)) {
     // The hook has run again. If it no longer adds a lifetime, because the page is now private, the old one must go.
     for (const name of stored.fields.get(HOOK_FIELDS.added)?.split(" ") ?? [])
-      if (!OF_THE_BYTES.has(name) && name !== "etag" && name !== "vary") replaced.add(name);
+      if (!stays(name) && name !== "vary") replaced.add(name);
     for (const name of Object.values(HOOK_FIELDS)) news.set(name, update.fields.get(name) ?? "");
   }
-  for (const [name] of news) if (!OF_THE_BYTES.has(name) && name !== "etag") replaced.add(name);
+  for (const [name] of news) if (!stays(name)) replaced.add(name);
   const merged = new Fields();
   for (const [name, value] of stored.fields) if (!replaced.has(name)) merged.append(name, value);
   for (const [name, value] of news) if (replaced.has(name)) merged.append(name, value);
@@ -159,7 +164,7 @@ export function mergeNotModified(stored: Pick<StoredResponse, "fields">, update:
  */
 export function notModifiedFields(fields: Fields): Fields {
   const kept = new Fields();
-  for (const [name, value] of fields) if (!OF_THE_BYTES.has(name)) kept.append(name, value);
+  for (const [name, value] of fields) if (!isOfBytes(fields, name)) kept.append(name, value);
   return kept;
 }
 

@@ -199,7 +199,7 @@ export class CachedRequest {
 
   #look({ rounds, needs }: Looking): Phase {
     const shardRequest = this.#request;
-    const { ports, judge, flights } = this.#parts;
+    const { ports, judge } = this.#parts;
     const stored = judge.look(shardRequest);
     // Only the first lookup reads notes of earlier visits. A later one could find this request's own.
     if (stored.kind === "miss" && rounds === NO_ROUNDS) recallFirstVisit(ports, shardRequest);
@@ -222,13 +222,26 @@ export class CachedRequest {
       case "fresh":
         return this.#shared(round, this.#hit(entry, round.foundIn ?? found.from, reuse.ttl), entry);
       case "stale-while-revalidate":
-        if (shardRequest.request.method === "GET" || isSmallEntry(entry))
-          flights.refresh(withDemand(impersonal(shardRequest), { uses: entry.uses, waits: false }), { confirm: entry });
+        this.#refresh(entry);
         return this.#stale(round, entry, "refreshing", reuse.ttl);
       case "revalidate":
       case "unusable":
         return this.#miss({ round, sharing, found, needs });
     }
+  }
+
+  /** Renews a stale entry in the background. */
+  #refresh(entry: Entry): void {
+    if (this.#request.request.method !== "GET" && !isSmallEntry(entry)) return;
+    const refresh = withDemand(impersonal(this.#request), { uses: entry.uses, waits: false });
+    this.#parts.flights.refresh(refresh, { confirm: entry });
+  }
+
+  /** The shield has sent an expired page, and is refreshing it. This region asks for the new one once the old is stored. */
+  async #followShield({ ended }: Kept): Promise<void> {
+    await ended;
+    const found = this.#parts.judge.look(this.#request);
+    if (found.kind === "entry" && found.reuse.kind === "stale-while-revalidate") this.#refresh(found.entry);
   }
 
   /** The response from a fresh entry. An edge that has it gets only a confirmation. */
@@ -436,6 +449,7 @@ export class CachedRequest {
   #kept(phase: Arrived, result: Kept): Phase {
     const { judge, releaser } = this.#parts;
     const { flight, isLeader } = phase.joined;
+    if (isLeader && result.answer.facts?.answered.outcome === "stale") void this.#followShield(result);
     if (!judge.mayRelease(this.#request, result)) {
       // A purge of `product-7` may have arrived during the fetch. Only the response shows that it has this tag, so this
       // is the first chance to keep further requests from joining the flight.

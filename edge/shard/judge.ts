@@ -6,7 +6,9 @@ import { LIMITS } from "../../config/limits.ts";
 import { between, type EpochMillis, epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { Verdict } from "../../control-plane/purge/purge-set.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
+import { hasPageLifetime } from "../http/freshness.ts";
 import { decideReuse, type Reuse } from "../http/reuse.ts";
+import { ttlOf } from "../http/terms.ts";
 import { selectingNames, unlistedIn } from "../request/withheld.ts";
 import { decide, mayStandBy, type SharingDecision } from "../sharing/decide.ts";
 import type { Known } from "../sharing/known.ts";
@@ -137,9 +139,11 @@ export class Judge {
   reuse(shardRequest: ShardRequest, entry: Entry, verdict: Verdict): Reuse {
     const { request, policy } = shardRequest;
     const { tier, askedAs, isPrefetch } = request.context;
+    const now = this.#ports.now();
+    const isForVisitor = askedAs !== "earlier-owner" && !isPrefetch;
     // mutant: stale-from-the-shield
-    const mayServeStale = tier === "shard" && askedAs !== "earlier-owner" && !isPrefetch;
-    const reuse = decideReuse(entry.response, request, this.#ports.now(), { verdict, mayServeStale, policy });
+    const mayServeStale = isForVisitor && (tier === "shard" || isExpiredPage(shardRequest, entry, { verdict, now }));
+    const reuse = decideReuse(entry.response, request, now, { verdict, mayServeStale, policy });
     // While cut off, the route may require that everything stored is revalidated.
     if (this.trust(shardRequest) !== "ask" || reuse.kind === "revalidate" || reuse.kind === "unusable") return reuse;
     return { kind: "revalidate", reason: "stale", usableOnErrorUntil: undefined };
@@ -230,6 +234,27 @@ export class Judge {
   stampOfUnkept({ url, request }: ShardRequest, { answer, seen }: Unkept): Vector {
     return stampFor(request.context, this.#ports.knowledge.purges, purgeTargetOf(url, answer), seen);
   }
+}
+
+/**
+ * Whether a shield may pass on this entry while it refreshes it: only a page within `pageStaleSeconds`, and only to a
+ * visitor who waits. It keeps its age, so the shard has it as expired too, and that shard's refresh waits for the new one.
+ */
+function isExpiredPage(
+  { request, policy, url }: ShardRequest,
+  { response }: Entry,
+  { verdict, now }: { readonly verdict: Verdict; readonly now: EpochMillis },
+): boolean {
+  const { demand, fill } = request.context;
+  // mutant: stale-for-a-refresh
+  if (demand?.waits === false || fill?.isSpare) return false;
+  // The shard would store the page as one that has survived the purge.
+  // mutant: soft-purged-from-the-shield
+  if (verdict !== "alive") return false;
+  const { terms } = response;
+  const ttl = ttlOf(terms, now);
+  if (!policy.pageStaleSeconds || ttl > 0 || -ttl >= terms.staleWhileRevalidateFor) return false;
+  return hasPageLifetime({ ...response, bornAt: terms.bornAt }, policy, url);
 }
 
 /** Marks a found entry as usable only after an error. */

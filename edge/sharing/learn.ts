@@ -12,7 +12,7 @@ import { agreed, differed, forgetAgreement, type HashedTrait, type Sample } from
 import { uncleared } from "./decide.ts";
 import { lapsed, marked, type PrivateResponse, unmarked, unmarkedForGuests, used } from "./hit-for-pass.ts";
 import { expectedOf, type Fills, type Known, RETRY_MILLIS, RETRY_VISITORS, SPARE_FILLS } from "./known.ts";
-import { agrees, compareContent, hasContent, haveOtherTags, withoutContent } from "./outline.ts";
+import { agrees, compareContent, hasContent, haveOtherLanguages, haveOtherTags, withoutContent } from "./outline.ts";
 import type { Disagreement } from "./reasons.ts";
 import { headOf } from "./suitability.ts";
 import { isCookie } from "./traits.ts";
@@ -253,7 +253,9 @@ function afterDifferentFill(known: Known, fill: ResponseOutline | undefined): Fi
   if (scout === undefined || fills.kind === "refused") return fills;
   // mutant: one-fill-decides, with true
   if (fills.kind === "scouted" && fills.hasDiffered) return refused(scout, "fill-differs");
-  return { kind: "doubted", scout, fill };
+  // A second scout in the fill's language would clear the doubt, and then all visitors would get that language.
+  const isTranslated = scout.isGuests && fill !== undefined && agrees(scout, fill) && haveOtherLanguages(scout, fill);
+  return fills.kind === "scouted" && isTranslated ? refused(scout, "fill-differs") : { kind: "doubted", scout, fill };
 }
 
 function afterFailedFill(fills: Fills): Fills {

@@ -5,13 +5,16 @@
 import { originTag } from "../http/compression.ts";
 import { equalsStrongly } from "../http/entity-tag.ts";
 import type { Fields } from "../http/fields.ts";
-import { isStaticFile } from "../http/freshness.ts";
+import { isHtml, isStaticFile } from "../http/freshness.ts";
 import { varyOf } from "../http/vary.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import { guestCookiesOf } from "./guest-cookies.ts";
 import { targetWithout } from "./redirects.ts";
 
 export type ContentVerdict = "same" | "different" | "unknown";
+
+/** Enough for a few language tags. An outline travels in a header. */
+const LANGUAGE_LENGTH = 64;
 
 interface Outlined {
   readonly status: number;
@@ -27,6 +30,7 @@ export function outlineOf({ status, fields }: Outlined, parameters: readonly str
     status: wholeStatus(status),
     type: status === 304 || type === "multipart/byteranges" ? undefined : type,
     location: isRedirect(status) ? targetWithout(fields.get("location") ?? "", parameters) : undefined,
+    language: isHtml(type) ? (fields.get("content-language") ?? "").slice(0, LANGUAGE_LENGTH).toLowerCase() : undefined,
     etag: originTag(fields),
     length: status === 200 && !fields.has("content-encoding") ? fields.get("content-length") : undefined,
     allowsOrigins: fields.has("access-control-allow-origin"),
@@ -44,8 +48,8 @@ export const withContent = (
 
 /** An outline without ETag, length and digest, so that it also matches the page after an edit. */
 export const withoutContent = (outline: ResponseOutline): ResponseOutline => {
-  const { status, type, location, allowsOrigins, vary, cookies } = outline;
-  return { status, type, location, allowsOrigins, vary, cookies };
+  const { status, type, location, language, allowsOrigins, vary, cookies } = outline;
+  return { status, type, location, language, allowsOrigins, vary, cookies };
 };
 
 /** Whether a response is a static file whose entity tag names its bytes (RFC 9110 section 8.8.1). */
@@ -72,6 +76,10 @@ export function compareContent(one: ResponseOutline, other: ResponseOutline): Co
   if (!one.isFile || !other.isFile) return "unknown";
   return one.etag === other.etag ? "same" : "different";
 }
+
+/** Whether two pages are in different languages. */
+export const haveOtherLanguages = (one: ResponseOutline, other: ResponseOutline): boolean =>
+  differs(one.language, other.language);
 
 /** Whether both have strong entity tags, and these differ. */
 export const haveOtherTags = (one: ResponseOutline, other: ResponseOutline): boolean =>

@@ -176,7 +176,7 @@ export class Predictor {
     // With `Vary: Accept`, one variant may be AVIF and the next WebP.
     const isTypeOpen = item.selecting.includes("accept");
     if (isTypeOpen && known.fills.kind !== "shared") return NOTHING_KNOWN;
-    const scout = { ...withoutContent(other), type: isTypeOpen ? undefined : other.type };
+    const scout = { ...withoutContent(other), type: isTypeOpen ? undefined : other.type, language: undefined };
     return { ...NOTHING_KNOWN, fills: { kind: "scouted", scout }, isFillDue: true };
   }
 

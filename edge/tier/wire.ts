@@ -24,7 +24,7 @@ export const COUNTS_FIELD = "meridian-internal-counts";
 
 /**
  * The role in which a node handles a request. An `edge` takes it from the client, and sends it on or straight to the
- * origin. A `shard` serves clients and may serve stale. A `shield` serves shards, never stale, and contacts the origin.
+ * origin. A `shard` serves clients and may serve stale. A `shield` serves shards, and contacts the origin.
  */
 export type Tier = "edge" | "shard" | "shield";
 
@@ -48,6 +48,8 @@ export interface ResponseOutline {
   readonly type?: string;
   /** The target of a redirect, without the visitor's own parameters. */
   readonly location?: string;
+  /** Of a page: its `Content-Language` in lower case; empty if it has none. */
+  readonly language?: string;
   /** As the origin sent it. */
   readonly etag?: string;
   /** Of the decoded body, if all of it has passed (edge/sharing/content.ts). */

@@ -9,6 +9,7 @@
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { withoutHopByHop } from "../http/forwardable.ts";
 import { parseHttpDate } from "../http/http-date.ts";
+import { isNoncePolicy } from "../http/nonce.ts";
 import { readContentRange } from "../http/range.ts";
 import { bornAt } from "../http/terms.ts";
 import { ORIGIN_FAILURES } from "../tier/failures.ts";
@@ -17,6 +18,7 @@ import type { Upstream, UpstreamAnswer, UpstreamFailure, UpstreamRequest, Upstre
 /** When the response had age 0, by the shield's facts or by its fields, whichever is earlier. */
 export function bornAtOfAnswer(answer: UpstreamAnswer): EpochMillis {
   const byFields = bornAt({ fields: answer.fields, requestAt: answer.requestAt, responseAt: answer.responseAt });
+  // mutant: age-lost-between-tiers, with byFields
   return answer.facts?.bornAt === undefined ? byFields : epochMillis(Math.min(answer.facts.bornAt, byFields));
 }
 
@@ -48,7 +50,8 @@ function rejected({ body }: UpstreamAnswer, failure: UpstreamFailure): UpstreamF
 }
 
 function received(answer: UpstreamAnswer): UpstreamAnswer {
-  const fields = withoutHopByHop(answer.fields);
+  const sent = withoutHopByHop(answer.fields);
+  const fields = answer.status === 304 ? sent.only((name) => !isNoncePolicy(sent, name)) : sent;
   if (parseHttpDate(fields.get("date")) === undefined) {
     fields.set("date", new Date(answer.responseAt).toUTCString());
   }

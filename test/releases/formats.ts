@@ -166,6 +166,7 @@ const outline = {
   "digest?": text,
   "isFile?": true,
   "isGuests?": true,
+  "language?": text,
   "cookies?": [text],
   "length?": text,
   allowsOrigins: "boolean",

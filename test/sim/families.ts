@@ -13,6 +13,7 @@ import { crowds, followers, outages } from "./crowds.ts";
 import { deployments } from "./deployments.ts";
 import { edgesOf, withPages } from "./edge-plans.ts";
 import { evidence } from "./evidence.ts";
+import { expiredPages } from "./expired-pages.ts";
 import { closedPaths, lostRegions, overload, slowObjects } from "./fallbacks.ts";
 import { longLeases } from "./long-leases.ts";
 import { PARTITIONS } from "./partitions.ts";
@@ -82,6 +83,7 @@ export const FAMILIES = [
   "full-gates",
   "scarce-mixed",
   "slow-objects",
+  "expired-pages",
 ] as const;
 
 /**
@@ -123,6 +125,7 @@ export const FAMILIES = [
  * `lost-regions`, `closed-paths`, `overload`: no shard can help, and the origin is well (fallbacks.ts).
  * `slow-objects`: calls to objects take up to seconds longer, and none fails (fallbacks.ts).
  * `scarce-connections`, `full-gates`, `scarce-mixed`: slow requests take a shard's connections (scarce-connections.ts).
+ * `expired-pages`: shards and shields serve pages while they refresh them (expired-pages.ts).
  */
 export type Family = (typeof FAMILIES)[number];
 
@@ -133,6 +136,7 @@ const AMONG_MIXED: Readonly<Record<number, Family>> = {
   8: "early-writes",
   12: "comparisons",
   18: "closed-paths",
+  20: "expired-pages",
   24: "shared-leases",
   28: "overload",
   32: "scarce-connections",
@@ -190,6 +194,7 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed" | "scarce-mixed">, Sit
   "slow-objects": slowObjects,
   "scarce-connections": scarceConnections,
   "full-gates": fullGates,
+  "expired-pages": expiredPages,
   crowds,
   outages,
   customers,

@@ -33,6 +33,7 @@ type OfSharing =
   | "not-a-response"
   | "old-version"
   | "stale-from-shield"
+  | "older-than-lifetime"
   | "personal-in-store"
   | "residency-in-store";
 

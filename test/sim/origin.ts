@@ -23,7 +23,7 @@ export const SITE = "site.test";
  * that tells its variants apart; `metered`: by customer, and one of them and anonymous callers get errors; `throttled`: the same for all, but
  * one address gets errors that have no `Vary`; `club`: private for the visitor `member`; `picky`: a cacheable 404 for
  * requests without Accept-Language, and no `Vary`; `file`: immutable, and the same in every language;
- * `immutable-page`: HTML that claims the same. `SHOPS` has the other kinds.
+ * `immutable-page`: HTML that claims the same; `page`: HTML with the route's `PAGE_TTL`. `SHOPS` has the other kinds.
  */
 export type ObjectKind =
   | "tagged"
@@ -45,6 +45,7 @@ export type ObjectKind =
   | "picky"
   | "file"
   | "immutable-page"
+  | "page"
   | (typeof SHOPS)[number];
 
 /**
@@ -54,6 +55,9 @@ export type ObjectKind =
  */
 const SHOPS = ["shop", "declared-shop", "nonce-shop", "opaque-shop"] as const;
 const isShop = (kind: ObjectKind): boolean => SHOPS.some((shop) => shop === kind);
+
+/** The window is longer than clocks differ, so a page that has lost its age is noticed. */
+export const PAGE_TTL = { pageSeconds: 1, pageStaleSeconds: 10 } as const;
 
 /** One request that reached the origin, or was sent to it. */
 export interface Fetch {
@@ -289,6 +293,7 @@ export class Origin {
     // Text is negotiated, so its response may come from a variant in another coding.
     if (object % 2 === 0)
       fields.set("content-type", kind === "immutable-page" || isShop(kind) ? "text/html" : "text/plain");
+    if (kind === "page") fields.set("content-type", "text/html");
     if (kind === "by-cookie" || kind === "declared-shop") fields.set("vary", "Cookie");
     if (this.setsGuestCookie(object, request)) fields.set("set-cookie", `guest=fetch-${fetch.id}`);
     if (kind === "dated") fields.set("last-modified", new Date(EPOCH - 86_400_000).toUTCString());
@@ -388,6 +393,8 @@ function cacheControlOf(kind: ObjectKind, isPrivate: boolean): string {
       return "max-age=600, public, stale-while-revalidate=30, stale-if-error=600";
     case "dated":
       return "max-age=3";
+    case "page":
+      return "public, max-age=0, must-revalidate";
     case "nonce-shop":
       return "max-age=2";
     case "file":

@@ -419,6 +419,7 @@ export class Instance {
       upstream: (request) => asker().ask(request),
       decode: CODERS.decode,
       digester,
+      textOf: (bytes) => String.fromCharCode(...bytes),
       now,
       after,
       invalidate: (change) =>

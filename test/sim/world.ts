@@ -32,7 +32,7 @@ import { EdgeNode } from "./edge-node.ts";
 import { type Check, type Finding, Findings } from "./findings.ts";
 import { HubNode } from "./hub-node.ts";
 import { Life, Links } from "./links.ts";
-import { FORMS, Origin } from "./origin.ts";
+import { FORMS, Origin, PAGE_TTL } from "./origin.ts";
 import { OriginCache, type Read } from "./origin-cache.ts";
 import type { Clock, Plan, RegionPlan, Step } from "./plan.ts";
 import { VirtualTime } from "./scheduler.ts";
@@ -601,7 +601,7 @@ function configOf(plan: Plan, ring: "whole" | "smaller" = "whole"): Config {
         name: "pages",
         origin: "shop",
         key: keyCookie === undefined ? key : { ...key, cookies: [keyCookie] },
-        ttl: { byStatus: { 404: 5 } },
+        ttl: { byStatus: { 404: 5 }, ...(plan.objects.includes("page") && PAGE_TTL) },
         whenCutOff,
         forward,
         ...routeFor(selector),

@@ -8,11 +8,19 @@ import { lengthOf } from "../../body/body-parts.ts";
 import { flightMemory } from "../../body/flight-memory.ts";
 import { pump } from "../../body/pump.ts";
 import { gathered } from "../../body/whole-body.ts";
+import { hasPageLifetime } from "../../http/freshness.ts";
 import { isOriginError } from "../../http/store.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
 import { judgeFill } from "../../sharing/agreement.ts";
 import { digesting, digestOf } from "../../sharing/content.ts";
-import { type ContentVerdict, isStrong, isTaggedFile, outlineOf, withContent } from "../../sharing/outline.ts";
+import {
+  type ContentVerdict,
+  haveOtherLanguages,
+  isStrong,
+  isTaggedFile,
+  outlineOf,
+  withContent,
+} from "../../sharing/outline.ts";
 import type { Disagreement } from "../../sharing/reasons.ts";
 import { doubtedTraits } from "../../sharing/suitability.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
@@ -57,7 +65,7 @@ export function onceComparable(
   const { expects, request } = fetch;
   const { status, body } = answer;
   if (expects === undefined || request.method !== "GET" || status === 304) return undefined;
-  if (isOriginError(status) || verdictOn(ports, expects, answer) !== "unknown") return undefined;
+  if (isOriginError(status) || verdictOn(ports, { ...fetch, expects }, answer) !== "unknown") return undefined;
   const most = Math.min(isTaggedFile(answer) ? COMPARED_FILE_BYTES : GATHERED_BYTES, flightMemory.allowance);
   const mayGather = body.kind === "stream" && status !== 206 && (body.length ?? 0) <= most;
   const whole = mayGather ? gathered(body, most, millis(SHARD_LIMITS.contentMillis), ports.after) : body;
@@ -65,28 +73,33 @@ export function onceComparable(
 }
 
 /** Why the response to a fill is not what visitors would get; undefined if nothing shows that. */
-export function disagreementOf(
-  ports: FetchPorts,
-  { expects }: Fetch,
-  answer: UpstreamAnswer,
-): Disagreement | undefined {
+export function disagreementOf(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): Disagreement | undefined {
+  const { expects } = fetch;
   const { status, facts } = answer;
   if (expects === undefined) return undefined;
   if (isOriginError(status)) {
     const isUnlikeScout = expects.follows === "scout" && !expects.outlines().some((own) => isOriginError(own.status));
     return isUnlikeScout || facts?.differs ? "fill-fails" : undefined;
   }
-  return verdictOn(ports, expects, answer) === "same" ? undefined : "fill-differs";
+  return verdictOn(ports, { ...fetch, expects }, answer) === "same" ? undefined : "fill-differs";
 }
 
-function verdictOn({ digester }: FetchPorts, expects: Expectation, answer: UpstreamAnswer): ContentVerdict {
+function verdictOn(
+  { digester }: FetchPorts,
+  { expects, policy, url }: Fetch & { readonly expects: Expectation },
+  answer: UpstreamAnswer,
+): ContentVerdict {
   const { status, fields, body, facts, madeOf } = answer;
   if (facts?.differs) return "different";
   // The next tier has already compared what it stores.
   const isFromCache = madeOf === "stored" || ((facts?.cacheStatus.length ?? 0) > 0 && facts?.personal !== true);
   if (isFromCache || status === 412 || status === 416) return "same";
   const outlines = expects.outlines();
-  const byHeader = judgeFill(withContent(outlineOf(answer), answer, undefined), outlines);
+  const fill = outlineOf(answer);
+  // An origin that never expected a cache chooses the language without saying so in `Vary`.
+  const isTranslated = outlines.some((other) => haveOtherLanguages(fill, other));
+  if (isTranslated && hasPageLifetime({ ...answer, bornAt: answer.responseAt }, policy, url)) return "different";
+  const byHeader = judgeFill(withContent(fill, answer, undefined), outlines);
   if (byHeader !== "unknown" || body.kind !== "bytes" || status === 206) return byHeader;
-  return judgeFill(withContent(outlineOf(answer), answer, digestOf(digester, fields, body.bytes)), outlines);
+  return judgeFill(withContent(fill, answer, digestOf(digester, fields, body.bytes)), outlines);
 }

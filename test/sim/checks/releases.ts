@@ -2,7 +2,8 @@
 // - a request never gets content whose fetch began before a hard purge that the tier, or the request itself, knew of;
 // - a soft purge never revives what a hard one invalidated;
 // - a purge's distrust of another cache ends;
-// - a shield never returns a stale response;
+// - a shield returns a stale response only if it is an expired page for a waiting visitor, and never after a soft purge;
+// - such a page is no hit after its lifetime, and is not served after its window, through however many tiers it has come;
 // - a private response goes to no second client;
 // - no client gets "purged while filling" unless purges really kept coming;
 // - a hit without `cut-off` is based on everything that the region's hub knew one lease ago.
@@ -16,8 +17,8 @@ import { covers, coversAll, join, type Vector } from "../../../control-plane/pur
 import type { Body, ByteSource } from "../../../edge/body/source.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer } from "../../../edge/tier/tier.ts";
 import type { ResponseFacts } from "../../../edge/tier/wire.ts";
-import type { Findings } from "../findings.ts";
-import { type Content, type Fetch, type Origin, objectAt, pathOf } from "../origin.ts";
+import type { Check, Findings } from "../findings.ts";
+import { type Content, type Fetch, type Origin, objectAt, PAGE_TTL, pathOf } from "../origin.ts";
 import { MOST_DRIFT } from "../plan.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { HubChecks } from "./hubs.ts";
@@ -151,8 +152,28 @@ export class ReleaseChecks {
     }
   }
 
-  #content({ instance, request, answer, known }: Release, bytes: Uint8Array): void {
+  #content(release: Release, bytes: Uint8Array): void {
+    const { instance, request, answer, known } = release;
     this.#checkKnown({ by: instance.life.name, answer, known, demanded: request.context.vector }, bytes);
+    const content = this.#origin.contentOf(bytes);
+    if (content !== undefined && this.#origin.kindOf(content.object) === "page") this.#checkPage(release, content);
+  }
+
+  /** A stored page under `pageStaleSeconds` (docs/caching-rules.md#stale-responses). */
+  #checkPage({ instance, request, answer, known }: Release, { object, version }: Content): void {
+    const { outcome } = answer.facts.answered;
+    if (outcome !== "hit" && outcome !== "stale") return;
+    const report = (check: Check, detail: string): void =>
+      this.#findings.report(check, `${instance.life.name} has a ${outcome} of ${pathOf(object)} v${version} ${detail}`);
+    const reads = this.#origin.fetches.filter((one) => one.object === object && one.version === version);
+    const age = this.#scheduler.now - Math.max(...reads.map(({ startedAt, repeatedAt }) => repeatedAt ?? startedAt));
+    const longest = 1_000 * (PAGE_TTL.pageSeconds + (outcome === "stale" ? PAGE_TTL.pageStaleSeconds : 0));
+    const skew = MOST_SKEW + 2 * MOST_DRIFT * this.#scheduler.now;
+    if (age > longest + skew) report("older-than-lifetime", `${age} ms after the origin last had it`);
+    if (outcome !== "stale" || request.context.tier !== "shield" || this.#mayLag) return;
+    for (const { event, versions } of this.#purges.within(known)) {
+      if (matches(event, object) && version < (versions[object] ?? 0)) report("stale-from-shield", "after its purge");
+    }
   }
 
   #checkKnown(release: Knowing, bytes: Uint8Array): void {
@@ -222,7 +243,10 @@ export class ReleaseChecks {
 
   #checkShield({ request, answer, instance }: Release): void {
     if (request.context.tier !== "shield" || answer.facts.answered.outcome !== "stale") return;
-    this.#findings.report("stale-from-shield", `${instance.life.name} answers ${request.context.url} stale`);
+    const { url, demand } = request.context;
+    // A refresh that got the expired page again would renew nothing.
+    if (this.#origin.kindOf(objectAt(new URL(url).pathname)) === "page" && demand?.waits !== false) return;
+    this.#findings.report("stale-from-shield", `${instance.life.name} answers ${url} stale`);
   }
 
   /** A request fails with `purged-while-filling` only if its URL is purged repeatedly meanwhile (docs/errors.md#a-region-fails). */
@@ -259,6 +283,9 @@ export class ReleaseChecks {
     );
   }
 }
+
+/** How far the clocks of two machines are apart at the beginning. */
+const MOST_SKEW = 4_000;
 
 /** How far skew and drift take two clocks apart until the distrust after a purge ends (docs/consistency.md#assumptions). */
 const CLOCKS_APART = 7_000;

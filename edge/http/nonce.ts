@@ -1,0 +1,22 @@
+// A nonce in a Content-Security-Policy names the scripts of one body, although the page's validators stay the same. If a
+// browser or a cache joins the policy of one response with the body of another, no script runs. So a 304 never carries
+// such a policy, and never replaces one.
+
+import type { Fields } from "./fields.ts";
+
+const POLICIES = ["content-security-policy", "content-security-policy-report-only"];
+
+/** Whether the field `name` is a policy with a nonce. */
+export const isNoncePolicy = (fields: Fields, name: string): boolean =>
+  POLICIES.includes(name) && /'nonce-/i.test(fields.get(name) ?? "");
+
+/** Whether a response has such a policy. */
+export const hasNonce = (fields: Fields): boolean => POLICIES.some((name) => isNoncePolicy(fields, name));
+
+/** Whether a page has such a policy in a `meta` element. Its time is linear in the page's length. */
+export function hasNonceInMeta(html: string): boolean {
+  for (const [tag] of html.matchAll(/<meta\s[^<>]*/gi)) {
+    if (/content-security-policy/i.test(tag) && /nonce-/i.test(tag)) return true;
+  }
+  return false;
+}

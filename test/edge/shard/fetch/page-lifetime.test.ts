@@ -1,0 +1,146 @@
+// `ttl.pageSeconds` covers pages that nobody has seen, so it must leave out those that cannot be shared.
+
+import { describe, expect, test } from "vitest";
+import { MiB } from "../../../../config/runtime/units.ts";
+import { TwoTiers } from "../../../fixtures/two-tiers.ts";
+
+const BROWSER = { "user-agent": "Mozilla/5.0", accept: "text/html" };
+const HTML = { "content-type": "text/html" };
+const ROUTE = { ttl: { pageSeconds: 300 } };
+
+test.each([
+  ["/tea", HTML, true],
+  ["/tea", { ...HTML, "cache-control": "public, max-age=0, must-revalidate" }, true],
+  ["/tea?next=/cart", HTML, true],
+  ["/tea", { ...HTML, "cache-control": "no-cache" }, false],
+  ["/tea", { ...HTML, "cache-control": "max-age=0, private" }, false],
+  ["/tea", { ...HTML, "cdn-cache-control": "max-age=0" }, false],
+  ["/tea", { ...HTML, "cache-control": "max-age=600, s-maxage=0" }, false],
+  ["/tea", { ...HTML, pragma: "no-cache", expires: "0" }, false],
+  ["/tea", { ...HTML, "content-security-policy": "script-src 'self'" }, true],
+  ["/tea", { ...HTML, "content-security-policy": "script-src 'nonce-4f1c'" }, false],
+  ["/tea", { ...HTML, "content-security-policy-report-only": "style-src 'NONCE-4f1c'" }, false],
+  ["/tea", { "content-type": "application/json" }, false],
+  ["/tea?order=price&status=open&q=tokens", HTML, true],
+  ["/tea?live-preview", HTML, false],
+  ["/tea?id=7&mode=preview", HTML, false],
+  ["/tea?id=7&confirmationToken=4f1c", HTML, false],
+  ["/tea?_tk%5Btoken%5D=4f1c", HTML, false],
+  ["/cart", HTML, false],
+  ["/my-account/orders", HTML, false],
+  ["/health", HTML, false],
+])("%s with %j becomes a hit: %s", async (path, fields, isHit) => {
+  const cdn = new TwoTiers(ROUTE, () => ({ fields, body: "Tea" }));
+  for (const _ of [1, 2]) await cdn.get(path, BROWSER);
+  expect((await cdn.get(path, BROWSER)).cache.includes(";hit")).toBe(isHit);
+});
+
+test.each([
+  ["a token", (id: number) => `<input type="hidden" name="_token" value="${id}">`],
+  ["an editor's text", (id: number) => `<textarea name="text">version ${id}</textarea>`],
+  ["a nonce", (id: number) => `<meta http-equiv="Content-Security-Policy" content="script-src &#39;nonce-${id}&#39;">`],
+  ["more bytes than are searched", (id: number) => `${id}`.padEnd(2 * MiB + 1)],
+])("each visitor gets their own page if it has %s", async (_, bodyOf) => {
+  const cdn = new TwoTiers(ROUTE, () => ({ fields: HTML, body: bodyOf(cdn.seen.length) }));
+  const pages = [];
+  for (let visitor = 0; visitor < 5; visitor++) pages.push(await cdn.get("/form", BROWSER));
+  expect(new Set(pages.map(({ text }) => text)).size).toBe(5);
+  expect(pages.at(-1)?.cache).toContain("detail=form-token");
+});
+
+test("a hundred visitors of such a page cost the origin hardly more than a hundred requests", async () => {
+  const cdn = new TwoTiers(ROUTE, () => ({ fields: HTML, body: '<input type="hidden" name="_token" value="1">' }));
+  for (let visitor = 0; visitor < 100; visitor++) {
+    await cdn.get("/form", BROWSER);
+    await cdn.pass(5_000);
+  }
+  expect(cdn.seen.length).toBeLessThanOrEqual(105);
+});
+
+test("a page is shared only while it has no token", async () => {
+  let hasForm = false;
+  const cdn = new TwoTiers(ROUTE, () => ({
+    fields: HTML,
+    body: hasForm ? `<meta name="csrf-token" content="${cdn.seen.length}">` : "Tea",
+  }));
+  for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
+  hasForm = true;
+  await cdn.pass(301_000);
+  const texts = new Set<string>();
+  for (const _ of [1, 2, 3]) texts.add((await cdn.get("/", BROWSER)).text);
+  expect(texts.size).toBe(3);
+  hasForm = false;
+  for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
+  expect((await cdn.get("/", BROWSER)).cache).toContain(";hit");
+});
+
+test("a page with the origin's own lifetime is shared as the origin says", async () => {
+  const body = '<input type="hidden" name="_token" value="for-all">';
+  const cdn = new TwoTiers(ROUTE, () => ({ fields: { ...HTML, "cache-control": "max-age=60" }, body }));
+  for (const _ of [1, 2]) await cdn.get("/", BROWSER);
+  expect((await cdn.get("/", BROWSER)).cache).toContain(";hit");
+});
+
+test.each([
+  ["alone", ROUTE],
+  ["beside a default lifetime", { ttl: { pageSeconds: 300, defaultSeconds: 60 } }],
+])("with the setting %s, links that are opened once reach the origin once", async (_, route) => {
+  const cdn = new TwoTiers(route, () => ({ fields: HTML, body: "Thank you", tookMillis: 400 }));
+  const links = ["/confirm/4f1c", "/vote?for=7", "/confirm?token=4f1c"];
+  for (const link of links) await cdn.get(link, { ...BROWSER, "sec-fetch-mode": "navigate", cookie: "theme=dark" });
+  await cdn.pass(10_000);
+  expect(cdn.seen.map(({ path }) => path)).toEqual(links);
+});
+
+test("a link reaches the origin once although its edge has sent it, after others of its path were private", async () => {
+  const cdn = new TwoTiers(ROUTE, ({ path }) => ({
+    fields: { ...HTML, ...(!path.endsWith("=valid") && { "cache-control": "no-store" }) },
+  }));
+  for (const id of [1, 2, 3]) await cdn.get(`/confirm?id=${id}`, BROWSER);
+  expect((await cdn.get("/confirm?id=valid", BROWSER)).cache).toContain("meridian-edge;fwd=bypass");
+  expect(cdn.seen).toHaveLength(4);
+});
+
+test("a page with the origin's own lifetime is still a hit for its second visitor", async () => {
+  const cdn = new TwoTiers(ROUTE, () => ({ fields: { ...HTML, "cache-control": "max-age=60" } }));
+  await cdn.get("/", BROWSER);
+  expect((await cdn.get("/", BROWSER)).cache).toContain(";hit");
+});
+
+describe("an origin that chooses the language by Accept-Language", () => {
+  const translating = (fields: object, english: object = { "content-language": "en" }) =>
+    new TwoTiers(ROUTE, (seen) => {
+      const isGerman = seen.fields.get("accept-language")?.startsWith("de");
+      const language = isGerman ? { "content-language": "de" } : english;
+      return { fields: { ...HTML, ...language, ...fields }, body: isGerman ? "de" : "en" };
+    });
+  const LANGUAGES = ["de", "en", "en", "en", "de", "de", "en", "de"];
+  async function visit(cdn: TwoTiers) {
+    const got = [];
+    for (const language of LANGUAGES) got.push(await cdn.get("/", { ...BROWSER, "accept-language": language }));
+    return got;
+  }
+
+  test.each([
+    ["names each", { "content-language": "en" }],
+    ["names only the translation", {}],
+  ])("and %s, without Vary, gives all visitors theirs", async (_, english) => {
+    expect((await visit(translating({}, english))).map(({ text }) => text)).toEqual(LANGUAGES);
+  });
+
+  test("and says so in Vary gets hits in each language", async () => {
+    const got = await visit(translating({ vary: "Accept-Language" }));
+    expect(got.map(({ text }) => text)).toEqual(LANGUAGES);
+    for (const { cache } of got.slice(-2)) expect(cache).toContain(";hit");
+  });
+});
+
+test("a page that an editor translates is shared again", async () => {
+  let language = "en";
+  const cdn = new TwoTiers(ROUTE, () => ({ fields: { ...HTML, "content-language": language }, body: language }));
+  for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
+  language = "de";
+  cdn.purge({ kind: "everything" });
+  for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
+  expect(await cdn.get("/", BROWSER)).toMatchObject({ text: "de", cache: expect.stringContaining(";hit") });
+});
