@@ -80,6 +80,7 @@ beforeAll(async () => {
   const routes = guides.flatMap(({ name, config }, index) =>
     config.routes.map((route) => ({
       ...route,
+      actions: { ...config.actions, ...route.actions },
       name: `${route.name}-${index}`,
       origin: "site",
       match: { ...route.match, hosts: [`${name}.test`] },

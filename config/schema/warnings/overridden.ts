@@ -48,7 +48,8 @@ function checkLifetimes(route: Route, report: Report): void {
   }
 }
 
-function whyUncached({ mode, match: { methods = ["GET"] }, safePost, storePost }: Route): string | undefined {
+/** Why a route caches nothing; undefined if it may. */
+export function whyUncached({ mode, match: { methods = ["GET"] }, safePost, storePost }: Route): string | undefined {
   if (mode === "bypass") return 'mode: "bypass" caches nothing; remove one of the two';
   const mayCache = methods.some((method) => ["GET", "HEAD", "QUERY"].includes(method));
   if (mayCache || safePost !== "never" || storePost !== "never") return undefined;

@@ -6,6 +6,7 @@ import { printable } from "../../runtime/printable.ts";
 import type { Report } from "../rules.ts";
 import type { Config } from "../schema.ts";
 import { formatPath } from "../schema-errors.ts";
+import { checkHiddenRules } from "./hidden-rules.ts";
 import { checkNames } from "./literal-names.ts";
 import { checkPaths } from "./literal-paths.ts";
 import { checkOverridden } from "./overridden.ts";
@@ -19,6 +20,6 @@ export function settingWarnings(config: Config): string[] {
     // A wrong spelling is reported first, and explains the rest.
     if (!byPlace.has(place)) byPlace.set(place, printable(`${place}: ${detail}`));
   };
-  for (const check of [checkPaths, checkNames, checkReach, checkOverridden]) check(config, report);
+  for (const check of [checkPaths, checkNames, checkReach, checkHiddenRules, checkOverridden]) check(config, report);
   return [...byPlace.values()];
 }

@@ -134,9 +134,66 @@ test("a path or a redirect that an earlier route takes gets a warning, unless th
     expect.stringMatching(/^routes\[1\].match.paths\[1\]: .* route r0/),
     expect.stringMatching(/^routes\[2\].actions.redirect.* route r0/),
   ]);
-  for (const narrower of [{ hosts: ["a"] }, { methods: ["GET"] }, { when: { countries: ["DE"] } }]) {
+  for (const narrower of [{ hosts: ["a"] }, { methods: ["GET"] }]) {
     expect(warned({ match: { paths, ...narrower } }, ...later)).toEqual([]);
   }
+  expect(warned({ match: { paths, when: { countries: ["DE"] } } }, ...later)).toEqual([
+    expect.stringMatching(/^routes\[0\].match.when: .* route r1, .* route r2;/),
+  ]);
+});
+
+const PAGES = { match: { methods: ["GET"], when: { fields: { Accept: ["text/html*"] } } }, ttl: { pageSeconds: 300 } };
+const BETA = { cookies: { beta: ["1"] } };
+const INTERNAL = { paths: ["/internal/*"] };
+const TO_WWW = { redirect: { hosts: { from: ["a.example"], to: "www.a.example" } } };
+const rate = (requests: number) => ({ rateLimit: { requests, perSeconds: 60 } });
+
+test.each<[string, object, object, string]>([
+  ["access", PAGES, { match: INTERNAL, actions: GUARD }, "remove this route"],
+  ["access", PAGES, { match: { when: { countries: ["FR"] } }, actions: GUARD }, "remove this route"],
+  ["bypass", PAGES, { match: INTERNAL, mode: "bypass", origin: "shop" }, "remove this route"],
+  ["redirect", PAGES, { actions: TO_WWW }, "remove this route"],
+  ["redirect", { match: { paths: ["/a/*"], when: BETA } }, { actions: redirects("/a/b") }, "beside `routes`"],
+  ["access", { match: { paths: ["*.pdf"], when: BETA } }, { match: INTERNAL, actions: GUARD }, "route r1 first"],
+  ["rateLimit", { match: { when: BETA }, actions: rate(99) }, { match: INTERNAL, actions: rate(1) }, "route r1 first"],
+  ["bypass", { match: { when: BETA } }, { match: INTERNAL, mode: "bypass" }, "route r1 first"],
+  ["residency", { match: { when: BETA } }, { residency: ["weur"] }, "the same settings"],
+])("a condition that hides a later %s gets a warning: %j before %j", (rule, first, later, advice) => {
+  const start = `routes[0].match.when: requests that meet this condition avoid the ${rule} of the later route r1; `;
+  expect(warned(first, later)).toEqual([expect.stringContaining(start)]);
+  expect(warned(first, later)[0]).toContain(advice);
+});
+
+test.each<[string, ...object[]]>([
+  ["has the same guard", { ...PAGES, actions: GUARD }, { match: INTERNAL, actions: GUARD }],
+  ["switches the guard off", { match: { when: BETA }, actions: { access: false } }, { actions: GUARD }],
+  ["varies a wider route's limit", { match: { when: BETA }, actions: rate(1) }, { actions: rate(99) }],
+  ["is the cached exception to a bypass", { match: { when: { devices: ["bot"] } } }, { mode: "bypass" }],
+  ["has other paths", { match: { paths: ["/a/*"], when: BETA } }, { match: INTERNAL, actions: GUARD }],
+  ["has other hosts", { match: { hosts: ["a"], when: BETA } }, { match: { hosts: ["*.a"] }, actions: GUARD }],
+  ["has other methods", PAGES, { match: { methods: ["POST"] }, actions: GUARD }],
+  ["matches no redirected path", { match: { paths: ["/a/*"], when: BETA } }, { actions: redirects("/b") }],
+  ["takes only from a route between", { match: { ...INTERNAL, when: BETA } }, { match: INTERNAL }, { actions: GUARD }],
+  ["comes after the guard", { match: INTERNAL, actions: GUARD }, PAGES, {}],
+  ["caches nothing", { match: { methods: ["POST"], when: BETA } }, { match: INTERNAL, mode: "bypass" }],
+  ["bypasses too", { match: { when: BETA }, mode: "bypass" }, { match: INTERNAL, mode: "bypass" }],
+])("a route with a condition gets no warning if it %s", (_case, ...routes) => expect(warned(...routes)).toEqual([]));
+
+test("an action of the site gets each warning once, at its own place", () => {
+  const actions = { ...redirects("/a/:slug", "/b", "/a/c"), access: {}, response: { remove: ["x-amz-*"] } };
+  const routes = [{ ...PAGES, match: { ...PAGES.match, paths: ["/a/*"] } }, { match: { paths: ["/a/*"] } }];
+  expect(settingWarnings(configOf(routes, { actions })).map((line) => line.split(":")[0])).toEqual([
+    "actions.redirect.paths[0].from",
+    "actions.response.remove[0]",
+    "actions.redirect.paths[1].from",
+    "actions.access",
+  ]);
+});
+
+test("a redirected host of the site gets a warning if no route matches it or its target", () => {
+  const warnedFor = (host: string) => settingWarnings(configOf([{ match: { hosts: [host] } }], { actions: TO_WWW }));
+  expect([...warnedFor("a.example"), ...warnedFor("www.a.example")]).toEqual([]);
+  expect(warnedFor("b.example")).toEqual([expect.stringMatching(/^actions.redirect.hosts.from\[0\]: never applies/)]);
 });
 
 test("a route for an alias, a hidden grant and a failover to no origin get warnings", () => {

@@ -1,0 +1,116 @@
+// Finds routes with `when` that take requests from a later route, and lack its guard, bypass or redirect. Such a rule
+// holds for some clients and not for others, so a test with curl does not show the hole. A route can also be meant as an
+// exception to a wider one. It then has an action of the same name, or switches that off, and gets no warning.
+
+import { spellPart } from "../../runtime/spelling/normal-url.ts";
+import type { Actions } from "../action-schema.ts";
+import { GUARDING } from "../protection.ts";
+import type { Report } from "../rules.ts";
+import type { Config, Route } from "../schema.ts";
+import { layersOf } from "../site-actions.ts";
+import { allCovered, methodsCovered, patternCovers } from "../validate-routes.ts";
+import { inline } from "../written-route.ts";
+import { whyUncached } from "./overridden.ts";
+
+/** Reports each such route once, at its condition. */
+export function checkHiddenRules({ routes }: Config, report: Report): void {
+  for (const [position, route] of routes.entries()) {
+    if (route.match.when === undefined) continue;
+    const hidden = routes.flatMap((later, index) => {
+      // Two conditions may exclude each other. But a browser can meet any other one.
+      const isCompared = later.match.when === undefined || (isForBrowsers(route) && !isForBrowsers(later));
+      const rules = index > position && isCompared ? rulesLacked(route, later) : [];
+      return rules.length > 0 && takesFrom(route, later, routes.slice(0, index)) ? [{ later, rules }] : [];
+    });
+    const [first] = hidden;
+    if (first === undefined) continue;
+    const lost = hidden.map(({ later, rules }) => `the ${rules.join(" and ")} of the later route ${later.name}`);
+    const detail = `requests that meet this condition avoid ${lost.join(", and ")}`;
+    report(`${detail}; ${remedyFor(route, first.later, first.rules)}`, "routes", position, "match", "when");
+  }
+}
+
+function remedyFor(route: Route, later: Route, rules: readonly string[]): string {
+  const isSplit = isForBrowsers(route) && route.ttl.pageSeconds !== undefined;
+  if (isSplit) return "remove this route, and move its ttl.pageSeconds to the route that curl gets for these pages";
+  const actions = rules.filter((rule) => rule !== "bypass" && rule !== "residency");
+  const remedy = !isWithin(route, later)
+    ? `put the route ${later.name} first`
+    : actions.length < rules.length
+      ? "give this route the same settings"
+      : "move that to `actions` beside `routes`, which hold for all routes";
+  const switches = inline(Object.fromEntries(actions.map((name) => [name, false])));
+  return actions.length === 0 ? remedy : `${remedy}; if it is intended, write actions: ${switches} on this route`;
+}
+
+/** Whether the only condition is on `Accept`, as in the routes that the advice of release 0.15.0 printed. */
+const isForBrowsers = ({ match: { when: { fields = {}, ...others } = {} } }: Route): boolean =>
+  Object.keys({ ...fields, ...others })
+    .join()
+    .toLowerCase() === "accept";
+
+/** The names of the rules that `later` has by itself, and `route` neither has nor switches off. */
+function rulesLacked(route: Route, later: Route): string[] {
+  const [{ actions = {}, residency }, wanted] = [route, layersOf(later).route];
+  const isException = !isForBrowsers(route) && isWithin(route, later);
+  const lacksGuard = (name: keyof Actions): boolean =>
+    wanted[name] !== undefined &&
+    !(isException && layersOf(route).route[name] !== undefined) &&
+    inline(actions[name]) !== inline(later.actions?.[name]);
+  const lacked = [...GUARDING.filter(lacksGuard), ...(lacksRedirect(route, wanted) ? (["redirect"] as const) : [])];
+  // Another origin's pages may be cacheable, like those of a static mirror.
+  const hasSamePages = isForBrowsers(route) || (!isException && route.origin === later.origin);
+  return [
+    ...lacked.filter((name) => route.actionsFrom?.route[name] !== false),
+    ...(later.mode === "bypass" && hasSamePages && whyUncached(route) === undefined ? ["bypass"] : []),
+    ...(later.residency && !residency?.every((region) => later.residency?.includes(region)) ? ["residency"] : []),
+  ];
+}
+
+function lacksRedirect(route: Route, { redirect: wanted }: Actions): boolean {
+  if (wanted === undefined) return false;
+  const { https, hosts, paths = [] } = route.actions?.redirect ?? {};
+  const [own, matched] = [new Set(paths.map(({ from }) => from)), pathsOf(route)];
+  return [
+    wanted.https && !https,
+    wanted.hosts?.from.some((host) => allCovered(route.match.hosts, [host]) && !hosts?.from.includes(host)),
+    wanted.paths?.some(({ from }) => !own.has(from) && matched.some((path) => overlap(path, spellPart(from)))),
+  ].includes(true);
+}
+
+const pathsOf = ({ match }: Route): string[] => match.paths?.map(spellPart) ?? ["/*"];
+
+/** Whether `wide` matches every request of `narrow`, apart from conditions. */
+const isWithin = (narrow: Route, wide: Route): boolean =>
+  wide.match.when === undefined &&
+  allCovered(wide.match.hosts, narrow.match.hosts) &&
+  allCovered(pathsOf(wide), pathsOf(narrow)) &&
+  methodsCovered(wide.match.methods, narrow.match.methods);
+
+/** Whether some text matches both patterns. A beginning and an ending always have one. */
+const overlap = (one: string, other: string): boolean =>
+  patternCovers(one, other) ||
+  patternCovers(other, one) ||
+  /^\*.*\*$/.test(one + other) ||
+  /^\*.*\*$/.test(other + one);
+
+/** Whether `route` matches a request that would otherwise get past all routes `before`, to `later`. */
+function takesFrom(route: Route, later: Route, before: readonly Route[]): boolean {
+  const [one, other] = [route.match, later.match];
+  const sharesHost = one.hosts?.some((host) => other.hosts?.some((its) => overlap(host, its)) ?? true) ?? true;
+  const sharesMethod = [...(one.methods ?? ["GET"]), ...(other.methods ?? [])].some((method) =>
+    [one, other].every(({ methods }) => methodsCovered(methods, [method])),
+  );
+  const taken = before
+    .filter(
+      ({ match: { when, hosts, methods } }) =>
+        when === undefined &&
+        [one, other].some((match) => allCovered(hosts, match.hosts)) &&
+        [one, other].some((match) => methodsCovered(methods, match.methods)),
+    )
+    .flatMap(pathsOf);
+  const [ownPaths = [], laterPaths = []] = [route, later].map((each) =>
+    pathsOf(each).filter((path) => !allCovered(taken, [path])),
+  );
+  return sharesHost && sharesMethod && ownPaths.some((path) => laterPaths.some((its) => overlap(path, its)));
+}
