@@ -61,14 +61,14 @@ export function adviceHeading({ paths, pathCount, route, finding }: Advice): str
   return `${someOf(paths.slice(0, HEADING_PATHS), pathCount)} (route ${route}): ${finding}`;
 }
 
-/** The gain and the price, as sentences. */
+/** The gain and the risk, as sentences. */
 export const adviceTerms = (advice: Advice): readonly string[] => [
   gainOf(advice),
-  ...(advice.price === undefined ? [] : [`Price: ${advice.price}`]),
+  ...(advice.price === undefined ? [] : [`Risk: ${advice.price}`]),
 ];
 
 function gainOf({ kind, share, isUpperBound, preventsWrongPages, renewsPages }: Advice): string {
-  if (renewsPages) return "Gain: visitors get the new pages a moment after each save.";
+  if (renewsPages) return "Gain: those pages are new a moment after each save.";
   if (preventsWrongPages) return "Gain: none of these visitors gets the guests' page.";
   const percent = Math.round(100 * share);
   const amount = percent === 0 ? "under 1" : `${isUpperBound ? "at most" : "about"} ${percent}`;

@@ -11,23 +11,23 @@ import type { Route } from "../../config/schema/schema.ts";
 import { namesFile } from "../request/static-files.ts";
 import { changingCookiesAdvice } from "./changing-cookies.ts";
 import { checksOf } from "./checks.ts";
-import { editorsAdvice, renewalStep } from "./editors.ts";
+import { editorsAdvice, renewalOf } from "./editors.ts";
 import { type Evidence, routedMisses, routeOf } from "./evidence.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
-import { neverRepeats, withLearning, wonBy } from "./gain.ts";
+import { withLearning, wonBy } from "./gain.ts";
 import { isHtml, isRendered, withoutQuery } from "./miss.ts";
-import { exceptionSteps, pagesRoute } from "./pages.ts";
+import { exceptionSteps } from "./pages.ts";
 import { folderPatterns, matcherOf, patternsFor, patternsLike } from "./patterns.ts";
 import {
   cookiesToConfirm,
   type DraftAdvice,
-  type Effect,
   type Misses,
   PAGE_LIFETIME,
   type Remedy,
   VARIANT_HEADERS,
 } from "./remedies.ts";
 import {
+  givesSessions,
   groupsOf,
   isAtOrigin,
   isForPaths,
@@ -41,6 +41,7 @@ import {
   withSettings,
 } from "./remedy-search.ts";
 import { additionSteps, asComments, changeSteps, confirmationStep, freeName, nameFor } from "./route-steps.ts";
+import { RECIPE_PAGE } from "./withheld.ts";
 
 /** The most pieces of advice at a time, and the most cookies that each asks about. */
 const MOST_ADVICE = 8;
@@ -50,22 +51,23 @@ const LEAST_SHARE = 0.02;
 /** Advice without a gain is dropped after this many misses. With fewer, a repeated request may be still to come. */
 const TELLING_MISSES = 20;
 
-/** The advice: against wrong and old pages first, then by gain, and checks last. With `about`, only that for this URL's path. */
+/** The advice: against wrong pages, for a shop, for editors, then by gain. With `about`, only that for this URL's path. */
 export function advise(evidence: Evidence, about?: string): Advice[] {
   const byRoute = Map.groupBy(routedMisses(evidence), ({ route }) => route);
   const names = new Set(evidence.routes.map(({ name }) => name));
   const drafts = [...byRoute.values()].flatMap((ofRoute) => {
     const misses = ofRoute.filter((one) => one.requests > 0 && forecastOf(one).kind === "miss");
-    const remedied = misses.flatMap((one) => withRemedies(one, evidence) ?? []);
+    // A route would read a `*` in a path as a pattern.
+    const remedied = misses.flatMap((one) => (one.path.includes("*") ? [] : (withRemedies(one, evidence) ?? [])));
     const withoutRemedy = misses.filter((one) => !remedied.some((member) => member.one === one));
     const drafted = groupsOf(remedied, evidence).flatMap(
       (group) => draftAdvice(group, { evidence, ofRoute, remedied, names }) ?? [],
     );
     return [...drafted, ...checksOf(withoutRemedy, evidence)];
   });
-  const isWanted = ({ kind, misses, requests, effect }: DraftAdvice): boolean =>
+  const isWanted = ({ kind, misses, requests, steps }: DraftAdvice): boolean =>
     about === undefined
-      ? (kind === "setting" && !effect?.needsConfirmation) || requests >= LEAST_SHARE * evidence.requests
+      ? (kind === "setting" && !steps.includes(CONFIRM_LIVE_DATA)) || requests >= LEAST_SHARE * evidence.requests
       : misses.some(({ miss }) => withoutQuery(miss.url) === withoutQuery(about));
   const urgent = evidence.routes
     .flatMap((route) => changingCookiesAdvice(route, byRoute.get(route) ?? [], evidence) ?? [])
@@ -74,24 +76,14 @@ export function advise(evidence: Evidence, about?: string): Advice[] {
     .filter(isWanted)
     .sort((a, b) => Number(a.kind === "check") - Number(b.kind === "check") || b.requests - a.requests);
   const cachesPages =
-    wanted.some(({ effect }) => effect?.renews === "pages") ||
+    wanted.some((draft) => draft.cachesPages) ||
     (about === undefined && evidence.hitUrls.some((url) => !namesFile(url)));
-  const first = [...urgent, ...(cachesPages ? editorsAdvice(evidence, names) : [])].slice(0, MOST_ADVICE);
-  const forHits = inOrderOfRoutes(wanted.slice(0, MOST_ADVICE - first.length));
-  return [...first, ...forHits.map((draft) => adviceOf(draft, evidence))];
+  const all = [...(cachesPages ? editorsAdvice(evidence, names) : []), ...wanted.map((one) => adviceOf(one, evidence))];
+  all.sort((a, b) => Number(b.steps.includes(SHOP_RECIPE)) - Number(a.steps.includes(SHOP_RECIPE)));
+  return [...urgent, ...all].slice(0, MOST_ADVICE);
 }
 
-/** The route for all pages is added after those for single paths that browsers open, since the first match wins. */
-function inOrderOfRoutes(drafts: readonly DraftAdvice[]): DraftAdvice[] {
-  const isShadowed = ({ misses, effect }: DraftAdvice): boolean =>
-    effect?.adds === "paths" && misses.some(({ miss }) => miss.acceptsHtml);
-  const last = drafts.findLastIndex(isShadowed);
-  const placeOf = (draft: DraftAdvice): number =>
-    draft.effect?.adds === "pages" ? Math.max(drafts.indexOf(draft), last + 0.5) : drafts.indexOf(draft);
-  return drafts.toSorted((a, b) => placeOf(a) - placeOf(b));
-}
-
-function adviceOf({ misses, requests, effect: _, ...texts }: DraftAdvice, evidence: Evidence): Advice {
+function adviceOf({ misses, requests, cachesPages: _, ...texts }: DraftAdvice, evidence: Evidence): Advice {
   const paths = pathsOf(misses);
   return {
     ...texts,
@@ -114,12 +106,10 @@ interface Surroundings {
   readonly names: Set<string>;
 }
 
-function draftAdvice(whole: RemediedMisses, surroundings: Surroundings): DraftAdvice | undefined {
+function draftAdvice(group: RemediedMisses, surroundings: Surroundings): DraftAdvice | undefined {
   const { evidence, ofRoute } = surroundings;
-  const group = worthCaching(whole, surroundings);
-  if (group.length === 0) return undefined;
   const [misses, remedies] = [missesIn(group), remediesOf(group)];
-  const changed = changedRoute(group, surroundings);
+  const changed = withSettings(misses[0].route, remedies, (remedy) => missesFor(remedy, group, surroundings), evidence);
   const tried = withLearning(misses, ofRoute).map((one) => mended(one, remedies, changed, evidence));
   const shares = remedies.some((remedy) => remedy.shares);
   const requests = wonBy(tried, shares ? "new" : "cached", evidence);
@@ -129,38 +119,43 @@ function draftAdvice(whole: RemediedMisses, surroundings: Surroundings): DraftAd
   if (inRoutes === undefined) return undefined;
   const told = remedies.toReversed().map((remedy) => ({ remedy, own: missesFor(remedy, group, surroundings) }));
   const prices = new Set(told.flatMap(({ remedy, own }) => remedy.price?.(own, evidence) ?? []));
-  const findings = new Set(told.flatMap(({ remedy, own }) => remedy.finding(own, evidence) ?? []));
+  const findings = [...new Set(told.flatMap(({ remedy, own }) => remedy.finding(own, evidence) ?? []))].join("; ");
   const atOrigin = told.flatMap(({ remedy, own }) => (isAtOrigin(remedy) ? remedy.step(own) : []));
-  const paths = pathsOf(misses);
-  const where = atOrigin.length > 0 && paths.length > HEADING_PATHS ? [{ text: "The paths are:", lines: paths }] : [];
-  const needsConfirmation = isToConfirm(group, evidence);
-  const renews = shares ? (misses.some(({ miss }) => isRendered(miss)) ? "pages" : "files") : undefined;
+  const [paths, isShop, needsConfirmation] = [pathsOf(misses), givesSessions(group), isToConfirm(group)];
+  const isListed = atOrigin.length > 0 && !isShop && paths.length > HEADING_PATHS;
+  const cachesPages = shares && misses.some(({ miss }) => isRendered(miss));
+  const urls = misses.map(({ miss }) => miss.url);
+  if (shares) prices.add(renewalOf(urls, cachesPages ? "pages" : "files", evidence));
   return {
     kind: atOrigin.length > 0 ? "origin" : remedies.some(isSetting) ? "setting" : "check",
-    finding: `${[...findings].join("; ")}.${atOrigin.length > 0 ? " No setting helps." : ""}`,
+    finding: isShop
+      ? `No setting helps, because every guest gets a session: ${findings}.`
+      : `${findings}.${atOrigin.length > 0 ? " No setting helps." : ""}`,
     steps: [
       ...(needsConfirmation ? [CONFIRM_LIVE_DATA] : []),
+      ...(isShop ? [SHOP_RECIPE] : []),
       ...atOrigin,
-      ...where,
-      ...(atOrigin.length > 0 && renews === "pages" ? [RECIPE] : []),
-      ...inRoutes.steps,
-      ...(renews === undefined ? [] : [renewalStep(misses[0].miss.url, renews, evidence)]),
+      ...(isListed ? [{ text: "The paths are:", lines: [paths.join(" ")] }] : []),
+      ...(atOrigin.length > 0 && cachesPages && !isShop ? [RECIPE] : []),
+      ...inRoutes,
     ],
     price: [...prices].join(" ") || undefined,
     ...((needsConfirmation || remedies.some(({ isUpperBound }) => isUpperBound)) && { isUpperBound: true }),
     misses,
     requests,
-    effect: { adds: inRoutes.adds, renews, needsConfirmation },
+    cachesPages,
   };
 }
 
 const CONFIRM_LIVE_DATA: AdviceStep = {
-  text: "No browser opens these as pages, so they may be live data, such as a health check or alerts. Leave out those that are, and only then use the lines below.",
+  text: "These may be live data, such as a health check. Leave out those that are, and uncomment the rest.",
   lines: [],
 };
 
-const RECIPE: AdviceStep = {
-  text: "If you cannot change the program, a fetchOrigin hook can do this for it (docs/own-code.md).",
+const RECIPE: AdviceStep = { text: `Or let a fetchOrigin hook do this: ${RECIPE_PAGE}`, lines: [] };
+
+const SHOP_RECIPE: AdviceStep = {
+  text: `Use the recipe for shops, a fetchOrigin hook for all pages: ${RECIPE_PAGE}. Or edit the program, for pages without a form's token:`,
   lines: [],
 };
 
@@ -170,52 +165,27 @@ const missesFor = (remedy: Remedy, group: RemediedMisses, { remedied }: Surround
     (isSetting(remedy) && !isForPaths(remedy) ? remedied : group).filter((member) => member.remedies.includes(remedy)),
   );
 
-const changedRoute = (group: RemediedMisses, surroundings: Surroundings): Route =>
-  withSettings(
-    missesIn(group)[0].route,
-    remediesOf(group),
-    (remedy) => missesFor(remedy, group, surroundings),
-    surroundings.evidence,
-  );
-
-/** Leaves out paths whose URLs never repeat, and those with a `*`, which a route would read as a pattern. */
-function worthCaching(group: RemediedMisses, surroundings: Surroundings): RemediedMisses {
-  const route = changedRoute(group, surroundings);
-  const isWorthIt = (path: string): boolean => {
-    const ofPath = surroundings.ofRoute.filter((one) => one.path === path).map((one) => ({ ...one, route }));
-    return !path.includes("*") && !neverRepeats(ofPath, surroundings.evidence);
-  };
-  const paths = new Set(pathsOf(missesIn(group)).filter(isWorthIt));
-  return group.filter(({ one }) => paths.has(one.path));
-}
-
 /** The steps that change or add a route; undefined if the configuration would refuse them. */
-function routeSteps(
-  group: RemediedMisses,
-  changed: Route,
-  surroundings: Surroundings,
-): (Pick<Effect, "adds"> & { readonly steps: AdviceStep[] }) | undefined {
+function routeSteps(group: RemediedMisses, changed: Route, surroundings: Surroundings): AdviceStep[] | undefined {
   const { evidence, names, ofRoute } = surroundings;
   const [misses, remedies] = [missesIn(group), remediesOf(group)];
   const { route } = misses[0];
-  const isForAllPages = remedies.includes(PAGE_LIFETIME) && route.match.when === undefined;
+  const isForAllPages = remedies.includes(PAGE_LIFETIME) || givesSessions(group);
   const paths = !isForAllPages && remedies.some(isForPaths) ? ownPaths(misses, remedies, surroundings) : undefined;
-  const listed = paths && { ...changed, name: freeName(nameFor(paths), names), match: { ...route.match, paths } };
-  const added = isForAllPages ? pagesRoute(changed, names) : listed;
+  const added = paths && { ...changed, name: freeName(nameFor(paths), names), match: { ...route.match, paths } };
   const target = added ?? changed;
   names.add(target.name);
   const afterwards = misses.map((one) => mended(one, remedies.filter(isAtOrigin), target, evidence));
   const cookies = remedies.some(({ kind }) => kind === "question") ? cookiesToConfirm(afterwards, evidence) : [];
   // The confirmation step prints all of `ignoreCookies`, so the other steps omit that setting.
   const before = cookies.length > 0 ? { ...route, ignoreCookies: target.ignoreCookies } : route;
-  const exceptions = isForAllPages ? exceptionSteps(route, ofRoute, evidence, names) : [];
+  const exceptions = remedies.includes(PAGE_LIFETIME) ? exceptionSteps(route, ofRoute, evidence, names) : [];
   const steps = added ? additionSteps(route, added) : changeSteps(before, target);
   if (exceptions === undefined || steps === undefined) return undefined;
-  const adds = added && (isForAllPages ? "pages" : "paths");
   // If the lifetime comes from the origin, the route only guards it, and must never be left out.
-  const isComment = isToConfirm(group, evidence) && !remedies.some(isAtOrigin);
+  const isComment = isToConfirm(group) && !remedies.some(isAtOrigin);
   const confirmation = cookies.length > 0 ? [confirmationStep(target, cookies.slice(0, MOST_COOKIES))] : [];
-  return { adds, steps: [...exceptions, ...(isComment ? asComments(steps) : steps), ...confirmation] };
+  return [...exceptions, ...(isComment ? asComments(steps) : steps), ...confirmation];
 }
 
 /** The paths of a new route for these misses; undefined if their present route matches no others. */

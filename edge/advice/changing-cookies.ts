@@ -48,6 +48,6 @@ export function changingCookiesAdvice(
     steps: steps ?? [],
     share: 0,
     price:
-      "Such visitors get their pages from the origin. A preference with few values, such as a currency, keeps its hits in key.cookies instead. If the origin never reads a cookie, an edit or a timestamp made the difference, and it belongs in ignoreCookies.",
+      "Such visitors get no hits. A currency belongs in key.cookies instead, and a cookie that the origin never reads in ignoreCookies.",
   };
 }

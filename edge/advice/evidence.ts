@@ -21,10 +21,9 @@ import type { Save } from "./saves.ts";
 export type ObservedMiss = Pick<RoutedMiss, "miss" | "requests" | "counted" | "needs" | "pages">;
 
 /** A cookie of a route that has been compared. `name` may end in `*`. */
-export interface ComparedCookie {
+interface ComparedCookie {
   readonly route: string;
   readonly name: string;
-  readonly isSetByOrigin: boolean;
 }
 
 export interface Evidence {
@@ -43,6 +42,8 @@ export interface Evidence {
     readonly harmlessCookies: readonly ComparedCookie[];
     /** Cookies with which a response has differed, where no other cookie explains that. */
     readonly changingCookies: readonly ComparedCookie[];
+    /** The cookies that the origin has set, also in answer to writes. */
+    readonly setCookies?: readonly string[];
     readonly saves?: readonly Save[];
   };
   /** Whether a program is known to purge the site. */
@@ -52,11 +53,8 @@ export interface Evidence {
 /** The causes in `Cache-Status` that a comparison can have. */
 const DOUBTS = ["compared", "cookie", "authorization", "cross-origin"];
 
-/** The condition of a route for what browsers open as pages. */
-export const FOR_PAGES: Conditions = { fields: { Accept: ["text/html*"] } };
-
-export const isForPages = (when: Conditions | undefined): boolean =>
-  JSON.stringify(when)?.toLowerCase() === JSON.stringify(FOR_PAGES).toLowerCase();
+/** The condition of the route `pages` that earlier releases advised, as lower-case JSON. */
+const FOR_PAGES = '{"fields":{"accept":["text/html*"]}}';
 
 /** The present route of a URL. Beyond `FOR_PAGES`, the request meets only the `when` of the route where it was seen. */
 export function routeOf(
@@ -66,7 +64,7 @@ export function routeOf(
 ): Route | undefined {
   const met = JSON.stringify(routes.find(({ name }) => name === seen.route)?.match.when);
   const meets = (when: Conditions): boolean =>
-    JSON.stringify(when) === met || (seen.acceptsHtml === true && isForPages(when));
+    JSON.stringify(when) === met || (seen.acceptsHtml === true && JSON.stringify(when).toLowerCase() === FOR_PAGES);
   return matchRoute(routes, { ...partsOfUrl(url), method: "GET", meets });
 }
 
@@ -81,23 +79,16 @@ export function routedMisses(evidence: Evidence): RoutedMiss[] {
   });
   const byPath = Map.groupBy(placed, ({ miss }) => withoutQuery(miss.url));
   const guestCookies = guestCookiesOf(placed);
-  const read = [...byPath.keys(), ...hitUrls];
-  const hazardOf = hazardTest(
-    hazards,
-    read,
-    editorsSaves(evidence).map(({ url }) => url),
-  );
-  const written = new Set(traffic?.saves?.flatMap(({ kind, url }) => (kind === "no-save" ? url : [])));
-  const isDevelopment = read.some(isOfDevelopment);
+  const saved = editorsSaves(evidence).map(({ url }) => url);
+  const hazardOf = hazardTest(hazards, saved);
+  const isDevelopment = [...byPath.keys(), ...hitUrls].some(isOfDevelopment);
   const judged = (ofPath: readonly RoutedMiss[]): RoutedMiss[] => {
     const form = formOf(ofPath);
     // A cookie for each guest may belong to a CSRF token, so such a page counts as unshared until its body was read.
     const mayHaveToken = ({ miss, fillCookies }: RoutedMiss): boolean =>
       form === "unread" ? traffic !== undefined && isHtml(miss) && fillCookies.length > 0 : form === "token";
     const reasonOf = (one: RoutedMiss): Unshared | undefined =>
-      unsharedByLook(one) ??
-      hazardOf(one.miss, ofPath) ??
-      (written.has(withoutQuery(one.miss.url)) ? "written" : mayHaveToken(one) ? "token" : undefined);
+      unsharedByLook(one) ?? hazardOf(one.miss, ofPath) ?? (mayHaveToken(one) ? "token" : undefined);
     const unshared = isDevelopment ? "development" : ofPath.map(reasonOf).find(Boolean);
     return ofPath.map((one) => ({ ...one, unshared }));
   };

@@ -2,8 +2,6 @@
 // requests, the comparisons of its visitors' cookies, and a request for each expiry. So a URL that was requested twice
 // gains nothing. The estimate errs low for a site with more URLs than the meters list.
 
-import { Fields } from "../http/fields.ts";
-import { cacheKey } from "../request/cache-key.ts";
 import { AGREEING_VALUES } from "../sharing/comparisons.ts";
 import type { Evidence } from "./evidence.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
@@ -24,20 +22,6 @@ export function withLearning(misses: readonly RoutedMiss[], ofRoute: readonly Ro
     (one) => paths.has(one.path) && LEARNING.includes(one.miss.cause) && !misses.includes(one),
   );
   return [...misses, ...learning.map((one) => ({ ...one, isDoubted: false }))];
-}
-
-/** If a path has this many URLs and none repeats, its query is probably a cache buster. */
-const UNIQUE_URLS = 4;
-
-/** Whether a path's URLs never repeat, as with jQuery's `?_=TIME`. Caching such a path would add a fill to each request. */
-export function neverRepeats(ofPath: readonly RoutedMiss[], { traffic }: Evidence): boolean {
-  const keyOf = ({ miss, route }: RoutedMiss): string => cacheKey({ url: miss.url, fields: new Fields() }, route).key;
-  const urls = [...Map.groupBy(ofPath, keyOf).values()];
-  // One sampled request is counted as several, so only different times prove a repetition.
-  const isRepeated = ([first, ...others]: readonly RoutedMiss[]): boolean =>
-    others.length > 0 || first?.miss.firstAt !== first?.miss.lastAt;
-  if (ofPath.every((one) => /[?&]_=\d{10}/.test(keyOf(one)))) return true;
-  return traffic !== undefined && urls.length >= UNIQUE_URLS && !urls.some(isRepeated);
 }
 
 /** The requests of these misses that would be hits. `urls`: whether they are cached already, for other visitors. */

@@ -12,7 +12,7 @@ import { hasUnsharedName } from "../http/unshared-paths.ts";
 import { cookiesIn, roleOf } from "../request/cookies.ts";
 import { type AnsweredRequest, isWrite } from "../request/edits.ts";
 import type { RoutedMiss, Unshared } from "./forecast.ts";
-import { isHtml, isRendered, withoutQuery } from "./miss.ts";
+import { acceptanceOf, isHtml, isRendered, withoutQuery } from "./miss.ts";
 
 /** An asset's file name is ignored: `status.svg` and `cart.js` are the same for everybody. */
 const ASSET_NAME = /\/(?!captcha)[^/]*$/i;
@@ -58,10 +58,26 @@ const listed = (url: string): string => withoutQuery(url).slice(0, TOP_NAME_CHAR
 const hasCredential = (names: readonly string[]): boolean => names.some((name) => kindOfField(name) === "credential");
 const namesIn = (fields: Fields): string[] => [...fields].map(([name]) => name);
 
+/** The path of a URL that a header names. */
+const pathIn = (reference: string | undefined, url: string): string | undefined =>
+  reference !== undefined && URL.canParse(reference, url) ? new URL(reference, url).pathname : undefined;
+
+/** The path of the page that has sent a request. */
+export const senderPathOf = ({ url, request }: AnsweredRequest): string | undefined =>
+  pathIn(request.get("referer"), url);
+
+/** Whether a form was sent to its own page, or leads back there. That removes the page from the cache (RFC 9111 section 4.4). */
+export function updatesItsPage(answered: AnsweredRequest): boolean {
+  const { method, url, route, request, response } = answered;
+  const [own, next] = [pathIn(url, url), pathIn(response.get("location"), url)];
+  const page = senderPathOf(answered) ?? (next === own && acceptanceOf(request).acceptsHtml ? own : "");
+  return method === "POST" && route.invalidation !== "never" && (page === own || page === next);
+}
+
 /** The hazards that a successful POST, PUT or the like shows. Beacons have none, and logins or carts none for pages. */
 export function writesIn(answered: AnsweredRequest): Hazard[] {
   const { method, url, route, request, status, response } = answered;
-  if (!isWrite(answered)) return [];
+  if (!isWrite(answered) || updatesItsPage(answered)) return [];
   const set = response.all("set-cookie").flatMap((line) => line.split(";", 1));
   const hasSession = cookiesIn([...request.all("cookie"), ...set]).some((one) => roleOf(one, route) === "session");
   const isMember = hasSession || hasCredential(namesIn(request));
@@ -96,24 +112,17 @@ const REFUSALS = new Map<number, Hazard["kind"]>([
 
 const isOfGuest = ({ miss }: RoutedMiss): boolean => miss.cookies.length === 0 && !hasCredential(miss.withheld);
 
-/**
- * Returns a test for the hazard that applies to a miss. `readUrls`: all URLs that visitors have read. `savedUrls`: those
- * of editors' saves, which purge what they change.
- */
+/** Returns a test for the hazard that applies to a miss. `savedUrls`: those of editors' saves, which purge what they change. */
 export function hazardTest(
   hazards: readonly Hazard[],
-  readUrls: readonly string[],
   savedUrls: readonly string[],
 ): (miss: Miss, ofPath: readonly RoutedMiss[]) => Unshared | undefined {
-  const [read, saved] = [new Set(readUrls.map(resourceOf)), new Set(savedUrls.map(resourceOf))];
+  const saved = new Set(savedUrls.map(resourceOf));
   return (miss, ofPath) => {
     const [own, resource] = [listed(miss.url), resourceOf(miss.url)];
-    const isData = isRendered(miss) && !isHtml(miss);
     const concerns = ({ kind, url }: Hazard): boolean => {
       switch (kind) {
         case "write":
-          // Nobody reads `/api/save`, so it changes something else, such as `/api/list`.
-          return url === resource || (isData && !read.has(url) && folderOf(url) === folderOf(resource));
         case "create":
           return url === resource;
         case "member-write":
@@ -130,8 +139,6 @@ export function hazardTest(
     return kind && (kind === "denial" || kind === "redirect" ? "turned-away" : "written");
   };
 }
-
-const folderOf = (url: string): string => url.slice(0, url.lastIndexOf("/"));
 
 /** Whether most bodies of a path had a token. Guests' count first, because members often have one for logging out. */
 export function formOf(ofPath: readonly RoutedMiss[]): "token" | "plain" | "unread" {

@@ -10,10 +10,11 @@ import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { kindOfField } from "../http/credentials.ts";
 import { type FieldLine, Fields } from "../http/fields.ts";
+import { hasNonce } from "../http/nonce.ts";
 import { targetsOf } from "../http/terms.ts";
 import { variantKey, varyOf } from "../http/vary.ts";
 import { cacheKey } from "../request/cache-key.ts";
-import { commonRoleOf, cookiesOf, withoutPlatformCookies } from "../request/cookies.ts";
+import { commonRoleOf, cookiesOf, isNoLogin, withoutPlatformCookies } from "../request/cookies.ts";
 import { keyCookieField, localeCookies } from "../request/keyed-fields.ts";
 import { holdsFile } from "../request/static-files.ts";
 import { cookiesSetBy, isDeletion } from "../sharing/guest-cookies.ts";
@@ -35,7 +36,7 @@ const DATED_FIELDS = [
   "content-length",
   "content-range",
 ];
-const CACHING_FIELDS = ["cache-control", "vary", "content-type", "accept-ranges", ...DATED_FIELDS];
+const CACHING_FIELDS = ["cache-control", "pragma", "vary", "content-type", "accept-ranges", ...DATED_FIELDS];
 
 /** A GET or HEAD on a route, with the origin's response. */
 export interface Exchange {
@@ -79,9 +80,12 @@ export function missOf({ url, route, status, cause, at, ...lines }: Exchange): M
     withheld: namesOf(visitor.withheld.filter(mayMatter)),
     variant: shortHash(variantKey(selecting, request) + keyedCookies.join()),
     status,
-    fields: Object.fromEntries(kept.map((name) => [name, printed(response.get(name) ?? "")])),
+    fields: {
+      ...Object.fromEntries(kept.map((name) => [name, printed(response.get(name) ?? "")])),
+      ...(hasNonce(response) && { "content-security-policy": "script-src 'nonce-1'" }),
+    },
     setCookies: namesOf(cookiesSetBy(response, at)),
-    ...(response.get("content-security-policy")?.includes("'nonce-") && { isUnsteady: true }),
+    ...(hasNonce(response) && { isUnsteady: true }),
     firstAt: at,
     lastAt: at,
   };
@@ -123,8 +127,9 @@ export const withoutQuery = (url: string): string => url.replace(/\?.*/, "");
 
 export const isHtml = ({ fields }: Miss): boolean => /html/i.test(fields["content-type"] ?? "");
 
-/** Whether a browser has opened an HTML page. */
-export const isOpenedPage = (miss: Miss): boolean => miss.acceptsHtml === true && isHtml(miss);
+/** Whether a cookie that the origin sets may be a session, whatever its name. */
+export const mayBeSession = (name: string): boolean =>
+  !isDeletion(name) && !isNoLogin(name) && !commonRoleOf(name).isIgnored && !commonRoleOf(name).isLocale;
 
 /** Whether a program may have made the response for its visitor, as it does a page or data. */
 export const isRendered = (miss: Miss): boolean =>

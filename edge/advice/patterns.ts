@@ -1,6 +1,6 @@
 // Generalizes observed paths to a route's patterns. A pattern also covers paths that nobody has requested yet, so there
 // are only two: a folder of files (`/img/*`), and one of items with ids (`/api/products/*`). Neither matches another
-// observed path, or takes requests from a later route. Pages need none: their route is chosen by Accept (pages.ts).
+// observed path, or takes requests from a later route. Pages need none: they get their lifetime on their present route.
 
 import type { Route } from "../../config/schema/schema.ts";
 import { namesFile } from "../request/static-files.ts";
@@ -15,14 +15,15 @@ export function matcherOf(patterns: readonly string[]): (path: string) => boolea
   return (path) => matches(comparable(path));
 }
 
-export const segmentsOf = (path: string): string[] => path.split("/").filter((name) => name !== "");
+/** `/admin` for `/admin/posts/7`, and nothing for `/Tea` or `/Tea/`. */
+export const firstFolderOf = (path: string): string => /^\/[^/]+(?=\/.)/.exec(path)?.[0] ?? "";
 
-/** True for `7`, `7.json`, `7-green-tea`, a UUID and `p35zbATmP9`, and false for `v2` and `tea-500g`. */
-export const isIdLike = (name: string): boolean => /^(?:\d+(?:$|[-.])|(?=[a-z]*\d)[a-z\d]{8,}(?:$|[-.]))/i.test(name);
+/** Matches a path that ends in `7`, `7.json`, `7-green-tea`, a UUID or `p35zbATmP9`, and not in `v2` or `tea-500g`. */
+const ENDS_IN_ID = /\/(?:\d+|(?=[a-z]*\d)[a-z\d]{8,})(?:[-.][^/]*)?\/*$/i;
 
 /** The patterns for a path and those like it; none if it stands only for itself. */
 export const patternsLike = (path: string): string[] =>
-  namesFile(path) || isIdLike(segmentsOf(path).at(-1) ?? "") ? folderPatterns(path) : [];
+  namesFile(path) || ENDS_IN_ID.test(path) ? folderPatterns(path) : [];
 
 /** The pattern for a path's whole folder, unless that is the site. */
 export const folderPatterns = (path: string): string[] => /^\/.+\/(?=.)/.exec(path)?.map((one) => `${one}*`) ?? [];

@@ -10,23 +10,25 @@ import { MiB } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { kindOfField } from "../http/credentials.ts";
 import { Fields } from "../http/fields.ts";
+import { isStaticFile } from "../http/freshness.ts";
 import { parseHttpDate } from "../http/http-date.ts";
 import { streamPartOf } from "../http/stream-parts.ts";
 import { OWN_TARGETED_FIELD } from "../http/targeted.ts";
 import { targetsOf } from "../http/terms.ts";
+import { hasUnsharedQuery } from "../http/unshared-paths.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { commonRoleOf, roleOf } from "../request/cookies.ts";
 import { isNeverSent } from "../request/withheld.ts";
 import { anyOf } from "../route/match-route.ts";
 import { isDeletion } from "../sharing/guest-cookies.ts";
-import { editorsSaves } from "./editors.ts";
-import { type ComparedCookie, type Evidence, isForPages, routeOf } from "./evidence.ts";
+import type { Evidence } from "./evidence.ts";
 import { campaignParametersIn, lacksStrongTag, type RoutedMiss } from "./forecast.ts";
-import { resourceOf } from "./hazards.ts";
-import { isHtml, isOpenedPage, isRendered, withoutQuery } from "./miss.ts";
+import { isHtml, isRendered, mayBeSession, responseOf, withoutQuery } from "./miss.ts";
 
 /** Short enough for a site that does not purge. */
 const LIFETIME_SECONDS = 300;
+/** So long, an expired page is served while it is refreshed. */
+const PAGE_STALE_SECONDS = 3600;
 
 /** The misses that one piece of advice is about. They have one route. */
 export type Misses = readonly [RoutedMiss, ...RoutedMiss[]];
@@ -37,17 +39,8 @@ export interface DraftAdvice
   readonly misses: Misses;
   /** The requests that it wins, or that are at stake. */
   readonly requests: number;
-  readonly effect?: Effect;
-}
-
-/** What following a piece of advice does. */
-export interface Effect {
-  /** The route that it adds: one for all pages, or one for a list of paths. */
-  readonly adds: "pages" | "paths" | undefined;
-  /** What gets a new lifetime, and so needs a way to become new. */
-  readonly renews: "pages" | "files" | undefined;
-  /** The owner has to confirm that its data is not live. */
-  readonly needsConfirmation: boolean;
+  /** It gives pages or data a lifetime, so they need a way to become new. */
+  readonly cachesPages?: boolean;
 }
 
 interface Common {
@@ -109,21 +102,11 @@ function mayBeLive(one: RoutedMiss): boolean {
   return partOf(one) === "playlist" || (partOf(one) === "segment" && !isOld);
 }
 
-/** A response that has not changed for so long is no live data. */
-const STEADY_MILLIS = 60_000;
-
-/**
- * Whether only the owner can tell if a response is live, like a health check or a list of alerts. It is neither a page,
- * a feed nor a file, and no editor was seen to save it.
- */
-export function mayBeLiveData(one: RoutedMiss, evidence: Evidence): boolean {
-  const { miss, path } = one;
-  const { fields, lastAt, url } = miss;
-  const type = fields["content-type"] ?? "";
+/** Whether only the owner can tell if a response is live, like a health check. It is neither a page, a feed nor a file. */
+export function mayBeLiveData({ miss, path }: RoutedMiss): boolean {
+  const type = miss.fields["content-type"] ?? "";
   const isFeed = /rss|atom|feed/i.test(type) || (/xml/i.test(type) && /rss|atom|feed|sitemap/i.test(path));
-  const isSteady = lastAt - (parseHttpDate(fields["last-modified"]) ?? lastAt) > STEADY_MILLIS;
-  if (!isRendered(miss) || isOpened(one, evidence) || isFeed || isSteady) return false;
-  return !editorsSaves(evidence).some((save) => resourceOf(save.url) === resourceOf(url));
+  return isRendered(miss) && !isHtml(miss) && !isFeed;
 }
 
 /** Whether the origin keeps the response out on purpose: by Meridian's own header, or only for visitors with cookies. */
@@ -133,10 +116,15 @@ const isKeptOut = ({ miss }: RoutedMiss, { hitUrls }: Evidence): boolean =>
     miss.cause !== "stale" &&
     hitUrls.some((url) => withoutQuery(url) === withoutQuery(miss.url)));
 
+/** jQuery's `?_=TIME`, with which no URL is requested twice. */
+const CACHE_BUSTER = /[?&]_=\d{10}/;
+
 /** Whether it is safe to advise a lifetime. A request with a credential expects a personal response. */
 const mayGetLifetime = (one: RoutedMiss, evidence: Evidence): boolean =>
   !isKeptOut(one, evidence) &&
   one.unshared === undefined &&
+  !hasUnsharedQuery(one.miss.url) &&
+  !CACHE_BUSTER.test(one.miss.url) &&
   !mayBeLive(one) &&
   one.route.ttl.maxSeconds === undefined &&
   !one.miss.withheld.some((name) => kindOfField(name) === "credential");
@@ -154,53 +142,67 @@ function lifetimeHeader(one: RoutedMiss): string | undefined {
 
 const lifetimeFinding = ([first]: Misses): string => `the origin sends ${lifetimeHeader(first) ?? "no lifetime"}`;
 
-function lifetimePrice(misses: Misses, { traffic }: Evidence): string {
+/** How old responses can be, and who shares them. */
+function lifetimePrice(misses: Misses, age: string): string {
+  const what = isHtml(misses[0].miss) ? "Pages" : isRendered(misses[0].miss) ? "Responses" : "Files";
+  const nonce = misses.some(({ miss }) => "content-security-policy" in miss.fields) ? " Guests share one nonce." : "";
   const stream = misses.some((one) => partOf(one) === "segment")
-    ? "A live stream that starts again there needs new names for its segments."
-    : "All guests get the same response, so it must be neither personal nor translated.";
-  const unseen = traffic
-    ? ""
-    : " Leave out pages that visitors edit: one who starts from an old copy would undo newer edits.";
-  return `Without a purge, a change takes up to five minutes to show. ${stream}${unseen}`;
+    ? " A live stream that starts again there needs new names for its segments."
+    : "";
+  return `All countries and devices get the same ${what === "Pages" ? "page" : "response"}.${nonce}${stream} ${what} can be ${age}.`;
 }
 
-/** Whether HTML went to a crawler or a script, on a site whose pages browsers open. That is not worth a list of paths. */
-const isBesidePages = ({ miss }: RoutedMiss, { routes, misses }: Evidence): boolean =>
-  isHtml(miss) &&
-  !isOpenedPage(miss) &&
-  (routes.some(({ ttl }) => ttl.pageSeconds !== undefined) || misses.some((other) => isOpenedPage(other.miss)));
+const ageOf = (seconds = LIFETIME_SECONDS): string =>
+  seconds === LIFETIME_SECONDS ? "five minutes old" : `${seconds} seconds old`;
 
-/** Whether browsers open this path as a page, on the same route. */
-const isOpened = ({ miss: { url }, route }: RoutedMiss, { misses, routes }: Evidence): boolean =>
-  misses.some(
-    ({ miss }) =>
-      isOpenedPage(miss) && withoutQuery(miss.url) === withoutQuery(url) && routeOf(routes, url, miss) === route,
-  );
+/** The lifetime that the owner has given to the route's other responses of this kind. A new setting would replace it. */
+function ownersSeconds({ route, miss }: RoutedMiss, { misses, hitUrls }: Evidence): number | undefined {
+  const { byStatus, defaultSeconds, fileSeconds } = route.ttl;
+  const isPageFile = (other: Miss): boolean =>
+    other.route === route.name && other.status === 200 && isHtml(other) && isStaticFile(responseOf(other, []));
+  const hasFiles = isHtml(miss)
+    ? misses.some((other) => isPageFile(other.miss)) || hitUrls.some((url) => /\.html?$/.test(url))
+    : !isRendered(miss);
+  return byStatus[200] ?? defaultSeconds ?? (hasFiles ? fileSeconds : undefined);
+}
 
-const lifetime = (setting: "edgeSeconds" | "defaultSeconds" | "fileSeconds" | "pageSeconds"): SettingRemedy => ({
-  kind: "setting",
-  extent: "lifetime",
-  shares: true,
-  fits: (one, evidence) =>
-    mayGetLifetime(one, evidence) &&
-    !isBesidePages(one, evidence) &&
-    one.route.ttl[setting] === undefined &&
-    !hasRouteLifetime(one),
-  settings: ({ ttl }) => ({ ttl: { ...ttl, [setting]: LIFETIME_SECONDS } }),
-  finding: lifetimeFinding,
-  price: lifetimePrice,
-});
+type LifetimeSetting = "edgeSeconds" | "defaultSeconds" | "fileSeconds" | "pageSeconds";
 
-const FOR_ANY_PAGE = lifetime("pageSeconds");
+/** No other setting may cache a page that `pageSeconds` leaves out. Only a short lifetime of the origin's is replaced. */
+function suits(setting: LifetimeSetting, one: RoutedMiss): boolean {
+  if (!isHtml(one.miss)) return setting !== "pageSeconds";
+  return setting === (/max-?age=0*[1-9]/i.test(lifetimeHeader(one) ?? "") ? "edgeSeconds" : "pageSeconds");
+}
 
-/** It gets one route for all pages (pages.ts), so the present route must have no other condition. */
-export const PAGE_LIFETIME: SettingRemedy = {
-  ...FOR_ANY_PAGE,
-  fits: (one, evidence) => {
-    const { when } = one.route.match;
-    return isOpenedPage(one.miss) && (when === undefined || isForPages(when)) && FOR_ANY_PAGE.fits(one, evidence);
-  },
-};
+function lifetime(setting: LifetimeSetting): SettingRemedy {
+  /** Pages are served stale only if their lifetime is the advice's own. */
+  function ttlOf([first]: Misses, evidence: Evidence): Partial<Route["ttl"]> {
+    const seconds = ownersSeconds(first, evidence);
+    const { pageStaleSeconds = PAGE_STALE_SECONDS } = first.route.ttl;
+    if (seconds !== undefined) return { [setting]: seconds };
+    return { [setting]: LIFETIME_SECONDS, ...(setting === "pageSeconds" && { pageStaleSeconds }) };
+  }
+  return {
+    kind: "setting",
+    extent: "lifetime",
+    shares: true,
+    fits: (one, evidence) =>
+      suits(setting, one) &&
+      mayGetLifetime(one, evidence) &&
+      one.route.ttl[setting] === undefined &&
+      !hasRouteLifetime(one),
+    settings: ({ ttl }, misses, evidence) => ({ ttl: { ...ttl, ...ttlOf(misses, evidence) } }),
+    finding: lifetimeFinding,
+    price(misses, evidence) {
+      const ttl = ttlOf(misses, evidence);
+      const stale = ttl.pageStaleSeconds === PAGE_STALE_SECONDS ? ", or an hour if rarely visited" : "";
+      return lifetimePrice(misses, ageOf(ttl[setting]) + stale);
+    },
+  };
+}
+
+/** It applies to HTML only, so it is set on the present route, and covers pages that nobody has requested yet. */
+export const PAGE_LIFETIME = lifetime("pageSeconds");
 
 /** Whether the response's lifetime is a default that the owner has set on the route. */
 function hasRouteLifetime(one: RoutedMiss): boolean {
@@ -220,10 +222,7 @@ const withFields = (one: RoutedMiss, fields: Miss["fields"]): RoutedMiss => ({
 
 const ORIGIN_LIFETIME: OriginRemedy = {
   kind: "origin",
-  fits: (one, evidence) =>
-    mayGetLifetime(one, evidence) &&
-    !(one.miss.cause === "stale" && hasRouteLifetime(one)) &&
-    (!isBesidePages(one, evidence) || isOpened(one, evidence)),
+  fits: (one, evidence) => mayGetLifetime(one, evidence) && !(one.miss.cause === "stale" && hasRouteLifetime(one)),
   shares: true,
   mend: (one) => withFields(one, { [OWN_TARGETED_FIELD]: SHARED }),
   finding: lifetimeFinding,
@@ -231,7 +230,7 @@ const ORIGIN_LIFETIME: OriginRemedy = {
     text: "Leave Cache-Control as it is. Only for visitors who are not logged in, let the origin add:",
     lines: [`Meridian-CDN-Cache-Control: ${SHARED}`],
   }),
-  price: lifetimePrice,
+  price: (misses) => lifetimePrice(misses, ageOf()),
 };
 
 /** Accompanies a new lifetime. An origin that never expected caching had no reason to send `Vary: Cookie`. */
@@ -241,7 +240,7 @@ const BAR_UNKNOWN_COOKIES: SettingRemedy = {
   fits: ({ miss, route }) => isRendered(miss) && route.unknownCookies === undefined,
   settings: () => ({ unknownCookies: "origin" }),
   finding: () => undefined,
-  price: () => "Visitors with unknown cookies get no hits, because a cookie may change the page.",
+  price: () => "Visitors with unknown cookies get no hits.",
 };
 
 /** The remedies, with the setting that makes a new lifetime safe if they need it. */
@@ -317,34 +316,24 @@ const namedVary = (one: RoutedMiss): string =>
 
 // --- cookies
 
-const harmlessOf = (misses: readonly RoutedMiss[], { traffic }: Evidence): ComparedCookie[] =>
-  (traffic?.harmlessCookies ?? []).filter(({ route, name }) =>
-    misses.some(({ miss }) => miss.route === route && miss.cookies.some(anyOf([name]))),
+const harmlessNames = (misses: Misses, { traffic }: Evidence): string[] =>
+  distinct(
+    (traffic?.harmlessCookies ?? [])
+      .filter(({ route, name }) => misses.some(({ miss }) => miss.route === route && miss.cookies.some(anyOf([name]))))
+      .map(({ name }) => name),
   );
-
-const harmlessNames = (misses: Misses, evidence: Evidence): string[] =>
-  distinct(harmlessOf(misses, evidence).map(({ name }) => name));
 
 const IGNORE_COOKIES: SettingRemedy = {
   kind: "setting",
   extent: "route",
-  fits: (one, evidence) => harmlessOf([one], evidence).length > 0,
+  fits: (one, evidence) => harmlessNames([one], evidence).length > 0,
   settings: ({ ignoreCookies = [] }, misses, evidence) => ({
     ignoreCookies: distinct([...ignoreCookies, ...harmlessNames(misses, evidence)]),
   }),
   finding: (misses, evidence) =>
     `requests go to the origin because of ${theCookies(harmlessNames(misses, evidence))}, and no comparison showed a difference`,
-  price(misses, evidence) {
-    const set = harmlessOf(misses, evidence).filter(({ isSetByOrigin }) => isSetByOrigin);
-    const patterns = harmlessNames(misses, evidence).filter((name) => name.endsWith("*"));
-    const cautions = [
-      "Meridian no longer notices if such a cookie begins to change a page.",
-      set.length > 0 &&
-        `The origin sets ${set.map(({ name }) => name).join(", ")}: leave out any that is a session, because it may matter after a login.`,
-      patterns.length > 0 && `Check that no login's name matches ${patterns.join(" or ")}.`,
-    ];
-    return cautions.filter(Boolean).join(" ");
-  },
+  price: () =>
+    "Meridian no longer notices if such a cookie begins to change a page. Leave out any that may be a session or a login.",
 };
 
 /** The names of the misses' cookies that no list knows. */
@@ -358,12 +347,13 @@ export const unknownCookiesOf = (misses: readonly RoutedMiss[]): string[] =>
 /** Whether a route's lists accept this cookie name (RFC 6265 section 4.1.1). Clients can send any. */
 export const isListable = (name: string): boolean => /^[!#$%&'+.^_`|~0-9A-Za-z-]+$/.test(name);
 
-/** The cookies to ask the owner about: they cause misses, are never compared, and are not known to matter. */
-export function cookiesToConfirm(misses: readonly RoutedMiss[], { traffic }: Evidence): string[] {
+/** The cookies to ask the owner about: they cause misses, are never compared, and neither matter nor may be sessions. */
+export function cookiesToConfirm(misses: readonly RoutedMiss[], { traffic, misses: all }: Evidence): string[] {
   const hasDiffered = anyOf(traffic?.changingCookies.map(({ name }) => name) ?? []);
+  const sessions = [...(traffic?.setCookies ?? []), ...all.flatMap(({ miss }) => miss.setCookies)].filter(mayBeSession);
   const barred = misses.filter((one) => one.route.unknownCookies === "origin" || variesBy(one).includes("cookie"));
   return unknownCookiesOf(barred).filter(
-    (name) => isListable(name) && !hasDiffered(name) && !commonRoleOf(name).isSession,
+    (name) => isListable(name) && !hasDiffered(name) && !commonRoleOf(name).isSession && !sessions.includes(name),
   );
 }
 
@@ -402,7 +392,7 @@ const cookiesSet = (misses: readonly RoutedMiss[]): string[] =>
   );
 
 /** An upper bound: if guests and members both have `PHPSESSID`, the forecast takes them all for guests. */
-const SET_NO_COOKIE: OriginRemedy = {
+export const SET_NO_COOKIE: OriginRemedy = {
   kind: "origin",
   isUpperBound: true,
   fits: (one) =>
@@ -418,10 +408,10 @@ const SET_NO_COOKIE: OriginRemedy = {
     return `the origin sends guests Set-Cookie for ${names.join(", ")}${isLogin ? ", which counts as a login" : ""}`;
   },
   step: () => ({
-    text: "Only for visitors who have no such cookie yet, let the origin send these responses without Set-Cookie. All others keep theirs, so that sessions are renewed.",
+    text: "Only for visitors who have no such cookie yet, let the origin send these responses without Set-Cookie.",
     lines: [],
   }),
-  price: () => "A guest gets the cookie only on other pages, so scripts on these must not need it.",
+  price: () => "Scripts on these pages must not need the cookie.",
 };
 
 // --- queries

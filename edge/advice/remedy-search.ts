@@ -5,6 +5,7 @@
 import type { Route } from "../../config/schema/schema.ts";
 import type { Evidence } from "./evidence.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
+import { isHtml, mayBeSession } from "./miss.ts";
 import {
   guarded,
   type Misses,
@@ -13,6 +14,7 @@ import {
   PAGE_LIFETIME,
   REMEDIES,
   type Remedy,
+  SET_NO_COOKIE,
   type SettingRemedy,
 } from "./remedies.ts";
 
@@ -85,14 +87,21 @@ export function withRemedies(one: RoutedMiss, evidence: Evidence): RemediedMiss 
 }
 
 /** Whether these misses would get a lifetime that only the owner can vouch for. */
-export const isToConfirm = (remedied: RemediedMisses, evidence: Evidence): boolean =>
-  remedied.some(({ one, remedies }) => remedies.some(({ shares }) => shares) && mayBeLiveData(one, evidence));
+export const isToConfirm = (remedied: RemediedMisses): boolean =>
+  remedied.some(({ one, remedies }) => remedies.some(({ shares }) => shares) && mayBeLiveData(one));
+
+/** Whether pages miss because the origin gives every guest a session. */
+export const givesSessions = (remedied: RemediedMisses): boolean =>
+  remedied.some(
+    ({ one, remedies }) => remedies.includes(SET_NO_COOKIE) && isHtml(one.miss) && one.fillCookies.some(mayBeSession),
+  );
 
 /** Groups one route's misses by piece of advice. All misses of a path stay together, since they share its settings. */
 export function groupsOf(remedied: RemediedMisses, evidence: Evidence): RemediedMisses[] {
   const keyOf = (ofPath: RemediedMisses): string => {
     const [remedies, misses] = [remediesOf(ofPath), missesIn(ofPath)];
     if (remedies.includes(PAGE_LIFETIME)) return "pages";
+    if (givesSessions(ofPath)) return "sessions";
     const findings = remedies.filter(isAtOrigin).map((remedy) => remedy.finding(misses, evidence));
     // Actions do not change, and may have thousands of rules.
     const { actions: _, ...settings } = withSettings(
@@ -101,10 +110,16 @@ export function groupsOf(remedied: RemediedMisses, evidence: Evidence): Remedied
       () => misses,
       evidence,
     );
-    return JSON.stringify([findings, settings, isToConfirm(ofPath, evidence)]);
+    return JSON.stringify([findings, settings, isToConfirm(ofPath)]);
   };
-  const ofPaths = [...Map.groupBy(remedied, ({ one }) => one.path).values()].map(asMostNeed);
+  const ofPaths = [...Map.groupBy(remedied, ({ one }) => one.path).values()].map(asMostNeed).map(pagesAlone);
   return [...Map.groupBy(ofPaths, keyOf).values()].map((alike) => alike.flat());
+}
+
+/** The settings for a page go on its whole route, so those for other responses of its path, such as JSON, must not. */
+function pagesAlone(ofPath: RemediedMisses): RemediedMisses {
+  const isPage = ({ remedies }: RemediedMiss): boolean => remedies.includes(PAGE_LIFETIME);
+  return ofPath.some(isPage) ? ofPath.filter((member) => isPage(member) || !member.remedies.some(isForPaths)) : ofPath;
 }
 
 /** New and returning visitors of a path may need different changes at the origin. Advises what most requests need. */

@@ -4,11 +4,12 @@
 
 import type { AdviceStep } from "../../config/runtime/advice.ts";
 import type { Route } from "../../config/schema/schema.ts";
+import { asOwn } from "../../config/schema/site-actions.ts";
 import { inline, writtenMembers, writtenRoute } from "../../config/schema/written-route.ts";
-import { matcherOf } from "./patterns.ts";
 
 /** A longer setting that does not change is named instead of copied. */
 const COPIED_CHARACTERS = 600;
+const LINE_CHARACTERS = 240;
 
 /** The step that changes a route. Undefined if the configuration would refuse it, as with a list that is too long. */
 export function changeSteps(route: Route, changed: Route): AdviceStep[] | undefined {
@@ -18,11 +19,12 @@ export function changeSteps(route: Route, changed: Route): AdviceStep[] | undefi
 
 /** The same for a new route before `route`. */
 export function additionSteps(route: Route, added: Route): AdviceStep[] | undefined {
-  const own = withOwnRedirects(added);
+  const own = asOwn(added);
   const named = (Object.keys(own) as (keyof Route)[]).filter(
     (name) => added[name] === route[name] && (JSON.stringify(own[name])?.length ?? 0) > COPIED_CHARACTERS,
   );
-  const lines = writtenRoute(own, named);
+  const written = writtenRoute(added, named);
+  const lines = written && onOneLine(written);
   const fillIn = {
     text: `In place of UNCHANGED, write the ${named.join(" and ")} of the route ${route.name}.`,
     lines: [],
@@ -32,14 +34,12 @@ export function additionSteps(route: Route, added: Route): AdviceStep[] | undefi
   );
 }
 
-/** Leaves out the redirects of paths that the route does not match. A site that has moved has thousands. */
-function withOwnRedirects(route: Route): Route {
-  const { actions, match } = route;
-  if (actions?.redirect?.paths === undefined || match.paths === undefined) return route;
-  const { paths: all, ...redirect } = actions.redirect;
-  const isOwn = matcherOf(match.paths);
-  const paths = all.filter(({ from }) => isOwn(from) || (from.endsWith("*") && match.paths?.some(matcherOf([from]))));
-  return { ...route, actions: { ...actions, redirect: { ...redirect, ...(paths.length > 0 && { paths }) } } };
+/** A route's lines as one, if it is short enough to be read at a glance. */
+function onOneLine(lines: string[]): string[] {
+  const line = lines
+    .map((one, at) => (/^\s*[}\]]/.test(lines[at + 1] ?? "") ? one.slice(0, -1) : one).trim())
+    .join(" ");
+  return line.length <= LINE_CHARACTERS ? [line] : lines;
 }
 
 /** The line for cookies that only the owner can vouch for. They are comments, so that pasting it ignores none of them. */

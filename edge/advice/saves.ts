@@ -1,15 +1,18 @@
 // What one write shows about where editors save. Edges count it in the list `saves`, and editors.ts turns that into
-// advice. In doubt a write is no save, because the advice names only paths where editors were seen at work.
+// advice. In doubt a member's write is a save: a needless purge costs a fetch, and a missing one leaves old pages.
 
 import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { type AnsweredRequest, isEdit, isWrite, namesNoEdit, senderKindOf } from "../request/edits.ts";
-import { isIdLike, segmentsOf } from "./patterns.ts";
+import { senderPathOf, updatesItsPage } from "./hazards.ts";
+import { withoutQuery } from "./miss.ts";
+import { firstFolderOf } from "./patterns.ts";
 
 /**
- * `save`: an editor saves here. `item-save`: the same, and the path's last name is that of the saved item. `no-save`: a
- * guest writes here, or a member's script sends something else, such as a heartbeat. `announced`: the origin purges.
+ * `save`: a member writes here. `public`: a guest does, or it is a login or a cart. `no-save`: a guest comments on this
+ * page. `outside`: the write came from a page in another folder. `announced`: the origin purges. Release 0.15 reports
+ * some saves as `item-save`, and both guests and members' scripts as `no-save`.
  */
-export const SAVE_KINDS = ["save", "item-save", "no-save", "announced"] as const;
+export const SAVE_KINDS = ["save", "item-save", "public", "no-save", "outside", "announced"] as const;
 
 export interface Save {
   readonly kind: (typeof SAVE_KINDS)[number];
@@ -17,28 +20,25 @@ export interface Save {
   readonly url: string;
 }
 
-/** Words for a save, also in `post.update` and `savePage`. */
-export const SAVE_VERB = /(?:^|[._-])(?:save|edit|update|publish|create|delete)(?![a-z])/;
 /** Where members change what only they see. */
 const OWN_DATA = /\/_?(?:orders?|wishlist|(?:my-?)?accounts?|profile|me|preferences|password|o?auth2?)(?:[/.]|$)/i;
 
-/** Undefined if the request shows nothing. */
-export function saveKindOf(answered: AnsweredRequest): Save["kind"] | undefined {
+/** Whether a URL is named like a login, a cart or a member's own data. */
+export const namesNoSave = (url: string): boolean => namesNoEdit(url) || OWN_DATA.test(partsOfUrl(url).path);
+
+/** What a request shows; nothing unless it is a write. */
+export function saveKindsOf(answered: AnsweredRequest): Save["kind"][] {
   const { method, url, status, response } = answered;
-  if (!isWrite(answered)) return undefined;
-  if (response.has("x-cache-invalidate")) return "announced";
-  const { path } = partsOfUrl(url);
-  if (namesNoEdit(url) || OWN_DATA.test(path)) return undefined;
-  const replaces = ["PUT", "PATCH", "DELETE"].includes(method);
-  // A form that comes back shows a preview, a mistake or a login.
-  if (!replaces && status === 200 && /html/i.test(response.get("content-type") ?? "")) return undefined;
-  const sender = senderKindOf(answered);
-  if (sender === "guest") return "no-save";
-  if (!isEdit(answered)) return undefined;
-  const location = response.get("location") ?? "";
-  const returns = status >= 300 && URL.canParse(location, url) && new URL(location, url).pathname === path;
-  if (returns || replaces) return sender === "member" ? "item-save" : "save";
-  if (status >= 300 || status === 201) return "save";
-  const name = segmentsOf(path).at(-1) ?? "";
-  return isIdLike(name) || SAVE_VERB.test(name) ? "save" : "no-save";
+  if (!isWrite(answered)) return [];
+  if (response.has("x-cache-invalidate")) return ["announced"];
+  if (namesNoSave(withoutQuery(url))) return ["public"];
+  const folder = firstFolderOf(partsOfUrl(url).path);
+  // A save at the top level stands for the whole site. A search or a call of /graphql is too little for that.
+  if (namesNoEdit(url) || (folder === "" && method === "POST" && [200, 204].includes(status))) return [];
+  const from = senderPathOf(answered);
+  const place = from === undefined || firstFolderOf(from) === folder ? [] : (["outside"] as const);
+  if (senderKindOf(answered) !== "guest") return isEdit(answered) ? ["save", ...place] : [];
+  // A form that comes back to a guest may be the login of the script at which editors save.
+  if (status === 200 && /html/i.test(response.get("content-type") ?? "")) return [];
+  return [updatesItsPage(answered) && !response.has("set-cookie") ? "no-save" : "public", ...place];
 }

@@ -8,7 +8,10 @@ import { forecastOf, type Unshared } from "./forecast.ts";
 const LEAST_SHARE = 0.02;
 const MOST_PATHS = 20;
 
-const RECIPE = "fetchOrigin can give them a lifetime (docs/own-code.md).";
+/** Where the manual has a hook that gives pages a lifetime, and drops only the cookies that it names. */
+export const RECIPE_PAGE = "docs/own-code.md#cache-a-program-that-you-cannot-edit";
+
+const RECIPE = `fetchOrigin can give them a lifetime (${RECIPE_PAGE}).`;
 
 const REASONS: Readonly<Record<Unshared, string>> = {
   development: "this is a development server, and cached files would hide your edits. To see hits, serve a build.",

@@ -9,7 +9,7 @@ import { PURGE_NOT_HERE, reportedMethod, SENT_METHOD_FIELD } from "../../config/
 import { toSeconds } from "../../config/runtime/units.ts";
 import { refusalsIn, writesIn } from "../advice/hazards.ts";
 import { missOf, nameOfMiss, withoutQuery } from "../advice/miss.ts";
-import { type Save, saveKindOf } from "../advice/saves.ts";
+import { type Save, saveKindsOf } from "../advice/saves.ts";
 import { isCollapsedAtEdge } from "../http/cache-status.ts";
 import { tagsOf } from "../http/tags.ts";
 import { EDGE_LIMITS } from "../limits.ts";
@@ -172,8 +172,7 @@ function countHazards(tops: Tops, { request: { admitted, received }, response }:
     addTop(tops, list, url, { requests: 1, causes: { [kind]: 1 }, before: 0 }, EDGE_LIMITS.topNames);
   for (const write of writesIn(answered)) add("writes", write);
   for (const refusal of refusalsIn(answered)) add("refusals", refusal);
-  const kind = saveKindOf(answered);
-  if (kind !== undefined) add("saves", { kind, url: withoutQuery(url) });
+  for (const kind of saveKindsOf(answered)) add("saves", { kind, url: withoutQuery(url) });
 }
 
 /** Adds what the body of a miss has shown. The request itself is counted when its header is sent. */

@@ -2,7 +2,7 @@
 // and a name stands for those that it has replaced (config/runtime/metrics/tops.ts).
 
 import { HAZARD_KINDS, type Hazard } from "../../../config/runtime/metrics/hazard.ts";
-import { mostFrequent, type TopCounts, type Tops } from "../../../config/runtime/metrics/tops.ts";
+import { mostFrequent, parseCookieEntry, type TopCounts, type Tops } from "../../../config/runtime/metrics/tops.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import type { Evidence } from "../../../edge/advice/evidence.ts";
@@ -38,7 +38,8 @@ export function trafficEvidence(
   const saves = Object.entries(tops.saves ?? {}).flatMap(([url, { causes }]) =>
     SAVE_KINDS.filter((kind) => kind in causes).map((kind) => ({ kind, url })),
   );
-  const traffic = { now, harmlessCookies, changingCookies: changingCookies(tops, routes), saves };
+  const setCookies = Object.keys(tops.setCookies ?? {}).map((entry) => parseCookieEntry(entry).name);
+  const traffic = { now, harmlessCookies, changingCookies: changingCookies(tops, routes), setCookies, saves };
   const announces = saves.some(({ kind }) => kind === "announced");
   return { routes, misses, requests, hitUrls, hazards: hazardsIn(tops), isPurged: isPurged || announces, traffic };
 }

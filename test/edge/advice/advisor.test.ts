@@ -5,6 +5,7 @@ import { MISS_CHARACTERS } from "../../../config/runtime/metrics/miss.ts";
 import { epochMillis, MiB } from "../../../config/runtime/units.ts";
 import { withFramework } from "../../../config/schema/frameworks.ts";
 import { routeSchema } from "../../../config/schema/schema.ts";
+import { withSiteActions } from "../../../config/schema/site-actions.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { ENOUGH_COMPARISONS } from "../../../control-plane/api/observe/costly-cookies.ts";
 import { missOf } from "../../../edge/advice/miss.ts";
@@ -40,50 +41,71 @@ const linesOf = (advice) => advice.flatMap(({ steps }) => steps.flatMap(({ lines
 const control = (value) => ({ "cache-control": value, etag: '"1"' });
 
 describe("a lifetime", () => {
-  test("is advised for all pages if some lack one, with the way to new pages, its gain and its price", () => {
+  test("for pages is set on their route, in a few lines with its gain, its risk and the way to new pages", () => {
     expect(printed(probed({ "/": {}, "/blog/a": {}, "/blog/b": {}, "/news": control("max-age=60") }))).toBe(
       [
         "/, /blog/a, /blog/b (route all): the origin sends no lifetime.",
-        "  Add this route before the route all:",
-        "    {",
-        '      name: "pages",',
-        '      match: { methods: ["GET"], when: { fields: { Accept: ["text/html*"] } } },',
-        '      origin: "shop",',
-        "      ttl: { pageSeconds: 300 },",
-        '      unknownCookies: "origin",',
-        "    },",
-        "  Nothing makes them new yet. If editors save through Meridian, npx meridian top prints a route after the first save. Otherwise give your CMS a webhook, or purge after each build:",
-        "    npx meridian token create --name cms --scopes webhook --hosts site.test",
-        "    npx meridian purge --host site.test",
+        "  Set on the route all:",
+        "    ttl: { pageSeconds: 300, pageStaleSeconds: 3600 },",
+        '    unknownCookies: "origin",',
         "  Gain: about 75 % of the observed requests become hits.",
-        "  Price: Visitors with unknown cookies get no hits, because a cookie may change the page. Without a purge, a change takes up to five minutes to show. All guests get the same response, so it must be neither personal nor translated. Leave out pages that visitors edit: one who starts from an old copy would undo newer edits.",
+        "  Risk: Visitors with unknown cookies get no hits. All countries and devices get the same page. Pages can be five minutes old, or an hour if rarely visited. After a deploy, run `npx meridian purge --host site.test`. A CMS can call a webhook: `npx meridian token create --name cms --scopes webhook --hosts site.test`.",
       ].join("\n"),
     );
-    expect(printed(probed({ "/": {} }, { isPurged: true }))).toContain("The site's purges make them new.");
+    expect(printed(probed({ "/": {} }, { isPurged: true }))).toContain("The site's purges renew them");
   });
 
-  test("for a feed comes before that for all pages, whose route would take its requests", () => {
-    const routes = followed([ALL], printed(probed({ "/": {}, "/a": {}, "/feed": FEED })));
-    expect(routes.map(({ name }) => name)).toEqual(["feed", "pages", "all"]);
+  test("for pages is the same for curl as for a browser", () => {
+    expect(probed({ "/": {} }, { request: { accept: "*/*" } })[0].steps).toEqual(probed({ "/": {} })[0].steps);
+  });
+
+  const ON_DISK = { "accept-ranges": "bytes", etag: '"5f3a1b2c-264"', "last-modified": new Date(0).toUTCString() };
+  test.each([
+    [{ defaultSeconds: 3600 }, {}, { pageSeconds: 3600 }],
+    [{ defaultSeconds: 60 }, {}, { pageSeconds: 60 }],
+    [{ byStatus: { 200: 900 }, defaultSeconds: 60 }, {}, { pageSeconds: 900 }],
+    [{ fileSeconds: 86_400 }, ON_DISK, { pageSeconds: 86_400 }],
+    [{ fileSeconds: 86_400 }, {}, { pageSeconds: 300, pageStaleSeconds: 3600 }],
+    [{ staleIfErrorSeconds: 7, pageStaleSeconds: 0 }, {}, { pageSeconds: 300 }],
+  ])("beside the owner's %j, and a page with %j, adds only %j", (ttl, other, added) => {
+    const advice = probed({ "/about": control("max-age=0"), "/other": other }, { route: { ttl } });
+    expect(followed([{ ...ALL, ttl }], printed(advice)).map((route) => route.ttl)).toEqual([{ ...ttl, ...added }]);
+  });
+
+  test.each([{ pragma: "no-cache" }, control("s-maxage=0"), { "content-security-policy": "script-src 'nonce-abc'" }])(
+    "for a page with %j, which pageSeconds leaves out, can only come from the origin",
+    (fields) => {
+      expect(probed({ "/": fields })).toMatchObject([{ kind: "origin" }]);
+    },
+  );
+
+  test("for a page that is also JSON gives the route's other JSON none", async () => {
+    const cdn = new TwoTiers([ALL], ({ path }) => ({ fields: path.includes("json") ? JSON_TYPE : HTML }));
+    for (const path of ["/a", "/a?json"]) for (const _ of [1, 2, 3, 4]) await cdn.get(path, OPENING);
+    const [route] = followed([ALL], uncommented(printed(adviceOn(cdn))));
+    expect(route.ttl).toEqual({ pageSeconds: 300, pageStaleSeconds: 3600 });
+  });
+
+  test("is not advised again where the route for browsers of an earlier release has one", () => {
+    const when = { fields: { Accept: ["text/html*"] } };
+    const routes = [routeOf({ name: "pages", match: { when }, ttl: { pageSeconds: 300 } }), routeOf()];
+    const probe = { url: "http://site.test/", status: 200, response: Object.entries(HTML), cause: "new", at: 0 };
+    const adviceFor = (request) => adviseOnProbes([{ ...probe, request: Object.entries(request) }], { routes });
+    expect(adviceFor(OPENING)).toEqual([]);
+    expect(adviceFor(BROWSER)).toMatchObject([{ steps: [{ text: "Set on the route all:" }] }]);
   });
 
   test.each([
     ["/-/healthy", { "content-type": "text/plain" }],
     ["/api/v1/targets", JSON_TYPE],
-    ["/alive", HTML],
-  ])("for %s, which no browser opens, is a comment until the owner confirms it", (path, fields) => {
+  ])("for %s, which is no page, is a comment until the owner confirms it", (path, fields) => {
     const text = printed(probed({ [path]: fields }, { request: { accept: "*/*" } }));
     expect(followed([ALL], text)).toEqual([ALL]);
     expect(followed([ALL], uncommented(text))[0]).toMatchObject({ match: { paths: [path] }, ttl: {} });
   });
 
-  test("is no comment for data that has not changed for long", () => {
-    const old = { ...JSON_TYPE, "last-modified": new Date(0).toUTCString() };
-    expect(followed([ALL], printed(probed({ "/list": old }, { at: 3_600_000 })))).toHaveLength(2);
-  });
-
   test.each([
-    [control("public, max-age=0"), "ttl: { pageSeconds: 300 }"],
+    [control("public, max-age=0"), "ttl: { pageSeconds: 300, pageStaleSeconds: 3600 }"],
     [{ ...FEED, ...control("public, max-age=0") }, "ttl: { edgeSeconds: 300 }"],
     [FEED, "ttl: { defaultSeconds: 300 }"],
     [{ "content-type": "image/png" }, "ttl: { fileSeconds: 300 }"],
@@ -111,6 +133,7 @@ describe("a lifetime", () => {
     ["an empty answer", { "/members/api/member/": { status: 204, "content-type": "" } }, {}],
     ["credentials", { "/api": {} }, { request: { authorization: "Bearer 1" } }],
     ["data that a header selects", { "/korb": JSON_TYPE }, { request: { "x-korb-id": "1" } }],
+    ["a preview", { "/tea?live-preview=1": {} }, {}],
     ["a form's token", { "/kontakt": {} }, { hasFormToken: true }],
     ["a URL with the time in it", { "/flows?_=1767225600000": JSON_TYPE }, {}],
     ["what the origin keeps from Meridian", { "/": { "meridian-cdn-cache-control": "no-store" } }, {}],
@@ -128,7 +151,7 @@ describe("a lifetime", () => {
   test("is advised for an icon, whatever its name", () => {
     const icon = { "content-type": "image/svg+xml" };
     expect(linesOf(probed({ "/icons/status.svg": icon, "/icons/cart.svg": icon }))).toBe(
-      '{ name: "icons", match: { paths: ["/icons/*"] }, origin: "shop", ttl: { fileSeconds: 300 } },\nnpx meridian purge --host site.test',
+      '{ name: "icons", match: { paths: ["/icons/*"] }, origin: "shop", ttl: { fileSeconds: 300 } },',
     );
   });
 
@@ -153,7 +176,7 @@ describe("a lifetime", () => {
     const paths = ["/a/1", "/a/2", "/a/3", "/a/4"];
     const advice = probed(Object.fromEntries(paths.map((path) => [path, control("private")])));
     expect(advice[0].paths).toEqual(paths);
-    expect(linesOf(advice)).toContain(paths.join("\n"));
+    expect(linesOf(advice)).toContain(paths.join(" "));
   });
 
   test("for a page that is known to be translated comes with a variant for each language", () => {
@@ -203,19 +226,21 @@ describe("a new route", () => {
   test("is not needed if the present one is as narrow", () => {
     const advice = probed({ "/a": FEED, "/b": FEED }, { route: { match: { paths: ["/a", "/b"] } } });
     const lines = ["ttl: { defaultSeconds: 300 },", 'unknownCookies: "origin",'];
-    expect(advice[0].steps.slice(0, -1)).toEqual([{ text: "Set on the route all:", lines }]);
+    expect(advice[0].steps).toEqual([{ text: "Set on the route all:", lines }]);
   });
 
-  test("has only the redirects of its own paths", () => {
-    const paths = Array.from({ length: 200 }, (_, index) => ({ from: `/old/${index}`, to: "/" }));
-    const route = { actions: { redirect: { https: true, paths: [...paths, { from: "/a/3", to: "/" }] } } };
-    const [added] = followed([ALL], printed(probed({ "/a/1": FEED, "/a/2": FEED }, { route })));
-    expect(added.actions.redirect).toMatchObject({ https: true, paths: [{ from: "/a/3" }] });
+  test("does not repeat the site's actions, however long they are", () => {
+    const actions = { response: { set: { "Content-Security-Policy": "a".repeat(700) } } };
+    const own = { response: { set: { "X-Frame-Options": "DENY" } } };
+    const { routes } = withSiteActions({ actions, routes: [routeOf({ actions: own })] });
+    const probe = { url: "http://site.test/feed", request: [], status: 200, response: Object.entries(FEED) };
+    const advice = adviseOnProbes([{ ...probe, cause: "new", at: 0 }], { routes, isPurged: false });
+    expect(followed([ALL], printed(advice))[0].actions).toEqual(own);
   });
 
   test("names a long setting, and does not load without it", () => {
     const route = { actions: { response: { set: { "Content-Security-Policy": "a".repeat(700) } } } };
-    const text = printed(probed({ "/a": {} }, { route }));
+    const text = printed(probed({ "/a": FEED }, { route }));
     expect(text).toContain("In place of UNCHANGED, write the actions of the route all.");
     expect(() => followed([ALL], text)).toThrow("UNCHANGED is not defined");
   });
@@ -330,6 +355,25 @@ describe("a cookie", () => {
     expect(linesOf([advice])).toContain('unknownCookies: "ignore"');
     expect(advice.price).toMatch(/such as banner, get the guests' page. First list your logins/);
   });
+});
+
+test.each(["shopid", "OCSESSID"])("a shop that gives every guest %s is first pointed to the recipe", async (name) => {
+  const cdn = new TwoTiers([ALL], ({ method, path, fields }) => {
+    if (method === "POST") return { status: 302, fields: { location: "/index.php?page=shopping_cart" } };
+    if (path.endsWith(".png")) return { fields: { "content-type": "image/png" } };
+    const session = fields.has("cookie") ? {} : { "set-cookie": `${name}=1` };
+    return { fields: { ...HTML, "cache-control": "no-store", ...session }, body: "Tea" };
+  });
+  const shopper = { ...OPENING, cookie: `${name}=1` };
+  for (const path of ["/", "/index.php?product=7"])
+    for (const fields of [OPENING, OPENING, shopper, shopper, shopper]) await cdn.get(path, fields);
+  for (let count = 0; count < 20; count++) await cdn.get("/logo.png", BROWSER);
+  await cdn.get("/index.php?product=7&action=add", shopper, "POST");
+  const advice = adviceOn(cdn);
+  expect(advice.map(({ paths }) => paths)).toEqual([["/", "/index.php"], ["/logo.png"]]);
+  expect(printed(advice)).toMatch(/^[^:]*: No setting helps, .*\n.*own-code.md#cache-a-program-that-you-cannot-edit/);
+  expect(followed([ALL], printed(advice.slice(0, 1)))).toEqual([{ ...ALL, unknownCookies: "origin" }]);
+  expect(printed(advice)).not.toContain("ignoreCookies");
 });
 
 test("a query is dropped only if campaigns add it, and unique queries get no lifetime", async () => {

@@ -12,6 +12,7 @@ const SEEDS = Number(process.env.ADVICE_SEEDS ?? 24);
 const VISITS = 160;
 const PAUSE_MILLIS = 500;
 const STATED_AGE_MILLIS = 300_000;
+const STATED_STALE_MILLIS = 3_600_000;
 const FORGED_SAVES = 4;
 const ROUTES = [{ name: "all", origin: "shop" }];
 const HARMLESS_COOKIES = ["banner", "visitor"];
@@ -131,7 +132,12 @@ async function play(site: GeneratedSite, visits, routes, startAfter = 0): Promis
 }
 
 /** What did not happen while the advisor watched. `advised`: the paths that have got a lifetime. */
-async function surprise(site: GeneratedSite, browsers: Browsers, advised: readonly string[]): Promise<void> {
+async function surprise(
+  site: GeneratedSite,
+  browsers: Browsers,
+  advised: readonly string[],
+  isServedStale: boolean,
+): Promise<void> {
   for (const path of UNOBSERVED) {
     const texts = new Set<string>();
     for (const id of [40, 41, 42]) texts.add((await browsers.ask({ id }, path)).text);
@@ -149,7 +155,7 @@ async function surprise(site: GeneratedSite, browsers: Browsers, advised: readon
   await browsers.visit(guest);
   site.isDown = false;
   site.version += 1;
-  await browsers.cdn.pass(10_000);
+  await browsers.cdn.pass(isServedStale ? STATED_STALE_MILLIS : 10_000);
   await browsers.visit(guest);
 }
 
@@ -192,7 +198,7 @@ test.each(Array.from({ length: SEEDS }, (_, index) => index + 1))(
     expect(printed(repeated), text).toBe("");
     const withLifetime = advice.flatMap(({ price, paths }) => (price?.includes("five minutes") ? paths : []));
     if (withLifetime.length > 0) await edits(site, after);
-    await surprise(site, after, withLifetime);
+    await surprise(site, after, withLifetime, text.includes("or an hour if rarely visited"));
   },
 );
 

@@ -13,10 +13,10 @@ const JSON_TYPE = { fields: { "content-type": "application/json" } };
 const to = (location: string) => ({ status: 303, fields: { location } });
 
 /** Each write is a request's line, its headers, and the origin's response. */
-async function site(writes, routes = [ALL]) {
+async function site(writes, routes = [ALL], page = HTML) {
   let answer = {};
   const cdn = new TwoTiers(routes, ({ method, path }) =>
-    method !== "GET" ? answer : path.startsWith("/api") ? JSON_TYPE : HTML,
+    method !== "GET" ? answer : path.startsWith("/api") ? JSON_TYPE : page,
   );
   for (const [line, fields, said] of writes) {
     answer = said;
@@ -26,33 +26,51 @@ async function site(writes, routes = [ALL]) {
   return cdn;
 }
 const routesAfter = (cdn) => followed([ALL], printed(adviceOn(cdn)));
-const pathsOf = (routes, name) => routes.find((route) => route.name === name)?.match.paths;
+const purgingPaths = (routes) =>
+  routes.find(({ invalidation }) => invalidation === "site")?.match?.paths ?? (routes.at(-1).invalidation && "all");
+const from = (path: string) => ({ referer: `http://site.test${path}` });
 
 test.each([
-  ["POST /Tea", MEMBER, to("/Tea"), ["/*"]],
-  ["POST /wiki/Tea/edit", MEMBER, to("/wiki/Tea"), ["*/edit"]],
-  ["POST /edit/Tea", MEMBER, to("/Tea"), ["/edit/*"]],
-  ["POST /admin/posts/7/change/", MEMBER, to("/admin/posts/"), ["/admin/posts/*"]],
-  ["POST /admin/api/posts/1", MEMBER, JSON_TYPE, ["/admin/api/posts/*"]],
-  ["POST /admin/posts", MEMBER, { status: 201 }, ["/admin/posts", "/admin/posts/*"]],
-  ["PUT /api/pages/tea", { authorization: "Bearer 1" }, {}, ["/api/pages/*"]],
-  ["POST /index.php?title=Tea", MEMBER, to("/index.php"), ["/index.php"]],
-  ["POST /wikiedit", { cookie: "fossil-4f1c=ann" }, to("/wiki"), ["/wikiedit", "/wikiedit/*"]],
-  ["POST /admin/ajax.php", MEMBER, JSON_TYPE, undefined],
-  ["POST /admin/posts/7/lock", MEMBER, JSON_TYPE, undefined],
+  ["POST /Tea", MEMBER, to("/Tea"), "all"],
+  ["POST /index.php?title=Tea", MEMBER, to("/index.php"), "all"],
+  ["POST /wikiedit", { cookie: "fossil-4f1c=ann" }, to("/wiki"), "all"],
+  ["POST /wiki/Tea/edit", MEMBER, to("/wiki/Tea"), ["/wiki/*"]],
+  ["POST /panel/pages/tea/changeTitle", MEMBER, JSON_TYPE, ["/panel/*"]],
+  ["POST /api/pages/tea", { ...MEMBER, ...from("/panel/pages") }, JSON_TYPE, ["/api/*"]],
+  ["POST /textpattern/index.php", MEMBER, HTML, ["/textpattern/*"]],
+  ["POST /admin/new", { cookie: "CMS-KEY=1" }, { ...to("/admin/content"), status: 301 }, ["/admin/*"]],
+  ["PUT /api/pages/tea", { authorization: "Bearer 1" }, {}, ["/api/*"]],
   ["POST /suche", MEMBER, HTML, undefined],
+  ["POST /graphql", MEMBER, JSON_TYPE, undefined],
   ["POST /login", MEMBER, to("/"), undefined],
   ["POST /cart/7", MEMBER, to("/cart"), undefined],
   ["POST /account/address", MEMBER, to("/account"), undefined],
   ["POST /Tea", {}, to("/Tea"), undefined],
   ["PUT /admin/posts/7", MEMBER, { fields: { "x-cache-invalidate": "/*" } }, undefined],
-])("after %s with %j, answered with %j, the editors' route has the paths %j", async (line, fields, said, paths) => {
-  expect(pathsOf(routesAfter(await site([[line, fields, said]])), "edits")).toEqual(paths);
+])("after %s with %j, answered with %j, saves purge at %j", async (line, fields, said, paths) => {
+  expect(purgingPaths(routesAfter(await site([[line, fields, said]])))).toEqual(paths);
 });
 
-test("a path where guests write too is no editor's", async () => {
-  const writes = [{}, MEMBER].map((fields) => ["POST /korb", fields, to("/korb")]);
-  expect(pathsOf(routesAfter(await site(writes)), "edits")).toBeUndefined();
+test.each([
+  ["POST /index.php?action=add", {}, undefined],
+  ["POST /korb/neu", from("/tea"), undefined],
+  ["POST /verwaltung/seiten/7", from("/verwaltung/seiten"), ["/verwaltung/*"]],
+])("where every guest gets a session, after %s with %j, saves purge at %j", async (line, fields, paths) => {
+  const page = { fields: { ...HTML.fields, "set-cookie": "sessionid=new" }, body: "Tea" };
+  const cdn = await site([[line, { ...MEMBER, ...fields }, to("/weiter")]], [ALL], page);
+  expect(adviceOn(cdn).length).toBeGreaterThan(0);
+  expect(purgingPaths(routesAfter(cdn))).toEqual(paths);
+});
+
+test.each([
+  ["/korb", "/korb"],
+  ["/korb/neu", "/korb/menge"],
+])("a guest's write to %s shows that %s is no editor's", async (first, next) => {
+  const writes = [
+    [`POST ${first}`, from("/tea"), to("/korb")],
+    [`POST ${next}`, MEMBER, to("/korb")],
+  ];
+  expect(purgingPaths(routesAfter(await site(writes)))).toBeUndefined();
 });
 
 test("a guest who is sent to the login does not hide the editors' path", async () => {
@@ -60,27 +78,55 @@ test("a guest who is sent to the login does not hide the editors' path", async (
     ["POST /Tea", {}, to("/_login?destination=/Tea")],
     ["POST /Tea", MEMBER, to("/Tea")],
   ];
-  expect(pathsOf(routesAfter(await site(writes)), "edits")).toEqual(["/*"]);
+  expect(purgingPaths(routesAfter(await site(writes)))).toBe("all");
 });
 
-test("a heartbeat beside the saves gets a route before theirs, and the advice ends once followed", async () => {
-  const writes = [
-    ["POST /admin/posts/7/lock", MEMBER, JSON_TYPE],
-    ["POST /admin/posts/7", MEMBER, to("/admin")],
-  ];
-  const before = await site(writes);
+test.each([
+  ["/api/posts/7", ["/api/login", "/api/cart/7"], ["no-edits", "edits", "all"]],
+  ["/Tea", ["/login", "/cart/7"], ["all"]],
+  ["/Tea", ["/account/address"], ["no-edits", "all"]],
+])("beside saves at %s, %j purge nothing, and the advice ends once followed", async (saved, others, names) => {
+  const writes = (id: string) => [saved, ...others].map((path) => [`POST ${path.replace("7", id)}`, MEMBER, to("/")]);
+  const before = await site(writes("7"));
   const routes = routesAfter(before);
-  expect(routes.map(({ name }) => name)).toEqual(["no-edits", "edits", "pages", "all"]);
+  expect(routes.map(({ name }) => name)).toEqual(names);
   expect(validate({ ...CONFIG, routes }).kind).toBe("valid");
-  const after = await site(writes, routes);
+  const after = await site(writes("8"), routes);
   expect(after.purgedTags).toHaveLength(1);
   expect(adviceOn(after, { tops: topsOf(before, after) })).toEqual([]);
 });
 
-test("an API that an editor saves gets a lifetime, and one that nobody saves only a comment", async () => {
-  const cdn = await site([["PUT /api/posts/7", { authorization: "Bearer 1" }, {}]]);
-  for (const path of ["/api/posts", "/api/alerts"]) for (const _ of [1, 2, 3]) await cdn.get(path, { accept: "*/*" });
-  const cached = routesAfter(cdn).filter(({ ttl }) => ttl?.defaultSeconds !== undefined);
-  expect(cached).toMatchObject([{ match: { paths: ["/api/posts"] } }]);
-  expect(printed(adviceOn(cdn))).toMatch(/\/\*\n[^*]*"\/api\/alerts"/);
+test("the owner's route for the back office gets the setting, and no copy", async () => {
+  const routes = [{ name: "admin", match: { paths: ["/admin/*"] }, origin: "shop", mode: "bypass" }, ALL];
+  const [advice] = adviceOn(await site([["POST /admin/posts/7", MEMBER, JSON_TYPE]], routes));
+  expect(advice.steps).toEqual([{ text: "Set on the route admin:", lines: ['invalidation: "site",'] }]);
+});
+
+/** Lists with one request for each of these URLs. */
+const counted = (causes: Record<string, string>) =>
+  Object.fromEntries(
+    Object.entries(causes).map(([url, kind]) => [url, { requests: 1, causes: { [kind]: 1 }, before: 0 }]),
+  );
+
+test("saves that the last release has counted show the back office, and its doubts exclude nothing from it", async () => {
+  const cdn = await site([]);
+  const saves = counted({ "http://site.test/panel/tea": "item-save", "http://site.test/panel/title": "no-save" });
+  const routes = followed([ALL], printed(adviceOn(cdn, { tops: { ...topsOf(cdn), saves } })));
+  expect(routes).toMatchObject([{ name: "edits", match: { paths: ["/panel/*"] } }, { name: "all" }]);
+});
+
+test("saves on another host purge the hosts with pages, and nothing is promised for a host that they leave out", async () => {
+  const more = {
+    saves: counted({ "http://cms.site.test/admin/7": "save" }),
+    urls: { "http://de.site.test/": { requests: 1, causes: {}, before: 0 } },
+  };
+  const adviceUnder = async (routes) => {
+    const cdn = await site([], routes);
+    return printed(adviceOn(cdn, { tops: { ...topsOf(cdn), ...more } }));
+  };
+  const [edits] = followed([ALL], await adviceUnder([ALL]));
+  expect(edits.invalidationHosts).toEqual(["de.site.test", "site.test"]);
+  expect(await adviceUnder([{ ...edits, invalidationHosts: ["site.test"] }, ALL])).toMatch(
+    /save renews those of site\.test\. .*purge --host de\.site\.test`.*--hosts de\.site\.test`/,
+  );
 });

@@ -33,8 +33,8 @@ test.each([
   ["POST /api/comments", {}, {}, ["/api/comments"]],
   ["POST /api/comments", {}, { status: 403 }, []],
   ["PUT /api/comments/7", { authorization: "Bearer 1" }, {}, []],
-  ["POST /api/comments/gelesen", { authorization: "Bearer 1" }, {}, ["/api/comments"]],
-  ["POST /api/speichern", {}, {}, ["/api/articles", "/api/comments"]],
+  ["POST /api/comments/gelesen", { authorization: "Bearer 1" }, {}, []],
+  ["POST /api/comments/me", { authorization: "Bearer 1" }, {}, ["/api/comments"]],
   ["POST /api/subscribers", {}, { status: 201 }, []],
   ["POST /api/zaehler", { "sec-fetch-mode": "no-cors" }, {}, []],
   ["POST /api/auth/local", {}, {}, []],
@@ -42,6 +42,15 @@ test.each([
   ["PUT /notes/1", {}, {}, ["/", "/notes/_changes"]],
   ["PUT /notes/1", { referer: "http://site.test/wiki/tea?a" }, {}, ["/wiki/tea", "/notes/_changes"]],
   ["POST /wiki/mate/edit", {}, { status: 303 }, ["/wiki/tea"]],
+  ["POST /blog/tea", { referer: "http://site.test/blog/tea" }, {}, []],
+  ["POST /blog/tea", {}, { status: 302, fields: { location: "/blog/tea?sent" } }, []],
+  [
+    "POST /blog/tea/post",
+    { referer: "http://site.test/blog/tea" },
+    { status: 302, fields: { location: "../tea" } },
+    [],
+  ],
+  ["POST /blog/tea/post", { referer: "http://site.test/blog/tea" }, {}, ["/blog/tea"]],
   ["POST /blog/anmelden", {}, { status: 302, fields: { "set-cookie": "sessionid=ann" } }, []],
   ["POST /blog/neu", MEMBER, {}, []],
   ["POST /blog/xmlrpc.php", {}, {}, []],
@@ -51,14 +60,14 @@ test.each([
   expect([...PAGES, ...DATA].filter((path) => !paths.includes(path))).toEqual(ended);
 });
 
-test("pages that guests write are kept from the route for all pages, and the owner is told why", async () => {
+test("pages that guests write are kept from the lifetime for all pages, and the owner is told why", async () => {
   const cdn = await afterWrite("POST /wiki/mate/edit", {}, { status: 303 });
   const routes = followed([{ name: "pages", origin: "shop" }], printed(adviceOn(cdn)));
-  expect(routes.slice(-3)).toMatchObject([
+  expect(routes.slice(-2)).toMatchObject([
     { name: "uncached", match: { paths: ["/wiki", "/wiki/*"] } },
-    { ttl: { pageSeconds: 300 } },
-    { name: "pages" },
+    { name: "pages", ttl: { pageSeconds: 300 } },
   ]);
+  expect(routes.at(-2).ttl).toBeUndefined();
   expect(withheldOn(cdn)).toMatchObject([{ reason: "written", paths: ["/wiki/tea"] }]);
 });
 
@@ -98,12 +107,6 @@ test("a guests' token ends the advice, a members' token does not, and neither re
   expect(adviceOn(cdn)).toMatchObject([{ paths: ["/"], isUpperBound: true }]);
   expect(JSON.stringify(topsOf(cdn))).not.toContain("secret");
   expect(advised(cdn, { tops: topsOf({ ...cdn, pages: {} }) }), "before a page was read").toEqual([]);
-});
-
-test("a path whose URLs never repeat is left out beside one whose URLs do", async () => {
-  const cdn = await read(new TwoTiers({}, () => ({ fields: HTML })), ["/a"]);
-  for (let count = 0; count < 4; count++) await cdn.get(`/flows?t=${count}`, BROWSER);
-  expect(advised(cdn)).toEqual(["/a"]);
 });
 
 test("a page that guests get from the cache, and others in private, gets no lifetime", async () => {
