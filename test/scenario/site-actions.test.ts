@@ -1,0 +1,124 @@
+// Actions beside `routes` in a running CDN, as visitors meet them: from the start, and after the commands that change
+// the configuration. The tests follow each other.
+
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import projectConfig from "../../config/example.config.ts";
+import { defineConfig } from "../../config/schema/schema.ts";
+import { register as registerConfig } from "../../control-plane/cli/commands/config.node.ts";
+import { register as registerExplain } from "../../control-plane/cli/commands/explain.node.ts";
+import { type Cdn, startCdn } from "../../control-plane/testing/cdn.node.ts";
+import { type CommandRun, runCommand } from "../control-plane/cli/run-command.ts";
+
+const WWW = "https://www.tea.example";
+const config = defineConfig({
+  origins: { shop: { url: projectConfig.origins.shop?.url ?? "" } },
+  regions: { weur: {} },
+  actions: {
+    access: { allow: { countries: ["DE", "FR"] } },
+    redirect: { hosts: { from: ["tea.example"], to: "www.tea.example" } },
+    response: { set: { "X-Frame-Options": "DENY" } },
+  },
+  routes: [
+    {
+      name: "both",
+      match: { paths: ["/products/1"] },
+      origin: "shop",
+      actions: { access: { allow: { countries: ["FR", "US"] } } },
+    },
+    { name: "open", match: { paths: ["/products/2"] }, origin: "shop", actions: { access: false } },
+    { name: "all", match: { hosts: ["www.tea.example"] }, origin: "shop" },
+  ],
+});
+
+const folder = mkdtempSync(join(tmpdir(), "meridian-site-actions-"));
+let cdn: Cdn;
+/** The origins as the run has them. */
+let origins: object;
+
+beforeAll(async () => {
+  cdn = await startCdn({ config });
+  const headers = { authorization: `Bearer ${cdn.control.token}` };
+  ({ origins } = (await (await fetch(`${cdn.control.api}/v1/config/versions/0`, { headers })).json()) as {
+    origins: object;
+  });
+});
+afterAll(async () => {
+  await cdn?.stop();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+const run = (register: typeof registerConfig, ...args: string[]): Promise<CommandRun> =>
+  runCommand(register, args, { environment: { MERIDIAN_API: cdn.control.api, MERIDIAN_TOKEN: cdn.control.token } });
+
+async function apply(settings: object): Promise<void> {
+  const file = join(mkdtempSync(join(folder, "file-")), "settings.json");
+  writeFileSync(file, JSON.stringify({ ...settings, origins }));
+  const { exit, out, err } = await run(registerConfig, "config", "apply", file, "--canary", "none");
+  expect(exit ?? 0, out + err).toBe(0);
+}
+
+const statusOf = async (path: string, from = "DE"): Promise<number> => (await cdn.fetch(WWW + path, { from })).status;
+const ADDED = { name: "added", match: { paths: ["/products/3"] }, origin: "shop" };
+
+test("a visitor must pass the site's guard and the route's, unless the route switches the site's off", async () => {
+  const statuses = (path: string) => Promise.all(["DE", "FR", "US"].map((from) => statusOf(path, from)));
+  expect(await statuses("/")).toEqual([200, 200, 403]);
+  expect(await statuses("/products/1")).toEqual([403, 200, 403]);
+  expect(await statuses("/products/2")).toEqual([200, 200, 200]);
+});
+
+test("the bare host is redirected, although no route matches it", async () => {
+  const { status, headers } = await cdn.fetch("https://tea.example/a?b", { from: "DE" });
+  expect([status, headers.get("location")]).toEqual([301, `${WWW}/a?b`]);
+});
+
+test("an explanation says where each action comes from", async () => {
+  const { out } = await run(registerExplain, "explain", `${WWW}/products/2`);
+  expect(out).toMatch(/actions +from the site: redirect, response\n +actions +switched off by the route: access\n/);
+  const json = await run(registerExplain, "explain", `${WWW}/products/1`, "--json");
+  expect(JSON.parse(json.out).actions).toEqual({
+    site: ["access", "redirect", "response"],
+    route: ["access"],
+    off: [],
+  });
+});
+
+test("routes that are applied alone get the site's actions, from a file and from a script", async () => {
+  await apply({ routes: [ADDED] });
+  expect([await statusOf("/products/3"), await statusOf("/products/3", "US")]).toEqual([200, 403]);
+  const headers = { authorization: `Bearer ${cdn.control.token}`, "content-type": "application/json" };
+  const body = JSON.stringify({ origins, routes: [{ name: "all", origin: "shop" }], canary: "none" });
+  expect((await fetch(`${cdn.control.api}/v1/config/versions`, { method: "POST", headers, body })).status).toBe(202);
+  await expect.poll(() => statusOf("/")).toBe(200);
+  expect(await statusOf("/", "US")).toBe(403);
+});
+
+test("a whole configuration without actions removes them, and a rollback brings them back", async () => {
+  await apply({ ...config, actions: undefined });
+  expect(await statusOf("/", "US")).toBe(200);
+  await run(registerConfig, "config", "rollback", "0");
+  expect(await statusOf("/", "US")).toBe(403);
+});
+
+test("the site's rate limit counts the requests of all routes, also of one with a higher limit of its own", async () => {
+  const rate = (requests: number) => ({ rateLimit: { requests, perSeconds: 86_400 } });
+  await apply({
+    actions: rate(2),
+    routes: [
+      { ...ADDED, actions: rate(100) },
+      { name: "all", origin: "shop" },
+    ],
+  });
+  expect([await statusOf("/"), await statusOf("/products/3"), await statusOf("/products/3")]).toEqual([200, 200, 429]);
+});
+
+test("the site has one waiting room, whose pass holds on every route", async () => {
+  await apply({ actions: { waitingRoom: { visitorsPerMinute: 1 } }, routes: [ADDED, { name: "all", origin: "shop" }] });
+  const inside = cdn.visitor();
+  expect((await inside.fetch(`${WWW}/`)).status).toBe(200);
+  expect(await statusOf("/products/3")).toBe(503);
+  expect((await inside.fetch(`${WWW}/products/3`)).status).toBe(200);
+});
