@@ -65,6 +65,7 @@ export function summaryOf(survey: SiteSurvey, advice: Advice): readonly string[]
       ? [row("Telephones", "they get other pages, which are cached apart")]
       : []),
     ...(hasOnlyFiles ? [row("Cookies", "unknown ones are ignored, because the site serves only files")] : []),
+    ...(last?.unknownCookies === "origin" ? [row("Cookies", "visitors with unknown ones get their own pages")] : []),
     ...editorsRows(inUse),
   ];
 }
@@ -75,7 +76,8 @@ function editorsRows(routes: readonly Route[]): string[] {
   const named = offices.filter((path) => !path.endsWith("*")).join(", ");
   const texts = [
     named !== "" && `nothing at ${named} is cached, and a save there purges the pages`,
-    saving.some(({ mode }) => mode === "cache") && "a member's write anywhere purges the pages",
+    saving.some(({ mode }) => mode === "cache") &&
+      "a member's write purges the pages; if people edit without a login, do not cache pages",
     saving.some(({ name }) => name === "wp-admin") &&
       "Trash and scheduled posts purge only with the plugin: docs/recipes.md#wordpress",
   ];

@@ -53,10 +53,10 @@ export function wordPressRoutes(folders: EditorPaths): AdvisedRoute[] {
     {
       route: {
         name: "heartbeat",
-        match: { paths: [...each(ajax), "*/autosaves"], methods, when: asksForJson },
+        match: { paths: [...each(ajax), "*/autosaves", "*/wp/v2/users/me"], methods, when: asksForJson },
         ...uncached,
       },
-      notes: ["An open editor sends these every minute, and they change no page."],
+      notes: ["An open editor sends these by itself, and they change no page."],
     },
     {
       route: {

@@ -28,7 +28,7 @@ beforeAll(async () => {
   await project.run("node -e", "fetch(process.env.CLOUDFLARE_API_BASE_URL)");
   project.write("wrangler.toml", 'name = "shop"\n');
   account.hasTwoAccounts = true;
-  await atTerminal(project, INIT, "weur");
+  await atTerminal(project, INIT, "weur", "y", "/admin");
 });
 beforeEach(() => {
   account.forbidden = /dns_records/;
@@ -172,4 +172,12 @@ test("a Worker that was deployed without hosts is not asked for any", async () =
   const text = project.read(WRANGLER_FILE);
   project.write(WRANGLER_FILE, text.replace(/^workers_dev = false\nroutes = \[[\s\S]*?^\]\n/m, ""));
   expect((await atTerminal(project, DEPLOY)).shown).toContain("wrangler would publish the site on workers.dev");
+});
+
+test("Ctrl-C ends init's questions without a change, and Ctrl-D leaves one open", async () => {
+  const before = files();
+  expect((await atTerminal(project, `${INIT} --force`, "weur", CTRL_C)).code).not.toBe(0);
+  expect(files()).toEqual(before);
+  const { shown, code } = await atTerminal(project, `${INIT} --print --cache-pages --place weur`, CTRL_D);
+  expect([code, shown]).toEqual([0, expect.stringContaining("pageSeconds: 300")]);
 });

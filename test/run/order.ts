@@ -17,6 +17,7 @@ export const LONG_FILES: readonly string[] = [
   "test/package/guide.test.ts",
   "test/sites/sveltekit.test.ts",
   "test/sites/wordpress.test.ts",
+  "test/sites/wordpress-alone.test.ts",
   "test/sites/nginx.test.ts",
   "test/sites/react-router.test.ts",
   "test/sites/wordpress-plugin.test.ts",

@@ -1,5 +1,5 @@
-// Gitit, a wiki that sends no lifetimes and cannot purge. Its owner runs `init`, lets visitors and an editor come, and
-// follows one round of advice blindly.
+// Gitit, a wiki that sends no lifetimes and cannot purge. Its owner answers the two questions of `init`, and does
+// nothing else.
 
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -9,7 +9,6 @@ import { gunzipSync } from "node:zlib";
 import { request } from "undici";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { NAVIGATION_LINES } from "../../config/runtime/browser-fields.ts";
-import { followAdvice } from "./advice.node.ts";
 import { requirePackages } from "./debian.node.ts";
 import { freePorts, type Meridian, meridianBefore } from "./meridian.node.ts";
 import { serve } from "./program.node.ts";
@@ -19,10 +18,7 @@ const BROWSER = Object.fromEntries(
 );
 const FEED_READER = { "user-agent": "Feedbin", accept: "application/atom+xml" };
 const IMAGE = { ...BROWSER, accept: "image/*", "sec-fetch-mode": "no-cors", "sec-fetch-dest": "image" };
-const [OBSERVED, UNOBSERVED] = [
-  ["Assam", "Ceylon", "Sencha"],
-  ["Mate", "Rooibos", "Oolong"],
-];
+const PAGES = ["Assam", "Ceylon", "Mate"];
 const COUNTRIES = ["DE", "JP"];
 
 const ports = await freePorts();
@@ -73,30 +69,23 @@ beforeAll(async () => {
   const account = { username: "ann", email: "ann@example.com", password: "secret-1", password2: "secret-1" };
   const registered = await ask(`${direct}/_register`, {}, { ...account, register: "Register" });
   [login] = `${registered.headers["set-cookie"]}`.split(";");
-  for (const page of [...OBSERVED, ...UNOBSERVED]) await save(direct, page, `About ${page}`);
+  for (const page of PAGES) await save(direct, page, `About ${page}`);
   return () => wiki.stop().finally(() => rm(folder, { recursive: true, force: true }));
 });
 beforeAll(async () => {
-  const before = await meridianBefore(direct, ports.cdn);
-  cdn = before;
-  await save(cdn.url, "Assam", "Malty");
-  for (const page of ["", "_index", ...OBSERVED]) await visit(`/${page}`);
-  await visit("/_feed/", FEED_READER);
-  const advised = await followAdvice(before, "weur,apac");
-  cdn = advised.cdn;
-  expect(advised.changes, "changes to the origin").toEqual([]);
+  cdn = await meridianBefore(direct, ports.cdn, ["--cache-pages", "--editors", "/"], "weur,apac");
 });
 afterAll(() => cdn?.stop());
 
-test("pages that nobody had requested become hits", async () => {
-  for (const page of UNOBSERVED) expect(await visit(`/${page}`), page).toMatchObject({ status: 200, isHit: true });
+test("pages become hits", async () => {
+  for (const page of PAGES) expect(await visit(`/${page}`), page).toMatchObject({ status: 200, isHit: true });
 });
 
 test("prefetch and explain take the route that browsers take", async () => {
   await save(direct, "Keemun", "Smoky");
   await cdn.command("prefetch", `${cdn.url}/Keemun`);
   expect((await ask(`${cdn.url}/Keemun`, { "accept-encoding": "gzip, deflate, br, zstd" })).isHit).toBe(true);
-  expect(JSON.parse(await cdn.command("explain", `${cdn.url}/Keemun`, "--json")).route).toBe("pages");
+  expect(JSON.parse(await cdn.command("explain", `${cdn.url}/Keemun`, "--json")).route).toBe("all");
 });
 
 test("an editor gets their own pages, and guests never get those", async () => {
@@ -113,7 +102,8 @@ test("three seconds after an edit, its page, the list and the feed are new in tw
     ].map(([path, headers, text]) => ({ path, text, headers: { ...headers, "meridian-from": country } })),
   );
   const logos = COUNTRIES.map((country) => ({ ...IMAGE, "meridian-from": country }));
-  for (const { path, headers } of watched) expect((await visit(path, headers)).isHit, path).toBe(true);
+  // The feed is no page, so it has no lifetime.
+  for (const { path, headers } of watched) expect((await visit(path, headers)).isHit, path).toBe(path !== "/_feed/");
   for (const headers of logos) await visit("/img/logo.png", headers);
 
   await save(cdn.url, "Darjeeling", "Muscatel");
@@ -124,6 +114,6 @@ test("three seconds after an edit, its page, the list and the feed are new in tw
     expect((await ask(cdn.url + path, headers)).text, path).toContain(text);
   for (const headers of logos) expect((await ask(`${cdn.url}/img/logo.png`, headers)).isHit).toBe(true);
   expect(await cdn.command("purge", "list")).toMatch(
-    /route:edits.*pages of 127\.0\.0\.1|pages of 127\.0\.0\.1.*route:edits/,
+    /route:all.*pages of 127\.0\.0\.1|pages of 127\.0\.0\.1.*route:all/,
   );
 });

@@ -32,9 +32,14 @@ export interface Meridian {
   stop(): Promise<void>;
 }
 
-/** Starts one region at `port`, in front of the running site at the URL `site`. */
-export async function meridianBefore(site: string, port: number): Promise<Meridian> {
-  return meridianWith(await run(process.execPath, [COMMAND, "init", site, "--print"]), port);
+/** Starts a CDN at `port`, in front of the running site at the URL `site`. `answers` are flags of `init`. */
+export async function meridianBefore(
+  site: string,
+  port: number,
+  answers: readonly string[] = [],
+  regions?: string,
+): Promise<Meridian> {
+  return meridianWith(await run(process.execPath, [COMMAND, "init", site, "--print", ...answers]), port, regions);
 }
 
 /** The deployed script under the platform's rules, with the routes of `init` and three regions. */
