@@ -13,7 +13,7 @@ import { Chances } from "../../sim/chance.ts";
 import type { VirtualTime } from "../../sim/scheduler.ts";
 import type { Logged } from "./access-log.node.ts";
 import { type FetchFrom, IsolateSlot, type Lifetimes, objectsOf } from "./isolates.node.ts";
-import { type Asked, fieldsOf, Load, type LoggedSite } from "./logged-site.ts";
+import { type Asked, fieldsOf, Load, type LoggedSite, PAGE_STALE_SECONDS } from "./logged-site.ts";
 
 const ORIGIN = "https://origin.test";
 const REGIONS: readonly RegionId[] = ["wnam", "enam", "weur", "apac", "oc"];
@@ -79,6 +79,8 @@ export class Deployment implements Verdict {
     this.#site = site;
     this.#conditions = conditions;
     this.#script = script;
+    const { pageSeconds } = site;
+    const ttl = pageSeconds === undefined ? {} : { pageSeconds, pageStaleSeconds: PAGE_STALE_SECONDS };
     this.#platform = new Platform({
       time,
       usage: new Usage(),
@@ -89,7 +91,9 @@ export class Deployment implements Verdict {
         origins: { site: { url: ORIGIN, ...(place && { place }) } },
         regions: Object.fromEntries(REGIONS.map((id) => [id, region])),
         // Node compresses in other threads, outside virtual time.
-        routes: [{ name: "all", origin: "site", compress: "off", key: { query: { except: CAMPAIGN_PARAMETERS } } }],
+        routes: [
+          { name: "all", origin: "site", compress: "off", ttl, key: { query: { except: CAMPAIGN_PARAMETERS } } },
+        ],
       },
     });
   }

@@ -11,6 +11,9 @@ import type { Logged } from "./access-log.node.ts";
 /** Bodies are cut here, because the replay holds all caches in one process. */
 export const MOST_BODY_BYTES = 256 * KiB;
 
+/** How long an expired page is served while it is refreshed, under `init --cache-pages`. */
+export const PAGE_STALE_SECONDS = 3_600;
+
 /** No cache may store this page. A log does not show which of its own pages are private. */
 export const PRIVATE_PAGE = "/a-private-page";
 
@@ -106,9 +109,12 @@ export class LoggedSite {
   readonly requests: readonly Logged[];
   readonly #ttlSeconds: number;
   readonly #fileTtlSeconds: number;
+  /** If set, the origin gives its pages no lifetime, and a rule of the CDN gives them this one. */
+  readonly pageSeconds: number | undefined;
   readonly #resources = new Map<string, Resource>();
 
-  constructor(requests: readonly Logged[], ttlSeconds: number, fileTtlSeconds = ttlSeconds) {
+  constructor(requests: readonly Logged[], ttlSeconds: number, fileTtlSeconds = ttlSeconds, pageSeconds?: number) {
+    this.pageSeconds = pageSeconds;
     this.requests = requests;
     this.#ttlSeconds = ttlSeconds;
     this.#fileTtlSeconds = fileTtlSeconds;
@@ -122,12 +128,17 @@ export class LoggedSite {
     return status === 200 && !isPage(asked) ? this.#fileTtlSeconds : this.#ttlSeconds;
   }
 
+  /** Whether the lifetime of a response is `pageSeconds`. */
+  hasRuledLifetime(asked: Asked): boolean {
+    return this.pageSeconds !== undefined && isPage(asked) && this.#resources.get(resourceOf(asked))?.status === 200;
+  }
+
   /** The origin's response. Its body repeats its URL, so that a response for another one is noticed. */
   answer(asked: Asked, fields: BrowserFields): Answer {
     const name = resourceOf(asked);
     const { status, bytes, hasValidators } = this.#resources.get(name) ?? MISSING;
     const kind = status === 200 ? kindOf(asked.target) : "page";
-    const lifetime = this.lifetimeOf(asked);
+    const lifetime = this.hasRuledLifetime(asked) ? undefined : this.lifetimeOf(asked);
     const headers: Record<string, string> = {
       "content-type": MEDIA_TYPES[kind],
       ...(status >= 300 && status < 400 && { location: "/moved" }),

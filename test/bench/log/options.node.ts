@@ -28,6 +28,7 @@ const OPTIONS = {
   "origin-ms": { type: "string", default: "200" },
   place: { type: "string" },
   visitors: { type: "string", default: "world" },
+  "cache-pages": { type: "boolean" },
   denser: { type: "string", default: "1" },
   "start-ms": { type: "string", default: "0" },
   help: { type: "boolean", short: "h" },
@@ -55,6 +56,7 @@ For the visitors' wait:
   --place REGION     the origin's \`place\` in the configuration, or none (default: the region nearest to the origin)
   --visitors WHERE   world (default); addresses: in the countries of the log's addresses;
                      near: ${HOME_PERCENT} % within ${HOME_KILOMETRES} km of the origin; data centres such as FRA,MUC: ${HOME_PERCENT} % there
+  --cache-pages      the origin gives pages no lifetime; both CDNs give them --ttl, Meridian as after init --cache-pages
   --denser N         visits begin N times closer together, as on a busier site (default 1)
   --start-ms MS      the time that a new isolate takes to start (default 0)`;
 
@@ -81,6 +83,7 @@ export async function optionsOf(args: readonly string[]): Promise<Options | "hel
     needs("origin-at", `a data centre such as FRA, or a region (${REGION_IDS.join(", ")})`, values["origin-at"]);
   const wait: WaitOptions = {
     ttlSeconds,
+    cachesPages: values["cache-pages"],
     idleSeconds: idleSeconds ?? IDLE_SECONDS.object,
     origin: { at, pageMillis: whole("origin-ms", values["origin-ms"], 0, MOST_ORIGIN_MILLIS) },
     place: placeOf(values.place ?? regionNearest(at)),

@@ -46,6 +46,8 @@ export interface Traffic {
 /** What a log does not say. */
 export interface TrafficOptions {
   readonly ttlSeconds: number;
+  /** Pages get that lifetime from the CDN, and not from the origin. */
+  readonly cachesPages?: boolean | undefined;
   readonly audience: Audience;
   /** Visits begin this many times closer together. The pauses within each visit stay. */
   readonly denser: number;
@@ -57,12 +59,18 @@ type Visit = [Logged, ...Logged[]];
 export const isPageView = ({ kind }: Pick<Step, "kind">): boolean => kind === "first page" || kind === "later page";
 
 /** The traffic of requests that are in the order of their times. */
-export function trafficOf(logged: readonly Logged[], { ttlSeconds, audience, denser }: TrafficOptions): Traffic {
+export function trafficOf(logged: readonly Logged[], options: TrafficOptions): Traffic {
+  const { ttlSeconds, cachesPages, audience, denser } = options;
   // A server that logs "-" for every agent says no more about robots than the common format does.
   const areAgentsBlank = logged.every(({ agent }) => agent === "-" || agent === "");
   const visits = visitsOf(areAgentsBlank ? logged.map((request) => ({ ...request, agent: undefined })) : logged);
   const added = addedTo(visits);
-  const site = new LoggedSite([...logged, ...added.values()], ttlSeconds, Math.max(ttlSeconds, FILE_TTL_SECONDS));
+  const site = new LoggedSite(
+    [...logged, ...added.values()],
+    ttlSeconds,
+    Math.max(ttlSeconds, FILE_TTL_SECONDS),
+    cachesPages ? ttlSeconds : undefined,
+  );
   const warmAt = logged[Math.floor(logged.length / 5)]?.at ?? 0;
   const chance = new Chances(1).of("places");
   const steps = visits.flatMap((visit): Step[] => {

@@ -6,6 +6,7 @@ import type { Logged } from "./access-log.node.ts";
 import { LAST_MILE_MILLIS, type Waits } from "./browsers.node.ts";
 import type { Verdict } from "./deployment.node.ts";
 import type { Origin } from "./distant-origin.node.ts";
+import { PAGE_STALE_SECONDS } from "./logged-site.ts";
 import { type TrafficOptions, trafficOf } from "./traffic.ts";
 import { type Figures, figuresOf, NOTICED_MILLIS, ROWS, type Row } from "./wait-figures.ts";
 import {
@@ -52,6 +53,12 @@ export async function reportWaits(requests: readonly Logged[], options: WaitOpti
   const [ours, theirs, all] = [of("page view", meridian), of("page view", ordinary), of("all requests", meridian)];
   if (ours === undefined || theirs === undefined) console.log("There are no page views to compare.");
   else console.log(`Meridian's mean page view takes ${(ours.mean / theirs.mean).toFixed(2)} times the ordinary CDN's.`);
+  if (ours !== undefined && options.cachesPages) {
+    const alike = of("page view", await waitsBehindOrdinaryCdn(traffic, options.origin, PAGE_STALE_SECONDS)) ?? ours;
+    console.log(
+      `If that also serves expired pages while it refreshes them, ${(ours.mean / alike.mean).toFixed(2)} times.`,
+    );
+  }
   if (all) console.log(`${percent(all)} of its requests are slower than without a CDN, by over ${NOTICED_MILLIS} ms.`);
   console.log(assumptionsOf(options, traffic.steps.filter(({ isFirst }) => isFirst).length));
   return meridian;

@@ -94,6 +94,13 @@ test.each([
   expect(inOrder(log, await waitsBehindOrdinaryCdn(traffic(log), ORIGIN))).toEqual([MISS + HANDSHAKES, millis]);
 });
 
+test("with a window, the ordinary CDN answers at once for an expired page", async () => {
+  const log = [get(0, "IAD1"), get(90, "IAD2"), get(400, "IAD3")];
+  const played = trafficOf(log, { ttlSeconds: 60, cachesPages: true, audience: BY_NAME, denser: 1 });
+  const waits = await waitsBehindOrdinaryCdn(played, ORIGIN, 100);
+  expect(inOrder(log, waits)).toEqual([MISS + HANDSHAKES, HIT, MISS + HANDSHAKES]);
+});
+
 test("the ordinary CDN stores no 404", async () => {
   const log = [0, 1].map((second) => get(second, `IAD${second}`, "/", { status: 404 }));
   expect(inOrder(log, await waitsBehindOrdinaryCdn(traffic(log), ORIGIN))).toEqual([MISS + HANDSHAKES, MISS]);

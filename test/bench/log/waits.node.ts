@@ -27,23 +27,29 @@ export function waitsWithoutCdn({ steps }: Traffic, origin: Origin): Promise<Wai
   });
 }
 
-/** The model in this file's header. */
-export function waitsBehindOrdinaryCdn({ site, steps }: Traffic, origin: Origin): Promise<Waits> {
+/** The model in this file's header. For `staleSeconds`, both its caches serve an expired page while they refresh it. */
+export function waitsBehindOrdinaryCdn({ site, steps }: Traffic, origin: Origin, staleSeconds = 0): Promise<Waits> {
   const time = new VirtualTime();
   const reachOrigin = reaching(origin, time);
   /** Each fetch resolves with the instant at which its response expires. */
   type Fetch = () => Promise<number>;
-  const entries = new Map<string, { expiresAt: number; readonly fetched: Promise<number> }>();
+  const entries = new Map<string, { expiresAt: number; isFetching: boolean; fetched: Promise<number> }>();
   const through = async (cache: string, request: Logged, fetch: Fetch): Promise<number> => {
     await waited(time, READ_MILLIS);
     if (site.lifetimeOf(request) === undefined) return fetch();
     const key = `${cache} ${resourceOf(request)}`;
-    const found = entries.get(key);
-    if (found !== undefined && time.now < found.expiresAt) return found.fetched;
-    const entry = { expiresAt: Number.POSITIVE_INFINITY, fetched: fetch() };
+    const entry = entries.get(key) ?? {
+      expiresAt: Number.NEGATIVE_INFINITY,
+      isFetching: false,
+      fetched: Promise.resolve(0),
+    };
     entries.set(key, entry);
-    entry.expiresAt = await entry.fetched;
-    return entry.expiresAt;
+    if (time.now >= entry.expiresAt && !entry.isFetching) {
+      entry.isFetching = true;
+      entry.fetched = fetch().then((expiresAt) => Object.assign(entry, { expiresAt, isFetching: false }).expiresAt);
+    }
+    const window = site.hasRuledLifetime(request) ? 1_000 * staleSeconds : 0;
+    return time.now < entry.expiresAt + window ? entry.expiresAt : entry.fetched;
   };
   const fromOrigin = async (request: Logged): Promise<number> => {
     await reachOrigin(origin.at, request);
