@@ -77,7 +77,7 @@ function editorsRows(routes: readonly Route[]): string[] {
   const texts = [
     named !== "" && `nothing at ${named} is cached, and a save there purges the pages`,
     saving.some(({ mode }) => mode === "cache") &&
-      "a member's write purges the pages; if people edit without a login, do not cache pages",
+      "a member's write purges the pages, but that of a guest without cookies only its own URL",
     saving.some(({ name }) => name === "wp-admin") &&
       "Trash and scheduled posts purge only with the plugin: docs/recipes.md#wordpress",
   ];
@@ -151,6 +151,7 @@ function treatmentOf(one: Seen, survey: SiteSurvey, routes: readonly Route[]): T
     return "Unknown: Cloudflare hides the server's lifetime";
   const { source, isUsedUp } = lifetimeOn(route, one);
   if (source === "page" && hasFormToken(htmlOf(one))) return "Not cached: a form has a token";
+  if (source === "page" && !one.isWhole) return "Unknown: only the beginning was read";
   if (cause === undefined && source === "origin" && isFromZoneCache(one))
     return "Cached: for as long as the site says, but Cloudflare may have raised that";
   if (cause === undefined)
