@@ -89,12 +89,12 @@ function prefixEnds(url: string): number[] {
 
 const PAGES_TAG = "meridian-pages:";
 
-/** The tag that Meridian gives to all pages of a URL's host, and not to its files. */
-export const pagesTag = (url: string): string => PAGES_TAG + hostsOf(url)[0];
+/** The tag that Meridian gives to all pages of a host, or of the subdomains in `*.example.com`, and not to their files. */
+export const pagesTag = (host: string): string => PAGES_TAG + host;
 
 /** The host whose pages have this tag; undefined for any other tag. */
 export const hostOfPagesTag = (tag: string): string | undefined =>
-  tag.startsWith(PAGES_TAG) ? tag.slice(PAGES_TAG.length) : undefined;
+  tag.toLowerCase().startsWith(PAGES_TAG) ? tag.slice(PAGES_TAG.length) : undefined;
 
 /** The host of a URL without its port, then `*.` and each of its parents. The URL may lack a scheme. */
 export function hostsOf(url: string): readonly string[] {

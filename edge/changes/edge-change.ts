@@ -2,8 +2,9 @@
 // then forgets its own copies and its data centre's lease. In the other order, it could copy the old response again in between.
 // A purge that the response announces, or that an edit causes, goes to a hub, and reaches the copies like any other.
 
+import { sitesOfHost } from "../../config/runtime/spelling/host-aliases.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import { pagesTag } from "../../control-plane/purge/purge-target.ts";
+import { hostsOf, pagesTag } from "../../control-plane/purge/purge-target.ts";
 import { announcedPurge } from "../http/announced-purge.ts";
 import { cacheStatusMember } from "../http/cache-status.ts";
 import type { KnownRegions } from "../regions/known-regions.ts";
@@ -68,10 +69,16 @@ export async function purgeAnnounced<Ports extends ReportPorts>(
   if (extentOf(method, route) === undefined) return undefined;
   const purge = announcedPurge(method, url, answer);
   const answered = { method, url, route, request, status: answer.status, response: answer.fields, at: edge.now() };
-  const groups = route.invalidation === "site" && isEdit(answered) ? [pagesTag(url)] : [];
+  const groups = route.invalidation === "site" && isEdit(answered) ? editedHosts(serving.admitted).map(pagesTag) : [];
   if (purge === undefined && groups.length === 0) return undefined;
   const made = { site: `${new URL(url).origin}/`, groups, config, route };
   return reportAnnounced(purge ?? { urls: [], prefixes: [] }, made, reportingEdge(serving, edge, ports));
+}
+
+/** The hosts whose pages an edit purges: its own, and those that its route names. */
+function editedHosts({ url, route, config }: Admitted): string[] {
+  const named = (route.invalidationHosts ?? []).flatMap((host) => sitesOfHost(config.aliases, host));
+  return [...new Set([...hostsOf(url).slice(0, 1), ...named])];
 }
 
 function reportingEdge<Ports extends ReportPorts>(

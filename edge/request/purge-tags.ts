@@ -1,7 +1,7 @@
-// The tags by which a purge reaches a response: those of its origin, and one for all pages of its host. An editor's save
-// purges that one (edits.ts), so images, scripts and downloads stay cached.
+// The tags by which a purge reaches a response: those of its origin, and those for all pages of its host and of its parents.
+// An editor's save purges these (edits.ts), so images, scripts and downloads stay cached.
 
-import { pagesTag } from "../../control-plane/purge/purge-target.ts";
+import { hostsOf, pagesTag } from "../../control-plane/purge/purge-target.ts";
 import { tagsOf } from "../http/tags.ts";
 import type { StoredResponse } from "../http/terms.ts";
 import { holdsFile, namesFile } from "./static-files.ts";
@@ -13,5 +13,8 @@ const RENDERED_TEXT = /^text\/(?!css|javascript)/i;
 export function purgeTagsOf(url: string, response: Pick<StoredResponse, "status" | "fields">): string[] {
   const { fields } = response;
   const isFile = holdsFile(response) && (namesFile(url) || !RENDERED_TEXT.test(fields.get("content-type") ?? ""));
-  return isFile ? tagsOf(fields) : [pagesTag(url), ...tagsOf(fields)];
+  if (isFile) return tagsOf(fields);
+  // A refill knows only the first few tags, so the rarely purged ones come last.
+  const ofPages = hostsOf(url).map(pagesTag);
+  return ofPages.toSpliced(1, 0, ...tagsOf(fields));
 }

@@ -6,11 +6,12 @@ import * as z from "zod";
 import { LIMITS } from "../../../config/limits.ts";
 import { isPlain } from "../../../config/runtime/printable.ts";
 import { readShape } from "../../../config/runtime/read-shape.ts";
-import { sitesOfHost, sitesOfUrl } from "../../../config/runtime/spelling/host-aliases.ts";
+import { sitesOfHost, sitesOfUrl, withoutPort } from "../../../config/runtime/spelling/host-aliases.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import type { PurgeCommand } from "../../hub/commands.ts";
 import type { MinVersion, Scope } from "../../purge/event.ts";
+import { hostOfPagesTag, pagesTag } from "../../purge/purge-target.ts";
 import { SCOPE_FIELDS, SCOPE_PARSERS, scopeKey } from "../../purge/scope.ts";
 import { maySpare } from "../../purge/sparing.ts";
 import { EXAMPLES } from "../examples.ts";
@@ -215,7 +216,7 @@ function minVersionOf({ notEtags, lastModified }: MinVersionBody): MinVersion | 
 }
 
 /** A purge of an alias purges its site. */
-function onSites(aliases: Config["aliases"], scope: Scope): readonly Scope[] {
+export function onSites(aliases: Config["aliases"], scope: Scope): readonly Scope[] {
   switch (scope.kind) {
     case "url":
       return sitesOfUrl(aliases, scope.url).map((url) => ({ kind: "url", url }));
@@ -223,7 +224,12 @@ function onSites(aliases: Config["aliases"], scope: Scope): readonly Scope[] {
       return sitesOfUrl(aliases, scope.prefix).map((prefix) => ({ kind: "prefix", prefix }));
     case "host":
       return sitesOfHost(aliases, scope.host).map((host) => ({ kind: "host", host }));
-    case "tag":
+    case "tag": {
+      const named = hostOfPagesTag(scope.tag);
+      const parsed = named === undefined ? undefined : SCOPE_PARSERS.host(withoutPort(named));
+      if (parsed?.kind !== "scope" || parsed.scope.kind !== "host") return [scope];
+      return sitesOfHost(aliases, parsed.scope.host).map((host) => ({ kind: "tag", tag: pagesTag(host) }));
+    }
     case "everything":
       return [scope];
   }

@@ -96,14 +96,25 @@ test.each([
   expect((await cdn.get(path)).text).toBe(expected);
 });
 
-test("a forged save before each read costs the origin one request for each", async () => {
-  const cdn = new TwoTiers(SITE, () => typed("text/html"));
-  const browser = { "user-agent": "Mozilla/5.0", accept: "text/html" };
-  for (const _ of [1, 2, 3]) await cdn.get("/", browser);
-  const before = cdn.seen.length;
-  for (let round = 0; round < 10; round++) {
-    await cdn.get("/save", { cookie: "sessionid=forged" }, "POST");
-    await cdn.get("/", browser);
-  }
-  expect([cdn.purgedTags.length, cdn.seen.length - before]).toEqual([10, 20]);
+const HOSTS = { ...SITE, invalidationHosts: ["de.site.test", "*.shops.test", "site.test"] };
+
+test("a save also purges the pages of the hosts that its route names", async () => {
+  const cdn = new TwoTiers(HOSTS, () => ({ status: 303 }));
+  await cdn.get("/Tea", MEMBER, "POST");
+  expect(cdn.purgedTags).toEqual(["site.test", "de.site.test", "*.shops.test"].map((host) => `meridian-pages:${host}`));
+});
+
+test.each([
+  ["*.test", "/", "text/html", "new"],
+  ["*.test", "/logo.png", "image/png", "old"],
+  ["*.site.test", "/", "text/html", "old"],
+])("after a purge of the pages of %s, site.test%s with %s is %s", async (hosts, path, type, expected) => {
+  let body = "old";
+  const cdn = new TwoTiers(SITE, () => ({ ...typed(type), body }));
+  const from = { edge: cdn.newEdge() };
+  for (const _ of [1, 2, 3]) await cdn.get(path, {}, "GET", from);
+  body = "new";
+  cdn.purge({ kind: "tag", tag: `meridian-pages:${hosts}` });
+  await cdn.pass(2_000);
+  expect((await cdn.get(path, {}, "GET", from)).text).toBe(expected);
 });

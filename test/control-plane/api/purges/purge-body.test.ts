@@ -151,3 +151,12 @@ test("a purge of an alias purges its site, once", () => {
     "shop.example",
   ]);
 });
+
+test.each([
+  ["meridian-pages:www.shop.example", "meridian-pages:shop.example"],
+  ["Meridian-Pages:WWW.Shop.example:8787", "meridian-pages:shop.example"],
+  ["meridian-pages:*.shop.example", "meridian-pages:*.shop.example"],
+  ["www.shop.example", "www.shop.example"],
+])("the tag %s purges %s", (tag, purged) => {
+  expect(purgeOf({ tags: [tag] }).scopes.map(({ scope }) => scope)).toEqual([{ kind: "tag", tag: purged }]);
+});
