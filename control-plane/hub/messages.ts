@@ -195,6 +195,7 @@ export const messages = {
     extent: z.enum(["region", "everywhere"]),
     missed: z.array(region),
     isAnnounced: z.literal(true).optional(),
+    isRepeated: z.literal(true).optional(),
   }),
   drain: z.object({ v: v1, region, drained: z.boolean(), ...requested }),
   /** `weights` has one for each shard. `configured` are those in the API's configuration, which the command overrides. */

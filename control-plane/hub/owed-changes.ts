@@ -16,6 +16,7 @@ import type { OwedChange, OwedResponse } from "../purge/wire.ts";
 import type { AcceptanceParts } from "./acceptance.ts";
 import { HUB_LIMITS } from "./limits.ts";
 import { awaitPeers } from "./peers/peer-wait.ts";
+import { called, nextDueAt, type Repeats, takeDue } from "./webhook-repeats.ts";
 
 /** Purges of changes that a hub logs at once, and a second in the long run. Further changes share a later one. */
 export const OWED_BURST = 10;
@@ -53,6 +54,7 @@ interface Owed {
   readonly away: readonly RegionId[];
   /** When the latest change arrived. */
   readonly changedAt?: EpochMillis;
+  readonly repeats?: readonly Repeats[] | undefined;
 }
 
 type QueueName = "prompt" | "held";
@@ -78,14 +80,16 @@ export class OwedChanges {
   }
 
   /** Takes a change, which is on this hub's disk afterwards. Rejects if the disk fails. */
-  async take({ scopes, by, extent, missed, isAnnounced }: OwedChange): Promise<OwedResponse> {
+  async take({ scopes, by, extent, missed, isAnnounced, isRepeated }: OwedChange): Promise<OwedResponse> {
     const { ports, peers } = this.#parts;
     const before = this.#owed;
     const others = missed.filter((region) => peers.others.includes(region));
     const name = extent === "region" && others.length > 0 && others.length === missed.length ? "held" : "prompt";
     const changedAt = ports.now();
     const held = before.away.length === 0 ? { ...before.held, wideAt: changedAt } : before.held;
-    const owed = { ...before, held, away: [...new Set([...before.away, ...others])], changedAt };
+    // mutant: webhook-not-repeated, with before.repeats
+    const repeats = isRepeated ? called(before.repeats ?? [], by, scopes, changedAt) : before.repeats;
+    const owed = { ...before, held, repeats, away: [...new Set([...before.away, ...others])], changedAt };
     this.#save({ ...owed, [name]: merged(owed[name], { scopes, by, isAnnounced }) });
     const event = this.#release(name);
     const isLogged = this.#owed[name].scopes.length === 0;
@@ -113,6 +117,7 @@ export class OwedChanges {
   /** The hub's alarm has fired: logs what is due, and asks the regions that are away whether they are back. */
   async alarm(): Promise<void> {
     this.#despiteDisk(() => {
+      this.#queueRepeats();
       this.#release("prompt");
       this.#release("held");
     });
@@ -123,6 +128,14 @@ export class OwedChanges {
   /** The hub has begun a new log, which lacks the queues. */
   restart(): void {
     if (this.#owed.changedAt !== undefined) this.#save(this.#owed);
+  }
+
+  #queueRepeats(): void {
+    const { prompt, repeats = [] } = this.#owed;
+    if (repeats.length === 0) return;
+    const { due, rest } = takeDue(repeats, this.#parts.ports.now());
+    const queue = due.reduce((so, { scopes, by }) => merged(so, { scopes, by, isAnnounced: true }), prompt);
+    this.#save({ ...this.#owed, prompt: queue, repeats: rest });
   }
 
   async #probe(region: RegionId): Promise<void> {
@@ -161,9 +174,12 @@ export class OwedChanges {
   /** Sets the alarm while anything is owed. The longer no change has come, the less often it probes. */
   #plan(): void {
     const { ports, peers } = this.#parts;
-    const { prompt, away, changedAt = 0 } = this.#owed;
+    const { prompt, away, changedAt = 0, repeats = [] } = this.#owed;
+    const [now, repeatAt] = [ports.now(), nextDueAt(repeats)];
+    // A repeat stays due while the disk is full.
+    if (repeatAt !== undefined)
+      peers.wakeBy(repeatAt > now ? repeatAt : addMillis(now, millis(1000 / OWED_PER_SECOND)));
     if (prompt.scopes.length === 0 && away.length === 0) return;
-    const now = ports.now();
     const probe = Math.min(AWAY_PROBE_MOST_MILLIS, Math.max(AWAY_PROBE_MILLIS, (now - changedAt) / 10));
     const isPrompt = prompt.scopes.length > 0 && peers.joining.isDone;
     peers.wakeBy(addMillis(now, millis(Math.ceil(isPrompt ? 1000 / OWED_PER_SECOND : probe))));

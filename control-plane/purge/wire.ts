@@ -187,6 +187,8 @@ export interface OwedChange {
   readonly missed: readonly RegionId[];
   /** The origin has named these scopes, so their prefixes do not wait like widened ones. */
   readonly isAnnounced?: true | undefined;
+  /** The origin may not have the change yet, so the purge is repeated later. Hubs of earlier releases ignore this. */
+  readonly isRepeated?: true | undefined;
 }
 export interface OwedResponse {
   readonly v: 1;

@@ -306,6 +306,8 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "isPrefetch?": true,
     "referable?": true,
     "takesStale?": true,
+    "waitedFor?": "milliseconds",
+    "takesOvertaken?": true,
     "sentAt?": "instant",
     "isRepeat?": true,
     "takesOver?": { from: { shard: "", shield: "" }, visitors: "number", takesSlot: "boolean" },
@@ -383,6 +385,8 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "isIdle?": true,
     timings,
     "settling?": true,
+    "overtaken?": { once: "", again: "" },
+    "fetchedAfter?": "milliseconds",
     "head?": {
       segments: segmentSet,
       "arrivingUpTo?": "number",
@@ -480,7 +484,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
   "/unshield answer": { v: 1, ...unshielded },
   "/reshield": { v: 1, mark: changeCount },
   "/reshield answer": { v: 1, wasListed: "boolean" },
-  "/purges owed": { v: 1, scopes: ["scope"], by: text, ...owed },
+  "/purges owed": { v: 1, scopes: ["scope"], by: text, ...owed, "isRepeated?": true },
   "/purges owed answer": { v: 1, state: { accepted: "", deferred: "" } },
   "/apply": {
     ...purgeNews,

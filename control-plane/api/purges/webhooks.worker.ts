@@ -1,5 +1,5 @@
 // POST /v1/webhooks/{secret}: purges a webhook's fixed scope, whatever the body says. The purge joins a hub's queue of
-// changes (hub/owed-changes.ts), which merges a burst, and logs one more purge after its last call.
+// changes (hub/owed-changes.ts), which merges a burst, and repeats the purge after its last call (hub/webhook-repeats.ts).
 
 import { LIMITS } from "../../../config/limits.ts";
 import { millis } from "../../../config/runtime/units.ts";
@@ -12,6 +12,9 @@ import { discardBody } from "../body.worker.ts";
 import { askHubs, problemOf } from "../nodes.worker.ts";
 import { problem } from "../problems.ts";
 import { jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
+import { onSites } from "./purge-body.ts";
+
+const OF_WEBHOOK = { extent: "everywhere", missed: [], isAnnounced: true, isRepeated: true } as const;
 
 /** Mounts /v1/webhooks. */
 export function mountWebhooks(on: Mount): void {
@@ -25,8 +28,9 @@ export function mountWebhooks(on: Mount): void {
       const detail = `the token ${token.name} is no webhook, and must not be part of an address: rotate it`;
       return problemResponse(problem("scope-missing", detail));
     }
-    const scopes = scopesOfLimits(token);
-    const command: OwedChange = { v: 1, scopes, by: token.name, extent: "everywhere", missed: [], isAnnounced: true };
+    // A host may have become an alias since the webhook was created.
+    const scopes = scopesOfLimits(token).flatMap((scope) => onSites(ports.config.aliases, scope));
+    const command: OwedChange = { v: 1, scopes, by: token.name, ...OF_WEBHOOK };
     const answer = await askHubs<OwedResponse>(ports, ports.ownRegion, { path: "/purges", command });
     if (answer.kind !== "answer") return problemResponse(problemOf(answer));
     // Some CMSs take only 200 for success.

@@ -38,7 +38,7 @@ test.each([
     { kind: "host", host: "shop.example" },
     { kind: "tag", tag: "news" },
   ];
-  expect(purges()).toMatchObject([{ by: "cms", scopes, isAnnounced: true }]);
+  expect(purges()).toMatchObject([{ by: "cms", scopes, isAnnounced: true, isRepeated: true }]);
 });
 
 test.each(["GET", "HEAD"])("a %s purges nothing, and its answer lacks the secret", async (method) => {

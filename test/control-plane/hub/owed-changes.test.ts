@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import { AWAY_PROBE_MILLIS, OWED_BURST, OWED_PURGE_BYTES } from "../../../control-plane/hub/owed-changes.ts";
+import { REPEATED_WEBHOOKS } from "../../../control-plane/hub/webhook-repeats.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { OWED_BYTES, OWED_SCOPES } from "../../../control-plane/purge/widen.ts";
 import type { OwedChange } from "../../../control-plane/purge/wire.ts";
@@ -158,4 +159,48 @@ test("a prefix that an origin announces does not wait like a widened one, and ke
   await take(network, [], { ...EVERYWHERE, scopes });
   await network.run(10_000);
   expect(purges(network)).toHaveLength(OWED_BURST + 1);
+});
+
+const WEBHOOK = { ...EVERYWHERE, by: "cms", isAnnounced: true, isRepeated: true } as const;
+
+/** When each purge of a requester was logged, in whole seconds after the first. */
+function secondsOf(network: Network, by: string): number[] {
+  const times = purges(network).flatMap((purge) => (purge.by === by ? purge.at : []));
+  return times.map((at) => Math.round((at - Math.min(...times)) / 1_000)).toSorted((one, other) => one - other);
+}
+
+test("a webhook's purge is repeated twice after its last call, also across a restart, and then the hub rests", async () => {
+  const network = await met(THREE);
+  network.delay = () => 1;
+  await take(network, ["/a"], WEBHOOK);
+  await network.run(5_000);
+  await take(network, ["/a"], WEBHOOK);
+  await network.run(3_000);
+  network.kill("weur");
+  network.start("weur");
+  await network.run(3 * MINUTE + SETTLING);
+  expect(secondsOf(network, "cms")).toEqual([0, 5, 15, 125]);
+  expect(network.isIdle).toBe(true);
+});
+
+test("the calls of one webhook do not postpone the repeats of another", async () => {
+  const network = await met(THREE);
+  network.delay = () => 1;
+  await take(network, ["/a"], WEBHOOK);
+  for (let call = 0; call < 20; call++) {
+    await network.run(7_000);
+    await take(network, ["/b"], { ...WEBHOOK, by: "shop" });
+  }
+  expect(secondsOf(network, "cms")).toEqual([0, 10, 120]);
+});
+
+test("more webhooks than have times of their own are all repeated", async () => {
+  const network = await met(THREE);
+  const paths = many(REPEATED_WEBHOOKS + 5, "/");
+  for (const path of paths) await take(network, [path], { ...WEBHOOK, by: path });
+  await network.run(MINUTE);
+  const before = purges(network).length;
+  await network.run(2 * MINUTE);
+  const repeated = purges(network).slice(0, -before);
+  expect(new Set(repeated.flatMap(({ scopes }) => scopes.map(({ url }) => url))).size).toBe(paths.length);
 });
