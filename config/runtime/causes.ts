@@ -132,6 +132,10 @@ export const UNCACHED_CAUSES: CauseTexts = {
   },
   "shield-error": { text: "the shield got no response from the origin", advice: "The error's code has the reason." },
   "event-stream": { text: "an event stream" },
+  overtaken: {
+    text: "it was purged again and again while the origin rendered it",
+    advice: "Purge less often than the page takes. npx meridian purge list shows who purges.",
+  },
   settling: { text: "a purge gives the origin time to settle" },
   "cut-off": { text: "the region was cut off", advice: "npx meridian status shows the cut links." },
   "version-changed": { text: "the configuration changed during the request, so the earlier rules decided on caching" },

@@ -239,8 +239,8 @@ export const REGION_ERRORS: ErrorTexts = {
   "held-back": [503, "a region is so slow that the request could have reached the origin twice", `${AGAIN} ${STATUS}`],
   "purged-while-filling": [
     503,
-    "each response was purged before it could be sent",
-    "Purge this URL less often: npx meridian purge list shows the purges.",
+    "each response was outdated before it could be sent: the region is cut off and the origin slow, or a large file keeps being purged",
+    "npx meridian status shows cut links, and npx meridian purge list the purges.",
   ],
   "storage-failed": [
     503,

@@ -48,6 +48,8 @@ export interface Crowd {
   lateLeaders: number;
   /** The last body could not be read whole. */
   isStreaming: boolean;
+  /** When a leader last got a response that a purge had overtaken. */
+  overtakenAt?: EpochMillis;
 }
 
 /** What outlasts a crowd. */

@@ -15,7 +15,7 @@
 
 import { hash32 } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
-import { type EpochMillis, MiB, millis } from "../../config/runtime/units.ts";
+import { between, type EpochMillis, MiB, type Millis, millis } from "../../config/runtime/units.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { Cancellation } from "../body/in-flight.ts";
 import { bodyMemory, type Reservation } from "../body/memory-pool.ts";
@@ -28,6 +28,7 @@ import { REGION_FAILURES, type RegionFailure, type RegionsReply } from "../regio
 import { learnable } from "../request/withheld.ts";
 import { reportOf } from "../sharing/referral.ts";
 import { doubtedTraits } from "../sharing/suitability.ts";
+import { wasFetchedAfter } from "../tier/overtaken.ts";
 import { type Content, contentOf, type Referral } from "../tier/reply.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import { type Crowd, type CrowdMemory, type CrowdPorts, inPieces, type Member, usualWidth } from "./crowd.ts";
@@ -96,6 +97,13 @@ export class Leader {
   /** The requests that wait for it, and its own. */
   get visitors(): number {
     return 1 + this.#crowd.waitingList.followers;
+  }
+
+  /** How long it has waited, if that was for a response which a purge had overtaken. Its own fetch is then a repetition. */
+  get waitedFor(): Millis | undefined {
+    const { arrivedAt } = this.#member;
+    const { overtakenAt } = this.#crowd;
+    return overtakenAt !== undefined && arrivedAt < overtakenAt ? between(arrivedAt, this.#memory.now()) : undefined;
   }
 
   /** Must be called right before each request to a shard. */
@@ -189,6 +197,8 @@ export class Leader {
     crowd.lateLeaders = 0;
     const { answer, region, share: grant } = reply;
     const { facts } = answer;
+    const isOvertaken = facts?.overtaken !== undefined;
+    if (isOvertaken) crowd.overtakenAt = this.#memory.now();
     const isCopied = reply.copy !== undefined || facts?.answered.by === "edge";
     const names = this.#learnNames(reply);
     const isStreamed = grant !== undefined && answer.body.kind === "stream" && crowd.isStreaming;
@@ -201,7 +211,8 @@ export class Leader {
     }
     const isSplit = names.some((name) => !crowd.names.includes(name));
     await waitingList.tell((follower) => {
-      if (shared !== undefined && this.#memory.now() <= releasableUntil(shared)) {
+      const isLate = isOvertaken && !wasFetchedAfter(answer, follower.arrivedAt);
+      if (shared !== undefined && !isLate && this.#memory.now() <= releasableUntil(shared)) {
         // mutant: late-followers
         if (follower.number <= this.#sentAfter || arrivedInTime(shared, follower.arrivedAt)) return shared;
       }

@@ -441,6 +441,7 @@ export class EdgeRequest {
       askedAs: to.askedAs,
       takesOver,
       isRepeat,
+      waitedFor: leader?.waitedFor,
       sentAt: mayRepeat && !query.isUndated ? now() : undefined,
       ...exchange?.context,
     };

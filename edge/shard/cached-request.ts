@@ -11,7 +11,7 @@
 //     lease ───> look    a stored response had to wait for a pending lease                     once
 //     header ──> look    the flight got no connection                                          `MOST.unsentFills`
 //     result ──> look    a scout or a fill has shown more about the URL                        `MOST_WAITS`
-//     result ──> look    the response was purged on its way, or is another variant             `MOST.attempts`
+//     result ──> look    a purge has overtaken the fetch, or it brought another variant        `MOST.attempts`
 //     result ──> look    the request needs its own fetch, or a second fill after an error      the client's time
 //     result ──> look    the flight was held back for its leader (upstream/only-once.ts)       the client's time
 //     result ──> fetch   the response does not suit this visitor (or to `wait`)                `MOST_WAITS`
@@ -62,6 +62,7 @@ import type { Ending } from "./fetch/observer.ts";
 import { answersFromPart, type HowToFetch, howToFetch, wantsOnlyItsRange } from "./fetch/part-wanted.ts";
 import { senderOf } from "./fetch/selection.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
+import { asOvertaken, withFetchTime } from "./purges/repetition.ts";
 import { type ForwardReason, type Found, forwardReason, usesOf } from "./request/lookup-result.ts";
 import { planMiss, wantsOnlyStored } from "./request/miss-plan.ts";
 import { impersonal, type ShardRequest, timeLeft } from "./request/shard-request.ts";
@@ -83,6 +84,8 @@ interface Rounds {
   readonly learned: readonly string[];
   readonly attemptsLeft: number;
   readonly unsentFills: number;
+  /** Fetches that it has waited for in vain, because they were outdated (purges/repetition.ts). */
+  readonly overtaken: number;
   /** Whether the entry came from disk before the wait for a lease. The next lookup finds it in memory. */
   readonly foundIn?: Hit["from"];
   /** See `Waiter`. */
@@ -106,7 +109,12 @@ type Phase =
   | ({ readonly at: "fetch" } & Fetching)
   /** `left`: how long the client still waits. */
   | ({ readonly at: "header"; readonly left: Millis } & Joined)
-  | { readonly at: "done"; readonly answer: TierResponse };
+  | Done;
+
+interface Done {
+  readonly at: "done";
+  readonly answer: TierResponse;
+}
 
 interface Looking {
   readonly rounds: Rounds;
@@ -144,10 +152,10 @@ export interface CacheParts {
   readonly releaser: Releaser;
 }
 
-const NO_ROUNDS: Rounds = { learned: [], attemptsLeft: MOST.attempts, unsentFills: 0 };
+const NO_ROUNDS: Rounds = { learned: [], attemptsLeft: MOST.attempts, unsentFills: 0, overtaken: 0 };
 const OTHER_VARIANT: Found = { kind: "miss", reason: "vary-miss" };
 const look = (rounds: Rounds, needs?: FlightKind): Phase => ({ at: "look", rounds, needs });
-const done = (answer: TierResponse): Phase => ({ at: "done", answer });
+const done = (answer: TierResponse): Done => ({ at: "done", answer });
 
 export class CachedRequest {
   readonly #parts: CacheParts;
@@ -450,19 +458,35 @@ export class CachedRequest {
     const { judge, releaser } = this.#parts;
     const { flight, isLeader } = phase.joined;
     if (isLeader && result.answer.facts?.answered.outcome === "stale") void this.#followShield(result);
-    if (!judge.mayRelease(this.#request, result)) {
+    const isRefused = !judge.mayRelease(this.#request, result);
+    if (isRefused) {
+      const isOutdated = judge.isOutdated(this.#request, result);
       // A purge of `product-7` may have arrived during the fetch. Only the response shows that it has this tag, so this
       // is the first chance to keep further requests from joining the flight.
       // mutant: joins-what-is-spent, with judge.entryVerdict(result.entry) === "hard"
-      if (judge.isOutdated(this.#request, result)) flight.invalidated = true;
-      return this.#retry(phase, result.vary);
+      if (isOutdated) flight.invalidated = true;
+      if (!isOutdated) return this.#retry(phase, result.vary);
+      if (!judge.mayTakeOutdated(this.#request, result, phase.round.overtaken)) return this.#repeat(phase, result.vary);
     }
     // If the next tier answers a whole request with a shared response, it has checked the visitor itself.
     const sharing = isLeader && flight.isWhole ? undefined : judge.decide(this.#request, result.entry);
     if (sharing !== undefined && sharing.kind !== "stored")
       return this.#miss({ round: phase.round, sharing, found: OTHER_VARIANT });
-    const answer = releaser.kept(this.#request, result, whyForwarded(phase));
-    return flight.shared ? this.#shared(phase.round, answer, result.entry, result.vary) : done(answer);
+    const why = whyForwarded(phase);
+    const own = isRefused ? releaser.overtaken(this.#request, result, why) : releaser.kept(this.#request, result, why);
+    const ending = flight.shared ? this.#shared(phase.round, own, result.entry, result.vary) : done(own);
+    return isRefused ? this.#overtaken(ending, result) : this.#fetched(ending, result);
+  }
+
+  /** Ends with a response that a purge has overtaken. */
+  #overtaken({ answer }: Done, result: Kept | Unkept): Done {
+    return done(asOvertaken(this.#request, answer, result));
+  }
+
+  /** Ends with any other fetched response. */
+  #fetched(ending: Done, result: Kept | Unkept): Done {
+    const isShield = this.#request.request.context.tier === "shield";
+    return isShield ? done(withFetchTime(this.#request, ending.answer, result)) : ending;
   }
 
   /** The next tier has sent an error, or no response. */
@@ -489,17 +513,22 @@ export class CachedRequest {
     const { ports, judge } = this.#parts;
     const { round } = phase;
     const isPurged = judge.isPurgedUnkept(this.#request, result);
+    if (isPurged && !judge.mayTakeOutdated(this.#request, result, round.overtaken)) {
+      discardUnused(phase);
+      return this.#repeat(phase);
+    }
+    const ended = (ending: Done): Done => (isPurged ? this.#overtaken(ending, result) : this.#fetched(ending, result));
     const next: AfterFetch =
-      isPurged || (phase.sharing.kind === "compare" && this.#hasStoredTwin(result.answer))
+      phase.sharing.kind === "compare" && this.#hasStoredTwin(result.answer)
         ? { kind: "retry" }
         : decideUnstored(this.#known, this.#asWaiter(phase, result), result, ports.now());
     if (next.kind !== "take" || phase.isHeadAsGet) discardUnused(phase);
     switch (next.kind) {
       case "take":
-        return this.#passOn(phase, result);
+        return ended(this.#passOn(phase, result));
       case "take-header": {
         const fields = result.answer.fields.only((name) => name !== "content-length");
-        return this.#passOn(phase, { ...result, answer: { ...result.answer, fields, body: NO_BODY } });
+        return ended(this.#passOn(phase, { ...result, answer: { ...result.answer, fields, body: NO_BODY } }));
       }
       case "retry":
         return this.#retry(phase, next.learned);
@@ -526,7 +555,7 @@ export class CachedRequest {
   }
 
   /** Ends with a response that is not stored. */
-  #passOn(phase: Arrived, result: Unkept): Phase {
+  #passOn(phase: Arrived, result: Unkept): Done {
     const { ports, releaser } = this.#parts;
     const { flight, isLeader } = phase.joined;
     const { method, context } = this.#request.request;
@@ -548,6 +577,11 @@ export class CachedRequest {
     if (joined.flight.isWhole && !joined.isLeader) return this.#lookAfter("scout", { ...round, learned });
     const attemptsLeft = round.attemptsLeft - 1;
     return attemptsLeft === 0 ? this.#fail(FAILURES.alwaysPurged) : look({ ...round, learned, attemptsLeft }, needs);
+  }
+
+  /** Looks up again, because the response was outdated. */
+  #repeat(phase: Arrived, learned?: readonly string[]): Phase {
+    return this.#retry({ ...phase, round: { ...phase.round, overtaken: phase.round.overtaken + 1 } }, learned);
   }
 
   /** Ends with a failure. If it is that of a shared fill, the followers at the edge get it too. */
@@ -602,7 +636,7 @@ export class CachedRequest {
   }
 
   /** Ends with a response that the edge may share with its followers: from `entry`, or a shared fill's error. */
-  #shared(round: Round, answer: TierResponse, entry: Entry | undefined, vary = round.vary): Phase {
+  #shared(round: Round, answer: TierResponse, entry: Entry | undefined, vary = round.vary): Done {
     const cleared = entry && (answer.facts.copyable?.cleared ?? this.#clearance());
     return done(
       withShare(this.#request, answer, { response: entry?.response, vary, joinableAt: round.joinableAt, cleared }),

@@ -22,6 +22,7 @@ import { answersFromPart } from "./fetch/part-wanted.ts";
 import { needsOtherVariant } from "./fetch/selection.ts";
 import { isProvenByConfirmation, type Trust, trustOf } from "./purges/cut-off.ts";
 import type { Knowledge, LeaseUse } from "./purges/purge-knowledge.ts";
+import { takesOvertaken } from "./purges/repetition.ts";
 import { stampFor } from "./purges/stamp.ts";
 import type { Found } from "./request/lookup-result.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
@@ -156,6 +157,11 @@ export class Judge {
     // mutant: no-check-at-release, with this.#isTooOld(shardRequest, result)
     // mutant: followers-check-no-tags, with this.#ports.knowledge.purges.verdict({ ...result.entry.target, tags: [] }, result.entry.seen) === "hard"
     if (this.isOutdated(shardRequest, result)) return false;
+    return this.#fits(shardRequest, result);
+  }
+
+  /** Whether a fetched response has the bytes and the variant that a request asks for. */
+  #fits(shardRequest: ShardRequest, result: Kept): boolean {
     if (result.buffer !== undefined && !result.buffer.joinable) return false;
     if (!answersFromPart(shardRequest.request, result.entry)) return false;
     // Another variant needs another fill. After any other mismatch, `decide` says how the request goes on.
@@ -165,7 +171,14 @@ export class Judge {
 
   /** Whether a fetched response has been purged, or was fetched without a lease and is past `releasableUntil`. */
   isOutdated(shardRequest: ShardRequest, result: Kept): boolean {
-    return this.entryVerdict(result.entry) === "hard" || this.#isTooOld(shardRequest, result);
+    const isPurged = result.answer.facts?.overtaken !== undefined || this.entryVerdict(result.entry) === "hard";
+    return isPurged || this.#isTooOld(shardRequest, result);
+  }
+
+  /** Whether an outdated response may answer all the same. `overtaken`: see `takesOvertaken`. */
+  mayTakeOutdated(shardRequest: ShardRequest, result: Kept | Unkept, overtaken: number): boolean {
+    if (this.#isTooOld(shardRequest, result) || !takesOvertaken(shardRequest, result, overtaken)) return false;
+    return result.kind === "unkept" || this.#fits(shardRequest, result);
   }
 
   /**
@@ -220,7 +233,7 @@ export class Judge {
     const { answer, seen, shared, reason } = result;
     const isForAll = shared || reason === "fill-differs" || answer.facts?.differs === true;
     if (!isForAll && (answer.facts === undefined || answer.facts.personal === true)) return false;
-    if (this.#isTooOld(shardRequest, result)) return true;
+    if (answer.facts?.overtaken !== undefined || this.#isTooOld(shardRequest, result)) return true;
     return this.#ports.knowledge.purges.verdict(purgeTargetOf(shardRequest.url, answer), seen) === "hard";
   }
 

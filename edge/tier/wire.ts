@@ -126,6 +126,10 @@ export interface RequestContext {
   readonly takesOver?: HandoverOffer | undefined;
   /** The edge has taken this request over, and the origin has failed it. */
   readonly takesStale?: true;
+  /** The request has waited so long at its edge, for a fetch that a purge has overtaken (overtaken.ts). */
+  readonly waitedFor?: Millis | undefined;
+  /** The shard takes an overtaken response from its shield, and decides which requests get it. */
+  readonly takesOvertaken?: true;
   /** The edge needs no response. It reports that the origin's response to this referred request was cacheable. */
   readonly cacheable?: ResponseOutline;
   /** Another shard needs no response. It reports that this request was a long poll (edge/shard/fetch/long-polls.ts). */
@@ -322,6 +326,10 @@ export interface ResponseFacts {
    * A purge gives the origin time to settle: waiting requests may share the response, but no tier below may store it.
    */
   readonly settling?: true;
+  /** A purge has overtaken its fetch, so no tier stores it (overtaken.ts). `again`: that fetch was a repetition. */
+  readonly overtaken?: "once" | "again";
+  /** How long after the request's arrival the origin was asked. It is negative if the request joined that fetch. */
+  readonly fetchedAfter?: Millis;
   /**
    * The response is a large object's manifest. It has no body, and the request's range has not been applied.
    * Earlier releases read this member, `takesHead` and `headSeen` by these names.

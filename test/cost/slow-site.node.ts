@@ -34,6 +34,7 @@ interface Visitor {
   readonly from?: string;
   /** Of its data centre. */
   readonly isolate?: number;
+  readonly method?: string;
   readonly fields?: BrowserFields;
   /** Milliseconds until it comes. */
   readonly after?: number;
@@ -84,12 +85,15 @@ export class SlowSite {
   }
 
   /** A new visitor's request. It ends only while time passes. */
-  async visit(path: string, { from = "IAD", isolate = 0, fields, after = 0 }: Visitor = {}): Promise<Visited> {
+  async visit(
+    path: string,
+    { from = "IAD", isolate = 0, method = "GET", fields, after = 0 }: Visitor = {},
+  ): Promise<Visited> {
     await waited(this.time, after);
     const visitor = ++this.#visitors;
     const own = { ...navigationFields(visitor), "cf-connecting-ip": `198.51.100.${visitor % 250}`, ...fields };
     const startedAt = this.time.now;
-    const response = await this.platform.serve(this.#edge(from, isolate), path.slice(1), { fields: own });
+    const response = await this.platform.serve(this.#edge(from, isolate), path.slice(1), { method, fields: own });
     const [cacheStatus, text] = [response.headers.get("cache-status") ?? "", await response.text()];
     return { status: response.status, cacheStatus, text, took: this.time.now - startedAt };
   }

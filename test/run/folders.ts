@@ -119,7 +119,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/shard/shelf/": scenarios("restart upgrade"),
   "edge/sharing/": [...scenarios("differential one-cdn sharing"), "platform/coders", ...sites("express wordpress")],
   "edge/store/": scenarios("memory restart"),
-  "edge/tier/": [...scenarios("deploys one-cdn overload"), "platform/scenarios", "sim/simulate"],
+  "edge/tier/": [...scenarios("deploys one-cdn overload"), "platform/scenarios", "sim/simulate", "cost/frequent-edits"],
   "edge/upstream/": [
     ...scenarios("direct failover origin-failures"),
     ...platform("purges plain-http slow-objects"),

@@ -40,7 +40,7 @@ import type { Accepted } from "./codings.ts";
 import { fieldsOf, placeOf, type Selector } from "./customers.ts";
 import { UnreliableStore } from "./data-centre.ts";
 import { Life, type Target } from "./links.ts";
-import { FORMS, type Origin, objectAt, SITE, urlOf } from "./origin.ts";
+import { EDITS, FORMS, type Origin, objectAt, SITE, urlOf } from "./origin.ts";
 import type { EdgesPlan, Step } from "./plan.ts";
 import { asSent, asWhole, letGo, ORIGIN_DOWN, received } from "./sent.ts";
 import type { ShardNode } from "./shard-node.ts";
@@ -309,7 +309,7 @@ export class EdgeNode {
     if (error === undefined) this.#answered(isolate, journey, answer.fields);
     else if (client.outcome !== "left") answers.refused(journey, error);
     const delivered = (bytes: Uint8Array): void => {
-      releases.delivered(id, answer, releasedAt, bytes, admitted.demanded);
+      releases.delivered(visit, answer, releasedAt, bytes, admitted.demanded);
       copies.delivered(id, answer);
       const longLease = answer.facts?.answered.by === "edge" ? longLeaseOf(admitted.route) : undefined;
       changes.delivered({ dataCentre, region, isNewIsolate }, askedAt, bytes, longLease);
@@ -402,6 +402,31 @@ export class EdgeNode {
     if (answer === undefined) return ORIGIN_DOWN;
     const body = { kind: "bytes", bytes: answer.pieces[0] as Uint8Array } as const;
     return { kind: "answer", ...answer, body, requestAt, responseAt: now(), timings: {} };
+  }
+
+  /** An editor's save. Unless its purge fails, every region must have the change once the hubs are idle. */
+  async edit(object: number): Promise<void> {
+    const { changes, origin } = this.#around;
+    const isolate = this.#anyIsolate();
+    let version = 0;
+    const ports = this.#ports(isolate, {
+      askOrigin: async () => {
+        const at = isolate.edge.now();
+        version = origin.publish(object);
+        const head = { status: 204, fields: new Fields() };
+        return { kind: "answer", ...head, body: { kind: "none" }, requestAt: at, responseAt: at, timings: {} };
+      },
+      sendReport: (to, report) => this.#report(to, report),
+    });
+    const url = new URL(`${EDITS}${object}`, urlOf(object)).href;
+    const served = await serveAt(isolate.edge, ports, {
+      method: "POST",
+      url,
+      fields: Fields.from([["cookie", "editor=1"]]),
+    });
+    const hasFailed =
+      served.kind === "refused" || `${served.answer.facts?.cacheStatus}`.includes("invalidation-failed");
+    if (!hasFailed) changes.delayed({ object, version });
   }
 
   /** A client changes an object with an unsafe method. The checks learn what its response promises. */

@@ -12,6 +12,7 @@ import { comparisons } from "./comparisons.ts";
 import { crowds, followers, outages } from "./crowds.ts";
 import { deployments } from "./deployments.ts";
 import { edgesOf, withPages } from "./edge-plans.ts";
+import { frequentEdits, webhooks } from "./edits.ts";
 import { evidence } from "./evidence.ts";
 import { expiredPages } from "./expired-pages.ts";
 import { closedPaths, lostRegions, overload, slowObjects } from "./fallbacks.ts";
@@ -84,6 +85,8 @@ export const FAMILIES = [
   "scarce-mixed",
   "slow-objects",
   "expired-pages",
+  "frequent-edits",
+  "webhooks",
 ] as const;
 
 /**
@@ -126,6 +129,7 @@ export const FAMILIES = [
  * `slow-objects`: calls to objects take up to seconds longer, and none fails (fallbacks.ts).
  * `scarce-connections`, `full-gates`, `scarce-mixed`: slow requests take a shard's connections (scarce-connections.ts).
  * `expired-pages`: shards and shields serve pages while they refresh them (expired-pages.ts).
+ * `frequent-edits`, `webhooks`: purges overtake every fetch, or come before the origin has the change (edits.ts).
  */
 export type Family = (typeof FAMILIES)[number];
 
@@ -137,7 +141,9 @@ const AMONG_MIXED: Readonly<Record<number, Family>> = {
   12: "comparisons",
   18: "closed-paths",
   20: "expired-pages",
+  22: "frequent-edits",
   24: "shared-leases",
+  26: "webhooks",
   28: "overload",
   32: "scarce-connections",
   36: "repeated-fills",
@@ -195,6 +201,8 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed" | "scarce-mixed">, Sit
   "scarce-connections": scarceConnections,
   "full-gates": fullGates,
   "expired-pages": expiredPages,
+  "frequent-edits": frequentEdits,
+  webhooks,
   crowds,
   outages,
   customers,

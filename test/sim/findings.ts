@@ -8,6 +8,8 @@ type OfPurges =
   | "old-after-complete"
   | "older-than-purge"
   | "older-than-demanded"
+  | "overtaken-for-later-request"
+  | "overtaken-without-repetition"
   | "soft-revives-hard"
   | "knowledge-too-old"
   | "old-after-change"

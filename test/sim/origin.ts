@@ -23,7 +23,8 @@ export const SITE = "site.test";
  * that tells its variants apart; `metered`: by customer, and one of them and anonymous callers get errors; `throttled`: the same for all, but
  * one address gets errors that have no `Vary`; `club`: private for the visitor `member`; `picky`: a cacheable 404 for
  * requests without Accept-Language, and no `Vary`; `file`: immutable, and the same in every language;
- * `immutable-page`: HTML that claims the same; `page`: HTML with the route's `PAGE_TTL`. `SHOPS` has the other kinds.
+ * `immutable-page`: HTML that claims the same; `page`: HTML with the route's `PAGE_TTL`;
+ * `article`: HTML that editors change. `SHOPS` has the other kinds.
  */
 export type ObjectKind =
   | "tagged"
@@ -46,6 +47,7 @@ export type ObjectKind =
   | "file"
   | "immutable-page"
   | "page"
+  | "article"
   | (typeof SHOPS)[number];
 
 /**
@@ -109,6 +111,8 @@ const decoder = new TextDecoder();
 export const pathOf = (object: number): string => `/${object % 2 === 0 ? "a" : "b"}/${object}`;
 /** A form below this path changes the object of its number. */
 export const FORMS = "/forms/";
+/** An editor's save below this path does too, and purges the site's pages. */
+export const EDITS = "/edits/";
 export const urlOf = (object: number): string => `http://${SITE}${pathOf(object)}`;
 /** By path, because the origin sees nothing else. */
 export const objectAt = (path: string): number => Number(path.slice(path.lastIndexOf("/") + 1));
@@ -293,7 +297,7 @@ export class Origin {
     // Text is negotiated, so its response may come from a variant in another coding.
     if (object % 2 === 0)
       fields.set("content-type", kind === "immutable-page" || isShop(kind) ? "text/html" : "text/plain");
-    if (kind === "page") fields.set("content-type", "text/html");
+    if (kind === "page" || kind === "article") fields.set("content-type", "text/html");
     if (kind === "by-cookie" || kind === "declared-shop") fields.set("vary", "Cookie");
     if (this.setsGuestCookie(object, request)) fields.set("set-cookie", `guest=fetch-${fetch.id}`);
     if (kind === "dated") fields.set("last-modified", new Date(EPOCH - 86_400_000).toUTCString());

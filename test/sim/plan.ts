@@ -31,6 +31,10 @@ export type Step = { readonly at: number } & (
       readonly leavesAfter: number | undefined;
     }
   | { readonly kind: "publish"; readonly object: number }
+  /** An editor saves the object through this region's edge. */
+  | { readonly kind: "edit"; readonly region: RegionId; readonly object: number }
+  /** A CMS publishes the object, and its webhook reaches this region's hub. */
+  | { readonly kind: "webhook"; readonly region: RegionId; readonly object: number }
   /** The origin answers 404 for the object from now on. */
   | { readonly kind: "drop"; readonly object: number }
   /**

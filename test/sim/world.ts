@@ -32,7 +32,7 @@ import { EdgeNode } from "./edge-node.ts";
 import { type Check, type Finding, Findings } from "./findings.ts";
 import { HubNode } from "./hub-node.ts";
 import { Life, Links } from "./links.ts";
-import { FORMS, Origin, PAGE_TTL } from "./origin.ts";
+import { EDITS, FORMS, Origin, PAGE_TTL, SITE } from "./origin.ts";
 import { OriginCache, type Read } from "./origin-cache.ts";
 import type { Clock, Plan, RegionPlan, Step } from "./plan.ts";
 import { VirtualTime } from "./scheduler.ts";
@@ -119,7 +119,8 @@ class World {
     this.#read = plan.otherCache ? (fetch, request) => otherCache.read(fetch, request) : fromOrigin;
     this.#platformCache = new OriginCache(this.#read, this.#time);
     const servesWhenCutOff = plan.whenCutOff === "serve" && plan.isCutOffCovered !== true;
-    const site = { servesWhenCutOff, otherCache: plan.otherCache };
+    const fetchTakes = plan.isCalm ? plan.slowObject?.takes : undefined;
+    const site = { servesWhenCutOff, otherCache: plan.otherCache, fetchTakes };
     this.#releases = new ReleaseChecks(this.#findings, this.#time, this.#origin, this.#purges, this.#hubs, site);
     this.#fetches = new FetchChecks(this.#findings, this.#time, this.#origin, this.#purges);
     this.#sharing = new SharingChecks(this.#findings, this.#time, this.#origin, plan);
@@ -271,6 +272,12 @@ class World {
       case "publish":
         this.#origin.publish(step.object);
         return;
+      case "edit":
+        void this.#region(step.region).edge.edit(step.object);
+        return;
+      case "webhook":
+        void this.#callWebhook(step);
+        return;
       case "drop":
         this.#origin.dropped.add(step.object);
         return;
@@ -390,6 +397,16 @@ class World {
           this.#origin.isFailing = false;
         });
     }
+  }
+
+  /** Like the control API. Once the repeats have passed, every region must have the change. */
+  async #callWebhook({ region, object }: Extract<Step, { kind: "webhook" }>): Promise<void> {
+    const version = this.#origin.publish(object);
+    const scopes = [{ kind: "host", host: SITE }] as const;
+    const flags = { extent: "everywhere", missed: [], isAnnounced: true, isRepeated: true } as const;
+    const target = this.#region(region).hub.owed({ v: 1, scopes, by: "cms", ...flags });
+    const reply = await this.#links.call(new Life(region, `api:${region}`), "webhook", target).reply;
+    if (reply.kind === "answer") this.#changes.delayed({ object, version });
   }
 
   #drain(region: RegionId, drained: boolean): void {
@@ -584,6 +601,14 @@ const withRegions = (plan: Plan, names: readonly RegionId[]): Plan => ({
   regions: plan.regions.filter(({ region }) => names.includes(region)),
 });
 
+const EDITORS: ConfigInput["routes"][number] = {
+  name: "edits",
+  match: { paths: [`${EDITS}*`] },
+  origin: "shop",
+  mode: "bypass",
+  invalidation: "site",
+};
+
 function configOf(plan: Plan, ring: "whole" | "smaller" = "whole"): Config {
   const { regions, shields, whenCutOff, edgeCache, edgeLease = 1, residency, keyCookie, bypassed = [] } = plan;
   const { ringOverlap, forward, selector, formsIn, closed, gate } = plan;
@@ -597,6 +622,7 @@ function configOf(plan: Plan, ring: "whole" | "smaller" = "whole"): Config {
     routes: [
       ...specialRoutes(bypassed, closed?.at === undefined ? closed : undefined),
       ...(formsIn ? [{ name: "forms", match: { paths: [`${FORMS}*`] }, origin: "shop", residency: [formsIn] }] : []),
+      ...(plan.objects.includes("article") ? [EDITORS] : []),
       {
         name: "pages",
         origin: "shop",

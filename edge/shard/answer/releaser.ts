@@ -68,6 +68,13 @@ export class Releaser {
     return this.#release(shardRequest, entry, { outcome: { ...forwarded(why, answer), ...detail }, body, result });
   }
 
+  /** The response from a fill that a purge has overtaken. */
+  overtaken(shardRequest: ShardRequest, result: Kept, why: ForwardReason): TierResponse {
+    const { entry, buffer, answer } = result;
+    const body = buffer === undefined ? bodyOf(entry) : bodyFrom(buffer, answer);
+    return this.#release(shardRequest, entry, { outcome: forwarded(why, answer, "overtaken"), body, result });
+  }
+
   /** A response that is not stored. `detail` is the reason, for `Cache-Status`. */
   passedOn(shardRequest: ShardRequest, result: Unkept, why: ForwardReason, detail = result.reason): TierResponse {
     const { answer, reason } = result;

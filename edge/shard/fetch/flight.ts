@@ -28,6 +28,8 @@ export interface Kept {
   readonly isTooLarge?: boolean;
   /** A POST to its URL, or a new configuration, arrived before its header. */
   readonly isInvalidated?: boolean;
+  /** It was fetched because a purge had overtaken a 304. */
+  readonly isRepetition?: true | undefined;
   /** Request headers that it varies by, but that shared fills do not send. */
   readonly withheld?: readonly string[] | undefined;
   /** The body while it is arriving. */

@@ -24,6 +24,8 @@ import { concludePart } from "./part-fill.ts";
 import { ownByVary, selection, senderOf, withheldOf, withheldToReport, withWithheld } from "./selection.ts";
 import { wouldReplaceByError } from "./stored-errors.ts";
 
+const TAKES_OVERTAKEN = { takesOvertaken: true } as const;
+
 /** Runs one fetch until the head of its answer is known. Never rejects. */
 export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchResult> {
   const { vector, selecting = [] } = fetch;
@@ -37,7 +39,8 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
   if (fetch.part?.ifRange !== undefined) fields.set("if-range", fetch.part.ifRange);
   if (confirm !== undefined) for (const [name, value] of conditionsOf(confirm.response) ?? []) fields.set(name, value);
   const stored = confirm?.response.fields;
-  const result = await ports.upstream({ ...request, keyed, fields, vector, selecting, isOwn, stored });
+  const context = request.context.tier === "shard" ? { ...request.context, ...TAKES_OVERTAKEN } : request.context;
+  const result = await ports.upstream({ ...request, context, keyed, fields, vector, selecting, isOwn, stored });
   if (result.kind === "failure") return { kind: "failed", failure: result };
   const fromStore = isDropped(ports, fetch, result) ? await fromDroppedFile(ports, fetch, result) : undefined;
   if (fromStore !== undefined) return fromStore;
@@ -155,7 +158,11 @@ async function mergeConfirmation(
   // mutant: no-check-after-304
   const isPurged = !isJudged || knowledge.purges.verdict(confirm.target, confirm.seen) === "hard";
   const answers = answersFor(confirm.response, answer.fields, fetch.policy.notModified);
-  if (isPurged || !answers) return runFetch(ports, { ...fetch, confirm: undefined });
+  if (isPurged || answer.facts?.overtaken !== undefined) {
+    const vector = knowledge.joined(fetch.vector);
+    return runFetch(ports, { ...fetch, vector, confirm: undefined, isRepetition: true });
+  }
+  if (!answers) return runFetch(ports, { ...fetch, confirm: undefined });
   const fields = mergeNotModified(confirm.response, answer);
   const guestCookies = answer.fields.get(GUEST_COOKIES_FIELD);
   if (guestCookies !== undefined) fields.set(GUEST_COOKIES_FIELD, guestCookies);

@@ -231,8 +231,8 @@ export class Negotiation {
       await new Promise<void>((resolve) => this.#ports.after(millis(0), resolve));
       return answerFromSibling(this.#ports, wanted) ?? this.#alone(wanted);
     }
-    if (this.#inFlight.find(id) !== known) {
-      // It has ended, or a purge or change has made it unusable in the meantime.
+    // After a purge, the stamp below leads to a repetition. Another one here would be that request's third fetch.
+    if (known.invalidated || !this.#inFlight.has(known)) {
       return answerFromSibling(this.#ports, wanted) ?? this.#share(wanted, learned);
     }
     // mutant: codings-share-any-variant

@@ -38,9 +38,40 @@ test("after a broken body and a purge, a request that waited for a private respo
   expect(texts.toSorted()).toEqual(["one", "two"]);
 });
 
-test("a request whose every fill is purged fails", async () => {
+test("a request whose every fill breaks off before it can be released fails", async () => {
   const world = new ShardWorld();
   const sent = world.send("/a");
-  for (let attempt = 0; attempt < SHARD_LIMITS.fetchAttempts; attempt++) await purgeFill(world);
+  for (let attempt = 0; attempt < SHARD_LIMITS.fetchAttempts; attempt++) await breakFill(world);
   expect(statusOf(await sent)).toContain("purged-while-filling");
+});
+
+test("if a purge overtakes the repetition too, only a request from before it takes the response", async () => {
+  const world = new ShardWorld();
+  const early = world.send("/a");
+  await world.pass(100);
+  await purgeFill(world);
+  await world.pass(100);
+  const late = world.send("/a");
+  await world.pass(100);
+  await purgeFill(world);
+  expect([statusOf(await early), await textOf(await early)]).toEqual([expect.stringContaining("overtaken"), "old"]);
+  (await world.only()).answer(200, FRESH, "new");
+  expect(await textOf(await late)).toBe("new");
+  expect(await textOf(await world.send("/a"))).toBe("new");
+});
+
+test("a purge during a revalidation costs one more request, whose response is stored", async () => {
+  const world = new ShardWorld();
+  const tagged = { "cache-control": "max-age=1", etag: '"1"' };
+  const first = world.send("/a");
+  (await world.only()).answer(200, tagged, "old");
+  await textOf(await first);
+  await world.pass(1_500);
+  const second = world.send("/a");
+  const revalidation = await world.only();
+  world.purge({ kind: "everything" });
+  world.push();
+  revalidation.answer(304, tagged);
+  (await world.only()).answer(200, FRESH, "new");
+  expect([statusOf(await second), await textOf(await second)]).toEqual([expect.stringContaining("stored"), "new"]);
 });

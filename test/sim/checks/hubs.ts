@@ -12,10 +12,10 @@ import { covers, coversAll, type Dot, formatDot, type Vector } from "../../../co
 import { MemoryLog } from "../../control-plane/hub/memory-log.ts";
 import type { Findings } from "../findings.ts";
 import type { HubNode } from "../hub-node.ts";
-import { tagsOf, urlOf } from "../origin.ts";
+import { urlOf } from "../origin.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { ObservedShard } from "./observed.ts";
-import { matches, type PurgeChecks } from "./purges.ts";
+import { allTagsOf, matches, type PurgeChecks } from "./purges.ts";
 
 interface Held {
   readonly dot: Dot;
@@ -129,7 +129,7 @@ export class HubChecks {
         if (!matches(event, object)) continue;
         // If a purge applies to an immutable file, it applies to any response.
         const isImmutable = event.keepImmutable ? undefined : true;
-        const verdict = purges.verdict({ ...purgeTarget(urlOf(object), tagsOf(object)), isImmutable }, before);
+        const verdict = purges.verdict({ ...purgeTarget(urlOf(object), allTagsOf(object)), isImmutable }, before);
         if (verdict === event.severity || verdict === "hard") continue;
         this.#findings.report("purge-forgotten", `${name} finds ${urlOf(object)} ${verdict} despite ${hub}.${counter}`);
       }

@@ -9,7 +9,7 @@ import type { ControlEvent, PurgeEvent, Scope, Severity } from "../../../control
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { covers, type Dot, formatDot, join, parseDot, type Vector } from "../../../control-plane/purge/vector.ts";
 import type { Findings } from "../findings.ts";
-import { type Fetch, tagsOf, urlOf } from "../origin.ts";
+import { type Fetch, SITE, tagsOf, urlOf } from "../origin.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { ObservedShard } from "./observed.ts";
 
@@ -174,6 +174,9 @@ export const matches = (event: PurgeEvent, object: number): boolean =>
 export const applies = (event: PurgeEvent, { object, isImmutable }: Fetch): boolean =>
   matches(event, object) && !(event.keepImmutable && isImmutable);
 
+/** With the tag of pages, which only runs purge whose objects are all pages. */
+export const allTagsOf = (object: number): readonly string[] => [...tagsOf(object), `meridian-pages:${SITE}`];
+
 function matchesScope(scope: Scope, object: number): boolean {
   const url = urlOf(object);
   const bare = url.slice(url.indexOf("//"));
@@ -183,7 +186,7 @@ function matchesScope(scope: Scope, object: number): boolean {
     case "host":
       return bare.startsWith(`//${scope.host}/`);
     case "tag":
-      return tagsOf(object).includes(scope.tag);
+      return allTagsOf(object).includes(scope.tag);
     case "url":
       return scope.url === url || scope.url === bare;
     case "prefix":

@@ -9,6 +9,8 @@
 // - a hit without `cut-off` is based on everything that the region's hub knew one lease ago.
 // At the edge, when the first byte goes to a client, no response is older than a purge that was reported as complete, or
 // that the client demanded. A copy is not older than one that the edge, or the shard that confirmed it, knew of.
+// A response that a purge has overtaken is exempt, but goes only to clients that were waiting before its fetch began, and
+// only after they have waited for an earlier one.
 // Each exception is a limit that the manual states, and names its section.
 
 import { LIMITS } from "../../../config/limits.ts";
@@ -26,6 +28,12 @@ import type { ObservedShard } from "./observed.ts";
 import { applies, matches, type PurgeChecks } from "./purges.ts";
 
 type Delivered = Pick<UpstreamAnswer, "fields" | "facts">;
+
+/** A client's request. */
+interface Asking {
+  readonly id: string;
+  readonly askedAt: number;
+}
 
 /** A request that arrives at a tier. */
 export interface Arrival {
@@ -56,6 +64,8 @@ interface SiteRules {
   readonly servesWhenCutOff: boolean;
   /** Another cache, which no purge reaches, answers for the origin. */
   readonly otherCache: boolean;
+  /** How long each fetch takes, if nothing but a purge can make a request wait for a second one. */
+  readonly fetchTakes?: number | undefined;
 }
 
 export class ReleaseChecks {
@@ -115,21 +125,34 @@ export class ReleaseChecks {
   }
 
   /** A client received the head of its response at `at`, and now receives its first bytes. */
-  delivered(client: string, answer: Delivered, at: number, bytes: Uint8Array, demanded: Vector): void {
+  delivered(asking: Asking, answer: Delivered, at: number, bytes: Uint8Array, demanded: Vector): void {
     const { facts } = answer;
+    const client = asking.id;
     const isCopy = facts !== undefined && (facts.confirmed === true || facts.answered.by === "edge");
     const known = isCopy ? join(facts.vector ?? {}, demanded) : demanded;
     if (facts !== undefined) {
       this.#checkKnown({ by: `the edge of ${client}`, answer: { ...answer, facts }, known, demanded }, bytes);
     }
     const content = this.#origin.contentOf(bytes);
-    if (content?.fetch.recipients === "all" && !isOwn(answer)) this.#checkComplete(client, answer, at, content);
+    if (content !== undefined && facts?.overtaken) this.#checkOvertaken(asking, content.fetch);
+    else if (content?.fetch.recipients === "all" && !isOwn(answer)) this.#checkComplete(client, answer, at, content);
     if (content?.fetch.recipients !== "one") return;
     const owner = this.#ownedBy.get(content.fetch.id);
     this.#ownedBy.set(content.fetch.id, client);
     if (owner !== undefined && owner !== client) {
       this.#findings.report("private-shared", `fetch ${content.fetch.id} went to ${owner} and ${client}`);
     }
+  }
+
+  /** The exception to the promise (docs/consistency.md#the-promises). */
+  #checkOvertaken({ id, askedAt }: Asking, fetch: Fetch): void {
+    const detail = `${id} of ${askedAt} gets fetch ${fetch.id}, begun at ${fetch.startedAt}`;
+    if (askedAt > fetch.startedAt) this.#findings.report("overtaken-for-later-request", detail);
+    const { fetchTakes } = this.#site;
+    if (fetchTakes === undefined) return;
+    const earlier = this.#origin.fetches.slice(0, fetch.id).filter(({ object }) => object === fetch.object);
+    const hasWaited = earlier.some(({ startedAt }) => startedAt + fetchTakes + BODY_AND_TRIPS > askedAt);
+    if (!hasWaited) this.#findings.report("overtaken-without-repetition", detail);
   }
 
   /** The promise itself (docs/consistency.md#the-promises). */
@@ -180,6 +203,8 @@ export class ReleaseChecks {
     const content = this.#origin.contentOf(bytes);
     // Meridian's own problems are not content, and purges do not cover one client's response (docs/consistency.md#the-promises).
     if (content?.fetch.recipients !== "all" || isOwn(release.answer)) return;
+    // Its client is checked when it is delivered. A tier that stored it would release it later without this mark.
+    if (release.answer.facts.overtaken) return;
     const { fetch, object, version } = content;
     for (const { event, issuedAt, versions } of this.#purges.within(release.known)) {
       if (event.severity !== "hard" || !applies(event, fetch)) continue;
@@ -283,6 +308,9 @@ export class ReleaseChecks {
     );
   }
 }
+
+/** For so long after its header, a client may still join a fetch in a calm run. */
+const BODY_AND_TRIPS = 500;
 
 /** How far the clocks of two machines are apart at the beginning. */
 const MOST_SKEW = 4_000;

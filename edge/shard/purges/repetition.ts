@@ -1,0 +1,50 @@
+// Who takes a response that a purge has overtaken (tier/overtaken.ts), and what the tier below learns about it.
+// **Decided: the shard repeats, and its shield does not.** Only the shard knows how long each visitor has waited. If the
+// shield repeated, a visitor who joined the shard's flight late would wait for three fetches.
+
+import { between, millis } from "../../../config/runtime/units.ts";
+import { isManifest } from "../../store/entry.ts";
+import { atLeast, fetchedAt, wasFetchedAfter } from "../../tier/overtaken.ts";
+import type { TierResponse } from "../../tier/tier.ts";
+import type { Kept, Unkept } from "../fetch/flight.ts";
+import type { ShardRequest } from "../request/shard-request.ts";
+
+/** Whether a request may take an overtaken response. `overtaken`: how many earlier fetches it has waited for in vain. */
+export function takesOvertaken(
+  { request, arrivedAt }: ShardRequest,
+  result: Kept | Unkept,
+  overtaken: number,
+): boolean {
+  const { tier, takesOvertaken: isOffered, waitedFor, isPrefetch } = request.context;
+  // The owners of segments check the manifest again, and a prefetch is sent only to have its response stored.
+  if ((result.kind === "kept" && isManifest(result.entry)) || isPrefetch) return false;
+  // A shard of an earlier release would give the response to later requests too.
+  if (tier === "shield") return isOffered === true;
+  // mutant: overtaken-without-repetition
+  if (overtaken === 0 && waitedFor === undefined && !isRepetition(result)) return false;
+  return wasFetchedAfter(result.answer, arrivedAt - atLeast(waitedFor ?? millis(0)));
+}
+
+/** Whether this tier or the next has already repeated the fetch, after a purge had overtaken its 304. */
+const isRepetition = (result: Kept | Unkept): boolean =>
+  (result.kind === "kept" && result.isRepetition === true) || result.answer.facts?.overtaken === "again";
+
+/** Adds when the origin was asked. A shard needs that of every fetch, since it may learn a purge before its shield. */
+export function withFetchTime(
+  { arrivedAt }: ShardRequest,
+  response: TierResponse,
+  { answer }: Kept | Unkept,
+): TierResponse {
+  const at = fetchedAt(answer);
+  return at === undefined
+    ? response
+    : { ...response, facts: { ...response.facts, fetchedAfter: between(arrivedAt, at) } };
+}
+
+/** Marks a response as overtaken. An edge of an earlier release knows only the limit in `share`. */
+export function asOvertaken(asked: ShardRequest, response: TierResponse, result: Kept | Unkept): TierResponse {
+  const { facts } = withFetchTime(asked, response, result);
+  const latest = Math.max(0, facts.fetchedAfter ?? 0);
+  const share = facts.share && { ...facts.share, joinableFor: millis(Math.min(facts.share.joinableFor, latest)) };
+  return { ...response, facts: { ...facts, share, overtaken: isRepetition(result) ? "again" : "once" } };
+}
