@@ -1,5 +1,5 @@
 // Copies each project of config/examples out of the installed package, and runs its tests with the machine's Node.
-// The two examples of docs/own-code.md run as they stand on the page, with the tests in own-code-page.mjs.
+// The examples of docs/own-code.md run as they stand on the page, with the tests in own-code-page.mjs.
 
 import { cpSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
@@ -36,7 +36,9 @@ test.for(EXAMPLES)("the project %s passes all its tests", async (name) => {
 });
 
 test("each example of the manual does what the page says", async () => {
-  expect(passedIn(await manual.run("node --test page.test.mjs"))).toBe(blocks.length);
+  expect(passedIn(await manual.run("node --test page.test.mjs"))).toBe(
+    manual.read("page.test.mjs").match(/^test\(/gm)?.length,
+  );
 });
 
 test("the code of all examples fits the package's types", async () => {

@@ -49,6 +49,12 @@ test("a flag closes the checkout, and nothing else", async (t) => {
   assert.equal((await cdn.fetch("/tea")).status, 200);
 });
 
+test("every visitor gets an affiliate's cookie", async () => {
+  for (let visit = 0; visit < 4; visit++) {
+    assert.match((await cdn.fetch("/cups?affiliate=blog")).headers.get("Set-Cookie"), /affiliate=blog/);
+  }
+});
+
 test("a cached page sets no cookie, and browsers may keep only files", async () => {
   const { headers } = await cdn.cached("/cups");
   assert.deepEqual([headers.get("Set-Cookie"), headers.get("Age")], [null, null]);

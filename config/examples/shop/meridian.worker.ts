@@ -80,7 +80,8 @@ const fetchOrigin: FetchOrigin<Env> = async (request, next) => {
     // This header takes precedence over all others, such as Surrogate-Control.
     headers.set("Meridian-CDN-Cache-Control", "no-store");
   } else if ([200, 404].includes(status) && headers.get("Cache-Control")?.includes("public")) {
-    headers.delete("Set-Cookie");
+    // Any other cookie, such as an affiliate's, must reach its visitor, and keeps the response out of the cache.
+    if (headers.getSetCookie().every((cookie) => cookie.startsWith("session="))) headers.delete("Set-Cookie");
     // The shop sends s-maxage, which turns `ttl.staleIfErrorSeconds` off.
     headers.append("Cache-Control", `stale-if-error=${OUTAGE_SECONDS}`);
   }

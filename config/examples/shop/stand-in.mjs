@@ -16,6 +16,7 @@ export const server = createServer(({ url, headers }, response) => {
   response.setHeader("Cache-Control", "public, max-age=3600, s-maxage=3600");
   if (url.startsWith("/static/")) return send("text/css", "p { color: teal }\n".repeat(100));
   response.setHeader("Set-Cookie", cookies.get("group") === "expired" ? "group=; Max-Age=0" : "session=new");
+  if (url.includes("affiliate=")) response.appendHeader("Set-Cookie", "affiliate=blog");
 
   if (url.startsWith("/graphql")) {
     const group = headers.authorization?.startsWith("Bearer trader-") ? "traders" : "guests";
