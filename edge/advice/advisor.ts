@@ -118,14 +118,13 @@ function draftAdvice(group: RemediedMisses, surroundings: Surroundings): DraftAd
   const inRoutes = routeSteps(group, changed, surroundings);
   if (inRoutes === undefined) return undefined;
   const told = remedies.toReversed().map((remedy) => ({ remedy, own: missesFor(remedy, group, surroundings) }));
-  const prices = new Set(told.flatMap(({ remedy, own }) => remedy.price?.(own, evidence) ?? []));
+  const prices = new Set(told.toReversed().flatMap(({ remedy, own }) => remedy.price?.(own, evidence) ?? []));
   const findings = [...new Set(told.flatMap(({ remedy, own }) => remedy.finding(own, evidence) ?? []))].join("; ");
   const atOrigin = told.flatMap(({ remedy, own }) => (isAtOrigin(remedy) ? remedy.step(own) : []));
   const [paths, isShop, needsConfirmation] = [pathsOf(misses), givesSessions(group), isToConfirm(group)];
   const isListed = atOrigin.length > 0 && !isShop && paths.length > HEADING_PATHS;
   const cachesPages = shares && misses.some(({ miss }) => isRendered(miss));
-  const urls = misses.map(({ miss }) => miss.url);
-  if (shares) prices.add(renewalOf(urls, cachesPages ? "pages" : "files", evidence));
+  if (shares) prices.add(renewalOf(misses[0], cachesPages ? "pages" : "files", evidence));
   return {
     kind: atOrigin.length > 0 ? "origin" : remedies.some(isSetting) ? "setting" : "check",
     finding: isShop

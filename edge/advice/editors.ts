@@ -45,45 +45,47 @@ function writesOf({ routes, traffic }: Evidence, ...kinds: Save["kind"][]): Rout
   });
 }
 
+/** The misses that show what guests read: those without a cookie, of paths that are not named like a login. */
+const guestsMisses = memoizedFor(({ misses }: Evidence) =>
+  misses
+    .map(({ miss }) => ({ miss, ...partsOfUrl(miss.url) }))
+    .filter((one) => one.miss.status === 200 && one.miss.cookies.length === 0 && !unsharedByLook(one)),
+);
+
 /** The saves that purge the site's pages, at the latest once the advice is followed. */
 export const editorsSaves = memoizedFor((evidence: Evidence): readonly RoutedWrite[] => {
   const ofGuests = new Set(writesOf(evidence, "public", "no-save").map(({ url }) => url));
-  const firstVisits = evidence.misses
-    .map(({ miss }) => ({ miss, path: partsOfUrl(miss.url).path }))
-    .filter((one) => one.miss.status === 200 && isHtml(one.miss) && !one.miss.cookies.length && !unsharedByLook(one));
-  // Where every guest gets a session, a cookie shows no member. Then only a folder apart from the guests' pages counts.
-  const hasSessions =
-    2 * firstVisits.filter(({ miss }) => miss.setCookies.some(mayBeSession)).length > firstVisits.length;
-  const read = hasSessions ? ["", ...firstVisits.map(({ path }) => firstFolderOf(path))] : [];
-  const used = writesOf(evidence, "outside").flatMap(({ url }) =>
-    hasSessions || ofGuests.has(url) ? resourceOf(url) : [],
-  );
-  const isPublic = ({ url, path }: RoutedWrite): boolean =>
-    ofGuests.has(url) || read.includes(firstFolderOf(path)) || used.includes(resourceOf(url));
+  const outside = writesOf(evidence, "outside");
+  function isPublic({ url, path }: RoutedWrite): boolean {
+    const near = outside.filter((other) => resourceOf(other.url) === resourceOf(url));
+    if (ofGuests.has(url) || near.some((other) => ofGuests.has(other.url))) return true;
+    const pages = guestsMisses(evidence).filter(({ host, miss }) => host === partsOfUrl(url).host && isHtml(miss));
+    if (2 * pages.filter(({ miss }) => miss.setCookies.some(mayBeSession)).length <= pages.length) return false;
+    // Every guest gets a session, so a cookie shows no member. Only a folder apart from the guests' pages counts.
+    return near.length > 0 || ["", ...pages.map((one) => firstFolderOf(one.path))].includes(firstFolderOf(path));
+  }
   const mayPurge = ({ invalidation, safePost }: Route): boolean =>
     invalidation === "site" || (!evidence.isPurged && invalidation !== "never" && safePost === "never");
   return writesOf(evidence, "save", "item-save").filter((one) => !isPublic(one) && mayPurge(one.route));
 });
 
-/** The host of a URL. It comes from a client, so one that could mean something to a shell is left out. */
-const hostsIn = (urls: readonly string[]): string[] =>
-  [...new Set(urls.flatMap((url) => /^\w+:\/\/([a-z\d-]+(?:\.[a-z\d-]+)*)(?::\d+)?\//.exec(url)?.[1] ?? []))]
-    .sort()
-    .slice(0, MOST_HOSTS);
+/** A URL's host, unless it could mean something to a shell. */
+const hostOf = (url: string): string[] => /(?<=^\w+:\/\/)[\w-]+(?:\.[\w-]+)*(?=[:/])/.exec(url) ?? [];
 
-/** The hosts on which pages or data were read. */
-const pageHostsOf = ({ misses, hitUrls }: Evidence): string[] =>
-  hostsIn([
-    ...misses.flatMap(({ miss }) => (miss.status < 300 && isRendered(miss) ? miss.url : [])),
-    ...hitUrls.filter((url) => !namesFile(url)),
-  ]);
+/** The hosts on which guests have read pages or data: those of `route`, or all if it has none, like a CMS's own. */
+function pageHostsOf(route: Route, evidence: Evidence): string[] {
+  const missed = guestsMisses(evidence).flatMap(({ miss }) => (isRendered(miss) ? miss.url : []));
+  const all = [...new Set([...missed, ...evidence.hitUrls.filter((url) => !namesFile(url))].flatMap(hostOf))].sort();
+  const own = all.filter(anyOf(route.match.hosts));
+  return (own.length > 0 ? own : all).slice(0, MOST_HOSTS);
+}
 
 /** A piece of advice for each route on which editors save without a purge. `names`: the route names that are taken. */
 export function editorsAdvice(evidence: Evidence, names: Set<string>): Advice[] {
   const unpurged = editorsSaves(evidence).filter(({ route }) => route.invalidation !== "site");
-  const hosts = pageHostsOf(evidence);
   return [...Map.groupBy(unpurged, ({ route }) => route)].flatMap(([route, saves]): Advice[] => {
-    const others = hosts.filter((host) => saves.some(({ url }) => hostsIn([url])[0] !== host));
+    const hosts = pageHostsOf(route, evidence);
+    const others = hosts.filter((host) => saves.some(({ url }) => hostOf(url)[0] !== host));
     const invalidationHosts = [...new Set([...(route.invalidationHosts ?? []), ...others])];
     const purging = { ...route, invalidation: "site" as const, ...(others.length > 0 && { invalidationHosts }) };
     const methods = WRITE_METHODS.filter((method) => route.match.methods?.includes(method) ?? true);
@@ -135,20 +137,18 @@ function exceptionOf({ url, path, route }: RoutedWrite): string {
   return named === undefined ? path : `${named}*`;
 }
 
-/** The sentences that say how the cached responses at these URLs become new. */
-export function renewalOf(urls: readonly string[], what: "pages" | "files", evidence: Evidence): string {
+/** The sentences that say how the responses of this miss's route become new. */
+export function renewalOf({ route, miss }: RoutedMiss, what: "pages" | "files", evidence: Evidence): string {
   const purge = (hosts: readonly string[]): string => `\`npx meridian purge --host ${hosts.join(" ") || "HOST"}\``;
-  if (what === "files") return `After you replace one, run ${purge(hostsIn(urls))}.`;
-  const hosts = pageHostsOf(evidence);
+  if (what === "files") return `After you replace one, run ${purge(hostOf(miss.url))}.`;
+  const hosts = [...new Set([...hostOf(miss.url), ...pageHostsOf(route, evidence)])];
   if (evidence.isPurged) return `The site's purges renew them, and so does ${purge(hosts)}.`;
-  const isRenewed = (host: string): boolean =>
-    editorsSaves(evidence).some(
-      ({ url, route }) =>
-        route.invalidation !== "site" || hostsIn([url])[0] === host || anyOf(route.invalidationHosts ?? [])(host),
-    );
-  const [renewed, others] = [hosts.filter(isRenewed), hosts.filter((host) => !isRenewed(host))];
-  const bySave = renewed.length > 0 ? [`An editor's save renews those of ${renewed.join(", ")}.`] : [];
-  if (renewed.length > 0 && others.length === 0) return bySave.join("");
+  const purged = editorsSaves(evidence).flatMap(({ url, route: own }) =>
+    hostOf(url).concat(own.invalidationHosts ?? [], own.invalidation === "site" ? [] : pageHostsOf(own, evidence)),
+  );
+  const [renewed, others] = [hosts.filter(anyOf(purged)), hosts.filter((host) => !anyOf(purged)(host))];
+  const bySave = renewed.length > 0 ? `An editor's save renews those of ${renewed.join(", ")}. ` : "";
+  if (bySave !== "" && others.length === 0) return bySave.trim();
   const webhook = `npx meridian token create --name cms --scopes webhook --hosts ${others.join(",") || "HOST"}`;
-  return [...bySave, `After a deploy, run ${purge(others)}. A CMS can call a webhook: \`${webhook}\`.`].join(" ");
+  return `${bySave}After a deploy, run ${purge(others)}. A CMS can call a webhook: \`${webhook}\`.`;
 }

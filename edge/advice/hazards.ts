@@ -76,14 +76,13 @@ export function updatesItsPage(answered: AnsweredRequest): boolean {
 
 /** The hazards that a successful POST, PUT or the like shows. Beacons have none, and logins or carts none for pages. */
 export function writesIn(answered: AnsweredRequest): Hazard[] {
-  const { method, url, route, request, status, response } = answered;
+  const { method, url, route, request, response } = answered;
   if (!isWrite(answered) || updatesItsPage(answered)) return [];
   const set = response.all("set-cookie").flatMap((line) => line.split(";", 1));
   const hasSession = cookiesIn([...request.all("cookie"), ...set]).some((one) => roleOf(one, route) === "session");
   const isMember = hasSession || hasCredential(namesIn(request));
   const isPersonal = hasUnsharedName(url);
-  const kind = isMember || isPersonal ? "member-write" : status === 201 ? "create" : "write";
-  const write: Hazard = { kind, url: resourceOf(url) };
+  const write: Hazard = { kind: isMember || isPersonal ? "member-write" : "write", url: resourceOf(url) };
   if (hasSession || isPersonal || !["PUT", "PATCH", "DELETE"].includes(method)) return [write];
   // TiddlyWiki and the like embed the saved data in their page. That is the Referer, or else the start page.
   const home = withTarget(url, "/");

@@ -143,17 +143,15 @@ function lifetimeHeader(one: RoutedMiss): string | undefined {
 const lifetimeFinding = ([first]: Misses): string => `the origin sends ${lifetimeHeader(first) ?? "no lifetime"}`;
 
 /** How old responses can be, and who shares them. */
-function lifetimePrice(misses: Misses, age: string): string {
+function lifetimePrice(misses: Misses, seconds = LIFETIME_SECONDS, stale = ""): string {
+  const age = `${seconds === LIFETIME_SECONDS ? "five minutes" : `${seconds} seconds`} old${stale}`;
   const what = isHtml(misses[0].miss) ? "Pages" : isRendered(misses[0].miss) ? "Responses" : "Files";
   const nonce = misses.some(({ miss }) => "content-security-policy" in miss.fields) ? " Guests share one nonce." : "";
   const stream = misses.some((one) => partOf(one) === "segment")
     ? " A live stream that starts again there needs new names for its segments."
     : "";
-  return `All countries and devices get the same ${what === "Pages" ? "page" : "response"}.${nonce}${stream} ${what} can be ${age}.`;
+  return `${what} can be ${age}. All countries and devices get the same ${what === "Pages" ? "page" : "one"}.${nonce}${stream}`;
 }
-
-const ageOf = (seconds = LIFETIME_SECONDS): string =>
-  seconds === LIFETIME_SECONDS ? "five minutes old" : `${seconds} seconds old`;
 
 /** The lifetime that the owner has given to the route's other responses of this kind. A new setting would replace it. */
 function ownersSeconds({ route, miss }: RoutedMiss, { misses, hitUrls }: Evidence): number | undefined {
@@ -195,8 +193,8 @@ function lifetime(setting: LifetimeSetting): SettingRemedy {
     finding: lifetimeFinding,
     price(misses, evidence) {
       const ttl = ttlOf(misses, evidence);
-      const stale = ttl.pageStaleSeconds === PAGE_STALE_SECONDS ? ", or an hour if rarely visited" : "";
-      return lifetimePrice(misses, ageOf(ttl[setting]) + stale);
+      const stale = ttl.pageStaleSeconds === PAGE_STALE_SECONDS ? ", or an hour more if rarely visited" : "";
+      return lifetimePrice(misses, ttl[setting], stale);
     },
   };
 }
@@ -230,7 +228,7 @@ const ORIGIN_LIFETIME: OriginRemedy = {
     text: "Leave Cache-Control as it is. Only for visitors who are not logged in, let the origin add:",
     lines: [`Meridian-CDN-Cache-Control: ${SHARED}`],
   }),
-  price: (misses) => lifetimePrice(misses, ageOf()),
+  price: (misses) => lifetimePrice(misses),
 };
 
 /** Accompanies a new lifetime. An origin that never expected caching had no reason to send `Vary: Cookie`. */
@@ -332,8 +330,11 @@ const IGNORE_COOKIES: SettingRemedy = {
   }),
   finding: (misses, evidence) =>
     `requests go to the origin because of ${theCookies(harmlessNames(misses, evidence))}, and no comparison showed a difference`,
-  price: () =>
-    "Meridian no longer notices if such a cookie begins to change a page. Leave out any that may be a session or a login.",
+  price(misses, evidence) {
+    const set = harmlessNames(misses, evidence).filter((name) => evidence.traffic?.setCookies?.some(anyOf([name])));
+    const sessions = set.length > 0 ? ` The origin sets ${set.join(", ")}: leave out any that is a session.` : "";
+    return `Meridian no longer notices if such a cookie begins to change a page, or matches a login.${sessions}`;
+  },
 };
 
 /** The names of the misses' cookies that no list knows. */

@@ -2,7 +2,7 @@
 // tops.ts, and edge/advice/hazards.ts decides which paths it concerns.
 
 /**
- * `write`: a guest has written to this resource. `create`: the same, and got 201. `member-write`: a visitor with a login
+ * `write`: a guest has written to this resource. `create`: the same, from release 0.15 or earlier. `member-write`: a visitor with a login
  * has. `editor`: this page has sent a PUT, PATCH or DELETE. `denial`, `redirect`: this URL has turned a visitor away.
  */
 export const HAZARD_KINDS = ["write", "create", "member-write", "editor", "denial", "redirect"] as const;

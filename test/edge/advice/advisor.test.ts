@@ -49,7 +49,7 @@ describe("a lifetime", () => {
         "    ttl: { pageSeconds: 300, pageStaleSeconds: 3600 },",
         '    unknownCookies: "origin",',
         "  Gain: about 75 % of the observed requests become hits.",
-        "  Risk: Visitors with unknown cookies get no hits. All countries and devices get the same page. Pages can be five minutes old, or an hour if rarely visited. After a deploy, run `npx meridian purge --host site.test`. A CMS can call a webhook: `npx meridian token create --name cms --scopes webhook --hosts site.test`.",
+        "  Risk: Pages can be five minutes old, or an hour more if rarely visited. All countries and devices get the same page. Visitors with unknown cookies get no hits. After a deploy, run `npx meridian purge --host site.test`. A CMS can call a webhook: `npx meridian token create --name cms --scopes webhook --hosts site.test`.",
       ].join("\n"),
     );
     expect(printed(probed({ "/": {} }, { isPurged: true }))).toContain("The site's purges renew them");

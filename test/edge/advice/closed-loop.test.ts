@@ -198,7 +198,7 @@ test.each(Array.from({ length: SEEDS }, (_, index) => index + 1))(
     expect(printed(repeated), text).toBe("");
     const withLifetime = advice.flatMap(({ price, paths }) => (price?.includes("five minutes") ? paths : []));
     if (withLifetime.length > 0) await edits(site, after);
-    await surprise(site, after, withLifetime, text.includes("or an hour if rarely visited"));
+    await surprise(site, after, withLifetime, text.includes("or an hour more if rarely visited"));
   },
 );
 

@@ -115,6 +115,14 @@ test("saves that the last release has counted show the back office, and its doub
   expect(routes).toMatchObject([{ name: "edits", match: { paths: ["/panel/*"] } }, { name: "all" }]);
 });
 
+test("a save on one site purges no other site that has its own route", async () => {
+  const cdn = await site([["POST /Tea", MEMBER, to("/Tea")]], [{ ...ALL, match: { hosts: ["site.test"] } }]);
+  const urls = { "http://other.test/": { requests: 1, causes: {}, before: 0 } };
+  expect(printed(adviceOn(cdn, { tops: { ...topsOf(cdn), urls } }))).toMatch(
+    /^(?!.*other\.test).*invalidation: "site"/s,
+  );
+});
+
 test("saves on another host purge the hosts with pages, and nothing is promised for a host that they leave out", async () => {
   const more = {
     saves: counted({ "http://cms.site.test/admin/7": "save" }),

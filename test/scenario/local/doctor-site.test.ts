@@ -197,7 +197,7 @@ test.each([
   ["/blog", /^warning site links: \/feed: .*name the origin/],
   ["/loop", /problem site redirects: .*loop.*origins\.site\.host/],
   ["/untimed", /warning site cache: .*pageSeconds: 300.*variantHeaders: \["Accept-Language"\]/],
-  ["/lifeless", /warning site cache: .*sends no lifetime.*ttl: \{ pageSeconds: 300 \}/],
+  ["/lifeless", /warning site cache: .*sends no lifetime.*ttl: \{ pageSeconds: 300,/],
 ])("the fault of %s is named, and the advised setting mends it", async (page, finding) => {
   expect(await findings(page)).toMatch(finding);
   expect(await findings(`/mended${page}`)).toBe("");
@@ -211,7 +211,7 @@ test.each([
   ["/missing", /warning site status: .*first page has status 404/],
   ["/trap", /^warning site: no page .* was compared.*\n.*redirects to \/logout, which was not requested/],
   ["/agent", /without a visitor's User-Agent.*User-Agent: Mozilla\/5.0 \(compatible; Meridian\)/],
-  ["/rails", /^warning site cache: .*Set-Cookie for _app_session, which counts as a login. No setting helps/],
+  ["/rails", /^warning site cache: .*No setting helps.*Set-Cookie for _app_session, which counts as a login/],
   ["/limited", /warning site: .*not compared: a rate limit/],
 ])("the fault of %s is named", async (page, finding) => {
   expect(await findings(page)).toMatch(finding);
@@ -262,7 +262,7 @@ test("an API that answers scripts in another type gets the setting, and not the 
 });
 
 test("a private page with a session is a miss, but no difference", async () => {
-  expect(await findings("/hello")).toMatch(/^warning site cache: .*Cache-Control: private. No setting helps.*$/);
+  expect(await findings("/hello")).toMatch(/^warning site cache: .*No setting helps.*Cache-Control: private.*$/);
 });
 
 test.each(["/trap", "/missing", "/endless", "/growing", "/huge"])(
