@@ -15,15 +15,15 @@ import { CONFIG_NAME, PROJECT } from "../package/locations.node.ts";
 import { otherApi } from "./account.node.ts";
 import { isHere } from "./arrival.node.ts";
 import { purgeCommand } from "./changed-hook.node.ts";
+import { checkPlatform } from "./checks/platform-checks.ts";
 import { checkDeployment, type Finding, remedyText } from "./deploy-checks.ts";
-import type { ChosenHosts } from "./first-hosts.node.ts";
-import { lacksHosts } from "./host-proposal.ts";
-import { localSecrets } from "./local-secrets.node.ts";
-import { describeLocalSecrets, type LocalSecret } from "./missing-secrets.ts";
-import { checkPlatform } from "./platform-checks.ts";
-import { type DeployOutcome, publish, wranglerOptions } from "./publish.node.ts";
-import { selectedSettings } from "./read-settings.node.ts";
-import { runWrangler } from "./wrangler.node.ts";
+import type { ChosenHosts } from "./hosts/first-hosts.node.ts";
+import { lacksHosts } from "./hosts/host-proposal.ts";
+import { type DeployOutcome, publish, wranglerOptions } from "./publish/publish.node.ts";
+import { localSecrets } from "./secrets/local-secrets.node.ts";
+import { describeLocalSecrets, type LocalSecret } from "./secrets/missing-secrets.ts";
+import { selectedSettings } from "./wrangler/read-settings.node.ts";
+import { runWrangler } from "./wrangler/wrangler.node.ts";
 
 /** The options of `meridian deploy`. */
 export interface DeployOptions {

@@ -33,7 +33,7 @@ async function build(command: Command): Promise<void> {
     const misread = whyWranglerMisreads(file);
     if (misread !== undefined) command.showHelpAfterError(false).error(`error: ${misread}`, { exitCode: EXIT.usage });
   }
-  const { readSettings, selectedSettings } = await import("../../deploy/read-settings.node.ts");
+  const { readSettings, selectedSettings } = await import("../../deploy/wrangler/read-settings.node.ts");
   const settings = selectedSettings(process.env.MERIDIAN_BUILD_ENVIRONMENT);
   // `wrangler dev` cannot send a route's host to an origin.
   const configuration = deployedText(input, isForDev ? [] : environmentsOf(readSettings(undefined)));
@@ -66,7 +66,7 @@ function declarations(folder: string): string {
 
 /** `wrangler dev` reads only the secrets in `secrets.required`. A deployment needs no such list. */
 async function noteIgnoredSecrets(config: Config, settings: PlatformSettings): Promise<void> {
-  const { localSecrets } = await import("../../deploy/local-secrets.node.ts");
+  const { localSecrets } = await import("../../deploy/secrets/local-secrets.node.ts");
   const used = new Set([...secretNames(config), ...(await localSecrets(settings)).map(({ name }) => name)]);
   const ignored = [...used].filter((name) => settings.secrets?.required?.includes(name) === false);
   if (ignored.length > 0) console.log(`wrangler dev ignores ${ignored.join(", ")}: add that to secrets.required`);

@@ -39,8 +39,8 @@ ${shown(installedFile("docs/deploying.md"))} leads to the first deployment.`,
         command.error("error: a dry run sets no secrets", { exitCode: EXIT.usage });
       // Imported here, so that the other commands do not load wrangler.
       const { deploy, processMachine } = await import("../../deploy/deploy.node.ts");
-      const { chooseHosts } = await import("../../deploy/first-hosts.node.ts");
-      const { adoptSelection } = await import("../../deploy/wrangler-variables.node.ts");
+      const { chooseHosts } = await import("../../deploy/hosts/first-hosts.node.ts");
+      const { adoptSelection } = await import("../../deploy/wrangler/wrangler-variables.node.ts");
       // This precedes the configuration, which may load `.env` by itself and so hide `.env.staging`.
       const fault = adoptSelection(options.env) ?? whyWranglerMisreads(wranglerFile());
       if (fault !== undefined) command.showHelpAfterError(false).error(`error: ${fault}`, { exitCode: EXIT.usage });

@@ -8,7 +8,7 @@ import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import type { Diagnosis } from "../../api/observe/diagnosis.ts";
 import { ROUTES } from "../../api/routes.ts";
-import { checkConfiguration } from "../../deploy/configuration-checks.ts";
+import { checkConfiguration } from "../../deploy/checks/configuration-checks.ts";
 import { checkCdn, checkOwnCode, checkReach, checkRefusedPurges, checkWebhooks } from "../../doctor/cdn-checks.ts";
 import type { CheckResult } from "../../doctor/check-result.ts";
 import { checkDetours, checkSharedPages } from "../../doctor/help-checks.ts";

@@ -12,7 +12,7 @@ import { segmentOfName } from "../../api/access/token-name.ts";
 import { API_LIMITS } from "../../api/limits.ts";
 import type { AnswerOf } from "../../api/route.ts";
 import { ROUTES } from "../../api/routes.ts";
-import { makeToken } from "../../deploy/new-token.node.ts";
+import { makeToken } from "../../deploy/secrets/new-token.node.ts";
 import { addCommonOptions, type CommonOptions, callApi, connect, done, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { interval } from "../option-values.node.ts";

@@ -1,7 +1,7 @@
 // `meridian wrangler`: any command of wrangler, for Meridian's Worker.
 
 import type { Command } from "commander";
-import { readWords, runWrangler } from "../../deploy/wrangler.node.ts";
+import { readWords, runWrangler } from "../../deploy/wrangler/wrangler.node.ts";
 import { shown } from "../../package/locations.node.ts";
 import { addWranglerFile } from "../../package/wrangler-file.node.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -34,7 +34,7 @@ async function optionsForDev(words: readonly string[], terminal: Terminal): Prom
   const { command, environment } = readWords(words);
   if (command !== "dev") return [];
   // Imported here, because it loads wrangler.
-  const { secretsForDev } = await import("../../deploy/secrets-for-dev.node.ts");
+  const { secretsForDev } = await import("../../deploy/wrangler/secrets-for-dev.node.ts");
   // wrangler itself reports a mistake in its files.
   return secretsForDev(environment, (text) => terminal.err(text)).catch(() => []);
 }

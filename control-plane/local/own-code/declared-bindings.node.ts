@@ -61,7 +61,7 @@ export async function readBindings(ownFile: string, before: ReadBindings): Promi
 }
 
 function askWrangler(file: string, folder: string): Promise<DeclaredBindings | undefined> {
-  const child = fork(moduleFile("control-plane/deploy/bindings-main.node.ts"), [file, folder], {
+  const child = fork(moduleFile("control-plane/deploy/wrangler/bindings-main.node.ts"), [file, folder], {
     env: { ...ENVIRONMENT, WRANGLER_WRITE_LOGS: "false" },
     // An error's text may quote a value.
     stdio: ["ignore", "ignore", "ignore", "ipc"],

@@ -1,0 +1,170 @@
+// Cloudflare's API, with wrangler's login, account and address. wrangler has no command that lists or removes routes,
+// and its messages do not say what is live. A failure is returned, never thrown. Credentials go only to that API.
+
+import { existsSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { EnvHttpProxyAgent } from "undici";
+import * as z from "zod";
+import { fileOf, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
+import { parseJson } from "../../../config/runtime/parse-json.ts";
+import { USER_AGENT } from "../../../config/runtime/user-agent.ts";
+import { readTextLeniently } from "../../input/read-text.node.ts";
+import { OPERATION_LIMITS } from "../../operations/limits.ts";
+import { connectionFault } from "../../site/connection-faults.ts";
+import { runWrangler, WRANGLER_CACHE } from "../wrangler/wrangler.node.ts";
+
+/** A call's result. `codes` are Cloudflare's; there are none if it did not answer. */
+export type PlatformAnswer<Value> =
+  | { readonly kind: "value"; readonly value: Value }
+  | { readonly kind: "failed"; readonly codes: readonly number[]; readonly detail: string };
+
+type PlatformCall = <Value>(
+  path: string,
+  shape: z.ZodType<Value>,
+  method?: "DELETE" | "POST",
+  content?: object,
+) => Promise<PlatformAnswer<Value>>;
+
+/** An account, and calls of the API by their path. */
+export interface Account {
+  readonly id: string;
+  readonly call: PlatformCall;
+}
+
+/** The variable by which wrangler is directed to another API, if it is set. */
+export const otherApi = (): string | undefined => process.env.CLOUDFLARE_API_BASE_URL ?? process.env.CF_API_BASE_URL;
+
+/** Connections through the proxy that wrangler uses, if there is one. */
+export const proxiedAgent = (): EnvHttpProxyAgent =>
+  new EnvHttpProxyAgent({ noProxy: process.env.no_proxy || process.env.NO_PROXY || "localhost,127.0.0.1,::1" });
+
+const credentialsShape = z.union([z.object({ token: z.string() }), z.object({ key: z.string(), email: z.string() })]);
+const envelopeShape = z.object({
+  success: z.boolean(),
+  result: z.unknown().optional(),
+  errors: z.array(z.object({ code: z.number(), message: z.string() })).nullish(),
+});
+
+/** How to log in, and how to do without. */
+export const LOG_IN = [
+  "Log in:  npx meridian wrangler login   (or set CLOUDFLARE_API_TOKEN)",
+  "To check and build without an account:  npx meridian deploy --dry-run",
+] as const;
+
+/** An account, with its name if Cloudflare has listed it. */
+export interface NamedAccount extends Account {
+  readonly name?: string;
+}
+
+/** The account to which wrangler would deploy, or all those between which it would let the user choose. */
+export type OpenedAccounts =
+  | { readonly kind: "opened"; readonly accounts: readonly NamedAccount[] }
+  | { readonly kind: "failed"; readonly lines: readonly string[] };
+
+const nameAdvice = (settings: PlatformSettings): string =>
+  `Name the account: account_id in ${fileOf(settings)}, or CLOUDFLARE_ACCOUNT_ID.`;
+
+/** The lines that ask the user to name one of these accounts. */
+export const describeChoice = (accounts: readonly NamedAccount[], settings: PlatformSettings): string[] => [
+  nameAdvice(settings),
+  ...accounts.map(({ id, name }) => `  ${id}  ${name}`),
+];
+
+/** The account to which wrangler would deploy, or the lines that say why there is none. */
+export async function openAccount(settings: PlatformSettings): Promise<Account | readonly string[]> {
+  const opened = await openAccounts(settings);
+  if (opened.kind === "failed") return opened.lines;
+  const [account, ...more] = opened.accounts;
+  return account !== undefined && more.length === 0 ? account : describeChoice(opened.accounts, settings);
+}
+
+/** Follows wrangler's `getOrSelectAccountId`. The process must have the variables of wrangler-variables.node.ts. */
+export async function openAccounts(settings: PlatformSettings): Promise<OpenedAccounts> {
+  // wrangler would also write the token to its log file, and prints nothing at a quieter level.
+  const variables = { WRANGLER_WRITE_LOGS: "false", WRANGLER_LOG: "log" };
+  const { out, err } = await runWrangler(
+    ["auth", "token", "--json", "--env", settings.environment ?? ""],
+    "keep",
+    variables,
+  );
+  const credentials = credentialsShape.safeParse(parseJson(/^\{[\s\S]*^\}/m.exec(out)?.[0] ?? "")).data;
+  if (credentials === undefined) {
+    const isLoggedOut = /not logged in/i.test(err);
+    const cause = isLoggedOut ? "You are not logged in to Cloudflare." : `wrangler has no login: ${err.trim()}`;
+    return { kind: "failed", lines: [cause, ...LOG_IN] };
+  }
+  const headers: Record<string, string> =
+    "token" in credentials
+      ? { authorization: `Bearer ${credentials.token}` }
+      : { "x-auth-key": credentials.key, "x-auth-email": credentials.email };
+  const region = process.env.CLOUDFLARE_COMPLIANCE_REGION ?? settings.compliance_region;
+  const subdomain = `${region === "fedramp_high" ? ".fed" : ""}${process.env.WRANGLER_API_ENVIRONMENT === "staging" ? ".staging" : ""}`;
+  const call = callerOf(otherApi() ?? `https://api${subdomain}.cloudflare.com/client/v4`, headers);
+  // Even an empty variable hides its deprecated alias.
+  const id = settings.account_id || (process.env.CLOUDFLARE_ACCOUNT_ID ?? process.env.CF_ACCOUNT_ID);
+  return id ? { kind: "opened", accounts: [{ id, call }] } : accountsOfLogin(call, settings);
+}
+
+const accountShape = z.object({ id: z.string(), name: z.string() });
+const choiceShape = z.object({ account: accountShape });
+
+/** The accounts that the user has chosen in wrangler's question for this project: one for each of wrangler's profiles. */
+function rememberedAccounts(): string[] {
+  const folder = process.env.WRANGLER_CACHE_DIR ?? WRANGLER_CACHE;
+  return (existsSync(folder) ? readdirSync(folder) : [])
+    .filter((name) => /^wrangler-account(?:-.+)?\.json$/.test(name))
+    .flatMap((name) => choiceShape.safeParse(parseJson(readTextLeniently(join(folder, name)))).data?.account.id ?? []);
+}
+
+async function accountsOfLogin(call: PlatformCall, settings: PlatformSettings): Promise<OpenedAccounts> {
+  const remembered = rememberedAccounts();
+  const listed = await call("/accounts?per_page=50", z.array(accountShape));
+  if (listed.kind === "failed" || listed.value.length === 0) {
+    if (remembered.length === 1) return { kind: "opened", accounts: remembered.map((id) => ({ id, call })) };
+    const cause = `Cloudflare did not list your accounts${listed.kind === "failed" ? `: ${listed.detail}` : ""}.`;
+    return { kind: "failed", lines: [cause, nameAdvice(settings), ...LOG_IN] };
+  }
+  const all = listed.value.map((account) => ({ ...account, call }));
+  const chosen = all.filter(({ id }) => remembered.includes(id));
+  if (chosen.length > 0 || all.length === 1) return { kind: "opened", accounts: chosen.length > 0 ? chosen : all };
+  // wrangler offers only the accounts of which the user is a member, if it may read that.
+  const memberships = await call("/memberships?per_page=50", z.array(choiceShape));
+  const own = all.filter(
+    ({ id }) => memberships.kind === "value" && memberships.value.some(({ account }) => account.id === id),
+  );
+  return { kind: "opened", accounts: own.length > 0 ? own : all };
+}
+
+const callerOf =
+  (base: string, credentials: Readonly<Record<string, string>>): PlatformCall =>
+  async (path, shape, method, content) => {
+    const failed = (detail: string, codes: readonly number[] = []) => ({ kind: "failed", codes, detail }) as const;
+    const signal = AbortSignal.timeout(OPERATION_LIMITS.answerMillis);
+    const agent = proxiedAgent();
+    try {
+      const { origin, pathname, search } = new URL(base + path);
+      const headers = {
+        ...credentials,
+        "user-agent": USER_AGENT,
+        ...(content && { "content-type": "application/json" }),
+      };
+      const request = { origin, path: pathname + search, method: method ?? "GET", headers, signal };
+      const { statusCode, body } = await agent.request({ ...request, body: content ? JSON.stringify(content) : null });
+      const envelope = envelopeShape.safeParse(parseJson(await body.text())).data;
+      if (envelope?.success !== true) {
+        const errors = envelope?.errors ?? [];
+        const said = errors.map(({ code, message }) => `${message} (code ${code})`).join("; ");
+        return failed(
+          said || `status ${statusCode}`,
+          errors.map(({ code }) => code),
+        );
+      }
+      const result = shape.safeParse(envelope.result);
+      return result.success ? { kind: "value", value: result.data } : failed("its answer has an unknown form");
+    } catch (error) {
+      const { code = "", message } = error as NodeJS.ErrnoException;
+      return failed(connectionFault(signal.aborted ? "UND_ERR_HEADERS_TIMEOUT" : code, message).clause);
+    } finally {
+      await agent.destroy();
+    }
+  };

@@ -1,0 +1,116 @@
+// Reads the routes, custom domains and DNS records that concern a Worker, and removes those of its routes and domains
+// that wrangler.toml no longer lists. wrangler does that only while the file lists another one of the same kind.
+
+import * as z from "zod";
+import { type PlatformSettings, publicRoutes } from "../../../config/deployment/platform-settings.ts";
+import { hostPattern, isWithin, type PublicRoute } from "../../../config/deployment/public-routes.ts";
+import type { Account, PlatformAnswer } from "./account.node.ts";
+import { type AccountHosts, type Attachment, leftOver } from "./attachments.ts";
+
+const zonesShape = z.array(
+  z.object({ id: z.string(), name: z.string(), status: z.string().optional(), paused: z.boolean().optional() }),
+);
+const routesShape = z.array(z.object({ id: z.string(), pattern: z.string(), script: z.string().nullish() }));
+const ownRoutesShape = z.array(z.object({ pattern: z.string(), zone_name: z.string().optional() }));
+const domainsShape = z.array(z.object({ id: z.string(), hostname: z.string(), service: z.string() }));
+const recordsShape = z.array(z.object({ name: z.string(), type: z.string(), proxied: z.boolean().optional() }));
+
+type Zone = z.infer<typeof zonesShape>[number];
+
+const listIn = <Item>(answer: PlatformAnswer<Item[]>): Item[] => (answer.kind === "value" ? answer.value : []);
+
+/** The zones of these routes. Like wrangler, it tries a host's name and then each name above it. */
+async function zonesOf({ id, call }: Account, routes: readonly PublicRoute[]): Promise<Zone[]> {
+  const zones = new Map<string, Zone | undefined>();
+  for (const route of routes) {
+    const labels = (route.zone ?? hostPattern(route).replace(/^\*\.?/, "")).split(".");
+    for (; labels.length > 1; labels.shift()) {
+      const name = labels.join(".");
+      if (!zones.has(name)) {
+        const found = await call(`/zones?${new URLSearchParams({ name, "account.id": id })}`, zonesShape);
+        zones.set(
+          name,
+          listIn(found).find((zone) => zone.name === name),
+        );
+      }
+      if (zones.get(name) !== undefined) break;
+    }
+  }
+  return [...zones.values()].filter((zone) => zone !== undefined);
+}
+
+/** What the account has for the hosts that the Worker has or wants, and the DNS records of `servers` in their zones. */
+export async function accountHosts(
+  account: Account,
+  settings: PlatformSettings,
+  servers: readonly string[] = [],
+): Promise<AccountHosts> {
+  const { id, call } = account;
+  const wanted = publicRoutes(settings);
+  const service = `/accounts/${id}/workers/services/${settings.name}/environments/production`;
+  const own = await call(`${service}/routes?show_zonename=true`, ownRoutesShape);
+  const present = listIn(own).map(({ pattern, zone_name: zone }) => ({ pattern, zone, kind: "route" }) as const);
+  const zones = await zonesOf(account, [...wanted, ...present]);
+  const attachments: Attachment[] = [];
+  let hasAllZones = zones.length > 0;
+  for (const zone of zones) {
+    const path = `/zones/${zone.id}/workers/routes`;
+    const routes = await call(path, routesShape);
+    hasAllZones &&= routes.kind === "value";
+    for (const { id, pattern, script } of listIn(routes))
+      attachments.push({ kind: "route", pattern, worker: script || undefined, resource: `${path}/${id}` });
+  }
+  // Without its zone a route cannot be removed, but it must be reported.
+  for (const route of present) {
+    if (!attachments.some(({ pattern }) => pattern === route.pattern))
+      attachments.push({ ...route, worker: settings.name, resource: undefined });
+  }
+  const domains = `/accounts/${id}/workers/domains`;
+  const listed = await call(domains, domainsShape);
+  for (const { id, hostname, service } of listIn(listed))
+    attachments.push({ kind: "domain", pattern: hostname, worker: service, resource: `${domains}/${id}` });
+  const gaps: AccountHosts["gaps"][number][] = [];
+  if (own.kind === "failed")
+    gaps.push({ kind: "route", where: hasAllZones ? "other-zones" : "anywhere", detail: own.detail });
+  if (listed.kind === "failed") gaps.push({ kind: "domain", where: "anywhere", detail: listed.detail });
+  return {
+    attachments,
+    zones: zones.map(({ name, status = "active", paused }) => ({ name, isActive: status === "active" && !paused })),
+    ...(await recordsOf(account, zones, new Set([...wanted.map(hostPattern), ...servers]))),
+    gaps,
+  };
+}
+
+async function recordsOf(
+  { call }: Account,
+  zones: Zone[],
+  hosts: Set<string>,
+): Promise<Pick<AccountHosts, "records" | "lookedUp">> {
+  const lookedUp = [];
+  const records = [];
+  for (const zone of zones) {
+    for (const host of [...hosts].filter((name) => !name.startsWith("*") && isWithin(name, zone.name))) {
+      const answer = await call(`/zones/${zone.id}/dns_records?name=${encodeURIComponent(host)}`, recordsShape);
+      if (answer.kind === "failed") break;
+      // A host's records are in the nearest zone above it.
+      if (!zones.some(({ name }) => name.length > zone.name.length && isWithin(host, name))) lookedUp.push(host);
+      records.push(...answer.value.filter(({ type }) => ["A", "AAAA", "CNAME"].includes(type)));
+    }
+  }
+  return { lookedUp, records: records.map(({ name, proxied }) => ({ name, isProxied: proxied === true })) };
+}
+
+/** Removes what is left over. Returns the account as it is afterwards, and the reasons of refusals. */
+export async function removeLeftOver(
+  account: Account,
+  settings: PlatformSettings,
+  hosts: AccountHosts,
+): Promise<{ readonly hosts: AccountHosts; readonly refusals: readonly string[] }> {
+  const resources = leftOver(hosts, settings).flatMap(({ resource }) => resource ?? []);
+  const refusals = [];
+  for (const resource of resources) {
+    const answer = await account.call(resource, z.unknown(), "DELETE");
+    if (answer.kind === "failed") refusals.push(answer.detail);
+  }
+  return { hosts: resources.length === 0 ? hosts : await accountHosts(account, settings), refusals };
+}

@@ -1,0 +1,110 @@
+// Compares the routes of wrangler.toml with what the account has: hosts of other Workers, routes that are left over,
+// and hosts whose requests cannot arrive. Pure: attachments.node.ts reads the account. A login may not be allowed to
+// read everything (wrangler's own cannot read DNS records), so only what was found counts here.
+// side-effects.node.ts deals with the custom domains that this leaves open.
+
+import { type PlatformSettings, publicRoutes } from "../../../config/deployment/platform-settings.ts";
+import {
+  coversHost,
+  hostPattern,
+  isWithin,
+  type PublicRoute,
+  pathPattern,
+} from "../../../config/deployment/public-routes.ts";
+
+/** A route or a custom domain in the account. */
+export interface Attachment extends PublicRoute {
+  /** Absent for a route that turns Workers off. */
+  readonly worker: string | undefined;
+  /** Its path in the API, if that is known. */
+  readonly resource: string | undefined;
+}
+
+/** What could be read of the zones that a Worker has or wants. */
+export interface AccountHosts {
+  readonly attachments: readonly Attachment[];
+  readonly zones: readonly { readonly name: string; readonly isActive: boolean }[];
+  /** The address records of the hosts that wrangler.toml names in full, and of origins with a client certificate. */
+  readonly records: readonly { readonly name: string; readonly isProxied: boolean }[];
+  /** The hosts whose records could be read, whether they have any or not. */
+  readonly lookedUp: readonly string[];
+  /** Why the Worker may have routes or domains that are not listed: `anywhere`, or only in unnamed zones. */
+  readonly gaps: readonly {
+    readonly kind: PublicRoute["kind"];
+    readonly where: "anywhere" | "other-zones";
+    readonly detail: string;
+  }[];
+}
+
+const isSame = (one: PublicRoute, other: PublicRoute): boolean =>
+  one.kind === other.kind &&
+  hostPattern(one) === hostPattern(other) &&
+  pathPattern(one) === pathPattern(other) &&
+  /^\w+:/.exec(one.pattern)?.[0] === /^\w+:/.exec(other.pattern)?.[0];
+
+/** The lines that refuse a custom domain for a host with a DNS record. */
+export function describeRecord(host: string, { zones }: AccountHosts): string[] {
+  const zone = zones.find(({ name }) => isWithin(host, name))?.name;
+  return [
+    `${host} has a DNS record, which a custom domain would replace. Delete the record, or proxy it and use a route:`,
+    zone === undefined ? `  "${host}/*",` : `  { pattern = "${host}/*", zone_name = "${zone}" },`,
+  ];
+}
+
+/** The custom domains of wrangler.toml that may replace something which could not be read. */
+export const uncheckedDomains = (
+  { attachments, lookedUp, gaps }: AccountHosts,
+  settings: PlatformSettings,
+): PublicRoute[] =>
+  publicRoutes(settings)
+    .filter((route) => route.kind === "domain" && !attachments.some((attachment) => isSame(attachment, route)))
+    .filter((domain) => !lookedUp.includes(hostPattern(domain)) || gaps.some(({ kind }) => kind === "domain"));
+
+/** The lines that say why the routes cannot be set without harm. */
+export function conflictsIn(hosts: AccountHosts, settings: PlatformSettings): string[] {
+  const { attachments, records, gaps } = hosts;
+  return publicRoutes(settings).flatMap((route) => {
+    const present = attachments.find((attachment) => isSame(attachment, route));
+    if (present === undefined) {
+      const isKnown = !gaps.some(({ kind }) => kind === "domain");
+      return route.kind === "domain" && isKnown && records.some(({ name }) => name === hostPattern(route))
+        ? describeRecord(hostPattern(route), hosts)
+        : [];
+    }
+    if (present.worker === settings.name) return [];
+    const other = settings.others?.find(({ name }) => name === present.worker);
+    // The main environment takes back a domain that another one has inherited.
+    if (other !== undefined && settings.environment === undefined && route.kind === "domain") return [];
+    const remedy =
+      other?.environment === undefined
+        ? "Remove it there in Cloudflare's dashboard, or use another host."
+        : `Deploy ${other.environment} without it first.`;
+    const owner = present.worker === undefined ? "a route that turns Workers off" : `the Worker ${present.worker}`;
+    return [`${route.pattern} belongs to ${owner}. ${remedy}`];
+  });
+}
+
+/** The Worker's routes and domains that wrangler.toml does not list. */
+export const leftOver = ({ attachments }: AccountHosts, settings: PlatformSettings): Attachment[] =>
+  attachments.filter(
+    (attachment) =>
+      attachment.worker === settings.name && !publicRoutes(settings).some((route) => isSame(route, attachment)),
+  );
+
+/** Why no request for a host can reach a Worker, if the account shows that. */
+export function whyNoRequests({ zones, records }: AccountHosts, host: string): string | undefined {
+  const inactive = zones.find(({ name, isActive }) => !isActive && isWithin(host, name));
+  if (inactive !== undefined) return `the zone ${inactive.name} is paused or not active yet`;
+  const own = records.filter(({ name }) => name === host);
+  return own.length > 0 && !own.some(({ isProxied }) => isProxied)
+    ? "its DNS record is not proxied: turn the proxy on in Cloudflare's dashboard"
+    : undefined;
+}
+
+/** Routes of other Workers that match a URL. One of them may be more specific, and any precedes a custom domain. */
+export const rivalsFor = ({ attachments }: AccountHosts, worker: string | undefined, url: URL): Attachment[] =>
+  attachments.filter((route) => {
+    const path = pathPattern(route);
+    const hasPath = path.endsWith("*") ? url.pathname.startsWith(path.slice(0, -1)) : url.pathname === path;
+    return route.worker !== worker && route.kind === "route" && coversHost(route, url.hostname) && hasPath;
+  });

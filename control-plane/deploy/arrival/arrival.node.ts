@@ -1,0 +1,32 @@
+// Sends the requests by which `deploy` checks the hosts, through the proxy that wrangler uses. If Cloudflare's API is a
+// stand-in on this machine, the real hosts have nothing to do with the deployment. Then they are asked only through a
+// proxy that is on this machine too.
+
+import { setTimeout } from "node:timers/promises";
+import { type Dispatcher, ProxyAgent } from "undici";
+import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
+import { fetchResponse } from "../../site/fetch-response.node.ts";
+import { otherApi, proxiedAgent } from "./account.node.ts";
+import type { ArrivalPorts, HostAnswer } from "./arrival.ts";
+
+/** Whether a URL names this machine. */
+export const isHere = (url: string | undefined): url is string => isLoopback(URL.parse(url ?? "")?.hostname ?? "");
+
+/** Makes connections to the deployment's hosts; undefined if no request may leave this machine. */
+export function hostConnector(): (() => Dispatcher) | undefined {
+  const proxy = process.env.https_proxy || process.env.HTTPS_PROXY;
+  const ofStandIn = isHere(proxy) ? () => new ProxyAgent(proxy) : undefined;
+  return isHere(otherApi()) ? ofStandIn : proxiedAgent;
+}
+
+/** This machine's network and clock. */
+export function arrivalPorts(): ArrivalPorts {
+  const connect = hostConnector();
+  return { ask: connect && ((url, fields) => ask(connect(), url, fields)), now: Date.now, pause: setTimeout };
+}
+
+async function ask(dispatcher: Dispatcher, url: string, sent: Readonly<Record<string, string>>): Promise<HostAnswer> {
+  const request = { server: url, path: new URL(url).pathname, fields: { "user-agent": "meridian-deploy", ...sent } };
+  const response = await fetchResponse(request, { dispatcher, bodyMillis: 0 });
+  return "status" in response ? response : { code: response.code, fault: response };
+}

@@ -1,0 +1,54 @@
+// After a deployment, has its control API time the origins from every region, and reports a shield that is too far
+// away. That needs an admin token. A token goes only to a control host that is known to reach this deployment. Nothing
+// here fails the deployment, and whatever was not measured is said.
+
+import { shieldedOrigins } from "../../../config/schema/places.ts";
+import type { Config } from "../../../config/schema/schema.ts";
+import { ROUTES } from "../../api/routes.ts";
+import { isTokenText } from "../../client/cloudflare-access.ts";
+import { checkShields } from "../../doctor/shield-checks.ts";
+import { bareValue } from "../../input/bare-value.ts";
+import { ApiClient } from "../../operations/client.node.ts";
+import { OPERATION_LIMITS } from "../../operations/limits.ts";
+import { hostConnector } from "./arrival.node.ts";
+
+/** The deployment's control API, as far as `deploy` knows it. */
+export interface ReachedApi {
+  /** Its address, if that reaches the new version. */
+  readonly api: string | undefined;
+  /** The admin token that this run has created, if any. */
+  readonly newToken: string | undefined;
+}
+
+type Variables = Readonly<Record<string, string | undefined>>;
+
+/** The token for `api`. `MERIDIAN_TOKEN` belongs to another deployment if `MERIDIAN_API` names one. */
+export function tokenFor(api: string, { MERIDIAN_API = "", MERIDIAN_TOKEN = "" }: Variables): string | undefined {
+  const [named, token] = [bareValue(MERIDIAN_API), bareValue(MERIDIAN_TOKEN)];
+  return token !== "" && isTokenText(token) && (named === "" || URL.parse(named)?.origin === api) ? token : undefined;
+}
+
+/** Prints a line for each origin that could have another shield. */
+export async function reportShields(
+  config: Config,
+  { api, newToken }: ReachedApi,
+  { out, err }: Readonly<Record<"out" | "err", (line: string) => void>>,
+): Promise<void> {
+  if (shieldedOrigins(config).length === 0) return;
+  const connect = hostConnector();
+  if (api === undefined || connect === undefined)
+    return err("The origins were not timed from the regions, because no control API was reached.");
+  const token = newToken ?? tokenFor(api, process.env);
+  if (token === undefined)
+    return err(
+      `The origins were not timed from the regions. With an admin token in MERIDIAN_TOKEN:  npx meridian doctor --api ${api}`,
+    );
+  err("Timing the origins from every region. A slow origin may take a minute.");
+  const client = new ApiClient(api, token, undefined, connect());
+  const answer = await client.ask(ROUTES.originTimes, {}, { timeoutMillis: OPERATION_LIMITS.diagnosisMillis });
+  await client.close();
+  for (const { severity, check, detail, advice } of checkShields(answer)) {
+    if (severity === "ok") out(`The ${check}: ${detail}.`);
+    else for (const line of [`warning: ${check}: ${detail}.`, `  ${advice}`]) err(line);
+  }
+}

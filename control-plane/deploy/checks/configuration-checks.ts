@@ -1,0 +1,52 @@
+// Whether a configuration is valid, and which errors and warnings a deployment of it would cause. A local run only
+// needs a valid one.
+
+import type { CdnFacts } from "../../doctor/cdn-checks.ts";
+import { type CheckResult, ok, problem, warning } from "../../doctor/check-result.ts";
+import type { ConfigurationFacts } from "../../doctor/configuration-facts.ts";
+import { checkDeployment, remedyText } from "./deploy-checks.ts";
+import { missingPlaces } from "./missing-place.ts";
+import { checkPlatform } from "./platform-checks.ts";
+
+/** `runsOn`: where the CDN runs that the command checks. Only a deployment gets a deployment's warnings. */
+export function checkConfiguration(facts: ConfigurationFacts, runsOn: CdnFacts["runsOn"] = "platform"): CheckResult[] {
+  if (facts.kind === "unusable") {
+    const [heading = "", ...faults] = facts.lines;
+    const detail = faults.length === 0 ? heading : faults.map((line) => line.trim()).join("; ");
+    return [problem("configuration", detail, "Correct it: npx meridian up and npx meridian deploy refuse it")];
+  }
+  const { config, settings, notices = [] } = facts;
+  const { routes, origins, regions } = config;
+  const size = { routes: routes.length, origins: Object.keys(origins).length, regions: Object.keys(regions).length };
+  const valid = [
+    ok("configuration", `valid (routes: ${size.routes}, origins: ${size.origins}, regions: ${size.regions})`),
+    ...notices.map((notice) => warning("configuration", notice, "Correct it in the configuration file")),
+  ];
+  if (runsOn === "machine") {
+    // The local run hides this fault, because it emulates such an origin at its shield.
+    const places = missingPlaces(config, settings).map((missing) =>
+      warning("place", `${missing.path} ${missing.detail}`, remedyText(missing).join("\n")),
+    );
+    return [...valid, ...places, ok("deployment", "not checked; npx meridian deploy --dry-run does that")];
+  }
+  const findings = [...checkDeployment(config, settings), ...checkPlatform(settings, config)];
+  // The other checks of a deployment come after this one.
+  if (findings.some(({ severity }) => severity === "example")) {
+    return [
+      ...valid,
+      warning("deployment", "the configuration has the example origin", "Describe your site: npx meridian init URL"),
+    ];
+  }
+  if (findings.length === 0) return [...valid, ok("deployment", "nothing to correct first")];
+  return [
+    ...valid,
+    ...findings.map((finding) => {
+      const { severity, path, detail } = finding;
+      const advice =
+        severity === "warning"
+          ? "Decide before you deploy"
+          : "Correct it before you deploy: npx meridian deploy refuses it";
+      return warning("deployment", `${path} ${detail}`, [advice, ...remedyText(finding)].join("\n"));
+    }),
+  ];
+}

@@ -1,0 +1,158 @@
+// Checks before a deployment, beyond a valid configuration: origins that Cloudflare can reach, and Host fields that it
+// can send. Pure: deploy.node.ts gathers the facts and acts. Only what can never work is an
+// error; what may be intended is a warning.
+
+import {
+  type OriginFault,
+  originFaults,
+  sendsOwnHost,
+  whyNoCertificate,
+} from "../../../config/deployment/origin-reach.ts";
+import {
+  allRoutes,
+  entrancesOf,
+  namedHosts,
+  originKind,
+  type PlatformSettings,
+  sectionOf,
+} from "../../../config/deployment/platform-settings.ts";
+import { hostPattern, isRoutable } from "../../../config/deployment/public-routes.ts";
+import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import { noMajorityWarning } from "../../../config/schema/majority.ts";
+import { originBinding } from "../../../config/schema/origin-binding.ts";
+import { regionsOf } from "../../../config/schema/places.ts";
+import type { Config, Origin } from "../../../config/schema/schema.ts";
+import { isExampleOrigin } from "../../local/prepare/effective-config.ts";
+import { missingPlaces } from "./missing-place.ts";
+
+export interface Finding {
+  /**
+   * An `error` stops a deployment, a `warning` is only printed. `example` stops one too: the example configuration's
+   * origin.
+   */
+  readonly severity: "error" | "warning" | "example";
+  /** Where in the configuration. */
+  readonly path: string;
+  readonly detail: string;
+  readonly remedy?: Remedy | undefined;
+}
+
+/** Lines to copy, and the sentence that says where they go. */
+export interface Remedy {
+  readonly advice: string;
+  readonly lines: readonly string[];
+}
+
+/** A finding's remedy as it is printed. */
+export const remedyText = ({ remedy }: Pick<Finding, "remedy">): string[] =>
+  remedy === undefined ? [] : [`${remedy.advice}:`, ...remedy.lines.map((line) => `  ${line}`)];
+
+/** A finding that stops a deployment. */
+export const error = (path: string, detail: string): Finding => ({ severity: "error", path, detail });
+/** A finding that is only printed. */
+export const warning = (path: string, detail: string): Finding => ({ severity: "warning", path, detail });
+
+/** Published times to a new object with a hint that is not followed (where.durableobjects.live, 2026-07-05). */
+const PUBLISHED: Readonly<Partial<Record<RegionId, string>>> = {
+  sam: "a new object takes 99 ms from São Paulo, and 92 ms in enam",
+  afr: "a new object takes 109 ms from Johannesburg, and 114 ms in weur",
+  me: "a new object takes 479 ms from Dubai, and 103 ms in apac",
+};
+
+/** Warnings about regions in which the platform runs no objects: each costs a copy and misses, and helps no client. */
+const checkPlaces = (config: Config): Finding[] =>
+  regionsOf(config).flatMap((region) => {
+    const { runsIn } = REGIONS[region];
+    if (runsIn === undefined) return [];
+    const detail =
+      `has no Durable Objects of its own: Cloudflare starts them in ${runsIn}, where they are one more copy and no faster ` +
+      `for any client (${PUBLISHED[region]}); remove it, or use ${runsIn}`;
+    return [warning(`regions.${region}`, detail)];
+  });
+
+/** The routes of the hosts that the configuration names, or else of an example. wrangler finds a pattern's zone. */
+function routesRemedy(config: Config, settings: PlatformSettings): Remedy {
+  const isMain = settings.environment === undefined;
+  const named = isMain ? namedHosts(config).filter(isRoutable) : [];
+  const { routes, controlHost = "localhost" } = entrancesOf(settings, isMain ? config : {});
+  const example = `{ pattern = "${isMain ? "www" : settings.environment}.example.com/*", zone_name = "example.com" },`;
+  const sites = named.length === 0 ? [example] : named.map((host) => `"${host}/*",`);
+  const where = `${sectionOf(settings)}${named.length === 0 ? ", with your site's name" : ""}`;
+  if (routes.length > 0) return { advice: `List each host in routes ${where}`, lines: sites };
+  const control = isRoutable(controlHost) ? [`{ pattern = "${controlHost}", custom_domain = true },`] : [];
+  const entries = [...sites, ...control].map((line) => `  ${line}`);
+  return { advice: `Set routes ${where}`, lines: ["routes = [", ...entries, "]"] };
+}
+
+const vpcRemedy = (name: string, settings: PlatformSettings): Remedy => ({
+  advice: `To keep the server private, create a service of Workers VPC, and bind it ${sectionOf(settings)}`,
+  lines: [`vpc_services = [{ binding = "${originBinding(name)}", service_id = "YOUR_SERVICE_ID" }]`],
+});
+
+/** Errors and warnings about an origin. */
+function checkOrigin(name: string, origin: Origin, config: Config, settings: PlatformSettings): Finding[] {
+  const [kind, entrances] = [originKind(name, settings), entrancesOf(settings, config)];
+  const path = `origins.${name}`;
+  const url = new URL(origin.url);
+  const severity = isExampleOrigin(origin) ? "example" : "error";
+  const remedyFor = (lacks: OriginFault["lacks"]): Remedy | undefined => {
+    if (lacks === "routes") return routesRemedy(config, settings);
+    return lacks === "vpc" && kind === "server" ? vpcRemedy(name, settings) : undefined;
+  };
+  const faults = originFaults(name, origin, kind, entrances);
+  const findings: Finding[] = faults.map(({ lacks, ...fault }) => ({ severity, ...fault, remedy: remedyFor(lacks) }));
+  const isRefused = (field: string): boolean => findings.some((finding) => finding.path === `${path}.${field}`);
+  const sent = origin.host === "client" ? "the site's name" : origin.host;
+  const hasOtherHost = !sendsOwnHost(origin, entrances) && !isRefused("host");
+  if (kind === "vpc-network" && hasOtherHost)
+    return [warning(`${path}.host`, `selects the server in a VPC network: requests go to ${sent}, not to ${url.host}`)];
+  if (kind !== "server" && kind !== "certificate") return findings;
+  // The hosts of the other environments are proxied too.
+  const proxied = kind === "certificate" && whyNoCertificate(origin, allRoutes(settings).map(hostPattern));
+  if (proxied && !isRefused("url")) findings.push(error(`${path}.url`, proxied.detail));
+  if (url.protocol === "http:" && !isRefused("url")) {
+    findings.push(
+      warning(`${path}.url`, "is not encrypted: anyone between Cloudflare and the origin can read and change it"),
+    );
+  }
+  if (hasOtherHost) {
+    findings.push(
+      warning(
+        `${path}.host`,
+        `is sent to ${url.hostname} only if that name is proxied, and both are in this Worker's zone (Cloudflare's resolveOverride); ` +
+          `otherwise requests go to the DNS record of ${sent}, so let that lead to the same server`,
+      ),
+    );
+  }
+  // A certificate and a signature prove as much.
+  if (origin.secretHeader === undefined && origin.s3 === undefined && kind === "server") {
+    findings.push(
+      warning(
+        path,
+        "has no secretHeader: the origin cannot distinguish requests through Meridian from others, so visitors can bypass the CDN",
+      ),
+    );
+  }
+  return findings;
+}
+
+/** Errors and warnings about deploying this configuration with these settings. */
+export function checkDeployment(config: Config, settings: PlatformSettings = {}): Finding[] {
+  const entrances = entrancesOf(settings, config);
+  const findings = Object.entries(config.origins).flatMap(([name, origin]) =>
+    checkOrigin(name, origin, config, settings),
+  );
+  findings.push(...missingPlaces(config, settings).map((missing): Finding => ({ severity: "warning", ...missing })));
+  findings.push(...checkPlaces(config));
+  const lonely = noMajorityWarning(regionsOf(config).length);
+  if (lonely !== undefined) findings.push(warning("regions", lonely));
+  if (entrances.controlHost === undefined) {
+    findings.push(
+      warning(
+        "controlHost",
+        "is not set: the deployment has no control API and no dashboard, so nothing can be purged; give it a host name such as cdn-control.example.com",
+      ),
+    );
+  }
+  return findings;
+}

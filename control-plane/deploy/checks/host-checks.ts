@@ -1,0 +1,154 @@
+// Compares the hosts of wrangler.toml with those of its other environments and with those of the configuration. Pure.
+// An environment inherits the main one's routes, and wrangler takes over a custom domain without asking, so a shared
+// host is an error. An environment without a site is never refused here: that is how Meridian is taken off a host.
+
+import type { Entrances } from "../../../config/deployment/origin-reach.ts";
+import {
+  allRoutes,
+  entrancesOf,
+  fileOf,
+  namedHosts,
+  originKind,
+  type PlatformSettings,
+  publicRoutes,
+  sectionOf,
+} from "../../../config/deployment/platform-settings.ts";
+import {
+  CONTROL_HOST_VARIABLE,
+  coversHost,
+  hostPattern,
+  isRoutable,
+  mayShareZone,
+  type PublicRoute,
+  pathPattern,
+  siteRoutes,
+} from "../../../config/deployment/public-routes.ts";
+import { whyNoControlHost } from "../../../config/schema/rules.ts";
+import type { Config } from "../../../config/schema/schema.ts";
+import { error, type Finding, warning } from "./deploy-checks.ts";
+
+/** The size of a variable of a Worker, which the platform limits to 5 KB. */
+const VARIABLE_BYTES = 5_000;
+
+/** Errors and warnings about the hosts of this environment. */
+export function checkHosts(settings: PlatformSettings, config: Config): Finding[] {
+  const shared = checkSeparation(settings, config);
+  // Inherited hosts would cause findings that only distract.
+  if (shared.length > 0) return shared;
+  const entrances = entrancesOf(settings, config);
+  return [
+    ...checkControlHost(settings, entrances),
+    ...checkSites(settings, config, entrances),
+    ...checkOriginsElsewhere(settings, config, entrances),
+    ...checkWorkersDev(settings),
+  ];
+}
+
+/** The value of `ROUTES_VARIABLE`; undefined if there are none, or more than a variable holds. */
+export function routesVariable(settings: PlatformSettings): string | undefined {
+  const routes = publicRoutes(settings);
+  const text = JSON.stringify(routes);
+  return routes.length > 0 && new TextEncoder().encode(text).length <= VARIABLE_BYTES ? text : undefined;
+}
+
+/** The two lines of which a file without routes should have one. */
+export const WORKERS_DEV_CHOICE: readonly string[] = [
+  "workers_dev = false  # only routes lead to Meridian",
+  "workers_dev = true   # the site is public on workers.dev",
+];
+
+function checkWorkersDev(settings: PlatformSettings): Finding[] {
+  if (settings.name === undefined || settings.workers_dev !== undefined || publicRoutes(settings).length > 0) return [];
+  const detail = "is not set: without routes, the site is public on workers.dev, where your zone's rules do not apply";
+  const remedy = {
+    advice: `Add routes, or write one of these lines ${sectionOf(settings)}`,
+    lines: WORKERS_DEV_CHOICE,
+  };
+  return [{ ...warning(placeOf(settings, "workers_dev"), detail), remedy }];
+}
+
+const placeOf = (settings: PlatformSettings, field: string): string =>
+  `${fileOf(settings)}: ${settings.environment === undefined ? "" : `env.${settings.environment}.`}${field}`;
+
+const nameOf = ({ environment }: PlatformSettings): string => environment ?? "the main environment";
+
+/** The main environment has the first right to a host. A name of its own under another's wildcard takes nothing. */
+function checkSeparation(settings: PlatformSettings, config: Config): Finding[] {
+  const { environment, others = [] } = settings;
+  if (environment === undefined) return [];
+  const own = publicRoutes(settings);
+  for (const other of others) {
+    if (other.name === settings.name)
+      return [error(placeOf(settings, "name"), `is that of ${nameOf(other)}, which it would replace: change it`)];
+    const { routes, controlHost } = entrancesOf(other, config);
+    const named = [...(other.environment === undefined ? namedHosts(config) : []), controlHost ?? ""];
+    const theirs = [...routes.map(hostPattern), ...named.filter((host) => routes.some((one) => coversHost(one, host)))];
+    const taken = [...new Set(theirs)].filter((host) => own.some((route) => coversHost(route, host)));
+    if (taken.length === 0) continue;
+    const detail =
+      `would take ${taken.join(" and ")} from ${nameOf(other)}: ` +
+      `under [env.${environment}], write routes = [] or routes with other hosts`;
+    return [error(placeOf(settings, "routes"), detail)];
+  }
+  return [];
+}
+
+function checkControlHost(settings: PlatformSettings, { routes, controlHost, workersDev }: Entrances): Finding[] {
+  if (controlHost === undefined) return [];
+  const isOwn = settings.vars?.[CONTROL_HOST_VARIABLE] !== undefined;
+  const variable = placeOf(settings, `vars.${CONTROL_HOST_VARIABLE}`);
+  const place = isOwn ? variable : "controlHost";
+  const invalid = whyNoControlHost(controlHost);
+  if (invalid !== undefined) return [error(place, invalid)];
+  const isDevName = workersDev && controlHost.startsWith(`${settings.name}.`) && controlHost.endsWith(".workers.dev");
+  if (isDevName || routes.some((route) => coversHost(route, controlHost) && pathPattern(route) === "/*")) return [];
+  if (settings.environment !== undefined && !isOwn) {
+    const detail = `is not set: ${settings.environment} has no control API, so nothing can be purged there; give it a host of its own, and a route for that`;
+    return [warning(variable, detail)];
+  }
+  // Without a file, or with routes that are kept in the dashboard, there is nothing to compare.
+  if (routes.length === 0 && (settings.name === undefined || settings.workers_dev === false)) return [];
+  const detail = `${controlHost} has no route, so nothing could be purged: add { pattern = "${controlHost}", custom_domain = true } to routes in ${fileOf(settings)}`;
+  return [(routes.length === 0 ? warning : error)(place, detail)];
+}
+
+/** A host without a route in the configuration would answer every request with 404. */
+function checkSites(settings: PlatformSettings, config: Config, { routes, controlHost }: Entrances): Finding[] {
+  const sites = siteRoutes(routes, controlHost);
+  const isServed = (site: PublicRoute): boolean => {
+    const host = config.aliases[hostPattern(site)] ?? hostPattern(site);
+    const meets = (pattern: string): boolean => coversHost({ pattern }, host) || coversHost(site, pattern);
+    return config.routes.some(({ match }) => match.hosts?.some((one) => meets(one.toLowerCase())) ?? true);
+  };
+  const findings = sites.flatMap((site) => {
+    const place = placeOf(settings, "routes");
+    if (!isServed(site)) {
+      const detail = `has ${site.pattern}, for which no route of the configuration matches: add "${hostPattern(site)}" to a route's match.hosts`;
+      return [(settings.hasOwnWorker ? warning : error)(place, detail)];
+    }
+    const detail = `has ${site.pattern}, which matches only its first page, and only without a query: end it with /*`;
+    return pathPattern(site) === "/" ? [warning(place, detail)] : [];
+  });
+  if (sites.length === 0 || settings.environment !== undefined) return findings;
+  const all = allRoutes(settings);
+  const unrouted = namedHosts(config).filter(
+    (host) => isRoutable(host) && !all.some((route) => coversHost(route, host)),
+  );
+  const detail = `lacks ${unrouted.join(", ")}, which the configuration names: Meridian gets no requests for that`;
+  return unrouted.length === 0 ? findings : [...findings, warning(placeOf(settings, "routes"), detail)];
+}
+
+/** Only a request from the same zone passes a route. One from workers.dev reaches the route's Worker. */
+function checkOriginsElsewhere(settings: PlatformSettings, config: Config, entrances: Entrances): Finding[] {
+  const sites = siteRoutes(entrances.routes, entrances.controlHost);
+  if (settings.environment === undefined || (sites.length === 0 && !entrances.workersDev)) return [];
+  return Object.entries(config.origins).flatMap(([name, { url, host }]) => {
+    const server = new URL(url).hostname;
+    const sent = host === undefined || host === "client" ? server : host.toLowerCase();
+    const other = settings.others?.find((one) => publicRoutes(one).some((route) => coversHost(route, sent)));
+    const isServer = originKind(name, settings) === "server";
+    if (!isServer || other === undefined || sites.some((site) => mayShareZone(site, sent))) return [];
+    const detail = `${sent} is a host of ${nameOf(other)}, which would answer instead of the server: give ${settings.environment} a host in the same zone`;
+    return [sent === server ? warning(`origins.${name}.url`, detail) : error(`origins.${name}.host`, detail)];
+  });
+}

@@ -1,0 +1,25 @@
+// Finds the origins whose shield is an accident: they have neither `place` nor `shield`, so the first region in a fixed
+// order fetches for all others. `deploy`, `doctor` and `latency` report that in the same words, and never as an error.
+
+import { originKind, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
+import { REGIONS } from "../../../config/runtime/world/regions.ts";
+import { shieldedOrigins } from "../../../config/schema/places.ts";
+import type { Config } from "../../../config/schema/schema.ts";
+
+/** A `place` that is missing. `detail` continues a sentence that begins with `path`. */
+export interface MissingPlace {
+  readonly path: string;
+  readonly detail: string;
+  readonly remedy: { readonly advice: string; readonly lines: readonly string[] };
+}
+
+/** One for each origin of a route that could have another shield. A Worker has no place: it runs where it is called. */
+export const missingPlaces = (config: Config, settings: PlatformSettings = {}): MissingPlace[] =>
+  shieldedOrigins(config).flatMap(({ name, origin, regions: [shield] }) => {
+    if (origin.place !== undefined || origin.shield !== undefined || originKind(name, settings) === "worker") return [];
+    const detail =
+      `is not set, so every miss goes through ${shield} (${REGIONS[shield].city}): ` +
+      "if the origin is on another continent, that can add 300 ms";
+    const remedy = { advice: "Give the origin the region nearest to its server, such as", lines: ['place: "weur",'] };
+    return [{ path: `origins.${name}.place`, detail, remedy }];
+  });

@@ -1,0 +1,132 @@
+// Chooses the hosts of a first deployment with the person at the terminal: reads the account, shows a proposal, and
+// writes it after a yes. It changes nothing in the account, and asks nothing about a Worker that is already deployed.
+// `wrangler login` cannot read DNS, so a request to the site then shows whether Cloudflare proxies it.
+
+import { entrancesOf, type PlatformSettings, sectionOf } from "../../../config/deployment/platform-settings.ts";
+import { CONTROL_HOST_VARIABLE } from "../../../config/deployment/public-routes.ts";
+import type { Config } from "../../../config/schema/schema.ts";
+import type { Dialogue } from "../../init/place-question.ts";
+import { describeUnread, liveWorker } from "../account/live-worker.node.ts";
+import { checkPlatform } from "../checks/platform-checks.ts";
+import { type Account, describeChoice, type NamedAccount, openAccounts } from "./account.node.ts";
+import { arrivalPorts } from "./arrival.node.ts";
+import { accountHosts } from "./attachments.node.ts";
+import type { AccountHosts } from "./attachments.ts";
+import { checkDeployment } from "./deploy-checks.ts";
+import { writtenRoute } from "./host-edits.ts";
+import {
+  controlNames,
+  type HostProposal,
+  type HostState,
+  likelySites,
+  type NoProposal,
+  proposeHosts,
+  recordedState,
+  whyNoZone,
+  zoneOf,
+} from "./host-proposal.ts";
+import { askForHosts } from "./host-question.ts";
+import { writeHosts } from "./write-hosts.node.ts";
+
+interface Wanted {
+  readonly config: Config;
+  readonly settings: PlatformSettings;
+}
+
+/** `written`: the files have changed, and `config` is the new configuration. `kept`: the deployment goes on as they are. */
+export type ChosenHosts =
+  | { readonly kind: "written"; readonly config: Config }
+  | { readonly kind: "kept" }
+  | { readonly kind: "stopped"; readonly lines: readonly string[] };
+
+/** Asks for the hosts of an environment that has none. */
+export async function chooseHosts(wanted: Wanted, dialogue: Dialogue): Promise<ChosenHosts> {
+  const { config, settings } = wanted;
+  const opened = await openAccounts(settings);
+  if (opened.kind === "failed") return { kind: "stopped", lines: opened.lines };
+  const { accounts } = opened;
+  for (const account of accounts) {
+    const live = await liveWorker(account, settings.name ?? "");
+    if (live.kind === "value" && live.value.migration !== undefined) return { kind: "kept" };
+    // A member need not have access to the Workers of every account.
+    if (live.kind === "failed" && accounts.length === 1)
+      return { kind: "stopped", lines: describeUnread(live, settings) };
+  }
+  const staysOnWorkersDev = settings.workers_dev === true;
+  const subject =
+    settings.environment === undefined ? "your site, such as www" : `${settings.environment}, such as staging`;
+  const prompt = `The host at which visitors reach ${subject}.example.com [${staysOnWorkersDev ? "only workers.dev" : "stop"}]: `;
+  dialogue.say(`${settings.name} is not deployed yet, and has no hosts.`);
+  const propose = (sites: readonly string[]) => proposalFor(sites, accounts, wanted);
+  const choice = await askForHosts({ likely: likelySites(config, settings), propose, prompt }, dialogue);
+  if (choice.kind === "unnamed" && staysOnWorkersDev) return { kind: "kept" };
+  if (choice.kind !== "proposal") {
+    const without = staysOnWorkersDev
+      ? []
+      : [`To deploy without a host of yours, write workers_dev = true ${sectionOf(settings)}.`];
+    return { kind: "stopped", lines: [...without, "No file was changed."] };
+  }
+  const written = await writeHosts(choice, wanted);
+  if (written.kind === "unwritten") return { kind: "stopped", lines: written.lines };
+  dialogue.say(`Wrote ${written.files.join(" and ")}.`);
+  return written;
+}
+
+const hostsFor = (account: Account, settings: PlatformSettings, names: readonly string[]): Promise<AccountHosts> =>
+  accountHosts(account, { ...settings, routes: names });
+
+/** The proposal in the one account that serves the first of these hosts. */
+async function proposalFor(
+  sites: readonly string[],
+  accounts: readonly NamedAccount[],
+  { config, settings }: Wanted,
+): Promise<(HostProposal & { readonly accountId: string | undefined }) | NoProposal> {
+  const [first = ""] = sites;
+  const read = [];
+  for (const account of accounts) read.push({ account, hosts: await hostsFor(account, settings, [first]) });
+  const serving = read.filter(({ hosts }) => whyNoZone(hosts, first) === undefined);
+  const [found] = serving;
+  if (serving.length > 1)
+    return {
+      kind: "refused",
+      lines: describeChoice(
+        serving.map(({ account }) => account),
+        settings,
+      ),
+    };
+  if (found === undefined) {
+    const nearest = read.find(({ hosts }) => zoneOf(hosts, first) !== undefined) ?? read[0];
+    return { kind: "refused", lines: [(nearest && whyNoZone(nearest.hosts, first)) ?? ""] };
+  }
+  const { account } = found;
+  const controls = controlNames(config, settings, zoneOf(found.hosts, first)?.name ?? "");
+  const hosts = await hostsFor(account, settings, [...sites, ...controls]);
+  const stateOf = async (host: string): Promise<HostState> =>
+    whyNoZone(hosts, host) === undefined ? (recordedState(hosts, host, config) ?? observedState(host)) : "unknown";
+  const states = await Promise.all(sites.map(async (host) => ({ host, state: await stateOf(host) })));
+  const proposal = proposeHosts(states, controls, hosts, { config, settings });
+  if (proposal.kind === "refused") return proposal;
+  const errors = errorsWith(proposal, { config, settings });
+  if (errors.length > 0) return { kind: "refused", lines: errors };
+  const heading = `In the account ${account.name ?? account.id}:`;
+  const lines = [heading, ...proposal.lines.map((line) => `  ${line}`)];
+  return { ...proposal, lines, accountId: accounts.length > 1 ? account.id : undefined };
+}
+
+/** How a host is served, as a request shows it. */
+async function observedState(host: string): Promise<HostState> {
+  const answer = await arrivalPorts().ask?.(`https://${host}/`, {});
+  if (answer === undefined) return "unknown";
+  if ("fault" in answer) return answer.code === "ENOTFOUND" ? "absent" : "unknown";
+  return answer.fields["cf-ray"] === undefined ? "direct" : "proxied";
+}
+
+/** The errors for which a deployment with these hosts would be refused. */
+function errorsWith({ routes, controlHost }: HostProposal, { config, settings }: Wanted): string[] {
+  const isNamed = entrancesOf(settings, config).controlHost === controlHost;
+  const vars = isNamed ? settings.vars : { ...settings.vars, [CONTROL_HOST_VARIABLE]: controlHost };
+  const after = { ...settings, routes: routes.map(writtenRoute), workers_dev: false, vars };
+  return [...checkDeployment(config, after), ...checkPlatform(after, config)]
+    .filter(({ severity }) => severity === "error")
+    .map(({ path, detail }) => `With these hosts, ${path} ${detail}.`);
+}

@@ -1,0 +1,209 @@
+// Decides the routes and the control host of a first deployment from what the account has, and says whose traffic they
+// take. Pure: first-hosts.node.ts reads the account and asks the user. It never proposes to replace a DNS record, a
+// custom domain or a route that it knows of. What it could not check is part of the proposal.
+
+import {
+  entrancesOf,
+  namedHosts,
+  openOrigins,
+  type PlatformSettings,
+  publicRoutes,
+} from "../../../config/deployment/platform-settings.ts";
+import {
+  coversHost,
+  hostPattern,
+  isRoutable,
+  isWithin,
+  type PublicRoute,
+  pathPattern,
+} from "../../../config/deployment/public-routes.ts";
+import { whyNoControlHost } from "../../../config/schema/rules.ts";
+import type { Config } from "../../../config/schema/schema.ts";
+import type { AccountHosts, Attachment } from "./attachments.ts";
+
+/** How many names are tried for the control host. Each costs a call of the API. */
+const CONTROL_NAMES = 5;
+
+/** How a host is served today. `unknown`: neither its records nor a request show that. */
+export type HostState = "proxied" | "direct" | "absent" | "unknown";
+
+/** A host of the site. */
+export interface SiteHost {
+  readonly host: string;
+  readonly state: HostState;
+}
+
+/** What a first deployment would take. */
+export interface HostProposal {
+  readonly kind: "proposal";
+  readonly routes: readonly PublicRoute[];
+  readonly controlHost: string;
+  /** What each route does to today's traffic. */
+  readonly lines: readonly string[];
+}
+
+/** Why there is no proposal, and what to do. */
+export interface NoProposal {
+  readonly kind: "refused";
+  readonly lines: readonly string[];
+}
+
+/**
+ * Whether an environment's hosts are still to be chosen. Any route decides them, and `workers_dev = false` without a list
+ * leaves them to the dashboard. `init` writes nothing for the main environment, so either setting there is the user's choice.
+ */
+export function lacksHosts(settings: PlatformSettings): boolean {
+  const { environment, routes, workers_dev } = settings;
+  if (settings.name === undefined || publicRoutes(settings).length > 0) return false;
+  if (environment === undefined) return routes === undefined && workers_dev === undefined;
+  return routes !== undefined || workers_dev !== false;
+}
+
+/** The hosts under which the configuration suggests that visitors reach the site. They belong to the main environment. */
+export function likelySites(config: Config, settings: PlatformSettings): string[] {
+  if (settings.environment !== undefined) return [];
+  const named = namedHosts(config).filter(isRoutable);
+  if (named.length > 0) return named;
+  const origin = openOrigins(config, settings)[config.routes.at(-1)?.origin ?? ""];
+  if (origin === undefined) return [];
+  const { url, host = "client" } = origin;
+  return [new URL(host === "client" ? url : `https://${host}`).hostname].filter(isRoutable);
+}
+
+/** The hosts in an answer, which may also be pasted URLs; undefined if it has anything else. */
+export function hostsIn(answer: string): string[] | undefined {
+  const words = answer.split(/[\s,]+/).filter((word) => word !== "");
+  const hosts = words.map((word) => word.toLowerCase().replace(/^https?:\/\/|\/\*?$/g, ""));
+  const isHost = (host: string): boolean => /^[\w-]+(?:\.[\w-]+)+$/.test(host) && whyNoControlHost(host) === undefined;
+  return hosts.length > 0 && hosts.every(isHost) ? [...new Set(hosts)] : undefined;
+}
+
+/** The zone that has a host's records: the nearest above it. */
+export const zoneOf = (
+  { zones }: Pick<AccountHosts, "zones">,
+  host: string,
+): AccountHosts["zones"][number] | undefined =>
+  zones.filter(({ name }) => isWithin(host, name)).sort((one, other) => other.name.length - one.name.length)[0];
+
+/** The control host that is configured, or names for it. They lie directly under the zone, where Universal SSL covers them. */
+export function controlNames(config: Config, settings: PlatformSettings, zone: string): string[] {
+  const { environment } = settings;
+  const { controlHost } = entrancesOf(settings, environment === undefined ? config : {});
+  if (controlHost !== undefined) return [controlHost];
+  const label = ["cdn-control", ...(environment?.toLowerCase().match(/[a-z0-9]+/g) ?? [])].join("-");
+  return Array.from({ length: CONTROL_NAMES }, (_, index) => `${label}${index === 0 ? "" : `-${index + 1}`}.${zone}`);
+}
+
+/** The state of a host as the account shows it; undefined if only a request can. A wildcard record may serve an origin. */
+export function recordedState(hosts: AccountHosts, host: string, config: Config): HostState | undefined {
+  if (hosts.attachments.some((one) => one.kind === "domain" && hostPattern(one) === host)) return "proxied";
+  const own = hosts.records.filter(({ name }) => name === host);
+  if (own.length > 0) return own.some(({ isProxied }) => isProxied) ? "proxied" : "direct";
+  return hosts.lookedUp.includes(host) && !isOrigin(host, config) ? "absent" : undefined;
+}
+
+const isOrigin = (host: string, { origins }: Config): boolean =>
+  Object.values(origins).some(({ url }) => new URL(url).hostname === host);
+
+const ownerOf = ({ worker }: Attachment): string =>
+  worker === undefined ? "a route that turns Workers off" : `the Worker ${worker}`;
+
+/** The routes and domains of other Workers that get requests for a host. */
+const rivalsOn = ({ attachments }: AccountHosts, host: string, { name }: PlatformSettings): Attachment[] =>
+  attachments.filter((one) => one.worker !== name && coversHost(one, host));
+
+/** Why no Worker of this account can get a host's requests, if its zone shows that. */
+export function whyNoZone(hosts: AccountHosts, host: string): string | undefined {
+  const zone = zoneOf(hosts, host);
+  if (zone === undefined) return `${host} is in no zone that this login can see in the account.`;
+  return zone.isActive
+    ? undefined
+    : `The zone ${zone.name} is paused or not active yet, so no Worker gets its requests. Its page in Cloudflare's dashboard says what to do.`;
+}
+
+function whyNoSite(
+  { host, state }: SiteHost,
+  hosts: AccountHosts,
+  config: Config,
+  settings: PlatformSettings,
+): string | undefined {
+  const holder = rivalsOn(hosts, host, settings).find(
+    (one) => one.kind === "route" && hostPattern(one) === host && pathPattern(one) === "/*",
+  );
+  if (holder !== undefined)
+    return `${holder.pattern} belongs to ${ownerOf(holder)}. Remove it there in Cloudflare's dashboard first.`;
+  if (state === "direct")
+    return `The DNS record of ${host} is not proxied. If visitors use that name, turn the proxy on in Cloudflare's dashboard first.`;
+  return state === "absent" && isOrigin(host, config) ? `${host} is an origin, but has no DNS record.` : undefined;
+}
+
+function describeSite({ host, state }: SiteHost, hosts: AccountHosts, settings: PlatformSettings): string[] {
+  const effect =
+    state === "absent"
+      ? "is a new name for the site. Cloudflare creates its DNS record and certificate."
+      : "sends ALL its visitors to Meridian from now on. Its DNS record stays as it is.";
+  const rivals = rivalsOn(hosts, host, settings).map((rival) => {
+    if (rival.kind === "domain")
+      return `Meridian goes in front of ${ownerOf(rival)}, which has this host as a custom domain.`;
+    // Cloudflare's documents, "Routes": the most specific pattern wins, and any route precedes a custom domain.
+    if (state === "absent" || hostPattern(rival) === host) return `${rival.pattern} stays with ${ownerOf(rival)}.`;
+    return `${rival.pattern} belongs to ${ownerOf(rival)}, which may then no longer get this host's requests.`;
+  });
+  const doubt = state === "unknown" ? ["That record must be proxied, which could not be checked."] : [];
+  return [`${host} ${effect}`, ...[...doubt, ...rivals].map((line) => `  ${line}`)];
+}
+
+/** The proposal for these hosts. `controls`: the result of `controlNames`. */
+export function proposeHosts(
+  sites: readonly SiteHost[],
+  controls: readonly string[],
+  hosts: AccountHosts,
+  { config, settings }: { readonly config: Config; readonly settings: PlatformSettings },
+): HostProposal | NoProposal {
+  const obstacles = sites.flatMap(
+    (site) => whyNoZone(hosts, site.host) ?? whyNoSite(site, hosts, config, settings) ?? [],
+  );
+  if (obstacles.length > 0) return { kind: "refused", lines: [...new Set(obstacles)] };
+  const isTaken = (host: string): boolean =>
+    sites.some((site) => site.host === host) ||
+    rivalsOn(hosts, host, settings).some((one) => hostPattern(one) === host) ||
+    hosts.records.some(({ name }) => name === host);
+  const controlHost = controls.find((host) => !isTaken(host));
+  if (controlHost === undefined)
+    return {
+      kind: "refused",
+      lines: [
+        `The control API needs an unused name, but these are in use: ${controls.join(", ")}. Set controlHost to another.`,
+      ],
+    };
+  const outside = whyNoZone(hosts, controlHost);
+  if (outside !== undefined) return { kind: "refused", lines: [`${outside} Change controlHost, or remove it.`] };
+
+  const route = (host: string): PublicRoute => ({
+    pattern: `${host}/*`,
+    kind: "route",
+    zone: zoneOf(hosts, host)?.name,
+  });
+  const domain = (host: string): PublicRoute => ({ pattern: host, kind: "domain" });
+  // Another Worker's wildcard would precede the custom domain, and see the tokens. A route of its own precedes both.
+  const isCovered = rivalsOn(hosts, controlHost, settings).length > 0;
+  const unread =
+    "  This login cannot read DNS. If that name has a record, wrangler asks before it replaces it: answer no.";
+  return {
+    kind: "proposal",
+    routes: [
+      ...sites.map(({ host, state }) => (state === "absent" ? domain(host) : route(host))),
+      domain(controlHost),
+      ...(isCovered ? [route(controlHost)] : []),
+    ],
+    controlHost,
+    lines: [
+      ...sites.flatMap((site) => describeSite(site, hosts, settings)),
+      `${controlHost} is a new name for the dashboard and for purges. Cloudflare creates its DNS record and certificate.`,
+      ...(hosts.lookedUp.includes(controlHost) ? [] : [unread]),
+      ...hosts.gaps
+        .filter(({ where }) => where === "anywhere")
+        .map(({ kind }) => `Cloudflare did not list the ${kind}s, so another Worker may have one of these hosts.`),
+    ],
+  };
+}

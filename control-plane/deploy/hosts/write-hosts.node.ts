@@ -1,0 +1,112 @@
+// Writes the hosts that the user has accepted into wrangler's file and the configuration. Each new text is first read
+// from a copy beside its file, by the reader that a deployment uses. Either all is written or nothing is.
+// A configuration that computes its object cannot be edited, so wrangler's file then gets the control host as a variable.
+
+import { randomUUID } from "node:crypto";
+import { accessSync, constants, rmSync, writeFileSync } from "node:fs";
+import { dirname, extname, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import {
+  entrancesOf,
+  type PlatformSettings,
+  publicRoutes,
+  sectionOf,
+} from "../../../config/deployment/platform-settings.ts";
+import type { Config } from "../../../config/schema/schema.ts";
+import { editedBytes } from "../../input/edit-text.node.ts";
+import { loadConfiguration } from "../../local/prepare/configuration.node.ts";
+import { PROJECT, shown } from "../../package/locations.node.ts";
+import { wranglerFile } from "../../package/wrangler-file.node.ts";
+import {
+  configurationWithControlHost,
+  type HostSettings,
+  jsonWithHosts,
+  tomlLines,
+  tomlWithHosts,
+  writtenRoute,
+} from "./host-edits.ts";
+import type { HostProposal } from "./host-proposal.ts";
+import { readSettings } from "./read-settings.node.ts";
+
+/** The files that were written with the configuration that they now give, or the lines that say what to write by hand. */
+export type WrittenHosts =
+  | { readonly kind: "written"; readonly files: readonly string[]; readonly config: Config }
+  | { readonly kind: "unwritten"; readonly lines: readonly string[] };
+
+/** A file's new bytes, if it may be written and `isRight` accepts a copy with them. */
+async function checkedEdit(
+  file: string,
+  edit: (text: string) => string | undefined,
+  isRight: (copy: string) => boolean | Promise<boolean>,
+): Promise<Uint8Array | undefined> {
+  const copy = join(dirname(file), `.meridian-${randomUUID()}${extname(file)}`);
+  try {
+    accessSync(file, constants.W_OK);
+    const bytes = editedBytes(file, edit);
+    if (bytes === undefined) return undefined;
+    writeFileSync(copy, bytes, { mode: 0o600 });
+    return (await isRight(copy)) ? bytes : undefined;
+  } catch {
+    // The file is read-only, or the edit has made it invalid. The user gets the lines instead.
+    return undefined;
+  } finally {
+    rmSync(copy, { force: true });
+  }
+}
+
+/** Writes the hosts for the environment of `settings`. */
+export async function writeHosts(
+  { routes, controlHost, accountId }: Pick<HostProposal, "routes" | "controlHost"> & Pick<HostSettings, "accountId">,
+  { config, settings }: { readonly config: Config; readonly settings: PlatformSettings },
+  files: Readonly<Record<"wrangler" | "configuration", string>> = {
+    wrangler: wranglerFile(),
+    configuration: PROJECT.configuration,
+  },
+): Promise<WrittenHosts> {
+  const { environment } = settings;
+  const isNamed = entrancesOf(settings, config).controlHost === controlHost;
+  const withHost = { ...config, controlHost };
+  const configuration =
+    isNamed || environment !== undefined
+      ? undefined
+      : await checkedEdit(
+          files.configuration,
+          (text) => configurationWithControlHost(text, controlHost),
+          async (copy) => {
+            const loaded = await loadConfiguration(copy);
+            return loaded.kind === "loaded" && isDeepStrictEqual(loaded.config, withHost);
+          },
+        );
+  const after = configuration === undefined ? config : withHost;
+  const hosts = { routes, accountId, controlVariable: isNamed || configuration ? undefined : controlHost };
+  const wrangler = await checkedEdit(
+    files.wrangler,
+    (text) => (files.wrangler.endsWith(".toml") ? tomlWithHosts(text, environment, hosts) : jsonWithHosts(text, hosts)),
+    (copy) => {
+      const read = readSettings(environment, copy);
+      const found = [
+        publicRoutes(read).map(writtenRoute),
+        read.workers_dev,
+        read.account_id,
+        entrancesOf(read, after).controlHost,
+      ];
+      return isDeepStrictEqual(found, [routes.map(writtenRoute), false, accountId ?? settings.account_id, controlHost]);
+    },
+  );
+  if (wrangler === undefined) {
+    const lines = tomlLines({ ...hosts, controlVariable: isNamed ? undefined : controlHost }).map(
+      (line) => `  ${line}`,
+    );
+    return {
+      kind: "unwritten",
+      lines: [`The hosts could not be added. Write these settings ${sectionOf(settings)}:`, ...lines],
+    };
+  }
+  if (configuration !== undefined) writeFileSync(files.configuration, configuration);
+  writeFileSync(files.wrangler, wrangler);
+  return {
+    kind: "written",
+    config: after,
+    files: [files.wrangler, ...(configuration ? [files.configuration] : [])].map(shown),
+  };
+}

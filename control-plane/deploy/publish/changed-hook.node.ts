@@ -1,0 +1,55 @@
+// Says whether a deployment needs a purge because its `fetchOrigin` differs from the one that filled the cache. Each
+// version with a hook carries its digest in a variable, so the answer is the same on every machine and after a rollback.
+// It cannot see a secret's new value, or the hook of a version that wrangler has uploaded by itself.
+
+import * as z from "zod";
+import { HOOK_VARIABLE } from "../../../config/deployment/deployment-check.ts";
+import { entrancesOf, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
+import type { Config } from "../../../config/schema/schema.ts";
+import type { LiveWorker } from "../account/what-is-live.ts";
+import type { Account } from "./account.node.ts";
+
+const NONE = "none";
+
+const versionShape = z.object({
+  resources: z.object({ bindings: z.array(z.object({ name: z.string(), text: z.unknown().optional() })) }),
+});
+
+/** A deployment, with the digest of its hook and variables if it has a hook. */
+export interface Hooked {
+  readonly config: Config;
+  readonly settings: PlatformSettings;
+  readonly hook: string | undefined;
+}
+
+/** The command that removes what the earlier code has cached. */
+export function purgeCommand({ config, settings }: Hooked): string {
+  const { controlHost } = entrancesOf(settings, config);
+  return `npx meridian purge --everything --wait complete${controlHost ? ` --api https://${controlHost}` : ""}`;
+}
+
+/** wrangler's options that record the hook, and the lines for the user once the new version is live. */
+export async function compareHooks(
+  { id, call }: Account,
+  wanted: Hooked,
+  before: Pick<LiveWorker, "migration" | "versions">,
+): Promise<{ readonly options: readonly string[]; readonly advice: readonly string[] }> {
+  const { hook = NONE, settings } = wanted;
+  const digestIn = async (version: string): Promise<unknown> => {
+    const read = await call(`/accounts/${id}/workers/scripts/${settings.name}/versions/${version}`, versionShape);
+    return (
+      (read.kind === "value" && read.value.resources.bindings.find(({ name }) => name === HOOK_VARIABLE)?.text) || NONE
+    );
+  };
+  // Before the first migration, nothing is cached.
+  const live = await Promise.all(before.migration === undefined ? [] : before.versions.map(digestIn));
+  const isChanged = live.some((digest) => digest !== hook);
+  const change = live.includes(NONE) ? "may be new" : "or its variables have changed";
+  const advice = [
+    `fetchOrigin ${hook === NONE ? "is removed" : change}, and cached pages stay as the earlier code made them.`,
+    `Once npx meridian doctor finds one version everywhere, purge them:  ${purgeCommand(wanted)}`,
+  ];
+  // With `keep_vars`, a removed hook's digest would stay unless it is replaced.
+  const options = hook !== NONE || isChanged ? ["--var", `${HOOK_VARIABLE}:${hook}`] : [];
+  return { options, advice: isChanged ? advice : [] };
+}

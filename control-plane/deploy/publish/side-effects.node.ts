@@ -1,0 +1,69 @@
+// Finds what `wrangler deploy` would change although nobody has asked for it. Without a person to ask, it replaces the
+// DNS record or another Worker's domain for a custom domain (its `publishCustomDomains`). Without routes, it turns the
+// workers.dev name on (its `getSubdomainValues`). No option prevents either, so `deploy` stops before the upload.
+// Nothing here changes the account.
+
+import * as z from "zod";
+import { type PlatformSettings, publicRoutes, sectionOf } from "../../../config/deployment/platform-settings.ts";
+import { hostPattern } from "../../../config/deployment/public-routes.ts";
+import type { Account } from "./account.node.ts";
+import { type AccountHosts, describeRecord, leftOver, uncheckedDomains } from "./attachments.ts";
+import { WORKERS_DEV_CHOICE } from "./host-checks.ts";
+
+const changesShape = z.object({
+  updated: z.array(z.object({ hostname: z.string(), modified: z.boolean().optional() })),
+  conflicting: z.array(z.object({ hostname: z.string() })),
+});
+
+/**
+ * Why custom domains that `hosts` says too little about cannot be set unattended; no lines if they can. It asks for the
+ * preview that wrangler shows to a person, which may need a Worker that exists.
+ */
+export async function whyDomainsAreUnsafe(
+  { id, call }: Account,
+  settings: PlatformSettings,
+  hosts: AccountHosts,
+): Promise<string[]> {
+  const unchecked = uncheckedDomains(hosts, settings);
+  if (unchecked.length === 0) return [];
+  const names = unchecked.map(hostPattern);
+  const path = `/accounts/${id}/workers/scripts/${settings.name}/domains/changeset?replace_state=true`;
+  const wanted = unchecked.map((domain) => ({ hostname: hostPattern(domain), zone_name: domain.zone }));
+  const changes = await call(path, changesShape, "POST", wanted);
+  const atTerminal = "run this command once at a terminal, where wrangler asks first.";
+  if (changes.kind === "failed") {
+    const gap = hosts.gaps.find(({ kind }) => kind === "domain");
+    return [
+      `A custom domain would replace any DNS record of ${names.join(" and ")}, and this login cannot check for one.`,
+      gap === undefined
+        ? `Give the token the permission "Zone, DNS, Read" for that zone, or ${atTerminal}`
+        : `Cloudflare did not list the custom domains (${gap.detail}). Try again, or ${atTerminal}`,
+    ];
+  }
+  const { conflicting, updated } = changes.value;
+  return names.flatMap((name) => {
+    if (conflicting.some(({ hostname }) => hostname === name)) return describeRecord(name, hosts);
+    const isTaken = updated.some(({ hostname, modified }) => hostname === name && modified);
+    return isTaken ? [`${name} may belong to another Worker. Use another host, or ${atTerminal}`] : [];
+  });
+}
+
+const workerShape = z.object({ subdomain: z.object({ enabled: z.boolean().nullish() }) });
+
+/** The refusal if a Worker that is deployed would get a workers.dev name which wrangler.toml does not ask for. */
+export async function whyWorkersDevOpens(
+  { id, call }: Account,
+  settings: PlatformSettings,
+  hosts: AccountHosts,
+): Promise<string[]> {
+  if (settings.workers_dev !== undefined || publicRoutes(settings).length > 0) return [];
+  const worker = await call(`/accounts/${id}/workers/workers/${settings.name}`, workerShape);
+  // By wrangler's default, a Worker has that name unless it has routes.
+  const isOn = worker.kind === "value" ? worker.value.subdomain.enabled : leftOver(hosts, settings).length === 0;
+  if (isOn) return [];
+  return [
+    "Without routes, wrangler would publish the site on workers.dev, where your zone's rules do not apply.",
+    `Write one of these lines ${sectionOf(settings)}:`,
+    ...WORKERS_DEV_CHOICE.map((line) => `  ${line}`),
+  ];
+}

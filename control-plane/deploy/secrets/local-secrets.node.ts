@@ -1,0 +1,31 @@
+// Finds the secrets that a team's own code reads and that only this machine has. No deployment uploads those files, so the
+// code would get `undefined`, and a comparison with a password would accept that word. The files of every environment
+// count, because all environments run the same code. Only names leave this file.
+
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { PlatformSettings } from "../../../config/deployment/platform-settings.ts";
+import { ownWorkerOf } from "../../local/bundle/bundle.node.ts";
+import { mentionedNames } from "../../local/own-code/mentioned-names.node.ts";
+import { PROJECT, shown } from "../../package/locations.node.ts";
+import { wranglerFile } from "../../package/wrangler-file.node.ts";
+import { dotenvFiles, readDotenv } from "../wrangler/wrangler-variables.node.ts";
+import type { LocalSecret } from "./missing-secrets.ts";
+
+/** The local secrets of the code in `ownFile` that are no variable or binding of this environment. */
+export async function localSecrets(
+  settings: PlatformSettings,
+  ownFile: string = ownWorkerOf(PROJECT.configuration),
+  folders: readonly string[] = [dirname(wranglerFile()), PROJECT.folder],
+): Promise<LocalSecret[]> {
+  const mentioned = await mentionedNames(ownFile, settings.ownBuild);
+  const environments = [settings, ...(settings.others ?? [])].map(({ environment }) => environment);
+  const names = environments.flatMap((name) => [name ? `.dev.vars.${name}` : ".dev.vars", ...dotenvFiles(name)]);
+  const files = new Set(folders.flatMap((folder) => names.map((name) => join(folder, name))).filter(existsSync));
+  const found = [...files].flatMap((file) =>
+    Object.keys(readDotenv(dirname(file), [file])).map((name) => ({ name, file: shown(file) })),
+  );
+  return found
+    .filter(({ name }) => mentioned.has(name) && !settings.bound?.includes(name))
+    .filter(({ name }, index, all) => all.findIndex((other) => other.name === name) === index);
+}

@@ -1,0 +1,81 @@
+// The process in which wrangler reads a project's variables and bindings for the local run (local/own-code/).
+// **Decided: it is a process of its own.** wrangler takes over a second to load, and keeps about 200 MB.
+// If a file is invalid, it exits without a message.
+
+import { join } from "node:path";
+import { getRegistryPath } from "@cloudflare/workers-utils";
+import {
+  type Unstable_Config,
+  unstable_convertConfigBindingsToStartWorkerBindings,
+  unstable_getDurableObjectClassNameToUseSQLiteMap,
+  unstable_getMiniflareWorkerOptions,
+  unstable_getVarsForDev,
+} from "wrangler";
+import type { DeclaredBindings, Emulated } from "../../local/own-code/given-bindings.ts";
+import { hasOnlyOwnSecrets } from "../../local/prepare/dev-vars.node.ts";
+import { readSettings } from "./read-settings.node.ts";
+import { dotenvFiles } from "./wrangler-variables.node.ts";
+
+/** `file` is empty if there is no wrangler file. `.dev.vars` and `.env` are in `folder`. */
+function read(file = "", folder = ""): DeclaredBindings {
+  const settings = readSettings(undefined, file);
+  const { vars = {}, secrets, compatibility_flags: flags = [] } = settings;
+  const required = [...(secrets?.required ?? [])];
+  const readWith = (list?: { required: string[] }) =>
+    unstable_getVarsForDev(
+      join(folder, "wrangler.toml"),
+      hasOnlyOwnSecrets(folder) ? dotenvFiles() : undefined,
+      vars as Record<string, string>,
+      undefined,
+      true,
+      list,
+    );
+  // `wrangler dev` drops secrets that `secrets.required` lacks. A deployment needs no such list, so the local run keeps them.
+  const found = Object.entries({ ...readWith(), ...(secrets && readWith({ required })) });
+  const bindings = Object.entries<{ type: string }>(
+    unstable_convertConfigBindingsToStartWorkerBindings(settings as object) ?? {},
+  );
+  return {
+    variables: Object.fromEntries(found.map(([name, { value }]) => [name, value])),
+    required,
+    types: Object.fromEntries(bindings.map(([name, { type }]) => [name, type])),
+    flags,
+    ownBuild: settings.ownBuild,
+    emulated: file === "" ? undefined : unlessRefused(() => emulatedBindings(settings as Unstable_Config, folder)),
+  };
+}
+
+/** The code still gets its variables, and the start names the bindings as missing. */
+function unlessRefused(make: () => Emulated): Emulated | undefined {
+  try {
+    return make();
+  } catch {
+    return undefined;
+  }
+}
+
+/** Miniflare's options for the bindings that need no account, no other program and no place before the Worker. */
+const EMULATED = [
+  ...["kvNamespaces", "r2Buckets", "d1Databases", "ratelimits", "analyticsEngineDatasets", "durableObjects"],
+  ...["serviceBindings", "queueProducers", "queueConsumers", "secretsStoreSecrets"],
+];
+
+/** As `wrangler dev` makes them, so that both find the same data. */
+function emulatedBindings(settings: Unstable_Config, folder: string): Emulated {
+  // A mistake in one of these would reject all bindings.
+  const without = { hyperdrive: [], workflows: [], containers: undefined, assets: undefined, site: undefined };
+  const { workerOptions } = unstable_getMiniflareWorkerOptions({ ...settings, ...without });
+  return {
+    name: settings.name ?? "worker",
+    folder: join(folder, ".wrangler", "state", "v3"),
+    registry: getRegistryPath(),
+    options: Object.fromEntries(
+      EMULATED.map((option) => [option, { ...(Reflect.get(workerOptions, option) as object) }]),
+    ),
+    classes: Object.fromEntries(
+      unstable_getDurableObjectClassNameToUseSQLiteMap(settings.migrations, settings.exports),
+    ),
+  };
+}
+
+process.send?.(read(...process.argv.slice(2)), () => process.exit(0));

@@ -1,0 +1,74 @@
+// Reads wrangler.toml with wrangler's own reader, so inheritance and defaults are wrangler's. Its warnings are left to
+// wrangler itself, which would print them a second time.
+
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import {
+  type Unstable_Config,
+  unstable_convertConfigBindingsToStartWorkerBindings,
+  unstable_readConfig,
+} from "wrangler";
+import type { BuildSettings, PlatformSettings } from "../../../config/deployment/platform-settings.ts";
+import { PROJECT, shown } from "../../package/locations.node.ts";
+import { whyWranglerMisreads, wranglerFile } from "../../package/wrangler-file.node.ts";
+import { selectionFor } from "./wrangler-variables.node.ts";
+
+/**
+ * The settings that `wrangler deploy` would use, with `option` as its `--env` or without one. Throws if the file is
+ * invalid, or lacks the environment of `option`. If it lacks that of `CLOUDFLARE_ENV`, which may be meant for the
+ * site's own Worker, these are the main environment's: `deploy` refuses them, and `doctor` still runs.
+ */
+export function selectedSettings(option: string | undefined): PlatformSettings {
+  const { environment, named, variables } = selectionFor(option);
+  const file = shown(wranglerFile());
+  const isDefined = (): boolean => readSettings(undefined).definedEnvironments?.includes(environment ?? "") === true;
+  const settings = readSettings(
+    environment !== undefined && (option !== undefined || isDefined()) ? environment : undefined,
+  );
+  // Cloudflare's own CI names the Worker by this variable.
+  return { ...settings, name: variables.WRANGLER_CI_OVERRIDE_NAME ?? settings.name, namedEnvironment: named, file };
+}
+
+/** The settings of an environment, with those of the others; none if there is no file. Throws if it is invalid. */
+export function readSettings(environment: string | undefined, config: string = wranglerFile()): PlatformSettings {
+  if (!existsSync(config)) return {};
+  const misread = whyWranglerMisreads(config);
+  if (misread !== undefined) throw new Error(misread);
+  // An empty name is the main environment, whatever CLOUDFLARE_ENV says.
+  const read = (env: string | undefined) => ({
+    ...unstable_readConfig({ config, env: env ?? "" }, { hideWarnings: true }),
+    environment: env,
+  });
+  const own = read(environment);
+  const names = [undefined, ...(own.definedEnvironments ?? [])];
+  const others = names
+    .filter((name) => name !== environment)
+    .flatMap((name) => {
+      try {
+        return [read(name)];
+      } catch {
+        // An invalid environment cannot be deployed, and must not keep another from it.
+        return [];
+      }
+    });
+  const bound = Object.keys({ ...own.vars, ...unstable_convertConfigBindingsToStartWorkerBindings(own) });
+  return {
+    ...own,
+    others,
+    bound,
+    ownBuild: buildSettings(
+      own,
+      dirname(config),
+      [own, ...others].some(({ vars }) => "NODE_ENV" in vars),
+    ),
+    hasOwnWorker: existsSync(join(dirname(PROJECT.configuration), "meridian.worker.ts")),
+  };
+}
+
+function buildSettings(read: Unstable_Config, folder: string, setsNodeEnv: boolean): BuildSettings | undefined {
+  const { rules, alias, define, tsconfig, jsx_factory: jsxFactory, jsx_fragment: jsxFragment } = read;
+  const isUsualJsx = jsxFactory === "React.createElement" && jsxFragment === "React.Fragment";
+  const isUsual =
+    isUsualJsx && !tsconfig && !setsNodeEnv && Object.keys({ ...rules, ...alias, ...define }).length === 0;
+  return isUsual ? undefined : { folder, rules, alias, define, tsconfig, jsxFactory, jsxFragment, setsNodeEnv };
+}

@@ -1,0 +1,34 @@
+// Gives `wrangler dev` Meridian's two secrets without writing a file of the user's, and leaves those that the user has
+// set. They go into wrangler's environment. It ignores that beside a `.dev.vars` or without `secrets.required`, and only
+// then they become options, which other users of the machine can see.
+
+import { rmSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { unstable_getVarsForDev } from "wrangler";
+import { devSecrets, hasOnlyOwnSecrets } from "../../local/prepare/dev-vars.node.ts";
+import { shown } from "../../package/locations.node.ts";
+import { wranglerFile } from "../../package/wrangler-file.node.ts";
+import { selectedSettings } from "./read-settings.node.ts";
+import { dotenvFiles, readDotenv } from "./wrangler-variables.node.ts";
+
+/** Adds them to this process's environment, and returns wrangler's further options. `option`: its `--env`. */
+export async function secretsForDev(option: string | undefined, say: (text: string) => void): Promise<string[]> {
+  const file = wranglerFile();
+  const folder = dirname(file);
+  const { secrets, environment } = selectedSettings(option);
+  const own = Object.entries(await devSecrets(say));
+  const [hidden] = dotenvFiles(environment).filter((name) => Object.keys(readDotenv(folder, [name])).length > 0);
+  if (hidden !== undefined && hasOnlyOwnSecrets(folder)) {
+    rmSync(join(folder, ".dev.vars"));
+    say(
+      `Removed ${shown(join(folder, ".dev.vars"))}, which had only Meridian's secrets, so that wrangler reads ${hidden}.`,
+    );
+  }
+  const list = secrets && { required: [...(secrets.required ?? [])] };
+  const lacking = () =>
+    own.filter(([name]) => !(name in unstable_getVarsForDev(file, undefined, {}, environment, true, list)));
+  // This also tells the build that it need not write them.
+  process.env.MERIDIAN_DEV_SECRETS = "given";
+  for (const [name, value] of lacking()) process.env[name] ??= value;
+  return lacking().flatMap(([name]) => ["--var", `${name}:${process.env[name]}`]);
+}

@@ -1,0 +1,82 @@
+// Finds the environment and the variables with which wrangler would act, so that `deploy` checks the account that
+// wrangler then changes. wrangler takes variables from its process, and else from `.env`, `.env.local`, `.env.NAME` and
+// `.env.NAME.local` in its working folder, of which the last wins (its `loadDotEnv`). It reads the last two only for
+// `--env NAME`. Meridian always names the configuration, so wrangler follows no redirect to another one.
+// No message contains a value, except the environment's name.
+
+import { join } from "node:path";
+import { unstable_getVarsForDev } from "wrangler";
+import { PROJECT } from "../../package/locations.node.ts";
+
+/** The variables that select the login, the account, the API and the Worker, and the place of wrangler's records. */
+const SELECTING = [
+  ...["API_TOKEN", "API_KEY", "EMAIL", "ACCOUNT_ID", "API_BASE_URL"].flatMap((name) => [
+    `CLOUDFLARE_${name}`,
+    `CF_${name}`,
+  ]),
+  "CLOUDFLARE_AUTH_USE_KEYRING",
+  "CLOUDFLARE_COMPLIANCE_REGION",
+  "WRANGLER_API_ENVIRONMENT",
+  "WRANGLER_CI_MATCH_TAG",
+  "WRANGLER_CI_OVERRIDE_NAME",
+  "WRANGLER_OUTPUT_FILE_DIRECTORY",
+  "WRANGLER_OUTPUT_FILE_PATH",
+];
+
+type Variables = Readonly<Record<string, string>>;
+
+/** What wrangler would act on. */
+export interface Selection {
+  /** Absent for the main environment. */
+  readonly environment: string | undefined;
+  /** The environment that `CLOUDFLARE_ENV` names. `--env` overrules it. */
+  readonly named: string | undefined;
+  /** The selecting variables, from the process and the files. */
+  readonly variables: Variables;
+  /** The variables that would have other values with `--env`, if `CLOUDFLARE_ENV` has chosen the environment. */
+  readonly ambiguous: readonly string[];
+}
+
+/** The names of wrangler's `.env` files for `--env`. A later one overrides an earlier one. */
+export const dotenvFiles = (environment?: string): string[] =>
+  [".env", ...(environment ? [`.env.${environment}`] : [])].flatMap((name) => [name, `${name}.local`]);
+
+/** The variables of these files. With `names`, only those, and the process's own values come first. */
+export function readDotenv(folder: string, files: readonly string[], names?: readonly string[]): Variables {
+  // These two switches concern only `wrangler dev`, whose reader this is.
+  const own = process.env;
+  process.env = { ...own, CLOUDFLARE_LOAD_DEV_VARS_FROM_DOT_ENV: "true", CLOUDFLARE_INCLUDE_PROCESS_ENV: "false" };
+  try {
+    const only = names && { required: [...names] };
+    const found = unstable_getVarsForDev(join(folder, "wrangler.toml"), [...files], {}, undefined, true, only);
+    return Object.fromEntries(Object.entries(found).map(([name, { value }]) => [name, `${value}`]));
+  } finally {
+    process.env = own;
+  }
+}
+
+/** `option`: the value of `--env`, which is empty for the main environment. */
+export function selectionFor(option: string | undefined, folder: string = PROJECT.folder): Selection {
+  const named = readDotenv(folder, dotenvFiles(), ["CLOUDFLARE_ENV"]).CLOUDFLARE_ENV || undefined;
+  const environment = (option ?? named) || undefined;
+  const variables = readDotenv(folder, dotenvFiles(option), SELECTING);
+  const withOption = readDotenv(folder, dotenvFiles(environment), SELECTING);
+  return { environment, named, variables, ambiguous: SELECTING.filter((name) => variables[name] !== withOption[name]) };
+}
+
+/**
+ * Gives this process the selecting variables, as wrangler does with its own. Returns the reason instead if the variable
+ * and the option for one environment would select different things: the commands that `deploy` prints use the option.
+ */
+export function adoptSelection(option: string | undefined, folder: string = PROJECT.folder): string | undefined {
+  const { environment, variables, ambiguous } = selectionFor(option, folder);
+  if (ambiguous.length > 0) {
+    const files = dotenvFiles(environment).slice(2).join(" or ");
+    return (
+      `CLOUDFLARE_ENV selects ${environment}, but wrangler reads ${ambiguous.join(" and ")} from ${files} only with ` +
+      `the option:  npx meridian deploy --env ${environment}`
+    );
+  }
+  Object.assign(process.env, variables);
+  return undefined;
+}

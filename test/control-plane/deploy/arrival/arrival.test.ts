@@ -1,0 +1,130 @@
+// Whether a host reaches a deployment, from its responses and under a clock that only pauses advance.
+
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { afterEach, expect, test, vi } from "vitest";
+import { connectionFault } from "../../../../control-plane/site/connection-faults.ts";
+import { arrivalPorts } from "../../../control-plane/deploy/arrival.node.ts";
+import {
+  type HostAnswer,
+  PROPAGATION_MILLIS,
+  PROPAGATION_PAUSE_MILLIS,
+  targetsOf,
+  verdictOn,
+} from "../../../control-plane/deploy/arrival.ts";
+import type { AccountHosts } from "../../../control-plane/deploy/attachments.ts";
+
+afterEach(() => vi.unstubAllEnvs());
+
+const fault = (code: string): HostAnswer => ({ code, fault: connectionFault(code, code) });
+const proxied = (status: number, fields: object = {}): HostAnswer => ({ status, fields: { "cf-ray": "1", ...fields } });
+const SAME = proxied(409, { "meridian-deployment": "same" });
+const OTHER = proxied(409, { "meridian-deployment": "other" });
+const HOST = "www.example.com";
+
+/** `answers` are those to the check, of which the last is repeated. `page` is the answer to other requests. */
+async function outcome(answers: HostAnswer[], account: Partial<AccountHosts> = {}, page = proxied(200), plain = page) {
+  let waited = 0;
+  const [target = expect.unreachable()] = targetsOf([{ pattern: `${HOST}/*`, kind: "route" }], [], undefined);
+  const hosts = { attachments: [], zones: [], records: [], lookedUp: [], gaps: [], ...account };
+  const next = (): HostAnswer => (answers.length > 1 ? answers.shift() : answers[0]) ?? expect.unreachable();
+  const verdict = await verdictOn(
+    target,
+    { worker: "cdn", version: "v", hosts },
+    {
+      ask: async (url, fields) =>
+        fields["meridian-deployment"] === "v" ? next() : url.startsWith("http:") ? plain : page,
+      now: () => waited,
+      pause: async (time) => {
+        waited += time;
+      },
+    },
+  );
+  const detail = verdict.kind === "reached" ? verdict.warning : verdict.cause;
+  return { said: detail === undefined ? verdict.kind : `${verdict.kind}: ${detail}`, waited };
+}
+
+const rival = { kind: "route", pattern: "*.example.com/*", worker: "blog", resource: "/" } as const;
+
+test.each<[RegExp, HostAnswer, Partial<AccountHosts>]>([
+  [/^wrong: it has no DNS record/, fault("ENOTFOUND"), {}],
+  [/^unverified: .*does not find/, fault("ENOTFOUND"), { records: [{ name: HOST, isProxied: true }] }],
+  [/^wrong: .*not proxied/, { status: 200, fields: {} }, {}],
+  [/^wrong: .*not proxied/, fault("ETIMEDOUT"), { records: [{ name: HOST, isProxied: false }] }],
+  [/^wrong: the zone example.com is paused/, SAME, { zones: [{ name: "example.com", isActive: false }] }],
+  [/^wrong: its certificate is not ready/, fault("ERR_SSL_SSL/TLS_ALERT_HANDSHAKE_FAILURE"), {}],
+  [/^wrong: another Worker.*\(blog\)/, proxied(200), { attachments: [rival] }],
+  [/^wrong: Cloudflare answers with 200/, proxied(200), { attachments: [{ ...rival, pattern: `${HOST}/blog/*` }] }],
+  [/^wrong: another version/, OTHER, {}],
+  [/^wrong: another version/, proxied(200, { "meridian-request-id": "1" }), {}],
+  [/^unverified: .*challenge/, proxied(403, { "cf-mitigated": "challenge" }), {}],
+  [/^unverified: .*Access/, proxied(302, { location: "https://team.cloudflareaccess.com/cdn-cgi/access/login/x" }), {}],
+  [/^unverified: a rule .* 301 to https:\/\/a/, proxied(301, { location: "https://a/" }), {}],
+  [/^unverified: this machine cannot/, fault("EAI_AGAIN"), {}],
+  [/^unverified: this machine cannot/, fault("SELF_SIGNED_CERT_IN_CHAIN"), {}],
+])("a host is %s", async (expected, answer, account) => {
+  expect((await outcome([answer], account)).said).toMatch(expected);
+});
+
+test("a host fails if Meridian does not reach the origin, but not for the origin's own errors or a queue", async () => {
+  const withPage = async (status: number, error: string) =>
+    (await outcome([SAME], {}, proxied(status, { "proxy-status": error }))).said;
+  expect(await withPage(508, "meridian;error=proxy_loop_detected")).toMatch(/^wrong: .*origin \(508/);
+  expect(await withPage(502, "other, meridian;error=tls_certificate_error")).toMatch(/^wrong/);
+  expect(await withPage(502, "other;error=dns_error")).toBe("reached");
+  expect(await withPage(503, "meridian;error=connection_limit_reached")).toBe("reached");
+});
+
+test("a site that Meridian serves on plain HTTP gets a warning, unless it redirects to https", async () => {
+  const onHttp = async (answer: HostAnswer) => (await outcome([SAME], {}, proxied(200), answer)).said;
+  const own = { "meridian-request-id": "1" };
+  expect(await onHttp(proxied(200, own))).toMatch(/^reached: http:\/\/www.example.com\/ answers 200.*https: true/);
+  expect(await onHttp(proxied(301, { ...own, location: `http://${HOST}/` }))).toMatch(/^reached: .*redirects to http:/);
+  expect(await onHttp(proxied(301, { ...own, location: `https://${HOST}/` }))).toBe("reached");
+  expect(await onHttp(proxied(200))).toBe("reached");
+  expect(await onHttp(fault("ETIMEDOUT"))).toBe("reached");
+});
+
+test("a new version is awaited, but not for ever, and not where waiting cannot help", async () => {
+  const spreading = [fault("ENOTFOUND"), fault("EPROTO"), proxied(200), OTHER, SAME];
+  expect(await outcome(spreading)).toEqual({ said: "reached", waited: 4 * PROPAGATION_PAUSE_MILLIS });
+  expect((await outcome([OTHER])).waited).toBe(PROPAGATION_MILLIS);
+  expect((await outcome([proxied(403, { "cf-mitigated": "challenge" })])).waited).toBe(0);
+});
+
+test("each route is asked at a URL that it matches, and a wildcard for the hosts that are known", () => {
+  const patterns = ["http://a.org/shop/*", "*b.org/*", "*.c.org/*", "*.d.org/*"];
+  const routes = patterns.map((pattern) => ({ pattern, kind: "route" }) as const);
+  expect(targetsOf(routes, ["www.c.org"], "control.c.org").map(({ url, role }) => `${url} ${role}`)).toEqual([
+    "http://a.org/shop/ site",
+    "https://b.org/ site",
+    "https://www.c.org/ site",
+    "https://control.c.org/ control",
+    "undefined site",
+  ]);
+});
+
+test.each([
+  ["", false],
+  ["http://proxy.test:3128", false],
+  ["http://127.0.0.1:3128", true],
+])("with an API on this machine and the proxy %j, whether hosts are asked is %s", (proxy, isAsked) => {
+  vi.stubEnv("CLOUDFLARE_API_BASE_URL", "http://127.0.0.1:1").stubEnv("https_proxy", proxy).stubEnv("HTTPS_PROXY", "");
+  expect(arrivalPorts().ask !== undefined).toBe(isAsked);
+});
+
+test("a host is asked through the proxy, whose refusal is a fault and no exception", async () => {
+  const wanted: unknown[] = [];
+  const proxy = createServer().on("connect", ({ url }, socket) => {
+    wanted.push(url);
+    socket.end("HTTP/1.1 502 Bad Gateway\r\n\r\n");
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  vi.stubEnv("CLOUDFLARE_API_BASE_URL", "http://127.0.0.1:1");
+  vi.stubEnv("https_proxy", `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+  const answer = await arrivalPorts().ask?.("https://localhost:1/", {});
+  proxy.close();
+  expect(wanted).toEqual(["localhost:1"]);
+  expect(answer).toMatchObject({ fault: { kind: "connection" } });
+});
