@@ -13,18 +13,21 @@ const COUNT_MILLIS = 3_000;
 /** The pause between two looks at a change of the configuration. */
 const ROLLOUT_PAUSE_MILLIS = 1_000;
 
-/** Whether the version has these settings. */
+/** Whether the version has these settings. Settings without `actions` keep those of the version. */
 export async function hasSettings(client: ApiClient, id: string, settings: WrittenSettings): Promise<boolean> {
   const version = await client.ask(ROUTES.version, { parameters: { id } });
-  return version.kind === "answer" && differences(version.value, settings).length === 0;
+  return (
+    version.kind === "answer" &&
+    differences(version.value, { actions: version.value.actions, ...settings }).length === 0
+  );
 }
 
-/** The site's actions in the present version; undefined if it has none, or if the API does not answer. */
-export async function presentActions(client: ApiClient): Promise<WrittenSettings["actions"]> {
+/** Whether the present version has actions beside its routes. False if the API does not answer. */
+export async function hasSiteActions(client: ApiClient): Promise<boolean> {
   const state = await client.ask(ROUTES.config, {});
-  if (state.kind === "failed") return undefined;
+  if (state.kind === "failed") return false;
   const version = await client.ask(ROUTES.version, { parameters: { id: state.value.version } });
-  return version.kind === "answer" ? version.value.actions : undefined;
+  return version.kind === "answer" && version.value.actions !== undefined;
 }
 
 /**

@@ -19,9 +19,9 @@ import { findUndeployed, undeployedLines } from "../../operations/protection/und
 import {
   awaitRollout,
   hasSettings,
+  hasSiteActions,
   isOvertakenBySave,
   isSaved,
-  presentActions,
   whyNoTrial,
 } from "../../operations/rollout.node.ts";
 import { checkSettings, type WrittenSettings } from "../../operations/written-settings.ts";
@@ -51,10 +51,10 @@ const FILE = [
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   const config = program
     .command("config")
-    .description("change routes and origins while the CDN serves, without a deployment")
+    .description("change routes, origins and actions while the CDN serves, without a deployment")
     .addHelpText(
       "after",
-      "\nAll other settings need a deployment. A deployment with other routes or origins replaces what was applied here.\n" +
+      "\nAll other settings need a deployment. A deployment with other routes, origins or actions replaces what was applied here.\n" +
         "Exit code 3: the file has such a setting that differs, or a region does not use the version.\n\n" +
         "Examples:\n  npx meridian config diff\n  npx meridian config apply --comment 'images for a day'\n  npx meridian config history\n  npx meridian config rollback",
     );
@@ -152,13 +152,13 @@ async function readFileOf({ client, command, terminal }: ConfigCall, file?: stri
   const read = await readSettingsFile(path);
   if (read.kind === "unusable") return refuse(read);
   noteOldSettings(command, read.notices);
-  // Earlier releases refuse `actions`, so `{}` is sent only to remove some.
-  const present = read.settings.actions === undefined ? await presentActions(client) : undefined;
-  const written = { ...read.settings, ...(present && { actions: read.isWhole ? {} : present }) };
-  const checked = checkSettings(written);
-  const settings = started === undefined ? written : settingsInRun(written, started);
-  const inRun = settings === written ? checked : checkSettings(settings);
+  const checked = checkSettings(read.settings);
+  const own = started === undefined ? read.settings : settingsInRun(read.settings, started);
+  const inRun = own === read.settings ? checked : checkSettings(own);
   if (inRun.kind === "invalid") return refuse(invalidFile(path, inRun.errors));
+  // Earlier releases refuse `actions`, so `{}` is sent only to remove some.
+  const removesActions = read.isWhole && own.actions === undefined && (await hasSiteActions(client));
+  const settings = removesActions ? { ...own, actions: {} } : own;
   return { settings, fixed: read.fixed, tooLarge: checked.kind === "valid" ? whyTooLarge(checked.config) : undefined };
 }
 
@@ -184,7 +184,7 @@ async function diff(call: ConfigCall, file?: string): Promise<CommandResult | Fa
   const { version: id } = state.value;
   const present = await call.client.ask(ROUTES.version, { parameters: { id } });
   if (present.kind === "failed") return present;
-  const found = differences(present.value, settings);
+  const found = differences(present.value, { actions: present.value.actions, ...settings });
   const shown = done({ version: id, differences: found }, differencesText(id, found, call.terminal));
   return withUnapplied(shown, fixed, state.value);
 }
