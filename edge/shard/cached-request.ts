@@ -62,7 +62,7 @@ import type { Ending } from "./fetch/observer.ts";
 import { answersFromPart, type HowToFetch, howToFetch, wantsOnlyItsRange } from "./fetch/part-wanted.ts";
 import { senderOf } from "./fetch/selection.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
-import { asOvertaken, withFetchTime } from "./purges/repetition.ts";
+import { asOvertaken, withFetchTime } from "./repetition.ts";
 import { type ForwardReason, type Found, forwardReason, usesOf } from "./request/lookup-result.ts";
 import { planMiss, wantsOnlyStored } from "./request/miss-plan.ts";
 import { impersonal, type ShardRequest, timeLeft } from "./request/shard-request.ts";
@@ -84,7 +84,7 @@ interface Rounds {
   readonly learned: readonly string[];
   readonly attemptsLeft: number;
   readonly unsentFills: number;
-  /** Fetches that it has waited for in vain, because they were outdated (purges/repetition.ts). */
+  /** Fetches that it has waited for in vain, because they were outdated (repetition.ts). */
   readonly overtaken: number;
   /** Whether the entry came from disk before the wait for a lease. The next lookup finds it in memory. */
   readonly foundIn?: Hit["from"];

@@ -2,12 +2,12 @@
 // **Decided: the shard repeats, and its shield does not.** Only the shard knows how long each visitor has waited. If the
 // shield repeated, a visitor who joined the shard's flight late would wait for three fetches.
 
-import { between, millis } from "../../../config/runtime/units.ts";
-import { isManifest } from "../../store/entry.ts";
-import { atLeast, fetchedAt, wasFetchedAfter } from "../../tier/overtaken.ts";
-import type { TierResponse } from "../../tier/tier.ts";
-import type { Kept, Unkept } from "../fetch/flight.ts";
-import type { ShardRequest } from "../request/shard-request.ts";
+import { between, millis } from "../../config/runtime/units.ts";
+import { isManifest } from "../store/entry.ts";
+import { atLeast, fetchedAt, wasFetchedAfter } from "../tier/overtaken.ts";
+import type { TierResponse } from "../tier/tier.ts";
+import type { Kept, Unkept } from "./fetch/flight.ts";
+import type { ShardRequest } from "./request/shard-request.ts";
 
 /** Whether a request may take an overtaken response. `overtaken`: how many earlier fetches it has waited for in vain. */
 export function takesOvertaken(
