@@ -216,7 +216,7 @@ async function checkJwt(
   if (token === undefined) {
     const where = rule.cookie === undefined ? "Authorization: Bearer" : `the cookie ${rule.cookie}`;
     const detail = isPreflight(method, fields)
-      ? "A preflight has no token. Give this route actions.cors, or put a route for OPTIONS without actions.jwt before it."
+      ? "A preflight has no token. Give this route actions.cors, or put a route for OPTIONS with actions: { jwt: false } before it."
       : `Send a token in ${where}.`;
     return refuse(401, "token-missing", detail, [...said, challenge()]);
   }
