@@ -3,7 +3,7 @@
 import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
 import { isRegionId, REGION_IDS, REGIONS } from "../../config/runtime/world/regions.ts";
 import { ROUTES } from "../api/routes.ts";
-import { missingPlaces } from "../deploy/missing-place.ts";
+import { missingPlaces } from "../deploy/checks/missing-place.ts";
 import { loadConfiguration } from "../local/prepare/configuration.node.ts";
 import type { RunRecord } from "../local/state/state-files.ts";
 import type { ApiClient } from "../operations/client.node.ts";

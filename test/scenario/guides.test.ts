@@ -11,7 +11,7 @@ import { runInNewContext } from "node:vm";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { ConfigInput } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
-import { checkDeployment } from "../../control-plane/deploy/deploy-checks.ts";
+import { checkDeployment } from "../../control-plane/deploy/checks/deploy-checks.ts";
 import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
 import { ROOT, readTree } from "../tidy/source-tree.ts";
 

@@ -6,7 +6,7 @@ import type { Miniflare } from "miniflare";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import projectConfig from "../../config/example.config.ts";
 import type { ConfigInput } from "../../config/schema/schema.ts";
-import { makeToken } from "../../control-plane/deploy/new-token.node.ts";
+import { makeToken } from "../../control-plane/deploy/secrets/new-token.node.ts";
 import { type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
 import { launchScript } from "../fixtures/whole-script.node.ts";
 

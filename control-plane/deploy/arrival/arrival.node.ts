@@ -6,7 +6,7 @@ import { setTimeout } from "node:timers/promises";
 import { type Dispatcher, ProxyAgent } from "undici";
 import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
 import { fetchResponse } from "../../site/fetch-response.node.ts";
-import { otherApi, proxiedAgent } from "./account.node.ts";
+import { otherApi, proxiedAgent } from "../account/account.node.ts";
 import type { ArrivalPorts, HostAnswer } from "./arrival.ts";
 
 /** Whether a URL names this machine. */

@@ -6,13 +6,13 @@ import { entrancesOf, type PlatformSettings, sectionOf } from "../../../config/d
 import { CONTROL_HOST_VARIABLE } from "../../../config/deployment/public-routes.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import type { Dialogue } from "../../init/place-question.ts";
+import { type Account, describeChoice, type NamedAccount, openAccounts } from "../account/account.node.ts";
+import { accountHosts } from "../account/attachments.node.ts";
+import type { AccountHosts } from "../account/attachments.ts";
 import { describeUnread, liveWorker } from "../account/live-worker.node.ts";
+import { arrivalPorts } from "../arrival/arrival.node.ts";
+import { checkDeployment } from "../checks/deploy-checks.ts";
 import { checkPlatform } from "../checks/platform-checks.ts";
-import { type Account, describeChoice, type NamedAccount, openAccounts } from "./account.node.ts";
-import { arrivalPorts } from "./arrival.node.ts";
-import { accountHosts } from "./attachments.node.ts";
-import type { AccountHosts } from "./attachments.ts";
-import { checkDeployment } from "./deploy-checks.ts";
 import { writtenRoute } from "./host-edits.ts";
 import {
   controlNames,

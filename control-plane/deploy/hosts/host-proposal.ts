@@ -19,7 +19,7 @@ import {
 } from "../../../config/deployment/public-routes.ts";
 import { whyNoControlHost } from "../../../config/schema/rules.ts";
 import type { Config } from "../../../config/schema/schema.ts";
-import type { AccountHosts, Attachment } from "./attachments.ts";
+import type { AccountHosts, Attachment } from "../account/attachments.ts";
 
 /** How many names are tried for the control host. Each costs a call of the API. */
 const CONTROL_NAMES = 5;

@@ -17,6 +17,7 @@ import { editedBytes } from "../../input/edit-text.node.ts";
 import { loadConfiguration } from "../../local/prepare/configuration.node.ts";
 import { PROJECT, shown } from "../../package/locations.node.ts";
 import { wranglerFile } from "../../package/wrangler-file.node.ts";
+import { readSettings } from "../wrangler/read-settings.node.ts";
 import {
   configurationWithControlHost,
   type HostSettings,
@@ -26,7 +27,6 @@ import {
   writtenRoute,
 } from "./host-edits.ts";
 import type { HostProposal } from "./host-proposal.ts";
-import { readSettings } from "./read-settings.node.ts";
 
 /** The files that were written with the configuration that they now give, or the lines that say what to write by hand. */
 export type WrittenHosts =

@@ -6,8 +6,8 @@ import * as z from "zod";
 import { HOOK_VARIABLE } from "../../../config/deployment/deployment-check.ts";
 import { entrancesOf, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
 import type { Config } from "../../../config/schema/schema.ts";
+import type { Account } from "../account/account.node.ts";
 import type { LiveWorker } from "../account/what-is-live.ts";
-import type { Account } from "./account.node.ts";
 
 const NONE = "none";
 

@@ -6,9 +6,9 @@
 import * as z from "zod";
 import { type PlatformSettings, publicRoutes, sectionOf } from "../../../config/deployment/platform-settings.ts";
 import { hostPattern } from "../../../config/deployment/public-routes.ts";
-import type { Account } from "./account.node.ts";
-import { type AccountHosts, describeRecord, leftOver, uncheckedDomains } from "./attachments.ts";
-import { WORKERS_DEV_CHOICE } from "./host-checks.ts";
+import type { Account } from "../account/account.node.ts";
+import { type AccountHosts, describeRecord, leftOver, uncheckedDomains } from "../account/attachments.ts";
+import { WORKERS_DEV_CHOICE } from "../checks/host-checks.ts";
 
 const changesShape = z.object({
   updated: z.array(z.object({ hostname: z.string(), modified: z.boolean().optional() })),

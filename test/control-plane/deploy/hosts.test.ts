@@ -9,11 +9,11 @@ import { deployedFaults } from "../../../config/deployment/origin-reach.ts";
 import { entrancesOf, environmentsOf, openOrigins } from "../../../config/deployment/platform-settings.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import { type AccountHosts, conflictsIn, leftOver } from "../../../control-plane/deploy/attachments.ts";
-import { checkDeployment, type Finding } from "../../../control-plane/deploy/deploy-checks.ts";
-import { checkPlatform } from "../../../control-plane/deploy/platform-checks.ts";
-import { readSettings } from "../../../control-plane/deploy/read-settings.node.ts";
-import { describeFailure, type LiveWorker } from "../../../control-plane/deploy/what-is-live.ts";
+import { type AccountHosts, conflictsIn, leftOver } from "../../../control-plane/deploy/account/attachments.ts";
+import { describeFailure, type LiveWorker } from "../../../control-plane/deploy/account/what-is-live.ts";
+import { checkDeployment, type Finding } from "../../../control-plane/deploy/checks/deploy-checks.ts";
+import { checkPlatform } from "../../../control-plane/deploy/checks/platform-checks.ts";
+import { readSettings } from "../../../control-plane/deploy/wrangler/read-settings.node.ts";
 import { ROOT } from "../../tidy/source-tree.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "meridian-hosts-"));

@@ -5,7 +5,7 @@ import { bytes, MiB, millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import type { DiagnosedNode, Diagnosis } from "../../../control-plane/api/observe/diagnosis.ts";
-import { checkConfiguration } from "../../../control-plane/deploy/configuration-checks.ts";
+import { checkConfiguration } from "../../../control-plane/deploy/checks/configuration-checks.ts";
 import {
   type CdnFacts,
   checkCdn,

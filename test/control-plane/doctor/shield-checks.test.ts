@@ -9,9 +9,9 @@ import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { problem } from "../../../control-plane/api/problems.ts";
-import { checkConfiguration } from "../../../control-plane/deploy/configuration-checks.ts";
-import { checkDeployment } from "../../../control-plane/deploy/deploy-checks.ts";
-import { tokenFor } from "../../../control-plane/deploy/time-origins.node.ts";
+import { tokenFor } from "../../../control-plane/deploy/arrival/time-origins.node.ts";
+import { checkConfiguration } from "../../../control-plane/deploy/checks/configuration-checks.ts";
+import { checkDeployment } from "../../../control-plane/deploy/checks/deploy-checks.ts";
 import { checkShields } from "../../../control-plane/doctor/shield-checks.ts";
 import { notesOnPlaces } from "../../../control-plane/latency/run-places.node.ts";
 

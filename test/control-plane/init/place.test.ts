@@ -8,7 +8,7 @@ import { countryCodes } from "../../../config/runtime/world/country-places.ts";
 import type { Config, Origin } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { register } from "../../../control-plane/cli/commands/init.node.ts";
-import { checkDeployment } from "../../../control-plane/deploy/deploy-checks.ts";
+import { checkDeployment } from "../../../control-plane/deploy/checks/deploy-checks.ts";
 import { addressesOf } from "../../../control-plane/init/addresses.node.ts";
 import { configurationText } from "../../../control-plane/init/configuration-text.ts";
 import { type PlaceChoice, shieldFor } from "../../../control-plane/init/place.ts";

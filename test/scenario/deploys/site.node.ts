@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { RequestInit } from "miniflare";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
-import { makeToken } from "../../../control-plane/deploy/new-token.node.ts";
+import { makeToken } from "../../../control-plane/deploy/secrets/new-token.node.ts";
 import { type BrowserFields, navigationFields } from "../../fixtures/browser-fields.ts";
 import { launchScript } from "../../fixtures/whole-script.node.ts";
 

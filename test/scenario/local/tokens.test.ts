@@ -8,7 +8,7 @@ import { TOKEN_IMPORT_PATH } from "../../../config/legacy/tokens.ts";
 import { API_LIMITS } from "../../../control-plane/api/limits.ts";
 import { register as registerAudit } from "../../../control-plane/cli/commands/audit.node.ts";
 import { register } from "../../../control-plane/cli/commands/token.node.ts";
-import { makeToken } from "../../../control-plane/deploy/new-token.node.ts";
+import { makeToken } from "../../../control-plane/deploy/secrets/new-token.node.ts";
 import { type CommandRun, runCommand } from "../../control-plane/cli/run-command.ts";
 import { type Running, startCdn } from "../../fixtures/cluster.node.ts";
 

@@ -4,16 +4,16 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";
-import { connectionFault } from "../../../../control-plane/site/connection-faults.ts";
-import { arrivalPorts } from "../../../control-plane/deploy/arrival.node.ts";
+import type { AccountHosts } from "../../../../control-plane/deploy/account/attachments.ts";
+import { arrivalPorts } from "../../../../control-plane/deploy/arrival/arrival.node.ts";
 import {
   type HostAnswer,
   PROPAGATION_MILLIS,
   PROPAGATION_PAUSE_MILLIS,
   targetsOf,
   verdictOn,
-} from "../../../control-plane/deploy/arrival.ts";
-import type { AccountHosts } from "../../../control-plane/deploy/attachments.ts";
+} from "../../../../control-plane/deploy/arrival/arrival.ts";
+import { connectionFault } from "../../../../control-plane/site/connection-faults.ts";
 
 afterEach(() => vi.unstubAllEnvs());
 

@@ -1,7 +1,7 @@
 // The hit with which a deployment at a terminal ends.
 
 import { expect, test } from "vitest";
-import { reportHit } from "../../../control-plane/deploy/first-hit.ts";
+import { reportHit } from "../../../../control-plane/deploy/arrival/first-hit.ts";
 
 const SITE = "https://www.example.com";
 const PAGE =

@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import type { PlatformSettings } from "../../../../config/deployment/platform-settings.ts";
 import { validate } from "../../../../config/schema/validate.ts";
-import { checkPlatform } from "../../../control-plane/deploy/platform-checks.ts";
-import { readSettings } from "../../../control-plane/deploy/read-settings.node.ts";
+import { checkPlatform } from "../../../../control-plane/deploy/checks/platform-checks.ts";
+import { readSettings } from "../../../../control-plane/deploy/wrangler/read-settings.node.ts";
 
 const configOf = (origin: object = {}) => {
   const checked = validate({

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import type { PlatformSettings } from "../../../../config/deployment/platform-settings.ts";
 import type { Config } from "../../../../config/schema/schema.ts";
 import { validate } from "../../../../config/schema/validate.ts";
-import type { AccountHosts, Attachment } from "../../../control-plane/deploy/attachments.ts";
+import type { AccountHosts, Attachment } from "../../../../control-plane/deploy/account/attachments.ts";
 import {
   controlNames,
   type HostState,
@@ -14,8 +14,8 @@ import {
   proposeHosts,
   recordedState,
   zoneOf,
-} from "../../../control-plane/deploy/host-proposal.ts";
-import { askForHosts } from "../../../control-plane/deploy/host-question.ts";
+} from "../../../../control-plane/deploy/hosts/host-proposal.ts";
+import { askForHosts } from "../../../../control-plane/deploy/hosts/host-question.ts";
 
 const [SITE, CONTROL] = ["www.example.com", "cdn-control.example.com"];
 

@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { entrancesOf } from "../../../../config/deployment/platform-settings.ts";
+import { configurationWithControlHost } from "../../../../control-plane/deploy/hosts/host-edits.ts";
+import { writeHosts } from "../../../../control-plane/deploy/hosts/write-hosts.node.ts";
+import { readSettings } from "../../../../control-plane/deploy/wrangler/read-settings.node.ts";
 import { editedBytes } from "../../../../control-plane/input/edit-text.node.ts";
 import { loadConfiguration } from "../../../../control-plane/local/prepare/configuration.node.ts";
-import { configurationWithControlHost } from "../../../control-plane/deploy/host-edits.ts";
-import { readSettings } from "../../../control-plane/deploy/read-settings.node.ts";
-import { writeHosts } from "../../../control-plane/deploy/write-hosts.node.ts";
 import { ROOT } from "../../../tidy/source-tree.ts";
 
 const controlHost = "cdn-control.example.com";

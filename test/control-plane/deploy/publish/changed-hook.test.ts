@@ -2,8 +2,8 @@
 
 import { expect, test } from "vitest";
 import type { Config } from "../../../../config/schema/schema.ts";
-import type { Account } from "../../../control-plane/deploy/account.node.ts";
-import { compareHooks } from "../../../control-plane/deploy/changed-hook.node.ts";
+import type { Account } from "../../../../control-plane/deploy/account/account.node.ts";
+import { compareHooks } from "../../../../control-plane/deploy/publish/changed-hook.node.ts";
 
 /** Each version is named after its hook's digest. */
 const call: Account["call"] = async (path, shape) => {

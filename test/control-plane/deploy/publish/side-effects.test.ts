@@ -2,10 +2,10 @@
 
 import { expect, test } from "vitest";
 import type { PlatformSettings } from "../../../../config/deployment/platform-settings.ts";
+import type { Account } from "../../../../control-plane/deploy/account/account.node.ts";
+import type { AccountHosts } from "../../../../control-plane/deploy/account/attachments.ts";
+import { whyDomainsAreUnsafe, whyWorkersDevOpens } from "../../../../control-plane/deploy/publish/side-effects.node.ts";
 import { isAttended } from "../../../../control-plane/input/attended.ts";
-import type { Account } from "../../../control-plane/deploy/account.node.ts";
-import type { AccountHosts } from "../../../control-plane/deploy/attachments.ts";
-import { whyDomainsAreUnsafe, whyWorkersDevOpens } from "../../../control-plane/deploy/side-effects.node.ts";
 
 const hostname = "www.example.com";
 const NOTHING: AccountHosts = { attachments: [], zones: [], records: [], lookedUp: [], gaps: [] };

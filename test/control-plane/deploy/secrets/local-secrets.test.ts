@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { localSecrets } from "../../../control-plane/deploy/local-secrets.node.ts";
-import { describeMissingSecrets } from "../../../control-plane/deploy/missing-secrets.ts";
-import { readSettings } from "../../../control-plane/deploy/read-settings.node.ts";
+import { localSecrets } from "../../../../control-plane/deploy/secrets/local-secrets.node.ts";
+import { describeMissingSecrets } from "../../../../control-plane/deploy/secrets/missing-secrets.ts";
+import { readSettings } from "../../../../control-plane/deploy/wrangler/read-settings.node.ts";
 
 async function needed(files: Readonly<Record<string, string>>, environment?: string): Promise<string[]> {
   const folder = mkdtempSync(join(tmpdir(), "meridian-secrets-"));

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { selectionFor } from "../../../control-plane/deploy/wrangler-variables.node.ts";
+import { selectionFor } from "../../../../control-plane/deploy/wrangler/wrangler-variables.node.ts";
 
 type Texts = Readonly<Record<string, string>>;
 

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
 import { parseJson } from "../../../../config/runtime/parse-json.ts";
-import { checkConfiguration } from "../../../../control-plane/deploy/configuration-checks.ts";
+import { checkConfiguration } from "../../../../control-plane/deploy/checks/configuration-checks.ts";
 import { configurationFacts } from "../../../../control-plane/deploy/configuration-facts.node.ts";
 import { jsonFault } from "../../../../control-plane/input/json-fault.ts";
 import { bundleProject } from "../../../../control-plane/local/bundle/bundle.node.ts";
