@@ -80,6 +80,7 @@ export class CopyPermits {
   change(change: Pick<Change, "urls" | "groups">, now: EpochMillis): boolean {
     for (const url of change.urls) setLatest(this.#changedAt, scopeHash("url", url), now, this.#limits.changedUrls);
     this.#moment += 1;
+    // mutant: every-change-is-recalled, with scopesOf(change)
     const copied = this.#copiedOf(scopesOf(change));
     for (const scope of copied) this.#owed.set(scope, this.#moment);
     return copied.length > 0;

@@ -126,6 +126,7 @@ class RouteReport {
     if (region === undefined || region !== choicesFor(reader)[0] || change.groups.length > 0 || kept) return;
     const shields = this.#shieldsOf(region);
     const avoided = health.unhealthy(now());
+    // mutant: never-unshielded
     if (shields.length === 0 || [region, ...shields].some((one) => avoided.has(one))) return;
     const reply = await this.#ask(region, { ...this.#reportOf(change.urls), unshield: true });
     if (typeof reply === "string") return void this.#outcomes.set(region, "missed");

@@ -110,6 +110,7 @@ export class KnownRegions {
     const { config, client, place } = admitted;
     // Without `cf` the place is not this isolate's (an explanation, a prefetch).
     if (client.cf === undefined || place.dataCentre === undefined || roundTrip === undefined) return;
+    // mutant: round-trips-unmeasured
     if (this.health.isSlow(region, roundTrip)) return;
     const sample = { region, roundTrip, at: this.#now() };
     this.#roundTrips.learn(place.dataCentre, regionsOf(config), sample, shieldOf(admitted));

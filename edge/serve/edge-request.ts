@@ -329,6 +329,7 @@ export class EdgeRequest {
     const copies = mayUseCopies(admitted) ? { store: this.#ports.store(admitted), waitUntil, mustConfirm } : undefined;
     const lookup = copies && new CopyLookup(this.#edge.copiesUnder(admitted.config), request, copies, this.#edge.now);
     const asMember = () => this.#edge.crowds.memberOf(request, lookup !== undefined);
+    // mutant: no-handover
     const takesOver = admitted.route.residency === undefined;
     return { at: "copy", query: { serving, keyed, regions, lookup, asMember, leads: 0, visitor, takesOver } };
   }
@@ -348,6 +349,7 @@ export class EdgeRequest {
   /** Joins the isolate's other requests with the same question: one leads, and the others wait for it. */
   #wait(query: Query): Next {
     query.member ??= query.asMember?.();
+    // mutant: no-coalescing-at-edges
     if (query.member === undefined) return { at: "store", query };
     const joined = this.#edge.crowds.join(query.member, this.#ports);
     return joined instanceof Promise ? joined.then((late) => this.#joined(query, late)) : this.#joined(query, joined);

@@ -76,6 +76,7 @@ export class Judge {
     const { sharing, vary } = this.planWith(shardRequest, found.kind === "entry" ? found.entry : undefined);
     if (found.kind !== "entry" || sharing.kind === "stored") return { sharing, vary, found };
     const reason = sharing.kind === "scout" ? "stale" : "vary-miss";
+    // mutant: no-standbys
     const standby = this.#isStandby(shardRequest, found.entry, { sharing, vary }) ? usableOnError(found) : undefined;
     return { sharing, vary, found: { kind: "miss", reason }, standby };
   }

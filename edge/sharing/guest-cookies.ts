@@ -64,6 +64,7 @@ export function withoutGuestCookies<Answer extends Pick<UpstreamAnswer, "status"
   const keyed = cookiesIn(sent.all("cookie")).map(({ name }) => `${name}=`);
   const isNeedless = (name: string) =>
     isDeletion(name) ? !keyed.includes(name) : context.fill?.cookies.includes(name);
+  // mutant: no-guest-cookies
   if (!isForAll || !names.every(isNeedless)) return answer;
   const fields = answer.fields.only((name) => name !== "set-cookie");
   fields.set(GUEST_COOKIES_FIELD, names.join(";"));

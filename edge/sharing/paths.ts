@@ -22,6 +22,7 @@ export type KnownPath = { readonly at: EpochMillis } & (
 
 /** The initial record of a new URL with this path. */
 export function guessFrom(path: KnownPath | undefined, url: string, now: EpochMillis): Known {
+  // mutant: no-path-predictor
   if (path === undefined || now - path.at >= PRIVATE_IDLE_MILLIS) return NOTHING_KNOWN;
   if (path.kind === "held" && path.names === namesOf(url)) {
     return { ...NOTHING_KNOWN, fills: { kind: "scouted", scout: path.outline } };

@@ -52,6 +52,7 @@ export function objectionToRest(part: StoredResponse): PrivateReason | undefined
   const total = readContentRange(fields.get("content-range"))?.total;
   if (total === undefined) return "status";
   if (total <= EDGE_LIMITS.entryBytes) return undefined;
+  // mutant: every-range-is-filled
   return tagOfSegments(fields, tagsOf(fields)) === undefined ? "too-large" : undefined;
 }
 

@@ -26,6 +26,7 @@ export const inheritedUses = (demand: Demand | undefined): number => Math.floor(
  * used more.
  */
 export function rankOf(demand: Demand | undefined): number {
+  // mutant: no-demand-ranks
   if (demand === undefined) return 0;
   return demand.waits ? demand.uses : -1 / (1 + demand.uses);
 }

@@ -58,6 +58,7 @@ export class Shedding {
   answered(took: Millis, now: EpochMillis): void {
     this.#answeredAt = now;
     const hasGrown = this.#hasQueueGrown(took, now);
+    // mutant: no-shedding
     if (hasGrown) this.#room ??= 0;
     if (hasGrown || took <= EDGE_LIMITS.queuedMillis) this.#movedAt = now;
     if (this.#room === undefined) return;

@@ -6,7 +6,7 @@ import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import { compileFunction } from "node:vm";
 import { build, type Plugin } from "esbuild";
-import { MUTANTS } from "./mutants.ts";
+import { MUTANTS, MUTATIONS } from "./mutants.ts";
 import { SWITCH, withSwitches } from "./mutate.ts";
 import type * as simulator from "./simulator.ts";
 import { allTags, sourceOf } from "./tags.node.ts";
@@ -17,13 +17,13 @@ export type Simulator = typeof simulator;
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
 /** Puts every mutant beside the code that it replaces. */
-const switches: Plugin = {
+export const switches: Plugin = {
   name: "mutants",
   setup({ onLoad }) {
     const tagsOfFile = Map.groupBy(allTags(), ({ file }) => `${ROOT}${file}`);
     onLoad({ filter: /\.ts$/ }, ({ path }) => {
       const tags = tagsOfFile.get(path);
-      return tags && { contents: withSwitches(sourceOf(path.slice(ROOT.length)), tags, MUTANTS), loader: "ts" };
+      return tags && { contents: withSwitches(sourceOf(path.slice(ROOT.length)), tags, MUTATIONS), loader: "ts" };
     });
   },
 };

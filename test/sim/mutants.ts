@@ -1,6 +1,7 @@
 // The production code with one safety mechanism removed. `// mutant: NAME` in the code marks the statement that is the
 // mechanism (tags.node.ts). This file has the change to that statement, without names from the code, what it breaks,
 // the check that is there for that mechanism, and the number of seeds within which that check catches it.
+// The mutants for speed and load are at the end.
 
 import type { Family } from "./families.ts";
 import type { Check } from "./findings.ts";
@@ -18,14 +19,17 @@ export interface Change {
   readonly to?: string;
 }
 
-export interface Mutant {
+export interface Mutation {
   /** Also the name of its tag. */
   readonly name: string;
+  readonly change: Change;
+}
+
+export interface Mutant extends Mutation {
   /** What would go wrong in production. */
   readonly breaks: string;
   /** The check that must catch it. The findings of all others do not count. */
   readonly check: Exclude<Check, "a-node-threw">;
-  readonly change: Change;
   /** Seeds of `family`; 0 if only an exhaustive small case catches it (cases.ts). */
   readonly caughtWithin: number;
   /** The kind of run that catches it; mixed runs if absent. */
@@ -1607,3 +1611,31 @@ export const MUTANTS: readonly Mutant[] = [
     family: "scarce-connections",
   },
 ];
+
+/** Each lacks a mechanism for speed or load. Its situation in test/cost/mechanisms.node.ts catches it. */
+export const SPEED_MUTANTS: readonly Mutation[] = [
+  { name: "no-coalescing-at-edges", change: { part: "condition", to: "true" } },
+  { name: "no-handover", change: { part: "value", to: "false" } },
+  { name: "every-change-is-recalled", change: { part: "value" } },
+  { name: "scouts-in-memory", change: { part: "condition", to: "false" } },
+  { name: "no-provisional-leases", change: { part: "value", to: "$3" } },
+  { name: "no-heartbeat", change: { part: "value", to: "$3" } },
+  { name: "no-replicas", change: { part: "value", to: "$3" } },
+  { name: "no-standbys", change: { part: "value", to: "$3" } },
+  { name: "never-unshielded", change: { part: "condition", to: "true" } },
+  { name: "spare-fills-at-once", change: { part: "value", to: "false" } },
+  { name: "no-demand-ranks", change: { part: "condition", to: "true" } },
+  { name: "no-path-predictor", change: { part: "condition", to: "true" } },
+  { name: "no-news-of-long-polls", change: { part: "condition", to: "true" } },
+  { name: "a-fill-for-each-coding", change: { part: "condition", to: "true" } },
+  { name: "whole-files-for-ranges", change: { part: "condition", to: "true" } },
+  { name: "every-range-is-filled", change: { part: "value", to: "$3" } },
+  { name: "no-shedding", change: { part: "condition", to: "false" } },
+  { name: "round-trips-unmeasured", change: { part: "condition", to: "true" } },
+  { name: "earlier-owners-unasked", change: { part: "value", to: "$1 ? $2 : undefined" } },
+  { name: "no-guest-cookies", change: { part: "condition", to: "true" } },
+  { name: "head-as-head", change: { part: "condition", to: "true" } },
+];
+
+/** One for each tag. */
+export const MUTATIONS: readonly Mutation[] = [...MUTANTS, ...SPEED_MUTANTS];

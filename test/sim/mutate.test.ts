@@ -3,7 +3,7 @@
 import { stripTypeScriptTypes } from "node:module";
 import { describe, expect, test } from "vitest";
 import { CASES } from "./cases.ts";
-import { type Change, MUTANTS } from "./mutants.ts";
+import { type Change, MUTANTS, MUTATIONS } from "./mutants.ts";
 import { mutatedFile } from "./mutate.node.ts";
 import { mutated, SWITCH, withSwitches } from "./mutate.ts";
 import { allTags, mutantsBelow, sourceOf, tagOf, tagsIn } from "./tags.node.ts";
@@ -11,7 +11,7 @@ import { allTags, mutantsBelow, sourceOf, tagOf, tagsIn } from "./tags.node.ts";
 describe("tags and mutants belong together", () => {
   test("each tag has exactly one place, and each mutant exactly one tag", () => {
     const tags = allTags().map(({ name }) => name);
-    expect(tags.toSorted()).toEqual(MUTANTS.map(({ name }) => name).toSorted());
+    expect(tags.toSorted()).toEqual(MUTATIONS.map(({ name }) => name).toSorted());
     expect(new Set(tags).size).toBe(tags.length);
   });
 
@@ -26,7 +26,7 @@ describe("tags and mutants belong together", () => {
     expect(() => tagOf("unheard-of")).toThrow("unheard-of has 0 tags");
   });
 
-  test.each(MUTANTS)("$name changes its file into different, valid code", (mutant) => {
+  test.each(MUTATIONS)("$name changes its file into different, valid code", (mutant) => {
     const { file, source } = mutatedFile(mutant);
     expect(source).not.toBe(sourceOf(file));
     expect(() => stripTypeScriptTypes(source)).not.toThrow();

@@ -2,7 +2,7 @@
 // need: the end of a statement, its condition or value, and the operands. A statement of another form is an error, so
 // nothing is changed partially.
 
-import type { Change, Mutant } from "./mutants.ts";
+import type { Change, Mutation } from "./mutants.ts";
 import type { Tag } from "./tags.node.ts";
 
 /** A range of the source: from `from` up to but not including `to`. */
@@ -34,11 +34,7 @@ export function mutated(source: string, tag: Tag, change: Change): string {
 export const SWITCH = "ACTIVE_MUTANT";
 
 /** `source` with the change at each of its `tags` beside the original code. `SWITCH` chooses between them at run time. */
-export function withSwitches(
-  source: string,
-  tags: readonly Tag[],
-  mutants: readonly Pick<Mutant, "name" | "change">[],
-): string {
+export function withSwitches(source: string, tags: readonly Tag[], mutants: readonly Mutation[]): string {
   // From the end, so that the positions of the remaining tags stay right.
   return tags.reduceRight((text, tag) => {
     const change = mutants.find(({ name }) => name === tag.name)?.change;

@@ -1,5 +1,5 @@
 // Finds the mutants' tags. A comment in the production code, `// mutant: NAME` on the line before a statement, marks a
-// safety mechanism; mutants.ts has the change to that statement. So code may be renamed, moved and formatted without
+// mechanism; mutants.ts has the change to that statement. So code may be renamed, moved and formatted without
 // silently losing a mutant. If the wrong code needs names from the production code, the tag contains it, so that a
 // rename covers it too: `// mutant: NAME, with CODE`.
 

@@ -55,6 +55,7 @@ export class Heartbeat {
 
   /** When the next beat is due; undefined once the heartbeat has ended. A failed beat is not repeated early. */
   get nextAt(): EpochMillis | undefined {
+    // mutant: no-heartbeat
     return this.#isRunning ? addMillis(this.#recentHearing ?? this.#ports.now(), HEARTBEAT_MILLIS) : undefined;
   }
 

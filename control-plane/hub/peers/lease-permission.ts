@@ -104,6 +104,7 @@ export class LeasePermission {
     if (!this.#joining.isDone || this.#isDecided()) return "decided";
     // mutant: provisional-for-ever
     const isRecent = this.#hasHeardEnough(PROVISIONAL_HEARING);
+    // mutant: no-provisional-leases
     return isRecent && this.#allWaitForServing ? "provisional" : "hearing";
   }
 

@@ -26,6 +26,7 @@ const ofHeads = (asked: ShardRequest): Predicted => ({
 /** Saves a scout's result to disk. Only the tier that contacts the origin does that, because all scouts pass it. */
 export function noteScout(ports: Ports, asked: Predicted, answer: UpstreamAnswer): void {
   const note = isFromOrigin(answer) ? ports.predictor.noteOf(asked, presentOf(ports)) : undefined;
+  // mutant: scouts-in-memory
   if (note !== undefined) ports.store.keepNote(asked.key, note);
 }
 

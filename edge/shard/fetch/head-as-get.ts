@@ -32,6 +32,7 @@ export const isSmallEntry = ({ body, segments, part }: Entry): boolean =>
 
 /** Whether a request is a HEAD whose shared fill is a GET. */
 export function fillsAsGet(ports: JudgePorts, asked: ShardRequest, found: Found): boolean {
+  // mutant: head-as-head
   if (asked.request.method !== "HEAD") return false;
   if (found.kind === "entry") return isSmallEntry(found.entry);
   const present = presentOf(ports);

@@ -29,6 +29,7 @@ export class LongPollNews {
     if (whole.context.tier !== "shard" || !url.includes("?")) return;
     const { kind, bucket } = takeFrom(this.#budget, LONG_POLL_NEWS_RATE, this.#now());
     this.#budget = bucket;
+    // mutant: no-news-of-long-polls
     if (kind === "refused") return;
     // In this role, a shard of an earlier release only looks into its store.
     const context = { ...whole.context, askedAs: "earlier-owner", longPoll: withoutContent(outline) } as const;

@@ -55,6 +55,7 @@ export function howToFetch(
 /** The range for an unstored object: a segment, or with "all" the client's own. Undefined for the whole object. */
 export function partToAsk({ method, fields }: TierRequest, forward: "key" | "all"): PartWanted | undefined {
   const range = fields.get("range");
+  // mutant: whole-files-for-ranges
   if (method !== "GET" || range === undefined) return undefined;
   if (forward === "all") return { kind: "verbatim", range, ifRange: fields.get("if-range") };
   const aligned = alignedRange(range);

@@ -42,6 +42,7 @@ export class HotKeys {
     const end = this.#endsAt ?? now;
     const seconds = (SHARD_LIMITS.hotKeyWindowMillis + Math.max(0, between(end, now))) / 1_000;
     const isBusy = this.#requests / seconds >= SHARD_LIMITS.busyPerSecond;
+    // mutant: no-replicas
     this.#replicas = isBusy ? this.#spread() : new Map();
     this.#counts.clear();
     this.#requests = 0;

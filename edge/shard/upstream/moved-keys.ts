@@ -42,6 +42,7 @@ async function askEarlierOwner(
   const isConfirmation = fields.has("if-none-match") || fields.has("if-modified-since");
   if (context.passes || method !== "GET" || isConfirmation) return undefined;
   const key = ownedKey(keyed.key, context.segment);
+  // mutant: earlier-owners-unasked
   const owner = context.askedAs === "replica" ? ring.otherOwner(key) : ring.earlierOwner(key);
   if (owner === undefined) return undefined;
   const role = { askedAs: "earlier-owner", takesHead: "earlier-owner" } as const;

@@ -134,6 +134,7 @@ export class Negotiation {
     const wanted = this.#wanted(request, route);
     const hasPassed = loopOf(request.fields.get("cdn-loop")) > 0;
     const mayShare = request.method === "GET" && !wanted.personal && isReported(request.context.url);
+    // mutant: a-fill-for-each-coding
     if (!mayShare || hasPassed) return this.#alone(wanted);
     if (knowledge.isPending(route) && siblingOf(this.#ports, wanted) !== undefined) await knowledge.ensure({}, route);
     return answerFromSibling(this.#ports, wanted) ?? this.#share(wanted, []);
