@@ -7,7 +7,9 @@ import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Script } from "node:vm";
 import { build, type Plugin } from "esbuild";
+import { switches } from "../sim/bundle.node.ts";
 import type { Chance } from "../sim/chance.ts";
+import { SWITCH } from "../sim/mutate.ts";
 import type { Scheduler } from "../sim/scheduler.ts";
 
 /** The script's exports, as the emulated platform uses them. */
@@ -77,6 +79,7 @@ const PARAMETERS = [
   ],
   "FixedLengthStream",
   "Math",
+  SWITCH,
 ] as const;
 
 /**
@@ -102,20 +105,24 @@ const storeAsBinding: Plugin = {
   },
 };
 
-/** Leaves pure modules to Node, which then loads and optimizes each once, instead of once for each isolate. */
-const pureModulesShared: Plugin = {
+/** Leaves out the pure modules, so that each is loaded and optimized once, instead of once for each isolate. */
+const pureModulesInto = (paths: Set<string>): Plugin => ({
   name: "pure-modules-shared",
   setup({ onResolve }) {
-    onResolve({ filter: /^\..*\.ts$/ }, ({ path, resolveDir }) =>
-      /\.worker\.ts$/.test(path) ? undefined : { path: resolve(resolveDir, path), external: true },
-    );
+    onResolve({ filter: /^\..*\.ts$/ }, ({ path, resolveDir }) => {
+      if (/\.worker\.ts$/.test(path)) return undefined;
+      paths.add(resolve(resolveDir, path));
+      return { path: resolve(resolveDir, path), external: true };
+    });
   },
-};
+});
 
-/** Bundles the script of the checkout at `root` once; the result starts an isolate. */
-export async function scriptOf(root = fileURLToPath(new URL("../..", import.meta.url))): Promise<StartIsolate> {
+const ROOT = fileURLToPath(new URL("../..", import.meta.url));
+
+/** Bundles `contents`. The result evaluates the bundle with these values for `PARAMETERS`, and returns its exports. */
+async function compiled<Exports>(contents: string, root: string, plugins: Plugin[]) {
   const { outputFiles } = await build({
-    stdin: { contents: ENTRY, resolveDir: root, loader: "ts" },
+    stdin: { contents, resolveDir: root, loader: "ts" },
     bundle: true,
     write: false,
     format: "cjs",
@@ -124,14 +131,38 @@ export async function scriptOf(root = fileURLToPath(new URL("../..", import.meta
     mainFields: ["module", "main"],
     conditions: ["workerd", "worker"],
     external: ["node:*", "cloudflare:*"],
-    plugins: [storeAsBinding, pureModulesShared],
+    plugins,
   });
   const run = new Script(`(function (${PARAMETERS.join(", ")}) {${outputFiles[0]?.text}\n})`).runInThisContext();
-  return (around: Surroundings): Loaded => {
+  return (globals: object): Exports => {
     const module = { exports: {} };
-    const globals = globalsOf(around);
-    run(...PARAMETERS.map((name) => ({ module, exports: module.exports, ...globals })[name]));
-    return module.exports as Loaded;
+    const values: Record<string, unknown> = { module, exports: module.exports, ...globals };
+    run(...PARAMETERS.map((name) => (name in values ? values[name] : Reflect.get(globalThis, name))));
+    return module.exports as Exports;
+  };
+}
+
+/** Bundles the script of the checkout at `root` once; the result starts an isolate. Node loads the pure modules. */
+export async function scriptOf(root = ROOT): Promise<StartIsolate> {
+  const evaluate = await compiled<Loaded>(ENTRY, root, [storeAsBinding, pureModulesInto(new Set())]);
+  return (around) => evaluate(globalsOf(around));
+}
+
+/**
+ * Bundles the script with every mutant beside the code that it replaces. The result gives the script with one of them,
+ * or with none. Each call evaluates the pure modules again, so no state passes from one run to the next.
+ */
+export async function mutableScript(): Promise<(mutant?: string) => StartIsolate> {
+  const found = new Set<string>();
+  const evaluate = await compiled<Loaded>(ENTRY, ROOT, [storeAsBinding, switches, pureModulesInto(found)]);
+  const paths = [...found].sort();
+  const entry = paths.map((path, index) => `export * as module${index} from ${JSON.stringify(path)};`).join("\n");
+  const evaluatePure = await compiled<Record<string, unknown>>(entry, ROOT, [switches]);
+  return (mutant) => {
+    const exported = evaluatePure({ require: imported, [SWITCH]: mutant });
+    const pure = new Map(paths.map((path, index) => [path, { ...(exported[`module${index}`] as object) }]));
+    const require = (name: string): unknown => pure.get(name) ?? imported(name);
+    return (around) => evaluate({ ...globalsOf(around), require, [SWITCH]: mutant });
   };
 }
 

@@ -177,9 +177,14 @@ export class Platform {
   /** Submits a hard purge to a region's hub. Rejects if it is not accepted. */
   async purge(region: RegionId, scope: Scope): Promise<void> {
     const command = { v: 1, scopes: [scope], severity: "hard", by: "test", wait: "accepted", timeoutSeconds: 10 };
-    const request = new Request("https://node/purges", { method: "POST", body: JSON.stringify(command) });
+    await this.command(region, "/purges", command);
+  }
+
+  /** Sends a command of the control API to a region's hub. Rejects if it is not accepted. */
+  async command(region: RegionId, path: string, command: object): Promise<void> {
+    const request = new Request(`https://node${path}`, { method: "POST", body: JSON.stringify(command) });
     const answer = await this.#object(`hub:${region}`).handle(request);
-    if (!answer.ok) throw new Error(`a purge got a ${answer.status}: ${await answer.text()}`);
+    if (!answer.ok) throw new Error(`${path} got a ${answer.status}: ${await answer.text()}`);
   }
 
   /** An answer of an object to somebody who is not counted. */

@@ -20,17 +20,20 @@ interface Page {
   readonly cacheControl?: string;
   /** The response has this media type, and no length. */
   readonly streams?: string;
+  /** By default the path. */
+  readonly body?: string | Uint8Array<ArrayBuffer>;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
-interface SiteOptions {
+export interface SiteOptions {
   readonly shards?: number;
   /** Settings of the origin and of the route. */
   readonly origin?: object;
   readonly route?: object;
-  readonly pageAt: (path: string) => Page;
+  readonly pageAt: (path: string, request: Request) => Page;
 }
 
-interface Visitor {
+export interface Visitor {
   readonly from?: string;
   /** Of its data centre. */
   readonly isolate?: number;
@@ -121,9 +124,17 @@ export class SlowSite {
     return edge;
   }
 
-  async #answer({ url, signal }: Request, pageAt: SiteOptions["pageAt"]): Promise<Response> {
+  async #answer(request: Request, pageAt: SiteOptions["pageAt"]): Promise<Response> {
+    const { url, signal, method } = request;
     const path = new URL(url).pathname;
-    const { takes = 0, status = 200, cacheControl = "max-age=3600", streams } = pageAt(path);
+    const {
+      takes = 0,
+      status = 200,
+      cacheControl = "max-age=3600",
+      streams,
+      body = path,
+      headers: more,
+    } = pageAt(path, request);
     this.asked.push(path);
     this.mostAtOnce = Math.max(this.mostAtOnce, ++this.#atOnce);
     await unlessAborted(signal, waited(this.time, takes - ORIGIN_MILLIS)).finally(() => {
@@ -131,8 +142,8 @@ export class SlowSite {
     });
     const content = streams
       ? { "content-type": streams }
-      : { "content-type": "text/html", "content-length": `${path.length}` };
-    const headers = { "cache-control": cacheControl, ...content };
-    return new Response(path, { status, headers });
+      : { "content-type": "text/html", "content-length": `${body.length}` };
+    const headers = { "cache-control": cacheControl, ...content, ...more };
+    return new Response(method === "HEAD" ? null : body, { status, headers });
   }
 }

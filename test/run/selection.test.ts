@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { filePaths, ROOT, readTree } from "../tidy/source-tree.ts";
 import { TESTS_OF_FOLDERS } from "./folders.ts";
 import { kindOf, QUICK_KINDS, SLOW_PARTS } from "./kinds.ts";
-import { isSlow, quickTestsFor, slowTestsFor, testsOfFolder } from "./selection.ts";
+import { isSlow, MUTANT_TESTS, quickTestsFor, slowTestsFor, testsOfFolder } from "./selection.ts";
 
 const paths = filePaths();
 const tree = readTree(".ts");
@@ -18,7 +18,7 @@ test("every entry of the table begins the path of a file", () => {
 test("the table names every slow test and no other file, except for mirrors, and the mutants, which their tags select", () => {
   const isMirror = (path: string) => /^test\/(?:config|control-plane|edge|origin)\//.test(path);
   const others = paths.filter((path) => isSlow(path) && !isMirror(path));
-  expect([...new Set([...listed, "test/sim/mutants.test.ts"])].sort()).toEqual(others);
+  expect([...new Set([...listed, ...MUTANT_TESTS])].sort()).toEqual(others);
 });
 
 test("a quick check runs the rules of the house, and the folder's own tests with its long ones", () => {
@@ -49,7 +49,7 @@ test("a changed source file selects the tests of its nearest folder, even if the
 });
 
 test("a folder with a mutant's tag selects the mutants", () => {
-  expect(slowTestsFor(["edge/copies/new.ts"], tree)).toContain("test/sim/mutants.test.ts");
+  expect(slowTestsFor(["edge/copies/new.ts"], tree)).toEqual(expect.arrayContaining(MUTANT_TESTS));
 });
 
 test("changed test code selects the slow tests that import or start it, also through other files", () => {

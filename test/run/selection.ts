@@ -6,7 +6,8 @@ import { resolveImport, type SourceFile } from "../tidy/source-tree.ts";
 import { TESTS_OF_FOLDERS } from "./folders.ts";
 import { kindOf, QUICK_KINDS } from "./kinds.ts";
 
-const MUTANTS = "test/sim/mutants.test.ts";
+/** The tests that run mutants: those for safety, and those for speed and load. */
+export const MUTANT_TESTS = ["test/sim/mutants.test.ts", "test/cost/mechanisms.test.ts"];
 
 /** Whether this is a test file that `npm test` leaves out. */
 export function isSlow(path: string): boolean {
@@ -57,7 +58,7 @@ export function slowTestsFor(changed: readonly string[], tree: readonly SourceFi
     ...changed.flatMap(testsOfFolder),
     ...changed.flatMap((path) => mirrorsOf(path, testsIn(tree))),
     ...withImporters(changed, tree),
-    ...(tree.some(hasMutant) ? [MUTANTS] : []),
+    ...(tree.some(hasMutant) ? MUTANT_TESTS : []),
   ]);
   return tree.map(({ path }) => path).filter((path) => selected.has(path) && isSlow(path));
 }

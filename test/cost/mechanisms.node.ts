@@ -1,0 +1,403 @@
+// Every mechanism for speed or load, with the situation that it is for. Each situation runs the deployed script on
+// virtual time, with default settings and six connections, and returns one number that visitors or the origin notice.
+// A part's own tests stay green if a later mechanism switches it off. These do not (mechanisms.test.ts).
+// Two mechanisms have no situation: gossip to a random few needs 18 regions, and test/releases/ has old releases' nodes.
+
+import { KiB, MiB } from "../../config/runtime/units.ts";
+import { objectsOf } from "../bench/log/isolates.node.ts";
+import { fetchFields, navigationFields, subresourceFields, withCookie } from "../fixtures/browser-fields.ts";
+import type { StartIsolate } from "./isolate.node.ts";
+import { type SiteOptions, SlowSite, type Visited, type Visitor } from "./slow-site.node.ts";
+
+interface Mechanism {
+  readonly name: string;
+  /** Switches it off (test/sim/mutants.ts). */
+  readonly mutant: string;
+  readonly situation: string;
+  /** What `play` returns. Waits are in milliseconds. */
+  readonly counts: string;
+  readonly atMost: number;
+  play(script: StartIsolate): Promise<number>;
+}
+
+const MINUTE = 60_000;
+const IMAGE = { fields: subresourceFields("image") };
+
+export const MECHANISMS: readonly Mechanism[] = [
+  {
+    name: "coalescing at edges",
+    mutant: "no-coalescing-at-edges",
+    situation: "100 visitors of one isolate open a new page at once",
+    counts: "the longest wait",
+    atMost: 400,
+    async play(script) {
+      const site = await siteOf(script);
+      limitShards(site, 100);
+      return longestWait(await visits(site, 100, () => site.visit("/news")));
+    },
+  },
+  {
+    name: "handover with lent slots",
+    mutant: "no-handover",
+    situation: "20 new URLs a second take the origin two seconds each",
+    counts: "the longest wait",
+    atMost: 2_500,
+    async play(script) {
+      const site = await siteOf(script, () => ({ takes: 2_000 }));
+      return longestWait(await visits(site, 40, (one) => site.visit(`/${one}`, { ...IMAGE, after: 50 * one })));
+    },
+  },
+  {
+    name: "copy permits",
+    mutant: "every-change-is-recalled",
+    situation: "a visitor reads a cached page, and posts to a URL that nobody has read",
+    counts: "the POST's wait",
+    atMost: 200,
+    async play(script) {
+      const site = await siteOf(script);
+      await store(site, ["/page"]);
+      await site.until(site.visit("/page"));
+      return longestWait(await visits(site, 1, () => site.visit("/comments", { method: "POST" })));
+    },
+  },
+  {
+    name: "scouts on disk",
+    mutant: "scouts-in-memory",
+    situation: "eight images are requested every five minutes, four times",
+    counts: "the number of origin requests",
+    atMost: 16,
+    async play(script) {
+      const site = await siteOf(endingIsolates(script));
+      const view = (round: number, paths: string) =>
+        visits(site, 8, (one) => site.visit(`/${paths}/${one}`, { ...IMAGE, isolate: round }));
+      // These use up the fills that a new shard sends early.
+      for (const paths of ["a", "b", "c"]) await view(0, paths);
+      await site.pass(5 * MINUTE);
+      site.asked.length = 0;
+      for (let round = 1; round <= 4; round += 1) {
+        await view(round, "images");
+        await site.pass(5 * MINUTE);
+      }
+      return site.asked.length;
+    },
+  },
+  {
+    name: "provisional leases",
+    mutant: "no-provisional-leases",
+    situation: "a visitor in Tokyo opens a cached page after half a minute without visitors",
+    counts: "the wait",
+    atMost: 50,
+    play: (script) => waitAfterPause(script, MINUTE / 2),
+  },
+  {
+    name: "heartbeat",
+    mutant: "no-heartbeat",
+    situation: "a visitor in Tokyo opens a cached page after ten minutes without visitors",
+    counts: "the wait",
+    atMost: 50,
+    play: (script) => waitAfterPause(script, 10 * MINUTE),
+  },
+  {
+    name: "hot-key replicas",
+    mutant: "no-replicas",
+    situation: "an article with a new comment, which edges may not copy, has more readers than one shard can answer",
+    counts: "the longest wait in the seventh second",
+    atMost: 100,
+    async play(script) {
+      const site = await siteOf(script);
+      await site.until(site.visit("/article", { method: "POST" }));
+      await store(site, ["/article"]);
+      limitShards(site, 115);
+      const all = await visits(site, 875, (one) => site.visit("/article", { after: 8 * one, isolate: one % 32 }));
+      return longestWait(all.slice(750));
+    },
+  },
+  {
+    name: "held-back repeats",
+    mutant: "repeats-forwarded",
+    situation: "a visitor opens a link that works once, while the region answers three seconds late",
+    counts: "the number of origin requests",
+    atMost: 1,
+    async play(script) {
+      const site = await siteOf(script, (path) => (path === "/verify" ? { cacheControl: "no-store" } : {}));
+      site.platform.delays = (name) => [0, name.startsWith("shard:weur") ? 3_000 : 0];
+      await visits(site, 1, () => site.visit("/verify", { from: "AMS" }));
+      await site.pass(10_000);
+      return site.asked.length;
+    },
+  },
+  {
+    name: "standbys",
+    mutant: "no-standbys",
+    situation: "the origin is down, and a visitor with an unknown cookie opens a cached page",
+    counts: "the number of failures",
+    atMost: 0,
+    async play(script) {
+      let status = 200;
+      const site = await siteOf(script, () => ({ status }));
+      await store(site, ["/page"]);
+      status = 503;
+      const fields = withCookie(navigationFields(), "theme=dark");
+      return failures([await site.until(site.visit("/page", { fields }))]);
+    },
+  },
+  {
+    name: "unshielded URLs",
+    mutant: "never-unshielded",
+    situation: "a visitor in Tokyo posts to an origin whose shield is in Virginia",
+    counts: "the POST's wait",
+    atMost: 200,
+    async play(script) {
+      const site = await siteOf(script);
+      return longestWait(await visits(site, 1, () => site.visit("/comments", { from: "NRT", method: "POST" })));
+    },
+  },
+  {
+    name: "postponed spare fills",
+    mutant: "spare-fills-at-once",
+    situation: "the first visitor of a new release loads 100 immutable files from an origin that sends 50 a second",
+    counts: "the longest wait",
+    atMost: 1_710,
+    async play(script) {
+      const file = { cacheControl: "max-age=31536000, immutable", headers: { "content-type": "image/png" } };
+      const queue = queueOf(50);
+      const site: SlowSite = await siteOf(script, (path) =>
+        path.endsWith(".png") ? { ...file, takes: 100 + queue(site.time.now) } : {},
+      );
+      return longestWait(await visits(site, 100, (one) => site.visit(`/${one}.png`, { ...IMAGE, after: 5 * one })));
+    },
+  },
+  {
+    name: "demand ranks",
+    mutant: "no-demand-ranks",
+    situation: "after a purge of everything, a popular page is requested just after 40 others",
+    counts: "the popular page's wait",
+    atMost: 300,
+    async play(script) {
+      let takes = 0;
+      const site = await siteOf(script, () => ({ takes }));
+      const paths = Array.from({ length: 40 }, (_, one) => `/${one}`);
+      await store(site, [...paths, "/"]);
+      await visits(site, 8, (one) => site.visit("/", { after: 3_000 * one }));
+      await site.until(site.platform.purge("enam", { kind: "everything" }));
+      await site.pass(5_000);
+      takes = 150;
+      const all = await visits(site, 41, (one) => site.visit(paths[one] ?? "/", { after: one === 40 ? 50 : 0 }));
+      return longestWait(all.slice(40));
+    },
+  },
+  {
+    name: "the path predictor",
+    mutant: "no-path-predictor",
+    situation: "two clients follow a cacheable long poll for twelve rounds",
+    counts: "the number of rounds in which one waits twice",
+    atMost: 1,
+    play: roundsWaitedTwice,
+  },
+  {
+    name: "news of long polls",
+    mutant: "no-news-of-long-polls",
+    situation: "the rounds of that long poll belong to different shards",
+    counts: "the number of rounds in which a client waits twice",
+    atMost: 1,
+    play: roundsWaitedTwice,
+  },
+  {
+    name: "one fill for all codings",
+    mutant: "a-fill-for-each-coding",
+    situation: "a page is cached uncompressed, and clients ask for it in three codings",
+    counts: "the number of further origin requests",
+    atMost: 0,
+    async play(script) {
+      // A body this short is compressed in one call. Node would use other threads for a long one, outside virtual time.
+      const site = await siteOf(script, () => ({ body: "tea ".repeat(KiB) }));
+      const accepting = (coding = "identity") => ({ fields: { "accept-encoding": coding } });
+      await store(site, ["/page"], accepting());
+      await visits(site, 3, (one) => site.visit("/page", accepting(["br", "gzip", "zstd"][one])));
+      return site.asked.length;
+    },
+  },
+  {
+    name: "parts",
+    mutant: "whole-files-for-ranges",
+    situation: "four players read the same 16 KiB in the middle of a video of 12 MiB",
+    counts: "the number of KiB that the origin is asked for",
+    atMost: 1_100,
+    play: (script) => kibForRanges(script, { etag: '"1"' }),
+  },
+  {
+    name: "ranges that bypass the cache",
+    mutant: "every-range-is-filled",
+    situation: "that video has no ETag, so its parts cannot be joined",
+    counts: "the number of KiB that the origin is asked for",
+    atMost: 64,
+    play: (script) => kibForRanges(script, {}),
+  },
+  {
+    name: "shedding",
+    mutant: "no-shedding",
+    situation: "for six seconds, shards get twice the requests that they can answer",
+    counts: "the longest wait for a page in the last second",
+    atMost: 1_500,
+    async play(script) {
+      const site = await siteOf(script);
+      limitShards(site, 10);
+      const all = await visits(site, 480, (one) => site.visit(`/${one}`, { after: 12.5 * one }), "some-may-fail");
+      const served = all.slice(400).filter(({ status }) => status === 200);
+      return served.length === 0 ? Number.NaN : longestWait(served);
+    },
+  },
+  {
+    name: "measured round trips",
+    mutant: "round-trips-unmeasured",
+    situation: "Amsterdam's way to its own region is 200 ms longer than expected",
+    counts: "the wait after 90 seconds",
+    atMost: 150,
+    async play(script) {
+      const site = await siteOf(script);
+      await store(site, ["/page"]);
+      site.platform.delays = (name) => (name.startsWith("shard:weur") ? [100, 100] : [0, 0]);
+      const all = await visits(site, 18, (one) =>
+        site.visit("/page", { from: "AMS", isolate: 1, after: 5_000 * (one + 1) }),
+      );
+      return longestWait(all.slice(-1));
+    },
+  },
+  {
+    name: "asking earlier owners",
+    mutant: "earlier-owners-unasked",
+    situation: "a region with twelve cached pages goes from four shards to eight",
+    counts: "the number of origin requests for these pages",
+    atMost: 0,
+    async play(script) {
+      const site = await siteOf(script);
+      const paths = Array.from({ length: 12 }, (_, one) => `/${one}`);
+      await store(site, paths);
+      const change = { v: 1, region: "enam", weights: Array(8).fill(1), configured: Array(4).fill(1), by: "test" };
+      await site.until(site.platform.command("enam", "/shards", change));
+      await visits(site, 4, (one) => site.visit("/start/IAD", { after: 5_000 * one }));
+      // No copy may answer under the lease of the last visit.
+      await site.pass(3_000);
+      site.asked.length = 0;
+      await visits(site, paths.length, (one) => site.visit(`/${one}`));
+      return site.asked.length;
+    },
+  },
+  {
+    name: "guest cookies",
+    mutant: "no-guest-cookies",
+    situation: "a page sets a cookie for each visitor who lacks it, and 20 visitors have it",
+    counts: "the number of origin requests",
+    atMost: 8,
+    async play(script) {
+      const site = await siteOf(script, (_, { headers }) =>
+        headers.get("cookie")?.includes("guest_id=") ? {} : { headers: { "set-cookie": "guest_id=new; Path=/" } },
+      );
+      await visits(site, 20, (one) => site.visit("/page", { fields: { cookie: `guest_id=${one}` }, after: 500 * one }));
+      return site.asked.length;
+    },
+  },
+  {
+    name: "HEAD as GET",
+    mutant: "head-as-head",
+    situation: "a monitor checks a page with HEAD eight times",
+    counts: "the number of origin requests",
+    atMost: 2,
+    async play(script) {
+      const site = await siteOf(script);
+      await visits(site, 8, (one) => site.visit("/page", { method: "HEAD", after: 5_000 * one }));
+      return site.asked.length;
+    },
+  },
+];
+
+/** A running site with the default number of shards. */
+const siteOf = (script: StartIsolate, pageAt: SiteOptions["pageAt"] = () => ({})): Promise<SlowSite> =>
+  SlowSite.start(script, { shards: 4, pageAt });
+
+/** Plays `count` visits. Throws if one fails, because a failure is fast and spares the origin. */
+async function visits(
+  site: SlowSite,
+  count: number,
+  visit: (index: number) => Promise<Visited>,
+  expected: "all-succeed" | "some-may-fail" = "all-succeed",
+): Promise<Visited[]> {
+  const all = await site.until(Promise.all(Array.from({ length: count }, (_, index) => visit(index))));
+  if (expected === "all-succeed" && failures(all) > 0) throw new Error(`${failures(all)} of ${count} visits failed`);
+  return all;
+}
+
+const failures = (all: readonly Visited[]): number => all.filter(({ status }) => status >= 400).length;
+
+const longestWait = (all: readonly Visited[]): number => Math.max(...all.map(({ took }) => took));
+
+/** Visits each path until it is cached. The origin's requests are counted from then on. */
+async function store(site: SlowSite, paths: readonly string[], visitor: Visitor = {}): Promise<void> {
+  for (const _ of ["scout", "fill"])
+    await visits(site, paths.length, (one) => site.visit(paths[one] ?? "", { ...visitor, after: 100 * one }));
+  await site.pass(3_000);
+  site.asked.length = 0;
+}
+
+/** A queue that takes this many requests a second. The result adds a request, and returns its wait. */
+function queueOf(perSecond: number): (now: number) => number {
+  let freeAt = 0;
+  return (now) => {
+    freeAt = Math.max(freeAt, now) + 1_000 / perSecond;
+    return freeAt - now;
+  };
+}
+
+/** Each shard takes this many requests a second. Real ones take about a thousand, which would need larger crowds. */
+function limitShards(site: SlowSite, perSecond: number): void {
+  const queues = new Map<string, (now: number) => number>();
+  site.platform.delays = (name) => {
+    const queue = queues.get(name) ?? queueOf(perSecond);
+    queues.set(name, queue);
+    return [name.startsWith("shard:") ? queue(site.time.now) : 0, 0];
+  };
+}
+
+/** The script on a platform that ends an object's isolate after two idle minutes. */
+function endingIsolates(script: StartIsolate): StartIsolate {
+  const lifetimes = { shardMillis: 2 * MINUTE, hubMillis: 2 * MINUTE, edgeMillis: 2 * MINUTE, startMillis: 0 };
+  return (around) => ({
+    ...objectsOf(script, lifetimes, () => around.fetch)(around),
+    serve: script(around).serve,
+  });
+}
+
+async function waitAfterPause(script: StartIsolate, pause: number): Promise<number> {
+  const site = await siteOf(endingIsolates(script));
+  await store(site, ["/page"], { from: "NRT" });
+  await site.pass(pause);
+  return longestWait(await visits(site, 1, () => site.visit("/page", { from: "NRT", isolate: 1 })));
+}
+
+async function roundsWaitedTwice(script: StartIsolate): Promise<number> {
+  const held = 4_000;
+  const site = await siteOf(script, (path) => (path === "/poll" ? { takes: held } : {}));
+  let rounds = 0;
+  for (let cursor = 0; cursor < 12; cursor += 1) {
+    const poll = (isolate: number) => site.visit(`/poll?cursor=${cursor}`, { isolate, fields: fetchFields() });
+    if (longestWait(await visits(site, 2, poll)) >= 2 * held) rounds += 1;
+  }
+  return rounds;
+}
+
+async function kibForRanges(script: StartIsolate, validators: Record<string, string>): Promise<number> {
+  const size = 12 * MiB;
+  let asked = 0;
+  const site = await siteOf(script, (path, request) => {
+    if (path !== "/video.mp4") return {};
+    const [range, first = 0, last] = /^bytes=(\d+)-(\d*)$/.exec(request.headers.get("range") ?? "") ?? [];
+    const end = last ? Number(last) + 1 : size;
+    const body = new Uint8Array(end - Number(first));
+    asked += body.length;
+    const part = range && { "content-range": `bytes ${first}-${end - 1}/${size}` };
+    return { status: range ? 206 : 200, body, headers: { "content-type": "video/mp4", ...validators, ...part } };
+  });
+  const fields = { ...fetchFields(), range: `bytes=${6 * MiB}-${6 * MiB + 16 * KiB - 1}` };
+  await visits(site, 4, (one) => site.visit("/video.mp4", { fields, after: 1_000 * one }));
+  return asked / KiB;
+}
