@@ -76,7 +76,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
 
   "edge/": [...scenarios("overload memory"), ...platform("scenarios objects clock")],
   "edge/advice/": [...scenarios("top-cookies local/doctor-site test-api"), ...sites("gitit laravel tiddlywiki")],
-  "edge/action/": scenarios("actions guides waiting-room"),
+  "edge/action/": scenarios("actions guides site-actions waiting-room"),
   "edge/body/": [...scenarios("abandoned compression one-cdn memory"), "platform/scenarios"],
   "edge/changes/": [...scenarios("one-cdn own-writes"), "sites/react-router"],
   "edge/coalescing/": [...scenarios("abandoned sharing one-cdn deploys"), "sim/exhaustive"],
