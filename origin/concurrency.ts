@@ -74,6 +74,8 @@ function costOf(latency: number, samples: readonly TimedAttempt[]): number {
   return Math.max(LEAST_LATENCY_MILLIS, latency) * (1 + FAILURE_COST * failed);
 }
 
+const isAsSlowAsPolls = (latency: number): boolean => latency * LATENCY_TOLERANCE >= HELD_REQUEST_MILLIS;
+
 /** Whether most answers of a round fared much worse than the slow ones among `calm`. */
 function isWorse(round: readonly TimedAttempt[], calm: readonly TimedAttempt[]): boolean {
   if (calm.length === 0) return false;
@@ -115,11 +117,14 @@ export class ConcurrencyLimit {
    */
   at(now: EpochMillis): number {
     if (this.#restriction === undefined || this.#isIdle(now)) return this.#most;
+    const { usual, before } = this.#restriction;
+    // Long polls need more than their own slots, because their page and their client have only a share. But an origin
+    // whose answers keep coming, and are all this late, has a backlog: if each let in more than one, no limit would bind.
+    const arePolls = now - this.#answeredAt >= HELD_REQUEST_MILLIS || !isAsSlowAsPolls(usual ?? before.latency);
     let limit = Math.floor(this.#restriction.limit);
     for (const { sentAt } of this.#pending) {
       if (now - sentAt < HELD_REQUEST_MILLIS) break;
-      // Their page and their client have only a share of the slots.
-      limit += 1 / ORIGIN_LIMITS.largestShare;
+      limit += arePolls ? 1 / ORIGIN_LIMITS.largestShare : 1;
     }
     return Math.min(this.#most, Math.ceil(limit));
   }
@@ -137,8 +142,8 @@ export class ConcurrencyLimit {
     // An origin that shares its time among all requests delays the first ones of a burst like the others. Its overload
     // shows only in a lasting queue. This goes by the clock, so that the shards' reductions overlap.
     if (waiting === 0) this.#roomAt = sentAt;
-    if (this.#busyRound !== undefined && sentAt - this.#roomAt >= BUSY_MILLIS)
-      this.#beginReduction(this.#busyRound, sentAt);
+    const busy = sentAt - this.#roomAt < BUSY_MILLIS ? undefined : (this.#busyRound ?? this.#stall(sentAt, waiting));
+    if (busy !== undefined) this.#beginReduction(busy, sentAt);
     return (result, now) => {
       this.#pending.delete(attempt);
       this.#answeredAt = now;
@@ -153,6 +158,19 @@ export class ConcurrencyLimit {
 
   #isIdle(now: EpochMillis): boolean {
     return this.#pending.size === 0 && Math.abs(now - this.#answeredAt) >= OVERLOAD_OVER_MILLIS;
+  }
+
+  /** How an origin does that answers too seldom to end a round, while a long queue waits; undefined for any other. */
+  #stall(now: EpochMillis, waiting: number): Performance | undefined {
+    if (this.#restriction !== undefined || waiting < this.#most) return undefined;
+    const ages = [...this.#pending].map(({ sentAt }) => ({ took: now - sentAt, hasFailed: false }));
+    const latency = timeOf(ages) / ages.length;
+    const isBusy = ages.length >= this.#most * BUSY_SHARE && latency >= HELD_REQUEST_MILLIS;
+    return isBusy && latency > this.#acceptedCost(now) * LATENCY_TOLERANCE ? { latency, cost: latency } : undefined;
+  }
+
+  #acceptedCost(now: EpochMillis): number {
+    return now < this.#accepted.until ? this.#accepted.cost : LEAST_LATENCY_MILLIS;
   }
 
   #beginRound(now: EpochMillis): void {
@@ -181,8 +199,7 @@ export class ConcurrencyLimit {
   #watch(round: readonly TimedAttempt[], latest: Performance, elapsed: number, now: EpochMillis): void {
     // Little's law gives the mean number of these requests at the origin.
     const load = timeOf(round) / elapsed;
-    const accepted = now < this.#accepted.until ? this.#accepted.cost : LEAST_LATENCY_MILLIS;
-    const mayImprove = load > this.#least && latest.cost > accepted * LATENCY_TOLERANCE;
+    const mayImprove = load > this.#least && latest.cost > this.#acceptedCost(now) * LATENCY_TOLERANCE;
     this.#busyRound = mayImprove && load >= this.#most * BUSY_SHARE ? latest : undefined;
     this.#suspectRounds = mayImprove && isWorse(round, this.#calm) ? this.#suspectRounds + 1 : 0;
     if (this.#suspectRounds >= SLOW_ROUNDS) this.#beginReduction(latest, now);
@@ -195,9 +212,12 @@ export class ConcurrencyLimit {
     this.#restriction = { beganAt: now, before, limit: this.#least, usual: undefined };
   }
 
-  #adjust(restriction: Restriction, { cost }: Performance, elapsed: number, now: EpochMillis): void {
+  #adjust(restriction: Restriction, { latency, cost }: Performance, elapsed: number, now: EpochMillis): void {
     const { latencyRoundMillis } = ORIGIN_LIMITS;
     const { before, beganAt, limit } = restriction;
+    // Until the origin has worked off its backlog, a round says nothing about few requests.
+    const hasBacklog = isAsSlowAsPolls(latency) && this.#pending.size > LATENCY_TOLERANCE * limit;
+    if (restriction.usual === undefined && hasBacklog) return;
     if (cost * LATENCY_TOLERANCE <= before.cost) restriction.usual ??= cost;
     const { usual } = restriction;
     const isReductionOver = now - beganAt >= REDUCTION_LATENCIES * Math.max(before.latency, latencyRoundMillis);

@@ -26,7 +26,7 @@ import type { Connections } from "./connections.ts";
 import { errorOfReply, FAILURES, type OriginError, originFailure } from "./failure.ts";
 import type { Share } from "./gate.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
-import type { OriginCheck, OriginOutcome, OriginPorts, OriginRequest, OriginResponse } from "./ports.ts";
+import type { LentSlot, OriginCheck, OriginOutcome, OriginPorts, OriginRequest, OriginResponse } from "./ports.ts";
 import { sendInTime } from "./send-in-time.ts";
 import { type SlotOutcome, Slots } from "./slots.ts";
 
@@ -205,6 +205,7 @@ export class OriginClient<Body, Socket = never> {
         const lent = urgency?.().lendsSlot ? this.#connections?.lent.lend() : undefined;
         // mutant: lent-slots-uncounted
         if (lent !== undefined) holder = lent.returned;
+        if (lent !== undefined) void this.#measure(lent);
         return { ...originFailure("no-free-connection"), slot: lent };
       }
       if (connection !== undefined && connection.kind !== "admitted") return this.#refuse(connection.kind);
@@ -307,7 +308,7 @@ export class OriginClient<Body, Socket = never> {
       const outcome = { ...answer, kind: "response", requestAt, responseAt, retried: attempt === 2 } as const;
       return { kind: "answered", outcome, busy: { ended, resting, dripping, cancel } };
     } finally {
-      const hasFailed = result === "failure" || status === 429 || (status !== undefined && isFailureStatus(status));
+      const hasFailed = result === "failure" || (status !== undefined && showsOverload(status));
       endAttempt?.(hasFailed ? "failed" : result === "abandoned" ? result : "answered", this.#ports.now());
       this.#updateLimit();
       const part = request.isCheck ? undefined : partOf(evidence, request.path);
@@ -343,6 +344,15 @@ export class OriginClient<Body, Socket = never> {
     if (this.#servedAt > requestAt) return undefined;
     // Without a queue, as at an edge, polls may be all that is sent, and no other request waits for them.
     return this.#origin.maxQueued === 0 ? "section" : FAILURES[error].breaker;
+  }
+
+  /** Measures an edge's request like an attempt. A shard's own connections are too few to overload an origin. */
+  async #measure({ header }: LentSlot): Promise<void> {
+    const endAttempt = this.#concurrency?.begin(this.#ports.now(), this.#slots.waiting);
+    const status = (await header)?.status;
+    const result = status === undefined ? "abandoned" : showsOverload(status) ? "failed" : "answered";
+    endAttempt?.(result, this.#ports.now());
+    this.#updateLimit();
   }
 
   /** Passes the concurrency limit to the gate. A lowered limit also changes with time alone. */
@@ -432,3 +442,5 @@ export class RetryBudget {
     return "retry";
   }
 }
+
+const showsOverload = (status: number): boolean => status === 429 || isFailureStatus(status);

@@ -37,6 +37,12 @@ describe("a healthy origin that has served quick files", () => {
     expect(await site.run(40, 200, () => work(site.random()))).toMatchObject({ failed: 0, leastLimit: MOST });
   });
 
+  test("that takes seven seconds for everything gets the whole limit back after one trial", async () => {
+    const site = await afterFiles();
+    await site.run(90, 15, () => 7_000);
+    expect(await site.run(60, 13, () => 7_000)).toMatchObject({ failed: 0, leastLimit: MOST });
+  });
+
   test("gets the whole limit back after one trial, if more is wanted than the limit allows", async () => {
     const site = await afterFiles();
     expect(await site.run(30, 160, () => 2_000)).toMatchObject({ failed: 0, leastLimit: 4 });
@@ -60,6 +66,12 @@ describe("an overloaded origin", () => {
     const { atATime, answered } = await (await overloaded(capacity)).run(10, 100, () => 100);
     expect(atATime).toBeLessThan(60);
     expect(answered).toBeGreaterThan(620);
+  });
+
+  test("that has become as slow as a long poll gets few at a time too", async () => {
+    const site = new LoadedSite(thrashing(1));
+    await site.run(120, 16, () => 100);
+    expect((await site.run(10, 16, () => 100)).atATime).toBeLessThan(60);
   });
 
   test("that refuses requests gets fewer at a time", async () => {

@@ -131,6 +131,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     ...scenarios("failover healthy-origin host-names origin-failures own-code"),
     ...platform("connections loop plain-http"),
     "cost/fallback",
+    "cost/overloaded-origin",
   ],
   "origin/object-path.ts": sites("seaweedfs"),
   "origin/s3.worker.ts": sites("seaweedfs"),

@@ -1,0 +1,62 @@
+// An origin that loses seven of its eight workers under 16 new URLs a second, behind the deployed script on virtual time.
+// Its workers share their time among all requests, and lose some with each request beyond their number.
+
+import { Chance } from "../sim/chance.ts";
+import type { StartIsolate } from "./isolate.node.ts";
+import { SlowSite, type Visited } from "./slow-site.node.ts";
+
+const WORK_MILLIS = 100;
+const TICK_MILLIS = 20;
+const VISITS_PER_SECOND = 16;
+const CONTENTION = 0.03;
+/** When the workers are lost, and when the visitors stop coming. */
+const [LOST_AT, ENDS_AT] = [3_000, 38_000];
+const COUNTED_MILLIS = 10_000;
+
+export interface Overload {
+  /** Means of the overload's last ten seconds. */
+  readonly atOnce: number;
+  readonly answersPerSecond: number;
+  readonly requests: number;
+  readonly visits: readonly Visited[];
+}
+
+/** Plays the overload with arrivals at random by `seed`, until every visitor has an answer. `origin`: its settings. */
+export async function overload(start: StartIsolate, seed: number, origin: object = {}): Promise<Overload> {
+  const site = new SlowSite(start, { origin, pageAt: () => ({}) });
+  await site.until(site.visit("/start"));
+  await site.pass(5_000);
+  const jobs = new Set<{ left: number; readonly done: (response: Response) => void }>();
+  const seen = { atOnce: 0, answersPerSecond: 0, requests: 0 };
+  Object.assign(site.platform.parts, {
+    origin: () => {
+      seen.requests += 1;
+      return new Promise((done) => jobs.add({ left: WORK_MILLIS, done }));
+    },
+  });
+  const chance = new Chance(seed);
+  let visits: Visited[] | undefined;
+  const visiting = Array.from({ length: (VISITS_PER_SECOND * ENDS_AT) / 1_000 }, (_, index) =>
+    site.visit(`/new/${index}`, { after: chance.between(0, ENDS_AT), isolate: index % 4 }),
+  );
+  void Promise.all(visiting).then((all) => {
+    visits = all;
+  });
+  for (let at = 0; visits === undefined; at += TICK_MILLIS) {
+    await site.pass(TICK_MILLIS);
+    const workers = at < LOST_AT ? 8 : 1;
+    const counted = at >= ENDS_AT - COUNTED_MILLIS && at < ENDS_AT ? 1 / COUNTED_MILLIS : 0;
+    const speed = Math.min(1, workers / jobs.size) / (1 + CONTENTION * Math.max(0, jobs.size - workers));
+    seen.atOnce += jobs.size * TICK_MILLIS * counted;
+    for (const job of jobs) {
+      job.left -= TICK_MILLIS * speed;
+      if (job.left > 0) continue;
+      jobs.delete(job);
+      seen.answersPerSecond += 1_000 * counted;
+      job.done(new Response("tea", { headers: HEADERS }));
+    }
+  }
+  return { ...seen, visits };
+}
+
+const HEADERS = { "cache-control": "max-age=3600", "content-type": "text/html", "content-length": "3" };

@@ -1,0 +1,20 @@
+// An overloaded origin gets fewer requests at a time from the deployed script, whenever its visitors happen to come.
+
+import { expect, test } from "vitest";
+import { scriptOf } from "./isolate.node.ts";
+import { overload } from "./overloaded-origin.node.ts";
+
+const start = await scriptOf();
+
+test.each([1, 2])("with 32 slots and seed %i, it has few requests at a time, and no page twice", async (seed) => {
+  const { atOnce, requests, visits } = await overload(start, seed, { maxConcurrent: 32 });
+  expect(visits.filter(({ status }) => status !== 200)).toEqual([]);
+  expect(atOnce).toBeLessThan(10);
+  expect(requests).toBeLessThan(1.02 * visits.length);
+});
+
+test("with the default slots, it works off its backlog, and every visitor gets the page", async () => {
+  const { answersPerSecond, visits } = await overload(start, 3);
+  expect(visits.filter(({ status }) => status !== 200)).toEqual([]);
+  expect(answersPerSecond).toBeGreaterThan(7);
+});
