@@ -29,7 +29,11 @@ export async function checkPlainHttp(
   const detail = `Meridian answers ${server}/.well-known/acme-challenge/ with ${token.status}, so the server cannot renew a certificate that way`;
   return [
     result,
-    warning(CHECK, detail, 'Put a route without actions first, with the path "/.well-known/acme-challenge/*"'),
+    warning(
+      CHECK,
+      detail,
+      'Put a route first that has the path "/.well-known/acme-challenge/*", and no guard of its own or of the site',
+    ),
   ];
 }
 

@@ -7,7 +7,7 @@ import { widened } from "../purge/widen.ts";
 import type { OwedChange } from "../purge/wire.ts";
 
 /** After the last call. Most systems lag by a few seconds, and Contentful's maintainers report up to two minutes. */
-export const REPEAT_AFTER_MILLIS = [10_000, 120_000] as const;
+const REPEAT_AFTER_MILLIS = [10_000, 120_000] as const;
 /** Webhooks with times of their own. Further ones share one, which each of their calls postpones. */
 export const REPEATED_WEBHOOKS = 16;
 const OTHERS = "*";
