@@ -205,6 +205,7 @@ export class OriginClient<Body, Socket = never> {
         const lent = urgency?.().lendsSlot ? this.#connections?.lent.lend() : undefined;
         // mutant: lent-slots-uncounted
         if (lent !== undefined) holder = lent.returned;
+        // mutant: gate-ignores-lent-slots
         if (lent !== undefined) void this.#measure(lent);
         return { ...originFailure("no-free-connection"), slot: lent };
       }

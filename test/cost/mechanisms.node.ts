@@ -7,6 +7,7 @@ import { KiB, MiB } from "../../config/runtime/units.ts";
 import { objectsOf } from "../bench/log/isolates.node.ts";
 import { fetchFields, navigationFields, subresourceFields, withCookie } from "../fixtures/browser-fields.ts";
 import type { StartIsolate } from "./isolate.node.ts";
+import { overload } from "./overloaded-origin.node.ts";
 import { type SiteOptions, SlowSite, type Visited, type Visitor } from "./slow-site.node.ts";
 
 interface Mechanism {
@@ -307,6 +308,26 @@ export const MECHANISMS: readonly Mechanism[] = [
       const site = await siteOf(script);
       await visits(site, 8, (one) => site.visit("/page", { method: "HEAD", after: 5_000 * one }));
       return site.asked.length;
+    },
+  },
+  {
+    name: "the adaptive gate",
+    mutant: "gate-ignores-lent-slots",
+    situation: "an origin behind one shard loses seven of its eight workers, under 16 new URLs a second",
+    counts: "the number of failures",
+    atMost: 0,
+    play: async (script) => failures((await overload(script, 1)).visits),
+  },
+  {
+    name: "early fills of slow pages",
+    mutant: "no-early-fill-of-slow-pages",
+    situation: "24 new pages take the origin half a second, and each has a second visitor five seconds later",
+    counts: "the second visitors' longest wait",
+    atMost: 50,
+    async play(script) {
+      const site = await siteOf(script, () => ({ takes: 500 }));
+      const all = await visits(site, 48, (one) => site.visit(`/${Math.floor(one / 2)}`, { after: 5_000 * one }));
+      return longestWait(all.filter((_, one) => one % 2 === 1));
     },
   },
 ];

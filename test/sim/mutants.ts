@@ -1635,6 +1635,8 @@ export const SPEED_MUTANTS: readonly Mutation[] = [
   { name: "earlier-owners-unasked", change: { part: "value", to: "$1 ? $2 : undefined" } },
   { name: "no-guest-cookies", change: { part: "condition", to: "true" } },
   { name: "head-as-head", change: { part: "condition", to: "true" } },
+  { name: "gate-ignores-lent-slots", change: { part: "condition", to: "false" } },
+  { name: "no-early-fill-of-slow-pages", change: { part: "condition", to: "false" } },
 ];
 
 /** One for each tag. */
