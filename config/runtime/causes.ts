@@ -20,11 +20,10 @@ export const ASK_THE_ADVISOR = "npx meridian top says which setting or header wo
 /** The response may be cached, but the cache has none for this request. */
 export const UNUSABLE_CAUSES: CauseTexts = {
   new: {
-    text: "not cached yet, or not any more",
-    advice:
-      "After a purge, load the URLs with npx meridian prefetch. If many are evicted, raise memoryMiB or shelfMiB.",
+    text: "a first visit, or the first since a purge or an eviction",
+    advice: "Nothing: later visits are hits. npx meridian prefetch loads URLs before their visitors come.",
   },
-  scout: { text: "a first request, sent with the visitor's headers to find out whether its response may be shared" },
+  scout: { text: "a first visit, sent with the visitor's headers to find out whether its response may be shared" },
   compared: {
     text: "sent to the origin to find out whether the visitor's cookies or credentials change the response",
     advice: ASK_THE_ADVISOR,
@@ -39,7 +38,7 @@ export const UNUSABLE_CAUSES: CauseTexts = {
   },
   "at-shield": { text: "new in its region, but cached at the shield" },
   stale: {
-    text: "expired",
+    text: "expired, or sent with max-age=0",
     advice: ASK_THE_ADVISOR,
   },
   request: {

@@ -26,7 +26,9 @@ function describe(issue: Issue, path: Path, schema: z.ZodType, input: unknown): 
   const missing = valueAt(input, path) === undefined ? "is missing; it " : "";
   switch (issue.code) {
     case "unrecognized_keys":
-      return issue.keys.map((key) => unknownField(key, path, knownFields(schema, path)));
+      return issue.keys.map(
+        (key) => misplacedField(key, path, schema) ?? unknownField(key, path, knownFields(schema, path)),
+      );
     case "invalid_type": {
       const value = valueAt(input, path);
       if (path.at(-1) === "ttl" && typeof value === "number")
@@ -65,6 +67,17 @@ function describe(issue: Issue, path: Path, schema: z.ZodType, input: unknown): 
 /** Whether the alternative is `false`, which switches an action off. No other value resembles it. */
 const isSwitch = ([issue]: readonly Issue[] = []): boolean =>
   issue?.code === "invalid_value" && issue.values.join() === "false";
+
+/** The error for a field that belongs one level deeper, such as a route's `redirect` in its `actions`. */
+function misplacedField(key: string, path: Path, schema: z.ZodType): ConfigError | undefined {
+  const known = knownFields(schema, path);
+  const places = known.filter((field) => knownFields(schema, [...path, field]).includes(key));
+  if (places.length === 0 || nearest(key, known) !== undefined) return undefined;
+  return {
+    path: formatPath([...path, key]),
+    detail: `is unknown here; use ${places.map((field) => `${field}.${key}`).join(" or ")}`,
+  };
+}
 
 const unknownField = (key: string, path: Path, known: readonly string[]): ConfigError => ({
   path: formatPath([...path, key]),

@@ -246,6 +246,7 @@ const summaryFields = {
   errorRatio: z.number().min(0).max(1).nullable().meta({
     description: "Share of requests answered with 5xx, without visitors who wait in a waiting room",
   }),
+  clientErrors: count.optional().meta({ description: "Requests answered with 4xx, by an origin or by Meridian" }),
   clientBytes: count,
   originRequests: count,
   originFailures: count.meta({ description: "Requests to which an origin gave no response" }),

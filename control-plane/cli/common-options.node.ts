@@ -10,7 +10,7 @@ import { faultOfServiceToken, isTokenText } from "../client/cloudflare-access.ts
 import { bareValue } from "../input/bare-value.ts";
 import { readAdminToken, readRun } from "../local/installation.node.ts";
 import { ACCESS_VARIABLES, ApiClient, type FailedAnswer } from "../operations/client.node.ts";
-import { type CommandFailure, describeFailure, failureAsJson } from "../operations/failure.ts";
+import { type CommandFailure, describeFailure, failureAsJson, isBadUsage } from "../operations/failure.ts";
 import { EXIT, type ExitCode } from "./exit-codes.ts";
 import type { Terminal } from "./terminal.node.ts";
 
@@ -104,9 +104,9 @@ export async function callApi(
   }
 }
 
-/** Reports why a command failed, on both streams if `--json` is set, and exits with 1. */
+/** Reports why a command failed, on both streams if `--json` is set, and exits with 1, or with 2 if the API refuses what the user wrote. */
 export function fail(failure: CommandFailure, options: CommonOptions, terminal: Terminal): void {
   if (options.json) terminal.out(JSON.stringify(failureAsJson(failure)));
   for (const line of describeFailure(failure, options)) terminal.err(line);
-  terminal.exit(EXIT.failed);
+  terminal.exit(isBadUsage(failure, options) ? EXIT.usage : EXIT.failed);
 }

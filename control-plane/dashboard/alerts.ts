@@ -54,6 +54,7 @@ export interface AlertFacts {
   /** The cluster's traffic, in spans without gaps, oldest first. */
   readonly series: readonly Span[];
   readonly hubsDifferSince?: EpochMillis;
+  readonly fault?: Pick<Alert, "title" | "detail"> | undefined;
 }
 
 /** All alerts at `now`: `bad` before `warn`, each in the order of the regions or purges. */
@@ -65,8 +66,8 @@ export function alertsOf(facts: AlertFacts, now: EpochMillis): readonly Alert[] 
     ...findingsOf({ reports }).map((finding) => alertOf(finding, now)),
     ...originAlerts(facts),
     ...errorAlerts(facts.series),
-    ...failoverAlerts(facts),
-    ...originCacheAlerts(facts),
+    ...(facts.fault ? [{ id: "site", severity: "bad", ...facts.fault, action: SEE_REQUESTS } as const] : []),
+    ...detourAlerts(facts),
   ];
   const behind = regionsBehind(facts.regions);
   if (behind.length > 0 && facts.hubsDifferSince !== undefined && lasted(facts.hubsDifferSince, now)) {
@@ -147,7 +148,7 @@ function alertOf(finding: HealthFinding, now: EpochMillis): Alert {
         severity: "bad",
         title: `The origin ${origin} is down`,
         detail: `Its latest requests from ${regions.join(", ")} failed. The site's other origins answer, if it has any. If not, stored responses are served, and other requests get an error.`,
-        action: `Check that ${origin} runs and answers. It is tried again every few seconds while requests arrive.`,
+        action: `Check that the origin "${origin}" runs and answers. It is tried again every few seconds while requests arrive.`,
       };
     }
     case "errors": {
@@ -157,7 +158,7 @@ function alertOf(finding: HealthFinding, now: EpochMillis): Alert {
         severity: "warn",
         title: `The origin ${origin} gives errors`,
         detail: `Many recent requests from ${regions.join(", ")} got a 5xx or no answer.`,
-        action: `Look for the reason in the log of ${origin}. This alert ends half a minute after the errors.`,
+        action: `Look for the reason in the log of the origin "${origin}". This alert ends half a minute after the errors.`,
       };
     }
     case "slow": {
@@ -173,6 +174,7 @@ function alertOf(finding: HealthFinding, now: EpochMillis): Alert {
   }
 }
 
+const SEE_REQUESTS = "The view Requests lists the URLs that fail.";
 const DRAIN_IF_IT_LASTS =
   "Nothing, if it returns soon. If it is to stay down, drain it, so that no request waits for it.";
 
@@ -194,7 +196,7 @@ function* errorAlerts(series: readonly Span[]): Iterable<Alert> {
     severity: "bad",
     title: "Clients get errors",
     detail: `In the last minute, ${formatCount(errors)} of ${formatCount(requests)} requests (${formatRatio(errors / requests)}) got a status of 500 or higher.`,
-    action: "The view Requests lists the URLs that fail.",
+    action: SEE_REQUESTS,
     ...sinceOf(first?.at),
   };
 }
@@ -254,28 +256,24 @@ function* originAlerts({ rates, reports }: AlertFacts): Iterable<Alert> {
   }
 }
 
-function* failoverAlerts({ rates }: AlertFacts): Iterable<Alert> {
-  for (const [region, { originFailoversPerSecond }] of Object.entries(rates)) {
-    if (originFailoversPerSecond === 0) continue;
-    yield {
-      id: `failover:${region}`,
-      severity: "warn",
-      title: `Another origin answers ${region} for one that fails`,
-      detail: `${formatRate(originFailoversPerSecond)} requests a second go to another origin of the same site. Clients notice nothing as long as one of them works.`,
-      action: "Repair the first origin. It gets its requests back once it answers.",
-    };
-  }
-}
-
-function* originCacheAlerts({ rates }: AlertFacts): Iterable<Alert> {
-  for (const [region, { originCacheHitsPerSecond }] of Object.entries(rates)) {
-    if (originCacheHitsPerSecond === 0) continue;
-    yield {
-      id: `origin-cache:${region}`,
-      severity: "warn",
-      title: `Another cache answers ${region} for an origin`,
-      detail: `${formatRate(originCacheHitsPerSecond)} responses a second come from its store, which purges do not reach. Purge that cache first.`,
-      action: "`npx meridian doctor` names the origin and says what to do.",
-    };
+/** Regions that get their responses from another origin, or from another cache. */
+function* detourAlerts({ rates }: AlertFacts): Iterable<Alert> {
+  for (const [region, { originFailoversPerSecond, originCacheHitsPerSecond }] of Object.entries(rates)) {
+    if (originFailoversPerSecond > 0)
+      yield {
+        id: `failover:${region}`,
+        severity: "warn",
+        title: `Another origin answers ${region} for one that fails`,
+        detail: `${formatRate(originFailoversPerSecond)} requests a second go to another origin of the same site. Clients notice nothing as long as one of them works.`,
+        action: "Repair the first origin. It gets its requests back once it answers.",
+      };
+    if (originCacheHitsPerSecond > 0)
+      yield {
+        id: `origin-cache:${region}`,
+        severity: "warn",
+        title: `Another cache answers ${region} for an origin`,
+        detail: `${formatRate(originCacheHitsPerSecond)} responses a second come from its store, which purges do not reach. Purge that cache first.`,
+        action: "`npx meridian doctor` names the origin and says what to do.",
+      };
   }
 }

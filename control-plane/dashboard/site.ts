@@ -1,31 +1,35 @@
 // What the page says of the site: its name, what the cache saves it, and which URLs the table shows in which order.
 
 import { pathStart } from "../../config/runtime/spelling/normal-url.ts";
-import { formatCount, formatRatio } from "./format.ts";
+import { failuresOf } from "../api/observe/site-fault.ts";
+import { formatMillis, formatRatio } from "./format.ts";
 import type { SiteTraffic, UrlRow } from "./model.ts";
 
 /** What the person has chosen to see. */
 export interface Choices {
   readonly hours: "1" | "24";
   readonly content: "all" | "page" | "file";
+  /** Scheme and host; empty for all sites. */
+  readonly site: string;
   readonly search: string;
   readonly order: keyof typeof WORST_FIRST;
 }
 
-export const FIRST_CHOICES: Choices = { hours: "24", content: "all", search: "", order: "requests" };
+export const FIRST_CHOICES: Choices = { hours: "24", content: "all", site: "", search: "", order: "requests" };
 
 /** The highest value comes first. */
 const WORST_FIRST = {
   requests: (row: UrlRow): number => row.requests,
   misses: (row: UrlRow): number => -row.hits / row.requests,
-  errors: (row: UrlRow): number => row.errors,
+  errors: failuresOf,
   time: (row: UrlRow): number => row.meanMillis,
 } as const;
 
 /** The rows that match the choices, in their order. */
-export function chosenUrls({ urls }: SiteTraffic, { content, search, order }: Choices): readonly UrlRow[] {
+export function chosenUrls({ urls }: SiteTraffic, { content, site, search, order }: Choices): readonly UrlRow[] {
   const wanted = readable(search.trim()).toLowerCase();
   return urls
+    .filter(({ url }) => site === "" || url.startsWith(`${site}/`))
     .filter((row) => (content === "all" || row.content === content) && readable(row.url).toLowerCase().includes(wanted))
     .sort((a, b) => WORST_FIRST[order](b) - WORST_FIRST[order](a));
 }
@@ -53,6 +57,10 @@ export function urlFor(text: string, sites: readonly string[]): string {
 export const formatHits = ({ hits, requests }: Pick<UrlRow, "hits" | "requests">): string =>
   formatRatio(requests > 0 ? hits / requests : null);
 
-/** What the cache saves, as the end of a sentence. */
-export const savingsOf = ({ total }: SiteTraffic): string =>
-  `the cache answered ${formatCount(total.hits)} of ${formatCount(total.requests)} requests (${formatHits(total)}), and ${formatCount(total.originRequests)} went to your origin.`;
+/** Whether the cache makes pages faster, as the end of a sentence. */
+export function speedOf({ total: { cachedPageMillis: cached, originPageMillis: fetched } }: SiteTraffic): string {
+  const [fromCache, fromOrigin] = [cached, fetched].map((time = 0) => (time < 1 ? "under 1 ms" : formatMillis(time)));
+  if (cached === undefined)
+    return `no page came from the cache${fetched === undefined ? "" : `. Pages took ${fromOrigin} from your origin`}.`;
+  return `pages took ${fromCache} from the cache, and ${fetched === undefined ? "none came" : fromOrigin} from your origin.`;
+}

@@ -229,15 +229,16 @@ function currentAlerts(state: PageState): readonly Alert[] {
   const reports = sample?.regions.filter(({ reachable }) => reachable) ?? [];
   const series = sample?.total.series ?? [];
   const facts = { regions, lostRegions, cutLinks, expiringWebhooks, rates, reports, purges, series, hubsDifferSince };
-  return alertsOf(facts, nowOf(state));
+  return alertsOf({ ...facts, fault: trafficIn(state)?.fault }, nowOf(state));
 }
 
 /** The site's traffic, once it is known. */
 export const trafficIn = ({ answers: { traffic } }: PageState): SiteTraffic | undefined =>
   traffic?.kind === "value" ? traffic.value : undefined;
 
-/** Scheme and host of each site, the main one first. */
-export const sitesIn = (state: PageState): readonly string[] => trafficIn(state)?.sites ?? [];
+/** Scheme and host of each site, the chosen or the main one first. */
+export const sitesIn = (state: PageState): readonly string[] =>
+  [...new Set([state.choices.site, ...(trafficIn(state)?.sites ?? [])])].filter(Boolean);
 
 /** The cluster's time as of the last answer: ages are relative to it, so a wrong browser clock does no harm. */
 export const nowOf = (state: PageState): EpochMillis =>

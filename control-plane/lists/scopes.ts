@@ -92,7 +92,7 @@ export const siteOf = (text: string): string | undefined => /^https?:\/\/[^/?#\s
 export const mayHavePaths = (text: string): boolean => /(?:^|[^\w/:]|(?:url|prefix):)\/(?!\/)/im.test(text);
 
 /** Why a path is refused without a site. */
-const NO_SITE = "a path is for commands in the local run; here, or for a deployment, write the whole URL";
+const NO_SITE = "a path needs a command and a running local CDN (npx meridian up); otherwise write the whole URL";
 
 const JOINED = "it looks like two items without a line end between them; if so, give each a line of its own";
 

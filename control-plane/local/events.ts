@@ -30,6 +30,8 @@ export type Activity =
       /** Until the response's header has reached the front door. */
       readonly took: Millis;
       readonly cacheStatus: string | undefined;
+      /** The code of Meridian's own refusal or error, such as `no-route`. */
+      readonly code?: string | undefined;
     }
   /** A `console.log` or the like of own code. */
   | { readonly kind: "log"; readonly text: string };

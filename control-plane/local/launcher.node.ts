@@ -472,8 +472,9 @@ function activityOf(
   took: Millis,
 ): Activity {
   const fields = (handed.kind === "answered" && handed.fields) || [];
-  const cacheStatus = fields.findLast((_, at) => at % 2 === 1 && fields[at - 1]?.toLowerCase() === "cache-status");
-  return { kind: "request", method, target, status: handed.status, took, cacheStatus };
+  const field = (name: string) => fields.findLast((_, at) => at % 2 === 1 && fields[at - 1]?.toLowerCase() === name);
+  const [cacheStatus, code] = [field("cache-status"), field("meridian-error")];
+  return { kind: "request", method, target, status: handed.status, took, cacheStatus, code };
 }
 
 /** The origin that the direct door leads to: that of the last route, which should match everything. */

@@ -1,9 +1,9 @@
 // A region's last day, in quarters of an hour: the figures of each minute, and the counts of paths. The present quarter
 // is a part of the ledger, and so costs no write of its own. A finished one gets a row: 96 written and 96 deleted a day.
-// Nothing here has a query or anything of a visitor (edge/observe/path-sums.ts).
+// Nothing here has a query or the secret of a link (config/runtime/metrics/tops.ts).
 
 import type { MeterSample } from "../../config/runtime/metrics/tally.ts";
-import { addTop, mostFrequent, PATH_LISTS, type Tops } from "../../config/runtime/metrics/tops.ts";
+import { fittingPaths, mergeTops, PATH_LISTS, rankedPaths, type Tops } from "../../config/runtime/metrics/tops.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { type SampleCounts, sumSamples } from "./summary.ts";
 
@@ -12,16 +12,17 @@ export const QUARTER_MILLIS = 15 * MINUTE_MILLIS;
 const HOUR_MILLIS = 4 * QUARTER_MILLIS;
 /** How far the history reaches back. */
 export const HISTORY_HOURS = 24;
-/** Names of each list in an answer. The others have been requested least, and were neither slow nor failing. */
+/** Names of each list in an answer. The others have been requested least, or have failed earlier. */
 export const HISTORY_NAMES = { paths: 300, failures: 50 } as const;
 
-const LISTS = ["paths", "failures"] as const;
+/** The room of each list in a stored quarter, in long paths. About three times as many usual ones fit. */
+export const STORED_NAMES = { paths: 330, failures: 50 } as const;
 
 /** What was counted in some time. */
 export interface Traffic {
   /** Only spans with a push, oldest first. */
   readonly samples: readonly MeterSample[];
-  readonly tops: Pick<Tops, (typeof LISTS)[number]>;
+  readonly tops: Pick<Tops, keyof typeof PATH_LISTS>;
 }
 
 /** The traffic from `at` on, with a sample for each minute. */
@@ -44,33 +45,43 @@ export function extendQuarter(
 ): Quarter {
   const quarter =
     last === undefined || isOver(last, now) ? { at: startOfHistory(now, 0), samples: [], tops: {} } : last;
-  addLists(quarter.tops, tops, PATH_LISTS);
+  const { paths = {}, failures = {} } = tops;
+  mergeTops(quarter.tops, { paths, failures }, PATH_LISTS.paths);
   const added = { ...counts, at: epochMillis(Math.max(now, quarter.at)) };
   return { ...quarter, samples: sumSamples([...quarter.samples, added], MINUTE_MILLIS) };
 }
 
+/** A quarter with as many of its most requested paths as a row has room for. `regulars` win among equals. */
+export function quarterToStore(quarter: Quarter, regulars: Traffic["tops"]["paths"] = {}): Quarter {
+  const kept = (list: keyof typeof PATH_LISTS) =>
+    Object.fromEntries(
+      fittingPaths(
+        rankedPaths(quarter.tops[list], (name) => Object.hasOwn(regulars, name)),
+        STORED_NAMES[list],
+      ),
+    );
+  return { ...quarter, tops: { paths: kept("paths"), failures: kept("failures") } };
+}
+
+/** When the history no longer reaches a quarter. */
+export const endOfKeeping = ({ at }: Quarter): EpochMillis =>
+  epochMillis(at + QUARTER_MILLIS + HISTORY_HOURS * HOUR_MILLIS);
+
 /** The sum of quarters or of regions. Only the last hour keeps its minutes. */
 export function sumTraffic(parts: readonly Traffic[], now: EpochMillis): Traffic {
   const all: Tops = {};
-  for (const { tops } of parts) addLists(all, tops);
+  for (const { tops } of parts) mergeTops(all, tops, Number.POSITIVE_INFINITY);
   const samples = parts.flatMap((part) => part.samples);
   const isRecent = ({ at }: MeterSample): boolean => at >= startOfHistory(now, 1);
   const earlier = samples.filter((sample) => !isRecent(sample));
   const latestFailures = Object.entries(all.failures ?? {}).sort(
     ([, a], [, b]) => (b.latest?.at ?? 0) - (a.latest?.at ?? 0),
   );
+  const failures = Object.fromEntries(latestFailures.slice(0, HISTORY_NAMES.failures));
+  // A failing path keeps its other requests too.
+  const paths = rankedPaths(all.paths).filter(([name], rank) => rank < HISTORY_NAMES.paths || name in failures);
   return {
     samples: [...sumSamples(earlier, QUARTER_MILLIS), ...sumSamples(samples.filter(isRecent), MINUTE_MILLIS)],
-    tops: {
-      paths: Object.fromEntries(mostFrequent(all.paths ?? {}).slice(0, HISTORY_NAMES.paths)),
-      failures: Object.fromEntries(latestFailures.slice(0, HISTORY_NAMES.failures)),
-    },
+    tops: { paths: Object.fromEntries(paths), failures },
   };
-}
-
-function addLists(tops: Tops, more: Tops, most?: typeof PATH_LISTS): void {
-  for (const list of LISTS) {
-    const limit = most?.[list] ?? Number.POSITIVE_INFINITY;
-    for (const [name, counts] of Object.entries(more[list] ?? {})) addTop(tops, list, name, counts, limit);
-  }
 }

@@ -9,7 +9,7 @@ import { gone, type PopularUrl } from "../../config/runtime/metrics/popular-urls
 import type { MeterPush, MeterSample, MeterTotals, SeriesKey } from "../../config/runtime/metrics/tally.ts";
 import { halveTops, mergeTops, type Tops } from "../../config/runtime/metrics/tops.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
-import { extendQuarter, type Quarter } from "./history.ts";
+import { endOfKeeping, extendQuarter, type Quarter, quarterToStore } from "./history.ts";
 import { METER_LIMITS } from "./limits.ts";
 import { Popularity, type StoredPopularity } from "./popularity.ts";
 import { addSample, emptySample, type SampleCounts, summarise } from "./summary.ts";
@@ -126,9 +126,20 @@ export class MeterLedger {
     this.#state = { ...this.#state, tags: "seen" };
   }
 
+  /** Drops a quarter that is a day old, and masks what an earlier release has left in the lists. True if there was one. */
+  expire(now: EpochMillis): boolean {
+    const { quarter, tops, ...rest } = this.#state;
+    if (quarter === undefined || now < endOfKeeping(quarter)) return false;
+    const names: Tops = {};
+    mergeTops(names, tops?.names ?? {}, LIMITS.topNames);
+    this.#state = { ...rest, ...(tops && { tops: { ...tops, names } }) };
+    return true;
+  }
+
   /** The state to store. The next `add` changes it, so store or copy it first. */
   stored(): StoredLedger {
-    const { popular: _loaded, ...whole } = this.#state;
+    const { popular: _loaded, quarter, ...rest } = this.#state;
+    const whole = { ...rest, ...(quarter && { quarter: quarterToStore(quarter) }) };
     const state = seriesIn(whole.totals) > SERIES_BESIDE_ADVICE ? withoutLongLists(whole) : whole;
     const popular = this.#popularity.stored();
     return popular === undefined ? state : { ...state, popular };

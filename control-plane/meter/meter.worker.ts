@@ -3,8 +3,8 @@
 // requests (/lines, /tail).
 // A shard pushes once; then the meter collects its counts every few seconds, until there are none. So shards need no
 // timers. Counts are written then, and reported only after they are written: so a scraped counter never decreases, and
-// a crash loses only counts that were never reported. The alarm is set only while there are new counts, so an idle
-// meter costs nothing.
+// a crash loses only counts that were never reported. An idle meter wakes only to delete the quarters of its history
+// that are a day old, and not at all once they are gone.
 
 import { LIMITS } from "../../config/limits.ts";
 import { collectMillis } from "../../config/node/count-pace.worker.ts";
@@ -22,7 +22,7 @@ import { within } from "../../config/runtime/timers.worker.ts";
 import { RecentResponses } from "../../config/runtime/traced-response.ts";
 import { epochMillis, KiB } from "../../config/runtime/units.ts";
 import { shardCount } from "../../config/schema/places.ts";
-import { isOver } from "./history.ts";
+import { endOfKeeping, isOver } from "./history.ts";
 import { MeterLedger, type StoredLedger } from "./ledger.ts";
 import { METER_LIMITS } from "./limits.ts";
 import { MetricExport } from "./metric-export.worker.ts";
@@ -69,6 +69,7 @@ export class Meter extends NodeObject {
     if (request.method === "GET" && pathname === "/totals") return this.#totals();
     if (request.method === "GET" && pathname === "/traffic") {
       const [hours, { quarter }] = [Number(searchParams.get("hours")), await this.#load()];
+      await this.#ensureExpiry();
       return Response.json(await this.#quarters.traffic(hours, quarter, epochMillis(Date.now())));
     }
     if (pathname === "/tags") return this.#tags(request);
@@ -95,7 +96,24 @@ export class Meter extends NodeObject {
     this.ctx.waitUntil(this.#export.send(messages));
     // The last counts before a pause are exported too. A count that arrives earlier replaces this alarm.
     const { dueAt } = this.#export;
-    if (this.#isUnsent && dueAt !== undefined && !this.#isAlarmSet) this.workAt(dueAt);
+    if (this.#isAlarmSet) return;
+    if (this.#isUnsent && dueAt !== undefined) this.workAt(dueAt);
+    else await this.#expire();
+  }
+
+  /** Deletes history that is a day old, and sets the alarm for the rest. */
+  async #expire(): Promise<void> {
+    const [ledger, now] = [await this.#load(), epochMillis(Date.now())];
+    if (ledger.expire(now)) this.#dirty = true;
+    await this.#write();
+    const next = (await this.#quarters.expire(now)) ?? (ledger.quarter && endOfKeeping(ledger.quarter));
+    if (next !== undefined && !this.#isAlarmSet) this.workAt(next);
+  }
+
+  /** A meter of release 0.15.0 has left its history without an alarm. */
+  async #ensureExpiry(): Promise<void> {
+    if (this.#isAlarmSet || this.#ledger?.quarter === undefined) return;
+    if ((await this.ctx.storage.getAlarm()) === null) await this.#expire();
   }
 
   get #responses(): RecentResponses {
@@ -213,6 +231,7 @@ export class Meter extends NodeObject {
 
   async #totals(): Promise<Response> {
     const ledger = await this.#load();
+    await this.#ensureExpiry();
     // Serialized before the write, so that the answer has no counts that arrive during it.
     const answer = JSON.stringify(this.#report(ledger));
     await this.#write();

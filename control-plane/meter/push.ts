@@ -38,6 +38,8 @@ const topCounts = z.object({
   miss: miss.exactOptional(),
   millis: z.number().exactOptional(),
   latest: z.object({ at: instant, status: z.int(), content: z.enum(LABEL_VALUES.content) }).exactOptional(),
+  clientErrors: z.object({ count: z.number().min(0), at: instant, status: z.int() }).exactOptional(),
+  isShared: z.literal(true).exactOptional(),
 });
 const topNames = z.record(z.string(), topCounts).exactOptional();
 

@@ -2,7 +2,15 @@
 // the next quarter begins, so an open dashboard reads no rows.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import { HISTORY_HOURS, type Quarter, startOfHistory, sumTraffic, type Traffic } from "./history.ts";
+import {
+  endOfKeeping,
+  HISTORY_HOURS,
+  type Quarter,
+  quarterToStore,
+  startOfHistory,
+  sumTraffic,
+  type Traffic,
+} from "./history.ts";
 
 const PREFIX = "quarter ";
 /** Keys sort by time. */
@@ -19,7 +27,26 @@ export class StoredQuarters {
 
   /** Stores a quarter that has ended, and deletes those that the history does not reach any more. */
   async add(quarter: Quarter, now: EpochMillis): Promise<void> {
-    await this.#storage.put(keyOf(quarter.at), quarter);
+    const countOf = ({ tops }: Traffic): number => Object.keys(tops.paths ?? {}).length;
+    let kept = quarterToStore(quarter);
+    // A page with one visit in a quarter is like those of a crawler, except that earlier quarters know it.
+    if (countOf(kept) < countOf(quarter)) {
+      const day = await this.traffic(HISTORY_HOURS, { ...quarter, tops: {} }, now);
+      kept = quarterToStore(quarter, day.tops.paths);
+    }
+    await this.#storage.put(keyOf(quarter.at), kept);
+    await this.#deleteOld(now);
+  }
+
+  /** Deletes the quarters that are a day old. Returns when the next one is, if any is left. */
+  async expire(now: EpochMillis): Promise<EpochMillis | undefined> {
+    const [oldest] = (await this.#storage.list<Quarter>({ prefix: PREFIX, limit: 1 })).values();
+    if (oldest === undefined || now < endOfKeeping(oldest)) return oldest && endOfKeeping(oldest);
+    await this.#deleteOld(now);
+    return this.expire(now);
+  }
+
+  async #deleteOld(now: EpochMillis): Promise<void> {
     const old = await this.#storage.list({ prefix: PREFIX, end: keyOf(startOfHistory(now, HISTORY_HOURS)) });
     await this.#storage.delete([...old.keys()]);
   }

@@ -48,7 +48,19 @@ export const emptySample = (at: EpochMillis): MeterSample => ({
   originRequests: 0,
 });
 
-const OPTIONAL_COUNTS = ["originFailures", "originErrors", "pages", "pageHits", "files", "fileHits"] as const;
+const OPTIONAL_COUNTS = [
+  "originFailures",
+  "originErrors",
+  "pages",
+  "pageHits",
+  "files",
+  "fileHits",
+  "clientErrors",
+  "storedPages",
+  "storedPageSeconds",
+  "fetchedPages",
+  "fetchedPageSeconds",
+] as const;
 
 /** A sample with what was counted later in the same span. */
 export function addSample(sample: MeterSample, more: SampleCounts): MeterSample {
@@ -102,7 +114,12 @@ export function summarise(totals: Measurements): Summary {
     pageHits: 0,
     files: 0,
     fileHits: 0,
+    storedPages: 0,
+    storedPageSeconds: 0,
+    fetchedPages: 0,
+    fetchedPageSeconds: 0,
     errors: 0,
+    clientErrors: 0,
     clientBytes: 0,
     originRequests: 0,
     originFailures: 0,
@@ -121,7 +138,11 @@ export function summarise(totals: Measurements): Summary {
     const figure = SUMMED[series.name];
     if (figure !== undefined) result[figure] += value;
     if (figure === "originRequests" && series.labels.status === "5xx") result.originErrors += value;
-    const { content, hit } = series.labels;
+    const { content, hit, source } = series.labels;
+    if (source === "stored" || source === "fetched") {
+      if (series.name === "meridian_timed_pages_total") result[`${source}Pages`] += value;
+      if (series.name === "meridian_page_wait_seconds_total") result[`${source}PageSeconds`] += value;
+    }
     if (content === "page" || content === "file")
       for (const own of BY_CONTENT[content].slice(0, hit === "yes" ? 2 : 1)) result[own] += value;
     if (series.name !== "meridian_requests_total") continue;
@@ -129,6 +150,7 @@ export function summarise(totals: Measurements): Summary {
     if (HIT_OUTCOMES.has(series.labels.outcome ?? "")) result.hits += value;
     if (series.labels.outcome === "hit" && series.labels.tier === "edge") result.edgeHits += value;
     if (series.labels.status === "5xx" && series.labels.outcome !== "refused") result.errors += value;
+    if (series.labels.status === "4xx") result.clientErrors += value;
   }
   for (const [key, value] of Object.entries(totals.distributions)) {
     if (parseSeriesKey(key)?.name !== "meridian_time_to_first_byte_seconds") continue;

@@ -52,6 +52,12 @@ export function describeFailure(failure: CommandFailure, options: object = {}): 
   }
 }
 
+/** Whether the API has refused what the user wrote on the command line. */
+export const isBadUsage = (failure: CommandFailure, options: object): boolean =>
+  failure.kind === "problem" &&
+  (failure.problem.code === "malformed-query" ||
+    (failure.problem.code === "invalid-body" && faultsOfOptions(failure.problem, options) !== undefined));
+
 /** Whether a failure leaves open that the request arrived. */
 export const maybeSent = (failure: CommandFailure): boolean =>
   failure.kind === "unreachable" && connectionFault(failure.code, failure.detail).sent === "perhaps";
@@ -89,9 +95,13 @@ function faultsOfOptions(problem: z.output<typeof problemSchema>, options: objec
   const [, parameter, fault = ""] = /^(\w+): (.*)$/.exec(problem.detail) ?? [];
   const faults = problem.code === "malformed-query" ? [{ pointer: `/${parameter}`, detail: fault }] : problem.errors;
   const lines = (faults ?? []).flatMap(({ pointer, detail }) => {
-    const [, name, index] = pointer.split("/");
+    const [, member, index] = pointer.split("/");
+    // A purge's `tags` and `hosts` come from `--tag` and `--host`.
+    const name = member === undefined || member in options ? member : member.replace(/^(tag|host)s$/, "$1");
     const given: unknown = Object.entries(options).find(([option]) => option === name)?.[1];
     if (name === undefined || given === undefined) return [];
+    // The item is from a list in a file.
+    if (Array.isArray(given) && Number(index) >= given.length) return [];
     const flag = name.replace(/[A-Z]/g, (capital) => `-${capital.toLowerCase()}`);
     const item = Array.isArray(given) && index !== undefined ? ` ${JSON.stringify(given[Number(index)])}` : "";
     return `error: --${flag}${item}: ${detail}`;

@@ -1,6 +1,7 @@
 // Advice for URLs whose fills the origin answers differently, for example with 403 because they lack a Referer. Traffic
 // does not show which header matters. So this advice lists the candidates and a way to test them, and promises no gain.
 
+import { MASK } from "../../config/runtime/metrics/masked-url.ts";
 import { isCredential, kindOfField } from "../http/credentials.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
 import type { Evidence } from "./evidence.ts";
@@ -17,7 +18,9 @@ export function checksOf(misses: readonly RoutedMiss[], evidence: Evidence): Dra
 
 /** The path comes from a client, so no character of it may mean something to a shell. */
 function doctorLine({ path, miss }: RoutedMiss): string {
-  const safe = path.replace(/[^\w/%.~+,:@=-]/g, (one) => `%${one.charCodeAt(0).toString(16).toUpperCase()}`);
+  const safe = path
+    .replaceAll(MASK, "ID")
+    .replace(/[^\w/%.~+,:@=-]/g, (one) => `%${one.charCodeAt(0).toString(16).toUpperCase()}`);
   return `npx meridian doctor --url ${miss.url.includes("?") ? `'${safe}?QUERY'` : safe}`;
 }
 

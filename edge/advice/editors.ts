@@ -13,7 +13,7 @@ import { anyOf, matchRoute } from "../route/match-route.ts";
 import type { RoutedMiss } from "./forecast.ts";
 import { resourceOf, unsharedByLook } from "./hazards.ts";
 import { isHtml, isRendered, mayBeSession } from "./miss.ts";
-import { firstFolderOf, isWithin, matcherOf } from "./patterns.ts";
+import { coveringMask, firstFolderOf, isWithin, matcherOf } from "./patterns.ts";
 import { additionSteps, changeSteps, freeName } from "./route-steps.ts";
 import { namesNoSave, type Save } from "./saves.ts";
 
@@ -92,7 +92,7 @@ export function editorsAdvice(evidence: Evidence, names: Set<string>): Advice[] 
     const added = (like: Route, base: string, paths: string[]): AdviceStep[] | undefined => {
       const name = freeName(base, names);
       names.add(name);
-      const match = { ...route.match, paths, methods };
+      const match = { ...route.match, paths: [...new Set(paths.map(coveringMask))], methods };
       return additionSteps(route, { ...like, name, match, ttl: ttlSchema.parse({}) });
     };
     const patterns = [...new Set(saves.flatMap(backOfficeOf))];

@@ -8,7 +8,7 @@ import { hasUnsharedName } from "../http/unshared-paths.ts";
 import { type Evidence, routeOf } from "./evidence.ts";
 import type { RoutedMiss } from "./forecast.ts";
 import { isHtml } from "./miss.ts";
-import { isWithin, matcherOf } from "./patterns.ts";
+import { coveringMask, isWithin, matcherOf } from "./patterns.ts";
 import { additionSteps, freeName } from "./route-steps.ts";
 
 /** The step that keeps unsafe pages from the lifetime of `route`. `ofRoute`: all its misses. Undefined if it is invalid. */
@@ -29,7 +29,7 @@ export function exceptionSteps(
   const seen = ofRoute
     .filter(({ miss, unshared }) => isHtml(miss) && unshared !== undefined && unshared !== "token")
     .flatMap(({ path }) => (isWritten(path) || path.includes("*") ? [] : path));
-  const paths = [...new Set([...written, ...seen])].filter((path) => !hasUnsharedName(path));
+  const paths = [...new Set([...written, ...seen].map(coveringMask))].filter((path) => !hasUnsharedName(path));
   if (paths.length === 0) return [];
   const name = freeName("uncached", names);
   names.add(name);

@@ -2,6 +2,7 @@
 // are only two: a folder of files (`/img/*`), and one of items with ids (`/api/products/*`). Neither matches another
 // observed path, or takes requests from a later route. Pages need none: they get their lifetime on their present route.
 
+import { MASK } from "../../config/runtime/metrics/masked-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { namesFile } from "../request/static-files.ts";
 import { anyOf, comparable, spellPath } from "../route/match-route.ts";
@@ -18,8 +19,8 @@ export function matcherOf(patterns: readonly string[]): (path: string) => boolea
 /** `/admin` for `/admin/posts/7`, and nothing for `/Tea` or `/Tea/`. */
 export const firstFolderOf = (path: string): string => /^\/[^/]+(?=\/.)/.exec(path)?.[0] ?? "";
 
-/** Matches a path that ends in `7`, `7.json`, `7-green-tea`, a UUID or `p35zbATmP9`, and not in `v2` or `tea-500g`. */
-const ENDS_IN_ID = /\/(?:\d+|(?=[a-z]*\d)[a-z\d]{8,})(?:[-.][^/]*)?\/*$/i;
+/** Matches a path that ends in `7`, `7.json`, `7-green-tea`, a mask, a UUID or `p35zbATmP9`, and not in `v2` or `tea-500g`. */
+const ENDS_IN_ID = /\/(?:…|\d+|(?=[a-z]*\d)[a-z\d]{8,})(?:[-.][^/]*)?\/*$/i;
 
 /** The patterns for a path and those like it; none if it stands only for itself. */
 export const patternsLike = (path: string): string[] =>
@@ -27,6 +28,9 @@ export const patternsLike = (path: string): string[] =>
 
 /** The pattern for a path's whole folder, unless that is the site. */
 export const folderPatterns = (path: string): string[] => /^\/.+\/(?=.)/.exec(path)?.map((one) => `${one}*`) ?? [];
+
+/** A pattern that covers all that a masked path may stand for. Other paths stay. */
+export const coveringMask = (path: string): string => path.replace(new RegExp(`${MASK}.*`), "*");
 
 /** Patterns for the `wanted` paths of `route`, none of which matches one of `others`. */
 export function patternsFor(
@@ -36,9 +40,14 @@ export function patternsFor(
   widen: (path: string) => string[] = patternsLike,
 ): string[] {
   const all = [...Map.groupBy(wanted, (path) => widen(path)[0] ?? path).values()].flatMap((alike) => {
-    const patterns = alike.length < PATHS_OF_A_PATTERN ? [] : widen(alike[0] ?? "");
+    // A masked path stands for many, and no route can name it.
+    const whole = alike.filter((path) => !path.includes(MASK));
+    const patterns =
+      alike.length < PATHS_OF_A_PATTERN && whole.length > 0
+        ? []
+        : widen(alike[0] ?? "").filter((one) => !one.includes(MASK));
     const isSafe = patterns.every((pattern) => isWithin(pattern, route)) && !others.some(matcherOf(patterns));
-    return patterns.length > 0 && isSafe ? patterns : alike;
+    return patterns.length > 0 && isSafe ? patterns : whole;
   });
   const isCovered = matcherOf(all.filter((one) => one.endsWith("*")));
   return all.filter((one) => one.endsWith("*") || !isCovered(one));

@@ -47,6 +47,8 @@ export function problem({ status, code, title = TITLES[status], detail, proxyErr
   const fields = Fields.from([
     ["content-type", "application/problem+json"],
     ["cache-control", "no-store"],
+    // A browser gets a page in place of the body.
+    ["meridian-error", code],
   ]);
   if (proxyError !== undefined) {
     fields.set("proxy-status", serializeItem(new Token("meridian"), new Map([["error", new Token(proxyError)]])));

@@ -19,6 +19,7 @@ import { addCookies } from "./comparison.ts";
 import { contentOf } from "./content.ts";
 import type { PageVerdict } from "./page-reader.ts";
 import { PathSums } from "./path-sums.ts";
+import { sharingOf } from "./popular-url.ts";
 import { keyedUrl, type RecordedResponse, type RequestRecord } from "./record.ts";
 import type { Sampler } from "./sampler.ts";
 
@@ -41,6 +42,8 @@ interface RequestGroup {
   /** Those whose body was the edge's own copy. */
   confirmed: number;
   bytes: number;
+  /** The sum of their times to first byte. */
+  millis: number;
 }
 
 /**
@@ -62,18 +65,29 @@ export class RequestSums {
     const { response, took } = record;
     const { route, status, answered, bytes = 0, given } = response;
     const content = contentOf(record);
-    if (record.mayBeNamedIn(this.#tally.region)) this.#paths.add(record, content);
+    // Without a route, no residency applies.
+    if (record.mayBeNamedIn(this.#tally.region) || response.code === "no-route") this.#paths.add(record, content);
     const inSegments = given?.facts?.inSegments === true;
     const waitedAt = isCollapsedAtEdge(given?.facts?.cacheStatus) ? "edge" : "shard";
     const name = `${answered?.outcome} ${answered?.by} ${status} ${inSegments} ${waitedAt} ${content} ${route}`;
     let group = this.#groups.get(name);
     if (group === undefined) {
       if (this.#groups.size >= REQUEST_GROUPS) this.flush();
-      group = { like: { route, status, answered }, content, inSegments, waitedAt, requests: 0, confirmed: 0, bytes: 0 };
+      group = {
+        like: { route, status, answered },
+        content,
+        inSegments,
+        waitedAt,
+        requests: 0,
+        confirmed: 0,
+        bytes: 0,
+        millis: 0,
+      };
       this.#groups.set(name, group);
     }
     group.requests += 1;
     group.bytes += bytes;
+    group.millis += took;
     if (given?.facts?.confirmed) group.confirmed += 1;
     this.#tally.observe("meridian_time_to_first_byte_seconds", { tier: answered?.by ?? "none" }, toSeconds(took));
   }
@@ -86,7 +100,8 @@ export class RequestSums {
   }
 }
 
-function count(tally: Tally, { like, content, inSegments, waitedAt, requests, confirmed, bytes }: RequestGroup): void {
+function count(tally: Tally, group: RequestGroup): void {
+  const { like, content, inSegments, waitedAt, requests, confirmed, bytes } = group;
   const { route, status, answered } = like;
   const tier = answered?.by ?? "none";
   const outcome = answered?.outcome ?? "error";
@@ -98,6 +113,12 @@ function count(tally: Tally, { like, content, inSegments, waitedAt, requests, co
   tally.count("meridian_client_bytes_total", { route }, bytes);
   const source = inSegments ? undefined : sourceOf(outcome);
   if (source !== undefined) tally.count("meridian_body_bytes_total", { route, source }, bytes);
+  // A request that has waited for another's fetch, or got a shield's copy, is like neither kind.
+  const from =
+    outcome === "hit" || outcome === "stale" ? "stored" : tier === "origin" && outcome !== "collapsed" && "fetched";
+  if (content !== "page" || status >= 400 || !from) return;
+  tally.count("meridian_timed_pages_total", { source: from }, requests);
+  tally.count("meridian_page_wait_seconds_total", { source: from }, group.millis / 1_000);
 }
 
 /** Whether the bytes were stored or fetched; undefined for our own responses. */
@@ -140,10 +161,12 @@ export function countTop(tops: Tops, record: RequestRecord, sampler: Sampler): v
   const query = keyed.indexOf("?");
   const cause = record.cause();
   const counts = { requests, causes: cause === undefined ? {} : { [cause]: requests }, before: 0 };
-  const add = (list: TopList, name: string): void => addTop(tops, list, name, counts, EDGE_LIMITS.topNames);
-  add("urls", keyed);
+  const ofUrl = cause === undefined ? counts : { ...counts, ...sharingOf(record) };
+  const add = (list: TopList, name: string, own: TopCounts = counts): void =>
+    addTop(tops, list, name, own, EDGE_LIMITS.topNames);
+  add("urls", keyed, ofUrl);
   add("routes", admitted.route.name);
-  if (cause !== undefined) add("missed", query < 0 ? keyed : keyed.slice(0, query));
+  if (cause !== undefined) add("missed", query < 0 ? keyed : keyed.slice(0, query), ofUrl);
   for (const tag of tagsOf(given.fields).slice(0, TOP_TAGS)) add("tags", tag);
   if (cause !== undefined) countMiss(tops, record, cause, { requests, causes: {} });
   if (cause === "cookie" || cause === "bypass-cookie") {
@@ -183,24 +206,22 @@ export function countPage(tops: Tops, record: RequestRecord, verdict: PageVerdic
 /** A first request counts too, because it shows that the origin has changed its headers. */
 function countMiss(
   tops: Tops,
-  { request, response }: RequestRecord,
+  record: RequestRecord,
   cause: string,
   counts: Pick<TopCounts, "requests" | "causes">,
 ): void {
-  const { admitted, received } = request;
-  const { status, given, answeredAt: at } = response;
+  const { admitted, received } = record.request;
+  const { status, given, answeredAt: at } = record.response;
   const isRead = received.method === "GET" || received.method === "HEAD";
   const isTelling = isAdvised(cause) || ["new", "scout", "too-large"].includes(cause);
   if (admitted.kind === "refused" || given === undefined || !isRead || !isTelling) return;
   const { url, route } = admitted;
   const miss = missOf({ url, route, request: received.fields, status, response: given.fields, cause, at });
   if (miss === undefined) return;
-  addTop(tops, "misses", nameOfMiss(miss), { ...counts, before: 0, miss }, EDGE_LIMITS.topNames);
+  addTop(tops, "misses", nameOfMiss(miss), { ...counts, ...sharingOf(record), before: 0, miss }, EDGE_LIMITS.topNames);
 }
 
-function countRefusedPurge(tops: Tops, { request: { received }, line }: RequestRecord): void {
-  // The line's host and path have no credentials and no signature.
-  const url = `${received.url.split(":", 1)[0]}://${line.host}${line.path.split("?", 1)[0]}`;
+function countRefusedPurge(tops: Tops, { request: { received }, sentUrl: url }: RequestRecord): void {
   const method = reportedMethod(received.method, received.fields.get(SENT_METHOD_FIELD));
   const counts = { requests: 1, causes: { [PURGE_NOT_HERE]: 1 }, before: 0 };
   addTop(tops, "refused", `${method} ${url}`, counts, EDGE_LIMITS.topNames);

@@ -1,18 +1,24 @@
 // Counts requests by path, for the table of URLs: the lists `paths` and `failures` of tops.ts. Meters keep these for a
-// day, so a name has no query, only a `?` if the cache key has one. There is no sample: the counts are exact while an
-// isolate sees few enough paths. Beyond that, only slow and failed requests bring in new ones.
+// day, so a name has no query, only a `?` if the cache key has one. There is no sample: the counts are exact until a
+// list is full (tops.ts).
 
 import type { Content } from "../../config/runtime/metrics/metric-catalogue.ts";
-import { addTop, PATH_LISTS, SLOW_MILLIS, type TopCounts, type Tops } from "../../config/runtime/metrics/tops.ts";
+import { addTop, type TopCounts, type Tops, trimPaths } from "../../config/runtime/metrics/tops.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
 import type { Admitted } from "../request/admit.ts";
+import { sharingOf } from "./popular-url.ts";
 import { keyedUrl, type RequestRecord } from "./record.ts";
+
+/** Paths that are added up before they go into the lists. */
+const SUMMED_PATHS = 500;
 
 interface PathSum extends TopCounts {
   requests: number;
   millis: number;
   readonly causes: Record<string, number>;
   latest: NonNullable<TopCounts["latest"]>;
+  clientErrors?: NonNullable<TopCounts["clientErrors"]>;
+  isShared?: true;
 }
 
 /** Adds up requests until their counts are sent, so that a known path costs one look-up. */
@@ -24,12 +30,11 @@ export class PathSums {
     this.#tops = tops;
   }
 
-  /** Counts a request that has a route. */
+  /** Counts a request. */
   add(record: RequestRecord, content: Content): void {
     const { admitted } = record.request;
-    if (admitted.kind === "refused") return;
     const { status, answered, answeredAt: at } = record.response;
-    const name = pathOf(admitted);
+    const name = admitted.kind === "refused" ? record.sentUrl : pathOf(admitted);
     const cause = record.cause();
     const latest = { at, status, content };
     const known = this.#sums.get(name);
@@ -38,21 +43,24 @@ export class PathSums {
     sum.millis += record.took;
     sum.latest = latest;
     if (cause !== undefined) sum.causes[cause] = (sum.causes[cause] ?? 0) + 1;
+    if (sum.isShared === undefined && sharingOf(record).isShared) sum.isShared = true;
+    if (status >= 400 && status < 500) sum.clientErrors = { count: (sum.clientErrors?.count ?? 0) + 1, at, status };
     // A waiting room answers with 503, which is no failure.
-    const isFailure = status >= 500 && answered?.outcome !== "refused";
-    if (isFailure) {
+    if (status >= 500 && answered?.outcome !== "refused") {
       const causes = cause === undefined ? {} : { [cause]: 1 };
-      addTop(this.#tops, "failures", name, { requests: 1, causes, before: 0, latest }, PATH_LISTS.failures);
+      const failure = { requests: 1, causes, before: 0, latest, ...(sum.isShared && { isShared: sum.isShared }) };
+      addTop(this.#tops, "failures", name, failure);
     }
     if (known !== undefined) return;
-    if (this.#sums.size < PATH_LISTS.paths) this.#sums.set(ownCopy(name), sum);
-    else if (isFailure || record.took >= SLOW_MILLIS) addTop(this.#tops, "paths", name, sum, PATH_LISTS.paths);
+    this.#sums.set(ownCopy(name), sum);
+    if (this.#sums.size >= SUMMED_PATHS) this.flush();
   }
 
   /** Moves everything to the lists. */
   flush(): void {
-    for (const [name, sum] of this.#sums) addTop(this.#tops, "paths", name, sum, PATH_LISTS.paths);
+    for (const [name, sum] of this.#sums) addTop(this.#tops, "paths", name, sum);
     this.#sums.clear();
+    trimPaths(this.#tops);
   }
 }
 

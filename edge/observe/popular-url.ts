@@ -9,6 +9,7 @@ import {
   type PopularUrl,
   tagCode,
 } from "../../config/runtime/metrics/popular-urls.ts";
+import type { TopCounts } from "../../config/runtime/metrics/tops.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
 import { pathStart } from "../../config/runtime/spelling/normal-url.ts";
 import { isCollapsedAtEdge } from "../http/cache-status.ts";
@@ -17,6 +18,7 @@ import { isImmutable } from "../http/immutable.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
 import { purgeTagsOf } from "../request/purge-tags.ts";
 import { repeatableVariant, selectingIn } from "../request/repeatable.ts";
+import { holdsFile } from "../request/static-files.ts";
 import { wholeStatus } from "../sharing/outline.ts";
 import type { RecordedResponse, RequestRecord } from "./record.ts";
 
@@ -24,6 +26,7 @@ const FROM_STORE: ReadonlySet<string> = new Set(["hit", "stale", "revalidated", 
 /** In `Cache-Status`: the response was stored, shared without objection, or a visitor's own but cacheable. */
 const CACHEABLE = /;stored\b|;detail=(?:scout|compared)\b|^(?!.*;detail=).*;collapsed\b/;
 const STORED = /;stored\b/;
+const SHARED = { isShared: true } as const;
 /** Answers for a page that is missing or has moved for good. */
 const GONE: ReadonlySet<number> = new Set([301, 308, 404, 410]);
 const MEDIA_TYPE = /^[\w.+-]{1,32}\/[\w.+-]{1,80}(?=\s*(?:;|$))/;
@@ -63,6 +66,19 @@ export function popularUrlOf({ request, response }: RequestRecord, requests: num
     type: status === 200 && !selectingIn(route, fields).includes("accept") ? mediaType(fields) : undefined,
     isImmutable: isImmutable({ status, fields }) || undefined,
   };
+}
+
+/**
+ * Whether a response was for all visitors, as a part of its counts. A first visit gets a response of its own, and a
+ * route's lifetime for pages also covers links that work once. So a page must then have its lifetime from the origin.
+ */
+export function sharingOf({ response }: RequestRecord): Pick<TopCounts, "isShared"> {
+  if (response.status >= 400 || !isFromStoreOr(CACHEABLE, response)) return {};
+  if (isFromStoreOr(STORED, response)) return SHARED;
+  const [status, fields] = [response.status, response.given?.fields];
+  return fields && (holdsFile({ status, fields }) || /max-?age=0*[1-9]/i.test(fields.get("cache-control") ?? ""))
+    ? SHARED
+    : {};
 }
 
 /** Whether the store has answered, or the region's member of `Cache-Status` matches. */

@@ -108,6 +108,12 @@ export class RequestRecord {
     return this.#line;
   }
 
+  /** The URL as the client sent it, without credentials or a query. */
+  get sentUrl(): string {
+    const { host, path } = this.line;
+    return `${this.request.received.url.split(":", 1)[0]}://${host}${path.split("?", 1)[0]}`;
+  }
+
   /** Whether the meter of `region` may learn its URL: it has a route, whose residency includes the region. */
   mayBeNamedIn(region: RegionId): boolean {
     const { admitted } = this.request;

@@ -12,6 +12,7 @@ import type { Environment } from "../../config/node/environment.worker.ts";
 import { pushTally } from "../../config/node/meter-push.worker.ts";
 import { nodesOf } from "../../config/node/nodes.worker.ts";
 import { remembered } from "../../config/runtime/memoized.ts";
+import { MASK } from "../../config/runtime/metrics/masked-url.ts";
 import { type MeterAcknowledgement, type MeterPush, type PushId, Tally } from "../../config/runtime/metrics/tally.ts";
 import { sleep } from "../../config/runtime/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -28,6 +29,9 @@ import { learnWatch } from "./tail.worker.ts";
  * `tops`, and some popular URLs: 2 to 20 KiB.
  */
 export const SERIES_SENT_ALONG = 12;
+
+/** Pushes in which a quiet edge sends the rest of its counts: enough for a full list of usual paths. */
+const LAST_PUSHES = 6;
 
 const newTally = (region: RegionId): Tally => new Tally(crypto.randomUUID(), region);
 
@@ -73,7 +77,8 @@ export function sendAlong(
   const push = counts.tally.takeDeltas(shard, SERIES_SENT_ALONG);
   if (push === undefined) return { init, arrived: () => undefined };
   const headers = new Headers(init.headers);
-  headers.set(COUNTS_FIELD, JSON.stringify(push));
+  // A header has only ASCII.
+  headers.set(COUNTS_FIELD, JSON.stringify(push).replaceAll(MASK, "\\u2026"));
   return {
     init: { ...init, headers },
     arrived: () => {
@@ -106,7 +111,11 @@ async function pushRest(tally: Tally, region: RegionId, env: Environment): Promi
   const nodes = nodesOf(env);
   if (typeof to === "number") await pushTally(tally, nodes.shard(region, to), { to });
   // An edge whose requests all go straight to an origin learns of listeners only here.
-  await pushTally(tally, nodes.meter(region), { acknowledged: ({ watch }) => learnWatch(region, watch) });
+  const acknowledged = ({ watch }: MeterAcknowledgement): void => learnWatch(region, watch);
+  for (let pushes = 0; pushes < LAST_PUSHES; pushes += 1) {
+    const pushed = await pushTally(tally, nodes.meter(region), { acknowledged });
+    if (pushed !== "pushed" || Object.keys(tally.tops.paths ?? {}).length === 0) return;
+  }
 }
 
 // --- at a shard

@@ -45,6 +45,22 @@ test.each([
   },
 );
 
+test("the history of an idle site is deleted after a day, and then no meter wakes again", async () => {
+  const run = new Run({ start, isolates: 1 }, { regions: ["weur"], shards: 1, rate: 5, hits: 0 });
+  for (let quarter = 0; quarter < 3; quarter += 1) {
+    await run.clients(2);
+    await run.pass(900_000);
+  }
+  const stored = (): string => run.platform.storedIn("meter:weur");
+  await run.pass(23 * 3_600_000);
+  expect(stored().match(/"failures"/g)).toHaveLength(3);
+  await run.pass(3_600_000);
+  expect(stored()).not.toMatch(/quarter|"failures"/);
+  run.forget();
+  await run.pass(3_600_000);
+  expect(run.usage.activeMillis.meter).toBe(0);
+});
+
 test("a client that disconnects delays no counts of others, although nobody knows whether its request brought some", async () => {
   const run = new Run({ start, isolates: 1 }, { regions: REGIONS, shards: 4, rate: 5, hits: 0 });
   await run.clients(10);

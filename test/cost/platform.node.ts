@@ -194,6 +194,11 @@ export class Platform {
     return (await answer).json();
   }
 
+  /** The keys and values that an object has stored, as JSON. */
+  storedIn(name: string): string {
+    return this.#objects.get(name)?.stored ?? "";
+  }
+
   /** Counts the time that objects were billed for until now. */
   bill(): void {
     for (const object of this.#objects.values()) object.bill();
@@ -237,6 +242,9 @@ export class Platform {
   }
 }
 
+/** A meter's alarm for deleting its history is a day ahead. */
+const IDLE_MILLIS = 23 * 3_600_000;
+
 /** One Durable Object with its isolate, its storage and its alarm. */
 class EmulatedObject {
   readonly #kind: keyof typeof CLASSES;
@@ -263,9 +271,15 @@ class EmulatedObject {
     this.#create = () => new script[CLASSES[this.#kind]](ctx, env);
   }
 
-  /** Whether nothing is pending, and no alarm is set. */
+  get stored(): string {
+    return this.#storage.asJson;
+  }
+
+  /** Whether nothing is pending, and no alarm is set for the next hours. */
   get isIdle(): boolean {
-    return this.#pending === 0 && this.#storage.alarmAt === null;
+    return (
+      this.#pending === 0 && (this.#storage.alarmAt ?? Infinity) > START + this.#platform.parts.time.now + IDLE_MILLIS
+    );
   }
 
   async handle(request: Request): Promise<Response> {
@@ -385,6 +399,28 @@ class EmulatedStorage {
 
   async put(key: string, value: unknown): Promise<void> {
     this.kv.put(key, value);
+  }
+
+  async list({ prefix = "", start = "", end = "~", limit = Infinity }): Promise<Map<string, unknown>> {
+    const keys = [...this.#values.keys()].filter((key) => key.startsWith(prefix) && key >= start && key < end);
+    return new Map(
+      keys
+        .sort()
+        .slice(0, limit)
+        .map((key) => [key, this.kv.get(key)]),
+    );
+  }
+
+  async delete(keys: readonly string[]): Promise<void> {
+    for (const key of keys) if (this.#values.delete(key)) this.#usage.rowsWritten += 1;
+  }
+
+  get asJson(): string {
+    return JSON.stringify([...this.#values].map(([key, value]) => [key, deserialize(value)]));
+  }
+
+  async getAlarm(): Promise<number | null> {
+    return this.alarmAt;
   }
 
   async setAlarm(at: number): Promise<void> {

@@ -47,7 +47,7 @@ import { LIST_LIMITS } from "../../control-plane/lists/limits.ts";
 import { DOOR_CONNECTIONS } from "../../control-plane/local/door/door.node.ts";
 import { RESTARTS_IN_A_ROW } from "../../control-plane/local/supervision/restart-policy.ts";
 import { VERSIONS_KEPT, VERSIONS_KEPT_CHARACTERS } from "../../control-plane/membership/membership-state.ts";
-import { HISTORY_NAMES } from "../../control-plane/meter/history.ts";
+import { HISTORY_NAMES, STORED_NAMES } from "../../control-plane/meter/history.ts";
 import { POPULAR_URLS } from "../../control-plane/meter/popularity.ts";
 import { TAIL_LINES_PER_SECOND } from "../../control-plane/meter/tail-buffer.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
@@ -347,7 +347,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     [
       "URLs that the dashboard counts in a region",
       `${count(PATH_LISTS.paths)} each quarter of an hour, of ${characters(PATH_CHARACTERS)}`,
-      `Frequent, slow and failing ones stay, and their counts may be too low. Its table has ${count(HISTORY_NAMES.paths)}.`,
+      `A full list drops its rarer half, and about ${count(3 * STORED_NAMES.paths)} are stored. Counts may then be a little too low. Its table has ${count(HISTORY_NAMES.paths)}.`,
     ],
     ["Log lines that an isolate keeps for a slow receiver", characters(EXPORT_CHARACTERS), "New lines are dropped."],
     [

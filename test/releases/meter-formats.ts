@@ -57,6 +57,8 @@ const names = {
     "miss?": miss,
     "millis?": "number",
     "latest?": latest,
+    "clientErrors?": { count: "number", at: "instant", status: "number" },
+    "isShared?": true,
   },
 } as const;
 const paths = { "paths?": names, "failures?": names } as const;
@@ -100,6 +102,11 @@ export const sample = {
   "pageHits?": "number",
   "files?": "number",
   "fileHits?": "number",
+  "clientErrors?": "number",
+  "storedPages?": "number",
+  "storedPageSeconds?": "number",
+  "fetchedPages?": "number",
+  "fetchedPageSeconds?": "number",
   "timeToFirstByte?": distribution,
 } as const;
 export const traffic = { samples: [sample], tops: paths } as const;

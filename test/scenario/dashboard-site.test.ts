@@ -17,10 +17,11 @@ const reason = executable === undefined ? " (skipped: no chromium or chrome on t
 
 const HTML = { "content-type": "text/html" };
 const CACHED = { "cache-control": "public, max-age=3600" };
-let [originRequests, slowestOther] = [0, 0];
+let [originRequests, slowestOther, isBroken] = [0, 0, false];
 
 const origin = createServer(async ({ url = "" }, response) => {
   originRequests += 1;
+  if (isBroken) return void response.writeHead(404, HTML).end("<p>Gone</p>");
   if (url === "/api/stock") return void response.writeHead(500, { "content-type": "application/json" }).end("{}");
   if (url === "/site.css") return void response.writeHead(200, { "content-type": "text/css", ...CACHED }).end("p{}");
   // It is the slowest however busy the machine is.
@@ -96,6 +97,14 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
       .filter({ has: page.getByRole("link", { name, exact: true }) })
       .getByRole("cell")
       .allInnerTexts();
+  /** Pictures for a person to look at, on a desk and on a telephone. */
+  async function shoot(name: string): Promise<void> {
+    const folder = process.env.MERIDIAN_SCREENSHOTS;
+    for (const width of folder === undefined ? [] : [390, 1280]) {
+      await page.setViewportSize({ width, height: 900 });
+      await page.screenshot({ path: `${folder}/${name}, ${width}.png`, fullPage: true });
+    }
+  }
   const percent = (hits: number, requests: number) =>
     hits === 0 ? "0 %" : `${((100 * hits) / requests).toFixed(1)} %`;
 
@@ -104,7 +113,10 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     const [hits, requests] = [sumOf("hits"), sumOf("requests")];
     expect(hits).toBeGreaterThan(300);
     expect(await summary.innerText()).toContain(
-      `the cache answered ${hits} of ${requests} requests (${percent(hits, requests)}), and ${originRequests} went to your origin.`,
+      `The cache answered ${hits} of ${requests} requests (${percent(hits, requests)}), and ${originRequests} went to your origin.`,
+    );
+    expect(await summary.innerText()).toMatch(
+      /Since .*, pages took .* m?s from the cache, and .* m?s from your origin\./,
     );
     const fileHits = counted.get("/site.css")?.hits ?? 0;
     expect(await summary.innerText()).toContain(
@@ -149,6 +161,14 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     );
   });
 
+  it("begins a failing URL's dialog with its status, and gives no advice on caching", async () => {
+    await urls().getByRole("link", { name: "/api/stock" }).click();
+    const dialog = page.getByRole("dialog", { name: "/api/stock" });
+    await dialog.getByText(/^Status 500, last at .*\d\d:\d\d: the origin answers with an error/).waitFor();
+    await shoot("failing URL");
+    expect(await dialog.innerText()).not.toMatch(/cached|lifetime|Gain/);
+  });
+
   it("searches the table, tells pages from files, and looks up a path that has no row", async () => {
     await page.getByRole("radio", { name: "Files" }).check();
     await expect.poll(names).toEqual(["/site.css"]);
@@ -166,12 +186,53 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     const dialog = page.getByRole("dialog", { name: "/products/1" });
     await dialog.getByText(/^Cached in weur: fresh for another \d+ min\.$/).waitFor();
     await dialog.getByRole("button", { name: "Purge this URL" }).click();
-    await dialog.getByText("Purge applied in 1 of 1 region.").waitFor();
+    await dialog.getByText("Purge applied in 1 of 1 region").waitFor();
     await dialog.getByText("Cached in weur").waitFor({ state: "hidden" });
     const [{ id }] = ((await cdn.api("/v1/purges")).json as { purges: [{ id: string }] }).purges;
     await cdn.api(`/v1/purges/${id}?wait=complete`);
     expect(cacheStatusOf(await cdn.visit("/products/1", "DE"))).not.toMatch(HIT);
     await page.keyboard.press("Escape");
     await page.getByRole("img", { name: /^Requests over time: .* 1 purge and 0 versions marked$/ }).waitFor();
+  });
+
+  it("shows that a purge of the wrong host has removed nothing, and names the right one", async () => {
+    await page.getByRole("link", { name: "Purges" }).click();
+    expect(await page.locator(".summary, .verdict").count()).toBe(0);
+    await page.locator(".purge textarea").fill("https://wrong.example/products/1");
+    await page.getByRole("button", { name: "Purge 1 URL" }).click();
+    const rows = page.locator(".purges li");
+    await rows.first().getByText(`Check the host: visitors use ${cdn.cluster.frontDoor}.`).waitFor();
+    await shoot("purge of the wrong host");
+    expect(await rows.last().innerText()).not.toMatch(/nothing/i);
+  });
+
+  it("keeps the pages of visitors after a crawler of 3,000 pages, and says what the table leaves out", async () => {
+    const before = (await traffic()).total.requests;
+    for (let round = 0; round < 25; round += 1) {
+      const paths = Array.from({ length: 120 }, (_, index) => `/archive/${round}-${index}`);
+      await Promise.all(["/contact", ...paths].map((path) => cdn.visit(path, "DE")));
+    }
+    await expect.poll(async () => (await traffic()).total.requests).toBe(before + 3_025);
+    await expect.poll(async () => (await cellsOf("/contact"))[0]).toBe("25");
+    await page.getByText(/2\.7\dk of 3\.3\dk requests are in no row/).waitFor();
+    await shoot("crawler");
+    await page.getByLabel("Search, or look up a path").fill("/archive/none");
+    await page.getByText("No row matches.").waitFor();
+  });
+
+  it("lets the owner choose one of several hosts", async () => {
+    for (let turn = 0; turn < 3; turn += 1) await cdn.visit("/products/9", "DE", { headers: { host: "shop.example" } });
+    await page.getByLabel("Host").selectOption("http://shop.example");
+    await expect.poll(names).toEqual(["/products/9"]);
+    await shoot("hosts");
+  });
+
+  it("is not green while the first page answers 404", async () => {
+    isBroken = true;
+    await cdn.api("/v1/purges", { everything: true, wait: "complete" });
+    await Promise.all([1, 2, 3].map(() => cdn.visit("/", "DE")));
+    await page.locator(".verdict.bad").getByText("The first page fails").waitFor();
+    await page.getByRole("img", { name: /^Requests over time: .*, 4xx 3, 5xx 4;/ }).waitFor();
+    await shoot("404");
   });
 });

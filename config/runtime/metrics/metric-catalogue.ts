@@ -97,6 +97,16 @@ export const METRICS = {
     labels: ["content", "hit"],
     help: "Client requests for pages, for static files and for anything else, by whether they were hits.",
   },
+  meridian_timed_pages_total: {
+    kind: "counter",
+    labels: ["source"],
+    help: "Pages that were answered without an error from the cache (stored) or by an origin (fetched).",
+  },
+  meridian_page_wait_seconds_total: {
+    kind: "counter",
+    labels: ["source"],
+    help: "The sum of the times to first byte of meridian_timed_pages_total.",
+  },
   meridian_confirmed_hits_total: {
     kind: "counter",
     labels: ["route"],

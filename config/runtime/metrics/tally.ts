@@ -101,6 +101,8 @@ export interface MeterSample {
   readonly originRequests: number;
   /** Absent if there were none, like all that follow. */
   readonly originFailures?: number;
+  /** Requests answered with 4xx, ours or the origin's. */
+  readonly clientErrors?: number;
   /** The origins' own responses with 5xx. */
   readonly originErrors?: number;
   /** Requests for pages and for files, and their hits. */
@@ -108,6 +110,11 @@ export interface MeterSample {
   readonly pageHits?: number;
   readonly files?: number;
   readonly fileHits?: number;
+  /** Pages from the cache and from origins, and the sums of their times to first byte. */
+  readonly storedPages?: number;
+  readonly storedPageSeconds?: number;
+  readonly fetchedPages?: number;
+  readonly fetchedPageSeconds?: number;
   readonly timeToFirstByte?: Distribution;
 }
 

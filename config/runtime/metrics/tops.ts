@@ -3,8 +3,13 @@
 // kept out (Space-Saving, Metwally and others 2005). What was counted is at least `requests`, and at most
 // `requests + before`. Lists are plain data, because they travel with counts from edges through shards to meters
 // (tally.ts), and each of them adds them up in the same way.
+// The lists of paths show their counts, so no name there takes over another's. They grow to a limit, and then lose their
+// rarer half (lossy counting, Manku and Motwani 2002). A count is too low by at most the requests over half that limit.
+// Invariant: a URL enters a list without its secrets, unless its response was shared. That holds for what earlier
+// releases have sent or stored too, because it is read by adding it to a list.
 
 import type { EpochMillis } from "../units.ts";
+import { MASK, maskedUrl } from "./masked-url.ts";
 import type { Content } from "./metric-catalogue.ts";
 import { joinMisses, type Miss } from "./miss.ts";
 
@@ -12,10 +17,10 @@ import { joinMisses, type Miss } from "./miss.ts";
 export const TOP_NAME_CHARACTERS = 192;
 /** The same in the lists of paths, whose names are opened and purged. A Cyrillic letter takes six characters. */
 export const PATH_CHARACTERS = 512;
-/** Names in those lists, at an edge and in a quarter of an hour at a meter. */
-export const PATH_LISTS = { paths: 200, failures: 32 } as const;
-/** Each such time that visitors have waited weighs like a request, so that a slow path stays in its list. */
-export const SLOW_MILLIS = 100;
+/** Names in those lists in memory: at an edge, at a shard, and in a quarter of an hour at a meter. */
+export const PATH_LISTS = { paths: 4_000, failures: 256 } as const;
+/** Characters of JSON for each path that a message may have. Three usual paths fit into that. */
+const PATH_ROOM = 550;
 /** Causes that are counted for one name; a new one replaces the rarest. */
 export const TOP_CAUSES = 8;
 
@@ -32,6 +37,10 @@ export interface TopCounts {
   readonly millis?: number;
   /** In the lists `paths` and `failures`: the latest response. */
   readonly latest?: { readonly at: EpochMillis; readonly status: number; readonly content: Content };
+  /** In the list `paths`: the responses with 4xx, and the latest of them. */
+  readonly clientErrors?: { readonly count: number; readonly at: EpochMillis; readonly status: number };
+  /** A response for this URL was for all visitors, so the URL is no secret. */
+  readonly isShared?: true;
 }
 
 /**
@@ -93,31 +102,104 @@ export function parseCookieEntry(entry: string): { readonly route: string; reado
   return { route: entry.slice(0, Math.max(0, at)), name: entry.slice(at + 1) };
 }
 
-const weightOf = ({ requests, before, millis = 0 }: TopCounts): number =>
-  requests + before + Math.floor(millis / SLOW_MILLIS);
+const weightOf = ({ requests, before }: TopCounts): number => requests + before;
+
+/** The requests that were hits, in the lists `urls` and `paths`. */
+export const hitsOf = ({ requests, causes }: TopCounts): number =>
+  Object.values(causes).reduce((rest, misses) => rest - misses, requests);
+
+const URL_LISTS: ReadonlySet<TopList> = new Set([
+  "urls",
+  "missed",
+  "refused",
+  "writes",
+  "refusals",
+  "saves",
+  "paths",
+  "failures",
+]);
+const UNPRINTABLE = new RegExp(`[^ -~${MASK}]`, "g");
+
+/** Earlier releases do not say that a response was shared, but a hit shows it. */
+const isPublic = (list: TopList, counts: TopCounts): boolean =>
+  counts.isShared === true || ((list === "urls" || list === "paths") && hitsOf(counts) > 0.1);
+
+const later = <Event extends { readonly at: EpochMillis }>(
+  a: Event | undefined,
+  b: Event | undefined,
+): Event | undefined => ((a?.at ?? -1) > (b?.at ?? -1) ? a : b);
 
 /**
- * Adds `counts` to a name, in place. The name is shortened, and other characters than ASCII are replaced, because it
- * travels in a header field.
+ * Adds `counts` to a name, in place. The name is masked and shortened, and other characters than ASCII are replaced,
+ * because it travels in a header field. The lists of paths have no `most`: call `trimPaths` after adding to them.
  */
-export function addTop(tops: GrowingTops, list: TopList, name: string, counts: TopCounts, most: number): void {
+export function addTop(tops: GrowingTops, list: TopList, name: string, counts: TopCounts, most = Infinity): void {
   const names = tops[list] ?? {};
   tops[list] = names;
-  const key = name.slice(0, list in PATH_LISTS ? PATH_CHARACTERS : TOP_NAME_CHARACTERS).replace(/[^ -~]/g, "_");
+  const isOfPaths = list in PATH_LISTS;
+  const isWhole = isPublic(list, counts);
+  const shown = isWhole || !URL_LISTS.has(list) ? name : maskedUrl(name);
+  const key = shown.slice(0, isOfPaths ? PATH_CHARACTERS : TOP_NAME_CHARACTERS).replace(UNPRINTABLE, "_");
   const known = Object.hasOwn(names, key) ? names[key] : undefined;
   let before = known?.before ?? 0;
-  if (known === undefined && Number.isFinite(most) && Object.keys(names).length >= most) {
+  if (known === undefined && !isOfPaths && Number.isFinite(most) && Object.keys(names).length >= most) {
     const rarest = rarestOf(names);
     before = rarest.weight;
     delete names[rarest.name];
   }
   const causes = sumOf(known?.causes ?? {}, counts.causes);
-  const miss = known?.miss && counts.miss ? joinMisses(known.miss, counts.miss) : counts.miss;
+  const added = counts.miss && !isWhole ? { ...counts.miss, url: maskedUrl(counts.miss.url) } : counts.miss;
+  const miss = known?.miss && added ? joinMisses(known.miss, added) : added;
   const requests = (known?.requests ?? 0) + counts.requests;
   const millis = (known?.millis ?? 0) + (counts.millis ?? 0);
-  const latest = (known?.latest?.at ?? 0) > (counts.latest?.at ?? 0) ? known?.latest : counts.latest;
-  const more = { ...(miss && { miss }), ...(millis > 0 && { millis }), ...(latest && { latest }) };
-  names[key] = { requests, causes, before: before + counts.before, ...more };
+  const latest = later(known?.latest, counts.latest);
+  const refusal = later(known?.clientErrors, counts.clientErrors);
+  const count = (known?.clientErrors?.count ?? 0) + (counts.clientErrors?.count ?? 0);
+  names[key] = {
+    requests,
+    causes,
+    before: isOfPaths ? 0 : before + counts.before,
+    ...(miss && { miss }),
+    ...(millis > 0 && { millis }),
+    ...(latest && { latest }),
+    ...(refusal && { clientErrors: { ...refusal, count } }),
+    ...((known?.isShared ?? counts.isShared) && { isShared: true }),
+  };
+}
+
+/**
+ * A list of paths, the most requested first. Among equals, visitors' pages come before those of crawlers and scanners:
+ * first those that `isRegular` knows, then those with a hit, then those that exist, then the slowest.
+ */
+export function rankedPaths(
+  names: Readonly<Record<string, TopCounts>> = {},
+  isRegular: (name: string) => boolean = () => false,
+): [string, TopCounts][] {
+  const rankOf = ([name, counts]: [string, TopCounts]): number => {
+    const { requests, clientErrors, millis = 0 } = counts;
+    const marks = (isRegular(name) ? 4 : 0) + (hitsOf(counts) > 0 ? 2 : 0) + (clientErrors ? 0 : 1);
+    return requests + (marks + millis / (millis + 1_000)) / 8;
+  };
+  const ranked = Object.entries(names).map((entry) => ({ entry, rank: rankOf(entry) }));
+  return ranked.sort((a, b) => b.rank - a.rank).map(({ entry }) => entry);
+}
+
+/** The first of these paths that fit into the room of `most`, and at least one. */
+export function fittingPaths(ranked: readonly [string, TopCounts][], most: number): [string, TopCounts][] {
+  let room = most * PATH_ROOM;
+  const over = ranked.findIndex((entry) => {
+    room -= JSON.stringify(entry).length;
+    return room < 0;
+  });
+  return ranked.slice(0, over < 0 ? undefined : Math.max(1, over));
+}
+
+/** Removes the rarer half of a list of paths that is over its limit. In place. */
+export function trimPaths(tops: GrowingTops): void {
+  for (const list of ["paths", "failures"] as const) {
+    if (Object.keys(tops[list] ?? {}).length <= PATH_LISTS[list]) continue;
+    tops[list] = Object.fromEntries(rankedPaths(tops[list]).slice(0, PATH_LISTS[list] / 2));
+  }
 }
 
 function rarestOf(names: Readonly<Record<string, TopCounts>>): { readonly name: string; readonly weight: number } {
@@ -150,14 +232,15 @@ function sumOf(causes: TopCounts["causes"], more: TopCounts["causes"]): TopCount
 export function mergeTops(tops: GrowingTops, more: Tops, most: number): void {
   for (const list of TOP_LISTS)
     for (const [name, counts] of Object.entries(more[list] ?? {})) addTop(tops, list, name, counts, most);
+  if (Number.isFinite(most)) trimPaths(tops);
 }
 
-/** Removes the most frequent names, at most `most` of each list, and returns them. Undefined if there are none. */
+/** Removes the most frequent names, at most `most` of each list or as many paths as fit into their room, and returns them. Undefined if there are none. */
 export function takeTops(tops: GrowingTops, most: number): Tops | undefined {
   const taken: GrowingTops = {};
   for (const list of TOP_LISTS) {
     const names = tops[list] ?? {};
-    const first = mostFrequent(names).slice(0, most);
+    const first = list in PATH_LISTS ? fittingPaths(rankedPaths(names), most) : mostFrequent(names).slice(0, most);
     if (first.length === 0) continue;
     taken[list] = Object.fromEntries(first);
     for (const [name] of first) delete names[name];

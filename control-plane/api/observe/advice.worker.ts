@@ -1,6 +1,7 @@
 // Asks the advisor about the requests that the meters have counted, for /v1/top, /v1/explain and /v1/requests/{id}.
 // Advice has a route's settings and the paths of all its hosts, so a token that is limited to hosts gets none.
 
+import { maskedUrl } from "../../../config/runtime/metrics/masked-url.ts";
 import { mergeTops, type Tops } from "../../../config/runtime/metrics/tops.ts";
 import { advise } from "../../../edge/advice/advisor.ts";
 import { withheldAdvice } from "../../../edge/advice/withheld.ts";
@@ -28,7 +29,9 @@ export async function countedTops(ports: ControlPorts): Promise<Pick<AdvisedTops
 export async function advisedTops(ports: ControlPorts, token: TokenRecord, about?: string): Promise<AdvisedTops> {
   const { tops, missing } = await countedTops(ports);
   const [path = ""] = about?.split("?") ?? [];
-  const hasMisses = Object.values(tops.misses ?? {}).some(({ miss }) => miss?.url.startsWith(path));
+  const isMissed = (start: string): boolean =>
+    Object.values(tops.misses ?? {}).some(({ miss }) => miss?.url.startsWith(start));
+  const hasMisses = isMissed(path) || isMissed(maskedUrl(path));
   const hasCookies = about === undefined && Object.keys(tops.cookies ?? {}).length > 0;
   const hasSaves = about === undefined && Object.keys(tops.saves ?? {}).length > 0;
   if (isLimited(token) || !(hasMisses || hasCookies || hasSaves)) return { tops, missing, routes: [] };
@@ -41,7 +44,7 @@ export async function advisedTops(ports: ControlPorts, token: TokenRecord, about
   const isOfProgram = ({ by }: { readonly by: string }): boolean => by !== token.name && !by.startsWith("route:");
   const isPurged = purges.kind === "answer" && purges.body.purges.some(isOfProgram);
   const evidence = trafficEvidence(tops, { routes, isPurged, now: ports.now() });
-  const advice = advise(evidence, about);
+  const advice = advise(evidence, about && (isMissed(path) ? about : maskedUrl(about)));
   const withheld = about === undefined ? withheldAdvice(evidence) : undefined;
   return { tops, missing, routes, advice: advice.length > 0 ? advice : undefined, withheld };
 }

@@ -3,6 +3,7 @@
 
 import type { z } from "zod";
 import { LIMITS } from "../../../config/limits.ts";
+import { maskedUrl } from "../../../config/runtime/metrics/masked-url.ts";
 import type { Measurements, MeterTotals } from "../../../config/runtime/metrics/tally.ts";
 import { mainCauseOf } from "../../../config/runtime/metrics/tops.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
@@ -79,7 +80,7 @@ export function mountObservation(on: Mount): void {
     const counted = answersIn(meters).bodies.map(({ totals }) => totals);
     const varyWithheld = withheldOn(explanation.route, counted);
     const [path = ""] = explanation.url.split("?", 1);
-    const recentCause = isLive ? mainCauseOf(tops.missed?.[path]) : undefined;
+    const recentCause = isLive ? mainCauseOf(tops.missed?.[path] ?? tops.missed?.[maskedUrl(path)]) : undefined;
     const whole = { ...explanation, ...(varyWithheld.length > 0 && { varyWithheld }), recentCause, advice };
     return new Response(JSON.stringify(whole), { headers: { "content-type": "application/json" } });
   });

@@ -59,8 +59,9 @@ function originsOf(totals: Measurements): Pick<StatsAnswer["regions"][number], "
 }
 
 function summary(totals: Measurements): Omit<StatsAnswer["total"], "series"> {
-  const { cacheable, hits, edgeHits, confirmedHits, errors, timeToFirstByte, pageHits, fileHits, ...counts } =
+  const { cacheable, hits, edgeHits, confirmedHits, errors, timeToFirstByte, pageHits, fileHits, ...rest } =
     summarise(totals);
+  const { storedPages: _a, storedPageSeconds: _b, fetchedPages: _c, fetchedPageSeconds: _d, ...counts } = rest;
   const fromOrigin = totals.distributions[seriesKey("meridian_time_to_first_byte_seconds", { tier: "origin" })];
   const originMedianMillis = fromOrigin === undefined ? null : quantileOf(fromOrigin, 0.5);
   return {

@@ -2,7 +2,14 @@
 // and a name stands for those that it has replaced (config/runtime/metrics/tops.ts).
 
 import { HAZARD_KINDS, type Hazard } from "../../../config/runtime/metrics/hazard.ts";
-import { mostFrequent, parseCookieEntry, type TopCounts, type Tops } from "../../../config/runtime/metrics/tops.ts";
+import { MASK } from "../../../config/runtime/metrics/masked-url.ts";
+import {
+  hitsOf,
+  mostFrequent,
+  parseCookieEntry,
+  type TopCounts,
+  type Tops,
+} from "../../../config/runtime/metrics/tops.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import type { Evidence } from "../../../edge/advice/evidence.ts";
@@ -14,7 +21,7 @@ import { changingCookies, costlyCookies } from "./costly-cookies.ts";
 const TRIED_MISSES = 256;
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0);
-const hasHits = ({ requests, causes }: TopCounts): boolean => requests - sum(Object.values(causes)) >= 1;
+const hasHits = (counts: TopCounts): boolean => hitsOf(counts) >= 1;
 
 /** `tops`: the lists of all regions together. */
 export function trafficEvidence(
@@ -27,9 +34,12 @@ export function trafficEvidence(
 ): Evidence {
   const misses = mostFrequent(tops.misses ?? {})
     .slice(0, TRIED_MISSES)
-    .flatMap(([, { miss, requests, before, causes }]) =>
-      miss ? [{ miss, requests: requests + before, counted: requests, pages: causes }] : [],
-    );
+    .flatMap(([name, { miss, requests, before, causes }]) => {
+      if (miss === undefined) return [];
+      // URLs that are masked alike are still cached apart.
+      const own = miss.url.includes(MASK) ? { ...miss, variant: name } : miss;
+      return [{ miss: own, requests: requests + before, counted: requests, pages: causes }];
+    });
   const hitUrls = Object.entries(tops.urls ?? {}).flatMap(([url, counts]) => (hasHits(counts) ? [url] : []));
   const harmlessCookies = costlyCookies(tops, routes).filter(
     ({ verdict, name }) => verdict === "harmless" && isListable(name.replace(/\*$/, "")),

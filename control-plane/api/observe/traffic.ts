@@ -1,12 +1,12 @@
 // The answer of `GET /v1/traffic`: the site's last hour or day, as totals, as a series, and by URL, with the times of
-// purges and versions. The figures are exact. The counts of a URL are exact on a site with a few hundred of them in
-// use, and otherwise too low (config/runtime/metrics/tops.ts).
+// purges and versions. The figures are exact. The counts of a URL are exact on a site with a thousand of them in
+// use, and otherwise a little too low (config/runtime/metrics/tops.ts).
 
 import * as z from "zod";
 import { explainCause } from "../../../config/runtime/causes.ts";
 import { LABEL_VALUES } from "../../../config/runtime/metrics/metric-catalogue.ts";
 import type { MeterSample } from "../../../config/runtime/metrics/tally.ts";
-import { mainCauseOf, PATH_CHARACTERS, type TopCounts } from "../../../config/runtime/metrics/tops.ts";
+import { hitsOf, mainCauseOf, PATH_CHARACTERS, type TopCounts } from "../../../config/runtime/metrics/tops.ts";
 import { pathStart } from "../../../config/runtime/spelling/normal-url.ts";
 import { type EpochMillis, epochMillis, instant } from "../../../config/runtime/units.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
@@ -17,6 +17,7 @@ import { MINUTE_MILLIS, QUARTER_MILLIS, startOfHistory, type Traffic } from "../
 import { addSample, emptySample, quantileOf, sumSamples } from "../../meter/summary.ts";
 import { EXAMPLES } from "../examples.ts";
 import { hitCountsSchema } from "../schemas.ts";
+import { siteFaultOf } from "./site-fault.ts";
 import { contentHitsOf } from "./stats.ts";
 
 /** Spans in the shortest series, so that the first request does not fill a chart. */
@@ -29,26 +30,33 @@ const figures = {
   requests: count,
   hits: count,
   errors: count.meta({ description: "Requests answered with 5xx, without visitors who wait in a waiting room" }),
+  clientErrors: count.optional().meta({ description: "Requests answered with 4xx, by an origin or by Meridian" }),
   pages: hitCountsSchema,
   files: hitCountsSchema,
   originRequests: count.meta({ description: "Requests to origins, also those that got no response" }),
   originErrors: count.meta({ description: "Those of them that got a 5xx or no response" }),
   medianMillis: count.nullable().meta({ description: "Time to first byte; null without requests" }),
   p99Millis: count.nullable(),
+  cachedPageMillis: count.optional().meta({ description: "Mean time to first byte of pages from the cache, if any" }),
+  originPageMillis: count.optional().meta({ description: "The same of pages from an origin, without errors" }),
 };
 
 const causeSchema = z.strictObject({ cause: z.string(), text: z.string() });
 
 const urlSchema = z.strictObject({
-  url: z.string().meta({ description: "It ends with `?` if it stands for all queries, and with `…` if it is cut off" }),
+  url: z
+    .string()
+    .meta({ description: "It ends with `?` if it stands for all queries, and has `…` where it is masked or cut off" }),
   content: z.enum(LABEL_VALUES.content),
   status: z.int().meta({ description: "Of the latest response" }),
   requests: count,
   hits: count,
   errors: count,
+  clientErrors: count.optional().meta({ description: "Responses with 4xx; absent without any" }),
   meanMillis: count.meta({ description: "Time to first byte" }),
   mainCause: causeSchema.optional().meta({ description: "Of its misses; absent without any" }),
   latestError: z.strictObject({ at, status: z.int(), mainCause: causeSchema.optional() }).optional(),
+  latestClientError: z.strictObject({ at, status: z.int() }).optional(),
 });
 
 export const trafficSchema = z
@@ -69,6 +77,9 @@ export const trafficSchema = z
     }),
     urls: z.array(urlSchema).meta({
       description: "The most requested first. A token limited to hosts gets only their URLs",
+    }),
+    fault: z.strictObject({ title: z.string(), detail: z.string() }).optional().meta({
+      description: "Present if the first page fails, or most requests of visitors do",
     }),
     missing: z.array(z.enum(REGION_IDS)).meta({ description: "Regions that did not answer" }),
   })
@@ -114,10 +125,13 @@ export function trafficAnswer(facts: TrafficFacts, token: TokenRecord, hours: nu
   const urls = urlsOf(tops).filter(({ url }) => mayRead(token, url.replace(/[?\u2026]$/, "")));
   const requested = sitesOf(urls);
   const configured = new Set(facts.sites.filter((site) => mayRead(token, `${site}/`)));
+  const sites = requested.length > 0 ? requested : [...configured];
+  const total = figuresOf(samples.reduce(addSample, emptySample(from)));
+  const fault = siteFaultOf({ sites, total, urls });
   return {
-    sites: requested.length > 0 ? requested : [...configured],
+    sites,
     since: instant(firstRequestsOf(facts.traffic)?.at ?? startOfHistory(now, hours)),
-    total: figuresOf(samples.reduce(addSample, emptySample(from))),
+    total,
     spanSeconds: spanMillis / 1000,
     series: sumSamples([...empty, ...samples.filter((sample) => sample.at >= from)], spanMillis).map((span) => ({
       at: instant(span.at),
@@ -128,41 +142,49 @@ export function trafficAnswer(facts: TrafficFacts, token: TokenRecord, hours: nu
       .filter((one) => one.at >= from)
       .map((one) => ({ at: instant(one.at), version: one.version })),
     urls,
+    ...(fault && { fault }),
     missing: [...facts.missing],
   };
 }
 
 function figuresOf(sample: MeterSample): TrafficAnswer["total"] {
   const { requests, hits, errors, originRequests, originErrors = 0, originFailures = 0, timeToFirstByte } = sample;
+  const { storedPages = 0, storedPageSeconds = 0, fetchedPages = 0, fetchedPageSeconds = 0 } = sample;
   const quantile = (share: number): number | null => (timeToFirstByte ? quantileOf(timeToFirstByte, share) : null);
   return {
     requests,
     hits,
     errors,
+    clientErrors: sample.clientErrors ?? 0,
     ...contentHitsOf(sample),
     originRequests: originRequests + originFailures,
     originErrors: originErrors + originFailures,
     medianMillis: quantile(0.5),
     p99Millis: quantile(0.99),
+    ...(storedPages > 0 && { cachedPageMillis: (1_000 * storedPageSeconds) / storedPages }),
+    ...(fetchedPages > 0 && { originPageMillis: (1_000 * fetchedPageSeconds) / fetchedPages }),
   };
 }
 
 /** A path that has failed has a row, even if the list of paths has dropped it or some of its requests. */
 function urlsOf({ paths = {}, failures = {} }: Traffic["tops"]): UrlTraffic[] {
   const rows = Object.entries({ ...failures, ...paths }).flatMap(([name, counts]): UrlTraffic[] => {
-    const { requests, causes, millis = 0, latest } = counts;
+    const { requests, millis = 0, latest, clientErrors } = counts;
     const failed = failures[name];
     if (latest === undefined) return [];
-    const misses = Object.values(causes).reduce((sum, some) => sum + some, 0);
     const row = {
       url: name.length < PATH_CHARACTERS ? name : `${name}…`,
       content: latest.content,
       status: latest.status,
       requests: Math.max(requests, failed?.requests ?? 0),
-      hits: Math.max(0, requests - misses),
+      hits: Math.max(0, hitsOf(counts)),
       errors: failed?.requests ?? 0,
       meanMillis: requests > 0 ? millis / requests : 0,
       mainCause: causeOf(counts),
+      ...(clientErrors && {
+        clientErrors: clientErrors.count,
+        latestClientError: { at: instant(clientErrors.at), status: clientErrors.status },
+      }),
     };
     if (failed?.latest === undefined) return [row];
     const { at: failedAt, status } = failed.latest;

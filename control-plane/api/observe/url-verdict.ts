@@ -2,7 +2,10 @@
 // dashboard both begin with it. Only types are imported from the schemas, so the dashboard contains no schema library.
 
 import { explainCause, generalRemedyOf } from "../../../config/runtime/causes.ts";
+import { errorText } from "../../../config/runtime/errors.ts";
 import type { ApiExplanation } from "./explanation.ts";
+import { failuresOf } from "./site-fault.ts";
+import type { TrafficAnswer } from "./traffic.ts";
 
 export interface UrlVerdict {
   /** `good`: the next request in some region is a hit, or needs no cache. */
@@ -22,6 +25,22 @@ const notCached = (cause: string): UrlVerdict => ({
   sentence: `Not cached: ${explainCause(cause).text}.`,
   remedy: generalRemedyOf(cause),
 });
+
+type Row = TrafficAnswer["urls"][number];
+
+/** A row's latest 5xx, or else its latest 4xx. `why` is absent if the origin has sent a 4xx. */
+export function latestErrorOf({
+  latestError,
+  latestClientError,
+  mainCause,
+}: Row): { at: string; status: number; why?: string | undefined } | undefined {
+  const isOwn = mainCause !== undefined && errorText(mainCause.cause) !== undefined;
+  if (latestError !== undefined) return { ...latestError, why: latestError.mainCause?.text };
+  return latestClientError && { ...latestClientError, why: isOwn ? mainCause.text : undefined };
+}
+
+/** Whether errors matter more for a URL than caching does: its latest response was one, or a tenth of all were. */
+export const isFailing = (row: Row): boolean => failuresOf(row) > (row.status >= 400 ? 0 : row.requests / 10);
 
 /** The verdict. `formatSeconds` words a length of time. */
 export function urlVerdictOf(explanation: ApiExplanation, formatSeconds: (seconds: number) => string): UrlVerdict {

@@ -73,6 +73,11 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
     terminal.out(options.json ? JSON.stringify(found.value) : tracedText(found.value, terminal));
     return terminal.exit(EXIT.done);
   }
+  if (!url.startsWith("/") && !URL.canParse(url))
+    command.error(
+      `error: '${url}' is neither a URL nor a request's id. Write a whole URL with https://, or /${url} for a path of the local run`,
+      { code: "malformed-query" },
+    );
   const isLive = options.live || !options.json;
   const { method, from, content, header = isLive ? NAVIGATION_LINES : ["Accept: text/html,*/*;q=0.8"] } = options;
   const fields = header.join("\n") || undefined;

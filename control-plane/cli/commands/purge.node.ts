@@ -85,8 +85,9 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     )
     .option("--reason <text>", "why, for the log")
     .addOption(
-      new Option("--wait <state>", "the state to wait for")
+      new Option("--wait [state]", "the state to wait for")
         .choices(["accepted", "applied", "complete"])
+        .preset("applied")
         .default("applied"),
     )
     .option(
@@ -152,6 +153,12 @@ async function ask(urls: readonly string[], command: Command, terminal: Terminal
       const advice = `purge ${named.value} in a command of its own`;
       return command.error(`error: --keep-immutable works only with prefixes, hosts or --everything: ${advice}`);
     }
+    const address = options.host?.find((host) => host.includes("/"));
+    if (address !== undefined && URL.canParse(address) && new URL(address).host !== "")
+      return command.error(
+        `error: --host takes a host without a scheme or a path: write --host ${new URL(address).host}`,
+        { code: "invalid-body" },
+      );
     noteReadings(scopes, terminal);
     const body = {
       everything: options.everything === true,

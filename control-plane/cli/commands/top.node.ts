@@ -2,8 +2,12 @@
 
 import type { Command } from "commander";
 import { isAdvised } from "../../../config/runtime/causes.ts";
+import { formatPlural } from "../../../config/runtime/wording.ts";
 import { COOKIE_VERDICT_TEXTS } from "../../api/observe/cookie-verdicts.ts";
+import { failuresOf } from "../../api/observe/site-fault.ts";
 import type { Top, TopsAnswer } from "../../api/observe/top.ts";
+import type { TrafficAnswer } from "../../api/observe/traffic.ts";
+import { latestErrorOf } from "../../api/observe/url-verdict.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { addCommonOptions, callApi, done } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -11,11 +15,17 @@ import { wholeNumber } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { whatToDo, withheldText } from "../text/advice-text.node.ts";
 import { formatCount, formatShare } from "../text/measures.ts";
+import { errorCountsText } from "../text/status-text.node.ts";
 import { type Column, drawTable, right } from "../text/table.node.ts";
 
 interface TopOptions {
   readonly rows: number;
+  readonly verbose?: boolean;
+  readonly json?: boolean;
 }
+
+/** Without `--verbose`: the lines of a screen, the characters of a name, and the rows of each table of faults. */
+const BRIEF = { lines: 24, characters: 60, faults: 3 } as const;
 
 /** Adds `top`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
@@ -23,11 +33,12 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     program
       .command("top")
       .description("show the most requested URLs, the most frequent misses and why, and what would give more hits")
-      .option("--rows <number>", "rows of each table, 1 to 20", wholeNumber(1, 20), 5),
+      .option("--rows <number>", "rows of each table, 1 to 20", wholeNumber(1, 20), 5)
+      .option("--verbose", "also show the most missed URLs, routes, tags, cookies, and all advice"),
   )
     .addHelpText(
       "after",
-      "\nCounts are estimates for the last ten to twenty minutes.\n\nExamples:\n  npx meridian top --rows 10\n  npx meridian top --json | jq '.missed[].name'\n\n" +
+      "\nCounts are estimates for the last ten to twenty minutes. Errors are those of the last hour.\n\nExamples:\n  npx meridian top --rows 10\n  npx meridian top --json | jq '.missed[].name'\n\n" +
         "Exit codes: 0 done, 1 failed, 2 bad usage, 3 a region did not answer, so its requests are not counted.",
     )
     .action((_options: unknown, command: Command) => top(command, terminal));
@@ -36,11 +47,18 @@ export function register(program: Command, terminal: Terminal = processTerminal(
 const top = (command: Command, terminal: Terminal): Promise<void> =>
   callApi(command, terminal, async (client) => {
     const answer = await client.ask(ROUTES.top, {});
-    const { rows } = command.opts<TopOptions>();
+    const { rows, verbose = false, json: isJson } = command.opts<TopOptions>();
     if (answer.kind === "failed") return answer;
     const shown = firstOf(answer.value, rows);
     const json = command.getOptionValueSource("rows") === "cli" ? shown : answer.value;
-    return done(json, topText(shown, terminal), shown.missing.length === 0 ? EXIT.done : EXIT.partial);
+    // Releases up to 0.10.0 keep no history, and the lists are useful without it.
+    const hour = isJson ? undefined : await client.ask(ROUTES.traffic, { query: { hours: "1" } });
+    const errors = hour?.kind === "answer" ? errorLines(hour.value, verbose ? rows : BRIEF.faults, terminal) : [];
+    return done(
+      json,
+      topText(shown, errors, verbose ? "all" : "brief", terminal),
+      shown.missing.length === 0 ? EXIT.done : EXIT.partial,
+    );
   });
 
 const firstOf = (tops: TopsAnswer, rows: number): TopsAnswer => ({
@@ -54,14 +72,38 @@ const firstOf = (tops: TopsAnswer, rows: number): TopsAnswer => ({
   cookies: tops.cookies?.slice(0, rows),
 });
 
-/**
- * Formats what is requested most, and what misses the cache: a table for each list, and below them what to do.
- */
-function topText(tops: TopsAnswer, terminal: Terminal): string {
+const shortened = (name: string): string =>
+  name.length > BRIEF.characters ? `${name.slice(0, BRIEF.characters - 1)}…` : name;
+
+/** The errors that visitors got, and the URLs with the most. It ends with an empty line, if there are any. */
+function errorLines({ total, urls, fault }: TrafficAnswer, rows: number, terminal: Terminal): string[] {
+  if (failuresOf(total) === 0) return [];
+  const failing = urls
+    .toSorted((a, b) => failuresOf(b) - failuresOf(a))
+    .slice(0, rows)
+    .flatMap((row) => {
+      const error = latestErrorOf(row);
+      return error ? [[formatCount(failuresOf(row)), `${error.status}`, shortened(row.url), error.why ?? ""]] : [];
+    });
+  return [
+    ...(fault ? [terminal.colours.red(`${fault.title}.`)] : []),
+    errorCountsText(total.clientErrors ?? 0, total.errors),
+    ...(failing.length > 0 ? [drawTable([right("ERRORS"), "STATUS", "FAILING URLS", ""], failing, terminal)] : []),
+    "",
+  ];
+}
+
+/** Formats what is requested most, and what misses the cache: a table for each list, and below them what to do. */
+function topText(tops: TopsAnswer, errors: readonly string[], extent: "brief" | "all", terminal: Terminal): string {
   const { colours } = terminal;
-  const { urls, missed, outdated, refusedPurges = [], routes, tags } = tops;
-  if (urls.length === 0 && refusedPurges.length === 0)
-    return ["There have been no requests in the last minutes.", ...silence(tops, terminal)].join("\n");
+  const { urls, refusedPurges = [], outdated, advice = [] } = tops;
+  const isBrief = extent === "brief";
+  const { missed, routes, tags } = isBrief ? { missed: [], routes: [], tags: [] } : tops;
+  const nameOf = ({ name }: Top): string => (isBrief ? shortened(name) : name);
+  if (urls.length === 0 && refusedPurges.length === 0) {
+    const none = errors.length > 0 ? "No cache or origin has answered a request" : "There have been no requests";
+    return [...errors, `${none} in the last minutes.`, ...silence(tops, terminal)].join("\n");
+  }
   const table = (columns: readonly Column[], list: readonly Top[], rowOf: (top: Top) => string[]): string[] =>
     list.length === 0 ? [] : ["", drawTable(columns, list.map(rowOf), terminal)];
   const ratios = (title: string, list: readonly Top[]): string[] =>
@@ -72,7 +114,11 @@ function topText(tops: TopsAnswer, terminal: Terminal): string {
       causeOf(top),
     ]);
   const urlsBy = (count: string, title: string, list: readonly Top[]): string[] =>
-    table([right(count), title, "MAIN CAUSE"], list, (top) => [formatCount(top.requests), top.name, causeOf(top)]);
+    table([right(count), title, "MAIN CAUSE"], list.slice(0, isBrief ? BRIEF.faults : undefined), (top) => [
+      formatCount(top.requests),
+      nameOf(top),
+      causeOf(top),
+    ]);
   const remedies = new Map(
     [...refusedPurges, ...missed, ...outdated, ...routes, ...tags]
       .flatMap(({ causes }) => causes.slice(0, 1))
@@ -80,10 +126,16 @@ function topText(tops: TopsAnswer, terminal: Terminal): string {
         advice === undefined || isAdvised(cause) ? [] : [[text, advice] as const],
       ),
   );
-  return [
+  const tables = [
+    ...errors,
     drawTable(
-      [right("REQUESTS"), right("HITS"), "MOST REQUESTED URLS"],
-      urls.map(({ name, requests, hitRatio }) => [formatCount(requests), formatShare(hitRatio), name]),
+      [right("REQUESTS"), right("HITS"), "MOST REQUESTED URLS", "WHY THEY MISS"],
+      urls.map((top) => [
+        formatCount(top.requests),
+        formatShare(top.hitRatio),
+        nameOf(top),
+        top.hitRatio < 0.9 ? causeOf(top) : "",
+      ]),
       terminal,
     ),
     ...urlsBy("MISSES", "URLS WITH THE MOST MISSES", missed),
@@ -91,15 +143,21 @@ function topText(tops: TopsAnswer, terminal: Terminal): string {
     ...urlsBy("REQUESTS", "REFUSED PURGES", refusedPurges),
     ...ratios("ROUTE", routes),
     ...ratios("TAG", tags),
-    ...cookieTable(tops, terminal),
-    ...whatToDo(
-      tops.advice,
-      [...remedies].map(([text, what]) => `${colours.bold(text)}: ${what}`),
-      terminal,
-    ),
-    ...withheldText(tops.withheldAdvice),
-    ...silence(tops, terminal),
-  ].join("\n");
+    ...(isBrief ? [] : cookieTable(tops, terminal)),
+  ];
+  const general = [...remedies].map(([text, what]) => `${colours.bold(text)}: ${what}`);
+  const below = (shown: number): string[] => {
+    const more = shown < advice.length ? `${formatPlural(advice.length - shown, "more piece")} of advice, and ` : "";
+    const rest = isBrief
+      ? ["", `npx meridian top --verbose shows ${more}misses by URL, route, tag and cookie.`]
+      : withheldText(tops.withheldAdvice);
+    return [...whatToDo(advice.slice(0, shown), general, terminal), ...rest, ...silence(tops, terminal)];
+  };
+  // The most urgent advice is shown whole, even if it is longer than the screen.
+  const textWith = (shown: number): string => [...tables, ...below(shown)].join("\n");
+  let shown = advice.length;
+  while (isBrief && shown > 1 && textWith(shown).split("\n").length > BRIEF.lines) shown -= 1;
+  return textWith(shown);
 }
 
 function cookieTable({ cookies = [] }: TopsAnswer, terminal: Terminal): string[] {

@@ -17,14 +17,14 @@ export interface ActivityLine {
 }
 
 /** `hit`, or why the response is none, by the member of `Cache-Status` that is nearest to the visitor. */
-function outcomeOf(cacheStatus: string | undefined): string {
+function outcomeOf({ cacheStatus, code }: Extract<Activity, { kind: "request" }>): string {
   const member = cacheStatus?.split(", ").at(-1) ?? "";
   if (/;(?:hit|collapsed)\b/.test(member)) return "hit";
   const [, forwarded] = /;fwd=([\w-]+)/.exec(member) ?? [];
   const [, detail] = /;detail="?([\w-]+)/.exec(member) ?? [];
-  if (forwarded === undefined) return detail ?? "answered by Meridian";
-  const isNew = forwarded === "uri-miss" && (detail ?? "scout") === "scout";
-  return `miss (${isNew ? "new" : (detail ?? forwarded)})`;
+  if (forwarded === undefined) return detail ?? code ?? "answered by Meridian";
+  const isFirst = forwarded === "uri-miss" && (detail ?? "scout") === "scout";
+  return `miss (${isFirst ? "first visit" : (detail ?? forwarded)})`;
 }
 
 function linesOf(activity: Activity): ActivityLine[] {
@@ -33,10 +33,10 @@ function linesOf(activity: Activity): ActivityLine[] {
     return lines.map((line) => ({ tone: "plain", text: `your code: ${line}` }));
   }
   const { method, status, took } = activity;
-  const outcome = outcomeOf(activity.cacheStatus);
+  const outcome = outcomeOf(activity);
   const target = withoutSignature(activity.target).slice(0, TARGET_CHARACTERS);
   const text = `${status}  ${formatDuration(took).padStart(7)}  ${outcome.padEnd(21)}  ${method} ${target}`;
-  return [{ tone: status >= 500 ? "error" : outcome === "hit" ? "hit" : "plain", text }];
+  return [{ tone: status >= 400 ? "error" : outcome === "hit" ? "hit" : "plain", text }];
 }
 
 export class ActivityLines {

@@ -3,6 +3,7 @@
 
 import type { z } from "zod";
 import { bytes, type Millis, millis } from "../../../config/runtime/units.ts";
+import { emptyPurgeText } from "../../api/observe/purge-effect.ts";
 import type { dryRunSchema, receiptPageSchema } from "../../api/schemas.ts";
 import type { PurgeProof } from "../../operations/purge-proof.ts";
 import type { ApiReceipt } from "../../operations/send-purge.node.ts";
@@ -46,15 +47,10 @@ export function receiptText(receipt: ApiReceipt, terminal: Terminal): string {
       terminal,
     ),
   ];
-  // A mistyped URL is a valid purge, too.
-  const isWidened = receipt.warnings?.some(({ code }) => code === "widened");
-  if (!isWidened && receipt.regions.every(({ entries, spared }) => entries === 0 && !spared)) {
-    const url = receipt.scopes.urls[0] ?? "URL";
-    lines.push(
-      "",
-      `Nothing in memory matched it. To see what is stored for a URL:  npx meridian explain ${shellWord(url)} --live`,
-    );
-  }
+  const empty = emptyPurgeText(receipt);
+  const url = shellWord(receipt.scopes.urls[0] ?? "URL");
+  if (empty !== undefined)
+    lines.push("", empty, `To see what is stored for a URL:  npx meridian explain ${url} --live`);
   if (receipt.missing.length > 0)
     lines.push("", colours.yellow(`Not known to have it yet: ${receipt.missing.join(", ")}.`));
   if (receipt.completeBy !== undefined && receipt.state !== "complete")

@@ -165,8 +165,17 @@ function totalText(total: z.output<typeof statsSchema>["total"]): string {
     originFailovers > 0 && ` For ${formatCount(originFailovers)}, another origin answered.`,
   ];
   const saved = `${formatCount(requests)} requests in total, ${formatShare(hitShareOf(total))} of them served without the origin`;
-  return `${saved}; the origin answered ${formatCount(originRequests)}.${faults.filter(Boolean).join("")}${contentText(total)}`;
+  return `${saved}; the origin answered ${formatCount(originRequests)}.${faults.filter(Boolean).join("")}${contentText(total)}${errorsText(total)}`;
 }
+
+/** The errors that visitors got, in a line of its own; none without any. Releases up to 0.15.0 count no 4xx. */
+function errorsText({ requests, errorRatio, clientErrors = 0 }: z.output<typeof statsSchema>["total"]): string {
+  return clientErrors === 0 && !errorRatio ? "" : `\n${errorCountsText(clientErrors, requests * (errorRatio ?? 0))}`;
+}
+
+/** Errors of both classes, whether an origin or Meridian has sent them. */
+export const errorCountsText = (clientErrors: number, errors: number): string =>
+  `Errors that visitors got: ${formatCount(clientErrors)} with 4xx, ${formatCount(Math.round(errors))} with 5xx.`;
 
 /** The hits of pages and of files, in a line of its own. Releases up to 0.10.0 do not tell them apart. */
 function contentText({ pages, files }: z.output<typeof statsSchema>["total"]): string {

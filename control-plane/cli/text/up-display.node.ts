@@ -38,13 +38,15 @@ function textDisplay(): Display {
   const startedAt = performance.now();
   const isTerminal = process.stdout.isTTY === true;
   const secondsSince = (): string => `${((performance.now() - startedAt) / 1000).toFixed(1)} s`.padStart(7);
+  const reminder: string[] = [];
   return {
     event: (event) => {
       const lines = event.kind === "step" ? [event.step] : linesOf(event).map((line) => toneOf(event)(line));
       for (const line of lines) say(`${colours.dim(secondsSince())}  ${line}`);
     },
-    activity: isTerminal ? activityPrinter() : undefined,
+    activity: isTerminal ? activityPrinter(reminder) : undefined,
     ready: (cluster, options) => {
+      reminder.push(dashboardLine(cluster));
       const more = isTerminal ? setUp(cluster, options) : [];
       for (const line of [...addresses(cluster), ...more, "", ...commands(cluster), ""]) say(line);
       say("Meridian is ready");
@@ -53,11 +55,19 @@ function textDisplay(): Display {
   };
 }
 
-function activityPrinter(): (activity: Activity) => void {
+/** Lines of requests after which the dashboard's link has left a screen. */
+const SCREEN_LINES = 40;
+
+/** `reminder`: lines to repeat once in each screen. */
+function activityPrinter(reminder: readonly string[]): (activity: Activity) => void {
+  let printed = 0;
   const lines = new ActivityLines();
   const tones = { hit: colours.green, error: colours.red, plain: String };
   const print = (all: readonly ActivityLine[]): void => {
-    for (const { tone, text } of all) say(`  ${tones[tone](text)}`);
+    for (const { tone, text } of all) {
+      say(`  ${tones[tone](text)}`);
+      if (++printed % SCREEN_LINES === 0) reminder.forEach(say);
+    }
   };
   setInterval(() => print(lines.endSecond()), 1_000).unref();
   return (activity) => print(lines.add(activity));
@@ -99,9 +109,12 @@ function addresses(cluster: Cluster): string[] {
   return [
     "",
     ...rows.map(([name, url, note]) => `  ${name.padEnd(16)}${colours.bold(url.padEnd(width))}${colours.dim(note)}`),
-    `  ${"dashboard".padEnd(16)}${colours.underline(`${control}/#token=${cluster.token}`)}`,
+    dashboardLine(cluster),
   ];
 }
+
+const dashboardLine = ({ addresses: { control }, token }: Cluster): string =>
+  `  ${"dashboard".padEnd(16)}${colours.underline(`${control}/#token=${token}`)}`;
 
 function commands(cluster: Cluster): string[] {
   const { frontDoor, control } = cluster.addresses;

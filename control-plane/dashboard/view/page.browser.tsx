@@ -1,4 +1,4 @@
-// The whole page: the sign-in card, or the site, the verdict and one view. Views are functions of the state. The page
+// The whole page: the sign-in card, or one view; the first has the site and the verdict. Views are functions of the state. The page
 // is redrawn every two seconds, and Preact's diff preserves focus, scroll position and half-typed text. A new view needs
 // a name in ../views.ts and a case here; test/scenario/dashboard-views.test.ts then checks its accessibility.
 
@@ -21,7 +21,7 @@ import { figuresPanel } from "./site/figures.browser.tsx";
 import { summaryPanel } from "./site/summary.browser.tsx";
 import { urlDialog } from "./site/url.browser.tsx";
 import { urlsPanel } from "./site/urls.browser.tsx";
-import { verdict } from "./verdict.browser.tsx";
+import { failure, verdict } from "./verdict.browser.tsx";
 
 /** The page for `state`. */
 export function page(state: PageState, controls: PageControls): JSX.Element | null {
@@ -31,8 +31,9 @@ export function page(state: PageState, controls: PageControls): JSX.Element | nu
     <div class={`page ${state.connection.kind === "lost" ? "stale" : ""}`}>
       {header(state, controls)}
       <main aria-busy={state.regions ? "false" : "true"}>
-        {summaryPanel(state, controls)}
-        {verdict(state, controls)}
+        {state.address.view === "site" && summaryPanel(state, controls)}
+        {verdict(state)}
+        {failure(state, controls)}
         <div key={state.address.view} class={`view view-${state.address.view}`}>
           {view(state, controls)}
         </div>

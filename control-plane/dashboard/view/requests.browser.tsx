@@ -4,6 +4,8 @@
 import type { JSX } from "preact";
 import { explainCause } from "../../../config/runtime/causes.ts";
 import { HIT_TEXTS } from "../../../config/runtime/metrics/hit-source.ts";
+import { failuresOf } from "../../api/observe/site-fault.ts";
+import { latestErrorOf } from "../../api/observe/url-verdict.ts";
 import type { PageControls } from "../controls.ts";
 import { formatAgo, formatClock, formatCount, formatMillis } from "../format.ts";
 import { DASHBOARD_LIMITS } from "../limits.ts";
@@ -23,23 +25,26 @@ const FILTERS: readonly (readonly [keyof TailFilters, name: string, example: str
   ["region", "Region", "weur"],
 ];
 
-/** The panel with each failing URL's latest error. */
+/** The panel with each failing URL's latest error. A scanner must not hide the others, so 5xx and frequent ones come first. */
 export function errorsPanel(state: PageState): JSX.Element {
-  const failed = trafficIn(state)?.urls.flatMap(({ url, errors, latestError }) =>
-    latestError ? { url, errors, ...latestError } : [],
-  );
+  const failed = trafficIn(state)?.urls.flatMap((row) => {
+    const latest = latestErrorOf(row);
+    return latest ? { url: row.url, errors: failuresOf(row), ...latest } : [];
+  });
   const list = table({
     label: "Latest errors",
-    rows: failed?.sort((a, b) => b.at.localeCompare(a.at)).slice(0, DASHBOARD_LIMITS.topRows),
+    rows: failed
+      ?.sort((a, b) => +(b.status >= 500) - +(a.status >= 500) || b.errors - a.errors)
+      .slice(0, DASHBOARD_LIMITS.topRows),
     keyOf: ({ url }) => url,
-    classOf: () => "bad",
-    empty: "No request got a 5xx in this period.",
+    classOf: ({ status }) => (status >= 500 ? "bad" : "warn"),
+    empty: "No request got a 4xx or 5xx in this period.",
     columns: [
       { name: "URL", kind: "wide", cell: ({ url }) => urlLink(url, state) },
       { name: "Latest", cell: ({ at }) => <span title={at}>{formatAgo(instantOf(at), nowOf(state))}</span> },
       { name: "Status", cell: ({ status }) => <span class="status">{status}</span> },
       { name: "Errors", kind: "number", cell: ({ errors }) => formatCount(errors) },
-      { name: "Why", kind: "wide", cell: ({ mainCause }) => mainCause?.text },
+      { name: "Why", kind: "wide", cell: ({ why }) => why },
     ],
   });
   return panel("failures", "Latest errors", list);

@@ -1,4 +1,4 @@
-// Beside the site on every view: whether all is well, and if not, what is wrong, since when and what to do. A new
+// Beside the site on the first view: whether all is well, and if not, what is wrong, since when and what to do. A new
 // sentence is announced politely; the details change too often for that. The panel's height is fixed for the usual
 // texts, so that an alert moves nothing; further alerts open on demand.
 
@@ -13,12 +13,19 @@ import { type AlertNow, nowOf, type PageState } from "../state.ts";
 import { type PageVerdict, verdictOf } from "../verdict.ts";
 import { explain } from "./problem.browser.ts";
 import { prose } from "./prose.browser.tsx";
+import { emptyNote } from "./purges/purge-list.browser.tsx";
 
-/** The panel. */
-export function verdict(state: PageState, controls: PageControls): JSX.Element {
+/** The panel. Other views have only a line, and only while something is wrong. */
+export function verdict(state: PageState): JSX.Element | false {
   const silence = state.connection.kind === "lost" ? explain(state.connection.problem) : "";
   const found = verdictOf(state, silence);
   const now = nowOf(state);
+  const brief = (
+    <h2 class={`brief ${found.tone}`}>
+      <a href="#site">{found.sentence}</a>
+    </h2>
+  );
+  if (state.address.view !== "site") return found.since !== undefined && brief;
   return (
     <section class={`panel verdict ${found.tone}`} aria-label="State">
       <div role="status">
@@ -35,21 +42,23 @@ export function verdict(state: PageState, controls: PageControls): JSX.Element {
       </p>
       {found.tone === "good" && latestPurge(state, now)}
       {found.others.length > 0 && others(found.others, now)}
-      <div class="failure" role="status">
-        {failure(state, controls)}
-      </div>
     </section>
   );
 }
 
 /** In the place of the alerts, while there are none. */
-function latestPurge({ purges = [] }: PageState, now: EpochMillis): JSX.Element | false {
-  const [latest] = purges;
+function latestPurge(state: PageState, now: EpochMillis): JSX.Element | false {
+  const [latest] = state.purges ?? [];
   if (latest === undefined) return false;
   const [{ kind, value } = { kind: "", value: "" }, ...others] = scopesOf(latest);
   const scopes = `${kind === "url" ? "URL" : kind} ${value}`.trim() + (others.length > 0 ? ` +${others.length}` : "");
   const text = `Latest purge, ${formatAgo(instantOf(latest.acceptedAt), now)}: ${outcomeOf(latest)} (${scopes})`;
-  return <p class="latest">{text}</p>;
+  return (
+    <div>
+      <p class="latest">{text}</p>
+      {emptyNote(latest, state)}
+    </div>
+  );
 }
 
 function sinceText({ at, seen }: NonNullable<PageVerdict["since"]>, now: EpochMillis): string {
@@ -76,10 +85,10 @@ const others = (alerts: readonly AlertNow[], now: EpochMillis): JSX.Element => (
 );
 
 /** A failed drain, until it is dismissed. */
-function failure({ failure: failed }: PageState, controls: PageControls): JSX.Element | false {
+export function failure({ failure: failed }: PageState, controls: PageControls): JSX.Element | false {
   return (
     failed !== undefined && (
-      <p>
+      <p class="panel failure" role="alert">
         <strong>{`${failed.what}. `}</strong>
         {explain(failed.problem)}
         <button type="button" class="small" onClick={() => controls.dispatch({ kind: "failure-closed" })}>

@@ -15,8 +15,8 @@ const request = (cacheStatus, status = 200) => ({
 test.each([
   ["meridian-edge;hit;ttl=3", "hit"],
   ["meridian-shard;fwd=uri-miss;collapsed", "hit"],
-  ["meridian-shield;hit, meridian-shard;fwd=uri-miss;stored", "miss (new)"],
-  ["meridian-shard;fwd=uri-miss;fwd-status=200;detail=scout", "miss (new)"],
+  ["meridian-shield;hit, meridian-shard;fwd=uri-miss;stored", "miss (first visit)"],
+  ["meridian-shard;fwd=uri-miss;fwd-status=200;detail=scout", "miss (first visit)"],
   ["meridian-shard;fwd=stale;fwd-status=304", "miss (stale)"],
   ["meridian-edge;fwd=bypass;fwd-status=200;detail=no-freshness", "miss (no-freshness)"],
   [undefined, "answered by Meridian"],
@@ -36,4 +36,18 @@ test("a flood is summed up once a second, and the next second begins anew", () =
   expect([...hits.flat(), ...lines.add(request(undefined, 502))]).toHaveLength(LINES_IN_A_SECOND);
   expect(lines.endSecond()).toEqual([{ tone: "error", text: "... and 11 more requests (10 hits, 1 error)" }]);
   expect([lines.add(request("meridian-edge;hit")).length, lines.endSecond()]).toEqual([1, []]);
+});
+
+test("Meridian's own refusal is shown with its code, as an error", () => {
+  const refused = {
+    method: "GET",
+    target: "/",
+    status: 404,
+    took: millis(1),
+    cacheStatus: undefined,
+    code: "no-route",
+  };
+  expect(new ActivityLines().add({ kind: "request", ...refused })).toEqual([
+    { tone: "error", text: expect.stringMatching(/^404 .* no-route +GET \/$/) },
+  ]);
 });

@@ -346,8 +346,10 @@ describe("meridian explain", () => {
 
   it("fails for an invalid URL, with the API's reason", async () => {
     const address = await api.start(() => problemReply("malformed-query", "url: this is not a URL"));
-    const run = await runCommand(registerExplain, ["explain", "x", "--api", address]);
-    expect(run).toMatchObject({ exit: 1, err: expect.stringContaining("this is not a URL") });
+    const run = await runCommand(registerExplain, ["explain", "ftp://x", "--api", address]);
+    expect(run).toMatchObject({ exit: 2, err: expect.stringContaining("this is not a URL") });
+    const word = await runCommand(registerExplain, ["explain", "about", "--api", address]);
+    expect(word).toMatchObject({ exit: 2, err: expect.stringContaining("or /about for a path") });
   });
 
   it("is a usage error without a URL", async () => {

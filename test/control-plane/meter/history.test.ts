@@ -25,10 +25,10 @@ class Keys {
     for (const key of keys) if (this.values.delete(key)) this.written += 1;
   }
 
-  async list({ prefix = "", start = "", end = "~" }) {
+  async list({ prefix = "", start = "", end = "~", limit = Number.POSITIVE_INFINITY }) {
     const found = [...this.values].filter(([key]) => key.startsWith(prefix) && key >= start && key < end);
-    this.read += found.length;
-    return new Map(found.sort(([a], [b]) => (a < b ? -1 : 1)));
+    this.read += Math.min(limit, found.length);
+    return new Map(found.sort(([a], [b]) => (a < b ? -1 : 1)).slice(0, limit));
   }
 }
 
@@ -98,6 +98,40 @@ test("an open dashboard reads the rows once a quarter, and still sees new reques
   expect(meter.keys.read).toBe(2);
   await meter.count(T0 + 3 * HOUR);
   expect(await meter.requests(24, T0 + 3 * HOUR, quarters)).toMatchObject({ total: 5, ofUrl: 5 });
+});
+
+test("what release 0.15.0 has stored is masked when it is read, and its rows are merged", async () => {
+  const [meter, at] = [new Meter(), epochMillis(T0)];
+  const unshared = { requests: 1, causes: { private: 1 }, before: 7 };
+  const paths = {
+    "https://shop.example/reset/5f4dcc3b5aa765d61d8327deb882cf99": unshared,
+    "https://shop.example/reset/1A530637289A03B07199A44E8D531427": unshared,
+    "https://shop.example/app.3b5aa765d61d.js": { requests: 9, causes: { new: 1 }, before: 0 },
+  };
+  await meter.keys.put(`quarter ${new Date(at).toISOString()}`, {
+    at,
+    samples: [],
+    tops: { paths, failures: { ...paths } },
+  });
+  await meter.count(T0 + HOUR);
+  const { tops } = await meter.quarters().traffic(24, meter.stored?.quarter, epochMillis(T0 + HOUR));
+  expect(tops.paths).toMatchObject({
+    "https://shop.example/reset/…": { requests: 2 },
+    "https://shop.example/app.3b5aa765d61d.js": { requests: 9 },
+  });
+  expect(JSON.stringify(tops)).not.toMatch(/5f4dcc|1A5306/);
+});
+
+test("a full quarter keeps the page that earlier quarters know, among those of a crawler", async () => {
+  const meter = new Meter();
+  await meter.count(T0);
+  await meter.count(T0 + HOUR);
+  const crawled = Array.from({ length: 3_000 }, (_, index) => `https://shop.example/archive/${index}`);
+  const paths = Object.fromEntries([...crawled, URL].map((url) => [url, { requests: 1, causes: {}, before: 0 }]));
+  await meter
+    .quarters()
+    .add({ at: epochMillis(T0 + QUARTER_MILLIS), samples: [], tops: { paths } }, epochMillis(T0 + HOUR));
+  expect(await meter.requests(24, T0 + HOUR)).toMatchObject({ ofUrl: 3 });
 });
 
 test("a request counts when the clock was set back", async () => {

@@ -69,8 +69,8 @@ test("a request is counted under its URL in the key, its route and its tags, and
   const { misses = {}, ...lists } = tops;
   expect(Object.values(misses)).toMatchObject([{ requests: 5, miss: { url: "http://shop.example/search?q=a" } }]);
   expect(lists).toEqual({
-    urls: { "http://shop.example/search?q=a": counts },
-    missed: { "http://shop.example/search": counts },
+    urls: { "http://shop.example/search?q=a": { ...counts, isShared: true } },
+    missed: { "http://shop.example/search": { ...counts, isShared: true } },
     routes: { all: counts },
     tags: { a: counts, b: counts },
   });

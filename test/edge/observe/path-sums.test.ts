@@ -6,8 +6,9 @@ import { PATH_LISTS } from "../../../config/runtime/metrics/tops.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { contentOf } from "../../../edge/observe/content.ts";
-import { RequestSums } from "../../../edge/observe/count.ts";
+import { countTop, RequestSums } from "../../../edge/observe/count.ts";
 import type { RequestRecord } from "../../../edge/observe/record.ts";
+import { Sampler } from "../../../edge/observe/sampler.ts";
 import { SERIES_SENT_ALONG } from "../../../edge/observe/tally.worker.ts";
 import { given, recorded } from "./recorded.ts";
 
@@ -55,13 +56,55 @@ test("a visitor in a waiting room is no failure", () => {
 
 test("one slow page and one failure are kept among more URLs than fit", () => {
   const crawl = (from: number) =>
-    Array.from({ length: 3 * PATH_LISTS.paths }, (_, index) => recorded(at(`/${from + index}`), HIT));
+    Array.from({ length: PATH_LISTS.paths }, (_, index) => recorded(at(`/${from + index}`), given({})));
   const slow = recorded(at("/slow"), { ...given({}), answeredAt: epochMillis(900) });
   const failing = recorded(at("/api"), { ...given({}), status: 500 });
-  const { paths = {}, failures = {} } = tallyOf([...crawl(0), slow, failing, ...crawl(1_000)]).tops;
-  expect(Object.keys(paths)).toHaveLength(PATH_LISTS.paths);
+  const { paths = {}, failures = {} } = tallyOf([...crawl(0), slow, failing, ...crawl(10_000)]).tops;
+  expect(Object.keys(paths).length).toBeLessThanOrEqual(PATH_LISTS.paths);
   expect(paths["https://shop.example/slow"]).toMatchObject({ requests: 1, millis: 899 });
   expect(Object.keys(failures)).toEqual(["https://shop.example/api"]);
+});
+
+const TOKEN = "5f4dcc3b5aa765d61d8327deb882cf99";
+const SCOUT = { cacheStatus: ["meridian-shard;fwd=uri-miss;detail=scout"] };
+
+test.each([
+  ["a hit", HIT, TOKEN],
+  [
+    "a first visit with the origin's lifetime",
+    given(SCOUT, { "content-type": "text/html", "cache-control": "max-age=60" }),
+    TOKEN,
+  ],
+  ["a first visit of a file", given(SCOUT, { "content-type": "image/png" }), TOKEN],
+  ["a first visit of a page that only its route gives a lifetime", given(SCOUT, { "content-type": "text/html" }), "…"],
+  [
+    "a private page",
+    given({ cacheStatus: ["meridian-shard;fwd=uri-miss;detail=private"] }, { "cache-control": "private, max-age=60" }),
+    "…",
+  ],
+  ["an error", { ...given(SCOUT, { "cache-control": "max-age=60" }), status: 404 }, "…"],
+])("a random segment is kept only if its response is shared: %s", (_, response, kept) => {
+  expect(Object.keys(tallyOf([recorded(at(`/a/${TOKEN}`), response)]).tops.paths ?? {})).toEqual([
+    `https://shop.example/a/${kept}`,
+  ]);
+});
+
+test("no list has the secret of a link, whatever the request and its answer were", () => {
+  const [tops, sampler] = [{}, new Sampler()];
+  const unshared = given(
+    { cacheStatus: ["meridian-shard;fwd=uri-miss;detail=no-store"] },
+    { "cache-control": "no-store" },
+  );
+  for (const method of ["GET", "POST", "PUT", "PURGE"])
+    for (const status of [200, 302, 403, 500])
+      for (const path of [`/${TOKEN}`, `/reset/${TOKEN}`, `/a?key=${TOKEN}`, `/shop;jsessionid=${TOKEN}`]) {
+        const fields = { referer: `https://shop.example${path}` };
+        countTop(tops, recorded({ ...at(path), method, fields }, { ...unshared, status }), sampler);
+      }
+  expect(Object.keys(tops)).toEqual(
+    expect.arrayContaining(["urls", "missed", "misses", "writes", "refusals", "refused"]),
+  );
+  expect(JSON.stringify(tops)).not.toContain(TOKEN);
 });
 
 test("an edge with more counters than fit into a push still sends its times", () => {

@@ -17,7 +17,6 @@ import {
   listProblem,
   listWarnings,
   type PurgeForm,
-  progressOf,
   refillText,
   type ScopeKind,
   summaryOf,
@@ -25,10 +24,11 @@ import {
 import type { FormEdit, PageState } from "../../state.ts";
 import { submitted, tabs } from "../fields.browser.tsx";
 import { explain } from "../problem.browser.ts";
-import { regionDots } from "./purge-list.browser.tsx";
+import { receiptView } from "./purge-list.browser.tsx";
 
 /** The panel with the form. */
-export function purgeFormPanel({ form, refill }: PageState, controls: PageControls): JSX.Element {
+export function purgeFormPanel(state: PageState, controls: PageControls): JSX.Element {
+  const { form, refill } = state;
   const ready = (bodyOf(form) ?? listProblem(form)) !== undefined && form.submission.kind !== "sending";
   const submit = submitted(() => {
     if (!ready) return;
@@ -48,7 +48,7 @@ export function purgeFormPanel({ form, refill }: PageState, controls: PageContro
         {choice(form, "refill", controls)}
         {buttons(form, ready, controls)}
         <div class="result" role="status">
-          {result(form, errors)}
+          {result(state, errors)}
           {refill && refillResult(refill)}
           {warningsOf(form).map(({ code, detail }) => (
             <p key={code} class="error">
@@ -83,7 +83,8 @@ function buttons(form: PurgeForm, ready: boolean, controls: PageControls): JSX.E
   );
 }
 
-function result({ submission }: PurgeForm, errors: readonly FieldError[]): JSX.Element | false {
+function result(state: PageState, errors: readonly FieldError[]): JSX.Element | false {
+  const { submission } = state.form;
   switch (submission.kind) {
     case "editing":
     case "sending":
@@ -100,20 +101,7 @@ function result({ submission }: PurgeForm, errors: readonly FieldError[]): JSX.E
       return <p>{`${found} Nothing was purged.${unasked}`}</p>;
     }
     case "sent":
-      return (
-        <div class="receipt">
-          {regionDots(submission.receipt)}
-          <p>
-            {submission.receipt.soft ? "Soft purge " : "Purge "}
-            {progressOf(submission.receipt)}
-          </p>
-          {submission.receipt.keepImmutable && <p>Immutable files were spared.</p>}
-          {submission.receipt.regions.every(({ entries, spared }) => entries === 0 && !spared) && (
-            <p>Nothing in memory matched it.</p>
-          )}
-          <p class="muted id">{submission.receipt.id}</p>
-        </div>
-      );
+      return receiptView(submission.receipt, state);
   }
 }
 

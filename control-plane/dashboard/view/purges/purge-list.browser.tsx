@@ -2,43 +2,38 @@
 // purge is applied there. All of it is foreign input, possibly an attacker's: it is shown as text and never as markup.
 
 import type { JSX } from "preact";
-import type { EpochMillis } from "../../../../config/runtime/units.ts";
+import { emptyPurgeText } from "../../../api/observe/purge-effect.ts";
 import { formatAgo } from "../../format.ts";
 import { instantOf, type Purge, scopesOf } from "../../model.ts";
 import { outcomeOf, progressOf } from "../../purge-form.ts";
-import { nowOf, type PageState } from "../../state.ts";
+import { nowOf, type PageState, sitesIn } from "../../state.ts";
+import { panel } from "../table.browser.tsx";
 
 /** The panel with the list. */
 export function purgeListPanel(state: PageState): JSX.Element {
-  return (
-    <section class="panel purges" aria-labelledby="purges-title">
-      <h2 id="purges-title">Recent purges</h2>
-      {content(state)}
-    </section>
-  );
-}
-
-function content(state: PageState): JSX.Element {
   const { purges } = state;
-  if (!purges) return <p class="empty">Loading the purges.</p>;
-  if (purges.length === 0) {
-    return (
-      <div class="empty">
-        <p>
-          <strong>No purges yet.</strong>
-        </p>
-        <p>
-          {"Use the form, or "}
-          <code>npx meridian purge --url https://…</code>
-          {" in a terminal."}
-        </p>
-      </div>
-    );
-  }
-  return <ol>{purges.map((purge) => row(purge, nowOf(state)))}</ol>;
+  const empty = <p class="empty">{purges ? "No purges yet." : "Loading the purges."}</p>;
+  return panel("purges", "Recent purges", purges?.length ? <ol>{purges.map((purge) => row(purge, state))}</ol> : empty);
 }
 
-function row(purge: Purge, now: EpochMillis): JSX.Element {
+/** A warning, if the purge has removed nothing. */
+export function emptyNote(purge: Purge, state: PageState): JSX.Element | false {
+  const text = emptyPurgeText(purge, sitesIn(state));
+  return text !== undefined && <p class="unmatched">{text}</p>;
+}
+
+/** What became of a purge that this page has sent. */
+export const receiptView = (purge: Purge, state: PageState): JSX.Element => (
+  <div class="receipt">
+    {regionDots(purge)}
+    <p>{`${purge.soft ? "Soft purge" : "Purge"} ${progressOf(purge)}`}</p>
+    {purge.keepImmutable && <p>Immutable files were spared.</p>}
+    {emptyNote(purge, state)}
+    <p class="muted id">{purge.id}</p>
+  </div>
+);
+
+function row(purge: Purge, state: PageState): JSX.Element {
   const [first, ...others] = scopesOf(purge);
   return (
     <li key={purge.id}>
@@ -51,7 +46,7 @@ function row(purge: Purge, now: EpochMillis): JSX.Element {
         {purge.soft && <span class="badge">soft</span>}
         {purge.keepImmutable && <span class="badge">keeps immutable</span>}
       </p>
-      <p class="when muted">{formatAgo(instantOf(purge.acceptedAt), now)}</p>
+      <p class="when muted">{formatAgo(instantOf(purge.acceptedAt), nowOf(state))}</p>
       <p class="why muted">
         <span class="id">{purge.id}</span>
         <span class="by" title={purge.by}>{`by ${purge.by}`}</span>
@@ -65,12 +60,13 @@ function row(purge: Purge, now: EpochMillis): JSX.Element {
         <span class="muted">{outcomeOf(purge)}</span>
         {regionDots(purge)}
       </div>
+      {emptyNote(purge, state)}
     </li>
   );
 }
 
 /** One dot per region, in their fixed order; together they are one image with a text alternative. */
-export function regionDots(purge: Purge): JSX.Element {
+function regionDots(purge: Purge): JSX.Element {
   const open = purge.regions.filter(({ state }) => state === "pending" || state === "accepted");
   const waiting = open.length > 0 ? `, waiting for ${open.map(({ region }) => region).join(", ")}` : "";
   return (

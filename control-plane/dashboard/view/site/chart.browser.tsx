@@ -11,7 +11,7 @@ import { instantOf, type SiteTraffic, type SpanFigures } from "../../model.ts";
 export interface ChartLine {
   readonly name: string;
   /** The class that sets the colour, shared with the legend. */
-  readonly tone: "main" | "faint" | "failed";
+  readonly tone: "main" | "faint" | "refused" | "failed";
   readonly valueIn: (span: SpanFigures) => number | null;
 }
 
@@ -68,7 +68,7 @@ const columns = ({ traffic: { series, spanSeconds }, lines }: ChartProps): uPlot
 function options(now: () => ChartProps, element: HTMLElement): Omit<uPlot.Options, "width" | "height"> {
   const { lines, format, most, isCount } = now();
   const { color, borderColor, fontFamily } = getComputedStyle(element);
-  const colours = { main: colourOf("main", element), faint: color, failed: colourOf("failed", element) };
+  const [main, versions] = [colourOf("main", element), () => now().traffic.versions.map(({ at }) => at)];
   const axis = {
     stroke: color,
     font: `11px ${fontFamily}`,
@@ -101,18 +101,8 @@ function options(now: () => ChartProps, element: HTMLElement): Omit<uPlot.Option
       // Labels of an axis are round numbers: `50.0 %` is `50 %` there.
       { ...axis, size: 50, space: 28, values: (_plot, all) => all.map((one) => format(one).replace(/\.0+(?!\d)/, "")) },
     ],
-    series: [{}, ...lines.map(({ tone }) => drawn(colours[tone]))],
-    hooks: {
-      draw: [
-        (plot) => mark(plot, now().traffic.purges, colours.faint),
-        (plot) =>
-          mark(
-            plot,
-            now().traffic.versions.map(({ at }) => at),
-            colours.main,
-          ),
-      ],
-    },
+    series: [{}, ...lines.map(({ tone }) => drawn(colourOf(tone, element)))],
+    hooks: { draw: [(plot) => mark(plot, now().traffic.purges, color), (plot) => mark(plot, versions(), main)] },
     plugins: [readout(now)],
   };
 }

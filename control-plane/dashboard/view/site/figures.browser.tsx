@@ -8,24 +8,24 @@ import { Chart, type ChartLine } from "./chart.browser.tsx";
 
 interface Figure {
   readonly title: string;
-  /** The first line's total is the figure, and the second's stands beside it. */
-  readonly lines: readonly [ChartLine, ChartLine];
+  /** The first line's total is the figure, and the others' stand beside it. */
+  readonly lines: readonly ChartLine[];
   readonly format: (value: number | undefined) => string;
   readonly isCount?: true;
   readonly most?: number;
 }
 
-const line = (name: string, tone: ChartLine["tone"], valueIn: ChartLine["valueIn"]): ChartLine => ({
-  name,
-  tone,
-  valueIn,
-});
+const line = (name: string, tone: ChartLine["tone"], valueIn: ChartLine["valueIn"]) => ({ name, tone, valueIn });
 const share = ({ hits, requests }: SpanFigures["pages"]): number | null => (requests > 0 ? hits / requests : null);
 
 const FIGURES: readonly Figure[] = [
   {
     title: "Requests",
-    lines: [line("all", "main", (span) => span.requests), line("errors", "failed", (span) => span.errors)],
+    lines: [
+      line("all", "main", (span) => span.requests),
+      line("4xx", "refused", (span) => span.clientErrors ?? 0),
+      line("5xx", "failed", (span) => span.errors),
+    ],
     format: formatCount,
     isCount: true,
   },
@@ -61,16 +61,21 @@ export const figuresPanel = (traffic: SiteTraffic | undefined): JSX.Element => (
 );
 
 function figureOf({ title, lines, format, isCount, most }: Figure, traffic: SiteTraffic | undefined): JSX.Element {
-  const [value, beside] = lines.map(({ valueIn }) => format((traffic && valueIn(traffic.total)) ?? undefined));
+  const [value, ...values] = lines.map(({ valueIn }) => format((traffic && valueIn(traffic.total)) ?? undefined));
+  const beside = lines.slice(1).map(({ name, tone }, index) => ({ tone, text: `${name} ${values[index]}` }));
   const { purges = [], versions = [] } = traffic ?? {};
   const marks = `${formatPlural(purges.length, "purge")} and ${formatPlural(versions.length, "version")} marked`;
-  const label = `${title} over time: ${value}, ${lines[1].name} ${beside}; ${marks}`;
+  const label = `${title} over time: ${value}, ${beside.map(({ text }) => text).join(", ")}; ${marks}`;
   return (
     <div key={title} class="figure">
       <h2>{title}</h2>
       <p class="legend">
         <strong>{value}</strong>
-        <span class={lines[1].tone}>{`${lines[1].name} ${beside}`}</span>
+        {beside.map(({ tone, text }) => (
+          <span key={tone} class={tone}>
+            {text}
+          </span>
+        ))}
       </p>
       {traffic ? <Chart {...{ traffic, lines, format, label, isCount, most }} /> : <div class="plot" />}
     </div>

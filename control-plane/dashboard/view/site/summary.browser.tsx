@@ -1,12 +1,12 @@
-// The first panel of every view: the site's name, and what the cache saves it.
+// The first panel of the first view: the site's name, whether it is faster, and what the cache saves it.
 
 import type { JSX } from "preact";
 import { formatPlural } from "../../../../config/runtime/wording.ts";
 import type { PageControls } from "../../controls.ts";
-import { formatMoment } from "../../format.ts";
+import { formatCount, formatMoment } from "../../format.ts";
 import { instantOf, type SiteTraffic } from "../../model.ts";
-import { formatHits, savingsOf } from "../../site.ts";
-import { nowOf, type PageState, sitesIn } from "../../state.ts";
+import { formatHits, speedOf } from "../../site.ts";
+import { nowOf, type PageState, trafficIn } from "../../state.ts";
 import { tabs } from "../fields.browser.tsx";
 import { answered } from "../table.browser.tsx";
 
@@ -14,7 +14,7 @@ const HOURS = Object.entries({ 1: "Hour", 24: "Day" }) as ["1" | "24", string][]
 
 /** The panel. */
 export function summaryPanel(state: PageState, { choose }: PageControls): JSX.Element {
-  const [site = "Your site", ...others] = sitesIn(state).map((one) => new URL(one).host);
+  const [site = "Your site", ...others] = (trafficIn(state)?.sites ?? []).map((one) => new URL(one).host);
   return (
     <section class="panel summary" aria-labelledby="site-title">
       <div class="title">
@@ -30,13 +30,14 @@ export function summaryPanel(state: PageState, { choose }: PageControls): JSX.El
 }
 
 function savings(traffic: SiteTraffic, state: PageState): JSX.Element {
-  const { requests, pages, files } = traffic.total;
+  const { requests, hits, originRequests, pages, files } = traffic.total;
   const since = `${traffic.missing.length > 0 ? `Without ${traffic.missing.join(", ")}, and since` : "Since"} ${formatMoment(instantOf(traffic.since), nowOf(state))}`;
   if (requests === 0) return <p>{`${since}, there were no requests. A new one appears within half a minute.`}</p>;
   return (
     <>
-      <p>{`${since}, ${savingsOf(traffic)}`}</p>
-      <p class="muted">
+      <p>{`${since}, ${speedOf(traffic)}`}</p>
+      <p class="note">
+        {`That is the average until the first byte, without the visitor's network. The cache answered ${formatCount(hits)} of ${formatCount(requests)} requests (${formatHits(traffic.total)}), and ${formatCount(originRequests)} went to your origin. `}
         Hits of files: <strong>{formatHits(files)}</strong>. Of pages: <strong>{formatHits(pages)}</strong>.{" "}
         {pages.hits < pages.requests / 2 && <a href="#caching">Why so few?</a>}
       </p>

@@ -1,17 +1,18 @@
-// One URL, above any view: whether it is cached, where and for how long, why not, and a button that purges it.
+// One URL, above any view: how it fails, or else whether it is cached, and why not. A button purges it.
 
 import type { JSX } from "preact";
 import { epochMillis } from "../../../../config/runtime/units.ts";
-import { urlVerdictOf } from "../../../api/observe/url-verdict.ts";
+import { failuresOf } from "../../../api/observe/site-fault.ts";
+import { isFailing, latestErrorOf, urlVerdictOf } from "../../../api/observe/url-verdict.ts";
 import type { PageControls } from "../../controls.ts";
-import { formatCount, formatFor, formatMillis } from "../../format.ts";
-import type { PageExplanation, UrlRow } from "../../model.ts";
-import { progressOf } from "../../purge-form.ts";
+import { formatCount, formatFor, formatMillis, formatMoment } from "../../format.ts";
+import { instantOf, type PageExplanation, type UrlRow } from "../../model.ts";
 import { formatHits, nameOfUrl } from "../../site.ts";
-import { type PageState, sitesIn, trafficIn } from "../../state.ts";
+import { nowOf, type PageState, sitesIn, trafficIn } from "../../state.ts";
 import { adviceList } from "../advice.browser.tsx";
 import { field, Modal, submitted } from "../fields.browser.tsx";
 import { prose } from "../prose.browser.tsx";
+import { receiptView } from "../purges/purge-list.browser.tsx";
 import { answered, table } from "../table.browser.tsx";
 
 type Live = NonNullable<PageExplanation["live"]>[number];
@@ -22,6 +23,7 @@ export function urlDialog(state: PageState, controls: PageControls): JSX.Element
   if (url === undefined) return false;
   const { explanation, purge } = state.opened;
   const row = trafficIn(state)?.urls.find((one) => one.url === url);
+  const error = row && isFailing(row) ? latestErrorOf(row) : undefined;
   const name = nameOfUrl(url, sitesIn(state));
   const hasQueries = url.endsWith("?");
   const lookUp = submitted((values) => controls.lookUp(`${values.get("url")}`, `${values.get("from")}`.trim()));
@@ -30,8 +32,12 @@ export function urlDialog(state: PageState, controls: PageControls): JSX.Element
       {(close) => (
         <>
           <div id="opened-text" role="status">
-            {answered(explanation, (found) => verdict(found, row, hasQueries))}
-            {purge && purge !== "sending" && answered(purge, (receipt) => <p>{`Purge ${progressOf(receipt)}.`}</p>)}
+            {error && (
+              <p class="sentence bad">{`Status ${error.status}, last at ${formatMoment(instantOf(error.at), nowOf(state))}${error.why ? `: ${error.why}` : ""}.`}</p>
+            )}
+            {!error && answered(explanation, (found) => verdict(found, row, hasQueries))}
+            {row && <p class="muted">{countsOf(row)}</p>}
+            {purge && purge !== "sending" && answered(purge, (receipt) => receiptView(receipt, state))}
           </div>
           <div class="buttons">
             <button type="button" onClick={close}>
@@ -41,7 +47,7 @@ export function urlDialog(state: PageState, controls: PageControls): JSX.Element
               {hasQueries ? `Purge ${name.slice(0, -2)} and all below it` : "Purge this URL"}
             </button>
           </div>
-          {explanation?.kind === "value" && details(explanation.value)}
+          {!error && explanation?.kind === "value" && details(explanation.value)}
           <form key={url} class="row" onSubmit={lookUp}>
             {field({ id: "url", name: "URL", value: url, example: "/products/1", wide: true })}
             {field({ id: "from", name: "Visitor in", value: from, example: "JP" })}
@@ -55,19 +61,18 @@ export function urlDialog(state: PageState, controls: PageControls): JSX.Element
 
 const formatSeconds = (seconds: number): string => formatFor(epochMillis(0), epochMillis(1000 * seconds));
 
+const countsOf = (row: UrlRow): string =>
+  `Requests: ${formatCount(row.requests)}. Hits: ${formatHits(row)}. Errors: ${formatCount(failuresOf(row))}. Time: ${formatMillis(row.meanMillis)}.`;
+
 /** The row knows the cause for longer than the explanation does. */
 function verdict(found: PageExplanation, row: UrlRow | undefined, hasQueries: boolean): JSX.Element {
   const recentCause = found.recentCause ?? row?.mainCause?.cause;
   const { tone, sentence, remedy } = urlVerdictOf({ ...found, recentCause }, formatSeconds);
-  const counts =
-    row &&
-    `Requests: ${formatCount(row.requests)}. Hits: ${formatHits(row)}. Errors: ${formatCount(row.errors)}. Time: ${formatMillis(row.meanMillis)}.`;
   return (
     <>
       <p class={`sentence ${tone}`}>{sentence}</p>
       {hasQueries && <p>That is the path without a query. Add one below to look it up.</p>}
       {remedy && <p>{prose(remedy)}</p>}
-      {counts && <p class="muted">{counts}</p>}
     </>
   );
 }

@@ -2,12 +2,13 @@
 // has no row. URLs come from clients: they are shown as text and never as markup.
 
 import type { JSX } from "preact";
+import { failuresOf } from "../../../api/observe/site-fault.ts";
 import type { PageControls } from "../../controls.ts";
 import { formatCount, formatMillis } from "../../format.ts";
 import { DASHBOARD_LIMITS } from "../../limits.ts";
 import type { SiteTraffic, UrlRow } from "../../model.ts";
 import { type Choices, chosenUrls, formatHits, nameOfUrl } from "../../site.ts";
-import { type PageState, sitesIn } from "../../state.ts";
+import { type PageState, sitesIn, trafficIn } from "../../state.ts";
 import { linkTo } from "../../views.ts";
 import { field, submitted, tabs } from "../fields.browser.tsx";
 import { answered, type PageColumn, panel, table } from "../table.browser.tsx";
@@ -17,11 +18,11 @@ const CONTENTS = Object.entries({ all: "All", page: "Pages", file: "Files" }) as
 /** Every cached URL has a few misses, and their cause would only distract from those that matter. */
 const USUAL_HITS = 0.9;
 
-/** A link that opens a URL above the present view. One that is cut off would open another. */
+/** A link that opens a URL above the present view. One that is masked or cut off would open another. */
 export function urlLink(url: string, state: PageState): JSX.Element {
-  const href = url.endsWith("…") ? undefined : linkTo({ view: state.address.view, url });
+  const href = url.includes("…") ? undefined : linkTo({ view: state.address.view, url });
   return (
-    <a class="id" href={href}>
+    <a class="id" href={href} title={url}>
       {nameOfUrl(url, sitesIn(state))}
     </a>
   );
@@ -29,12 +30,25 @@ export function urlLink(url: string, state: PageState): JSX.Element {
 
 /** The panel. */
 export function urlsPanel(state: PageState, controls: PageControls): JSX.Element {
-  const { search, content } = state.choices;
+  const [{ search, content, site }, sites] = [state.choices, trafficIn(state)?.sites ?? []];
   const searched = { id: "search", name: "Search, or look up a path", value: search, example: "/products/1" };
   return panel("urls", "URLs", [
     <form key="search" class="row" onSubmit={submitted(() => controls.lookUp(search))}>
       {field({ ...searched, wide: true }, (text) => controls.choose({ search: text }))}
       <button type="submit">Look up</button>
+      {(sites.length > 1 || site !== "") && (
+        <select
+          aria-label="Host"
+          value={site}
+          onChange={(event) => controls.choose({ site: event.currentTarget.value })}
+        >
+          {["", ...new Set([...sites, site].filter(Boolean))].map((one) => (
+            <option key={one} value={one}>
+              {one || "All hosts"}
+            </option>
+          ))}
+        </select>
+      )}
       {tabs("Content", CONTENTS, content, (value) => controls.choose({ content: value }))}
     </form>,
     answered(state.answers.traffic, (traffic) => rowsOf(traffic, state, controls)),
@@ -52,14 +66,15 @@ function rowsOf(traffic: SiteTraffic, state: PageState, { choose }: PageControls
     return { name, kind: "number", cell, sort };
   };
   const more = rows.length - DASHBOARD_LIMITS.urlRows;
+  const rest = traffic.urls.reduce((left, { requests }) => left - requests, traffic.total.requests);
   return (
     <>
       {table<UrlRow>({
         label: "URLs",
         rows: rows.slice(0, DASHBOARD_LIMITS.urlRows),
         keyOf: ({ url }) => url,
-        classOf: ({ errors }) => (errors > 0 ? "bad" : ""),
-        empty: "No such URL was requested. Look one up to see whether it is cached.",
+        classOf: (row) => (row.errors > 0 ? "bad" : failuresOf(row) > 0 ? "warn" : ""),
+        empty: "No row matches. A rare or masked URL may have none: look it up to see whether it is cached.",
         columns: [
           {
             name: "URL",
@@ -71,7 +86,7 @@ function rowsOf(traffic: SiteTraffic, state: PageState, { choose }: PageControls
           },
           sorted("Requests", "requests", ({ requests }) => formatCount(requests)),
           sorted("Hits", "misses", formatHits),
-          sorted("Errors", "errors", ({ errors }) => <span class="status">{formatCount(errors)}</span>),
+          sorted("Errors", "errors", (row) => <span class="status">{formatCount(failuresOf(row))}</span>),
           sorted("Time", "time", ({ meanMillis }) => formatMillis(meanMillis)),
           {
             name: "Why it misses",
@@ -80,7 +95,11 @@ function rowsOf(traffic: SiteTraffic, state: PageState, { choose }: PageControls
           },
         ],
       })}
-      <p class="note">Time is the average until the first byte. {more > 0 && `Search or sort to see ${more} more.`}</p>
+      <p class="note">
+        Errors are 4xx and 5xx. Time is the average until the first byte.
+        {more > 0 && ` Search or sort to see ${more} more rows.`}
+        {rest > 0 && ` ${formatCount(rest)} of ${formatCount(traffic.total.requests)} requests are in no row.`}
+      </p>
     </>
   );
 }

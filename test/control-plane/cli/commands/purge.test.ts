@@ -220,7 +220,7 @@ describe("exit codes", () => {
     ["the state waited for is reached", receipt(), 0],
     ["the state waited for is not reached", receipt({ state: "accepted", detail: "the time is up" }, 202), 3],
     ["a region is missing", receipt({ state: "partial", missing: ["oc"] }, 202), 3],
-    ["the body is refused", problemReply("invalid-body", "see errors", [{ pointer: "/tags/0", detail: "a comma" }]), 1],
+    ["the body is refused", problemReply("invalid-body", "see errors", [{ pointer: "/tags/0", detail: "a comma" }]), 2],
     ["the token is unknown", problemReply("token-unknown", "no such token"), 1],
     ["something else answers", { status: 200, body: "<html>" }, 1],
   ])("when %s", async (_name, reply, exit) => {

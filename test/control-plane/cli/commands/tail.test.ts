@@ -87,5 +87,5 @@ it("prints only lines about requests and regions as JSON", async () => {
 it("fails with the API's reason", async () => {
   const address = await api.start(() => problemReply("malformed-query", "status: must be statuses"));
   const run = await runCommand(register, ["tail", "--status", "x", "--api", address]);
-  expect(run).toMatchObject({ exit: 1, err: expect.stringContaining("must be statuses") });
+  expect(run).toMatchObject({ exit: 2, err: expect.stringContaining("must be statuses") });
 });

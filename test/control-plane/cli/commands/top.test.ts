@@ -2,6 +2,7 @@
 
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { explainCause } from "../../../../config/runtime/causes.ts";
+import { EXAMPLES } from "../../../../control-plane/api/examples.ts";
 import type { Top, TopsAnswer } from "../../../../control-plane/api/observe/top.ts";
 import { register } from "../../../../control-plane/cli/commands/top.node.ts";
 import { FakeApi } from "../fake-api.ts";
@@ -30,7 +31,7 @@ const TOPS: TopsAnswer = {
 
 it("shows what is requested most, why it misses, and what to do", async () => {
   const address = await api.start(() => ({ status: 200, body: TOPS }));
-  const run = await runCommand(register, ["top", "--rows", "1", "--api", address]);
+  const run = await runCommand(register, ["top", "--verbose", "--rows", "1", "--api", address]);
   expect(run.exit).toBe(3);
   expect(run.out).toMatch(/5,210 +99\.9 % +https:\/\/shop\.example\/a\n/);
   expect(run.out).not.toContain("https://shop.example/b");
@@ -92,4 +93,22 @@ it("names the cookies that cost hits, and prints the whole line however few rows
   expect(out).toMatch(/\nb +pages +42 +40 +0 +2 +0 +yes +changes no page\n\n/);
   expect(out).toContain(` and 2 more (route pages): why.\n    Set:\n      ${line}\n    Gain: about 20 % of`);
   expect(out).not.toContain("\u001b");
+});
+
+it("fits one screen, begins with what fails, and leaves the rest to --verbose", async () => {
+  const [one] = EXAMPLES.tops.advice;
+  const tops = {
+    ...TOPS,
+    urls: [top(`https://shop.example/${"long-".repeat(40)}`, 9, 0, "new")],
+    advice: [one, one, one, one],
+  };
+  const hour = { ...EXAMPLES.traffic, total: { ...EXAMPLES.traffic.total, errors: 1, clientErrors: 306 } };
+  const address = await api.start((_, count) => ({ status: 200, body: count === 1 ? tops : hour }));
+  const { out } = await runCommand(register, ["top", "--api", address]);
+  expect(out).toMatch(
+    /^Errors that visitors got: 306 with 4xx, 1 with 5xx\.\n.*\n +1 +500 +https:\/\/shop\.example\/search\?/,
+  );
+  expect(out).toMatch(/--verbose shows \d more pieces of advice/);
+  expect(out).not.toMatch(/(?:long-){9}|memoryMiB|ROUTE/);
+  expect(out.split("\n").length).toBeLessThanOrEqual(24);
 });
