@@ -106,6 +106,17 @@ export interface ChangeReport extends Change {
   readonly reshield?: ChangeCount | undefined;
 }
 
+/** `POST /forget`. A shard passes an edge's `report` on to the region's other shards as a `notice`, which ends there. */
+export type Forget = ({ readonly kind: "report" } & ChangeReport) | ({ readonly kind: "notice" } & ShardChange);
+
+/** Releases up to 0.15.0 send no `kind`, and only their reports have a route. The first ones send no groups. */
+export function forgetOf(sent: Pick<Change, "urls"> & Partial<ShardChange & ChangeReport>): Forget {
+  if ("kind" in sent) return sent as Forget;
+  const { site = "", groups = [], route, extent = "region" } = sent;
+  const change = { ...sent, site, groups };
+  return route === undefined ? { ...change, kind: "notice" } : { ...change, v: 1, kind: "report", route, extent };
+}
+
 /** What a shard tells its hub about a change. */
 export interface OwedReport extends Pick<OwedChange, "extent" | "missed" | "isAnnounced"> {
   /** An announced purge may have these besides its URLs. Shards of releases up to 0.7.0 ignore them. */

@@ -29,7 +29,7 @@ export async function notifyShards(
 ): Promise<{ readonly outcome: "done" | "failed"; readonly edges: readonly EdgesBefore[] }> {
   const asked = {
     path: "/forget",
-    message: { v: 1, ...change },
+    message: { v: 1, ...change, kind: "notice" },
     timeoutMillis: SHARD_LIMITS.forgetTimeoutMillis,
     after,
   };

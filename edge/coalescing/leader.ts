@@ -26,7 +26,7 @@ import { varyOf } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { REGION_FAILURES, type RegionFailure, type RegionsReply } from "../regions/region-failures.ts";
 import { learnable } from "../request/withheld.ts";
-import { reportOf } from "../sharing/referral.ts";
+import { findingOf } from "../sharing/referral.ts";
 import { doubtedTraits } from "../sharing/suitability.ts";
 import { wasFetchedAfter } from "../tier/overtaken.ts";
 import { type Content, contentOf, type Referral } from "../tier/reply.ts";
@@ -258,7 +258,7 @@ export class Leader {
   #isScouts({ kind, isOwn, answer }: Replied): boolean {
     if (answer.facts?.handover !== undefined) return true;
     const isPlain = isOwn && kind !== "referral" && answer.facts?.withheld === undefined;
-    return isPlain && reportOf(this.#member.request.serving, answer, this.#memory.now()) !== undefined;
+    return isPlain && findingOf(this.#member.request.serving, answer, this.#memory.now()) !== undefined;
   }
 }
 

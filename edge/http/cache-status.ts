@@ -78,10 +78,6 @@ const textOrToken = (text: string): string =>
 /** A structured string (RFC 9651 section 3.3.3) is ASCII without control characters; other characters appear as "?". */
 const quoted = (text: string): string => `"${text.replace(/[^\x20-\x7e]/g, "?").replace(/["\\]/g, "\\$&")}"`;
 
-/** The code of the error that a tier has answered with; undefined if none has. */
-export const failureIn = (members: readonly string[]): string | undefined =>
-  /^[\w-]+;fwd=miss;detail=([\w-]+)/.exec(members[0] ?? "")?.[1];
-
 /** The last member of a response that an edge has taken from another request. */
 export const COLLAPSED_AT_EDGE = "meridian-edge;fwd=uri-miss;collapsed";
 

@@ -78,7 +78,7 @@ export interface AdmittedRequest {
   /** See `TierRequest`. */
   readonly content?: Uint8Array;
   /** See `RequestContext`. */
-  readonly sharing?: Pick<RequestContext, "fill" | "referable" | "cacheable" | "logins" | "isPrefetch" | "takesStale">;
+  readonly sharing?: Pick<RequestContext, "fill" | "referable" | "logins" | "isPrefetch" | "takesStale">;
   /** See `RequestContext`. */
   readonly replaced?: number;
   readonly requestId: string;

@@ -5,7 +5,7 @@ import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { RegionRing } from "../../control-plane/purge/wire.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
-import type { ShardReply, TierRequest } from "../tier/tier.ts";
+import type { ShardReply, SharingReport, TierRequest } from "../tier/tier.ts";
 import { type Ring, ringOf, ringWith } from "./ring.ts";
 
 interface ShardSetup {
@@ -95,4 +95,6 @@ export interface OtherShards {
   readonly ring: OwnRing;
   /** Sends a request to another shard of the region. `signal` cancels it. Never rejects. */
   readonly ask: (shard: number, request: TierRequest, signal?: CancelSignal) => Promise<ShardReply>;
+  /** Tells another shard what a request has shown. The report may be lost. */
+  readonly tell: (shard: number, report: SharingReport) => void;
 }

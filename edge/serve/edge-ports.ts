@@ -14,7 +14,14 @@ import type { RecordedRequest, RecordedResponse } from "../observe/record.ts";
 import type { Admitted, AdmittedRequest, Arrival, RefusedRequest, SettledRequest } from "../request/admit.ts";
 import type { ShardId } from "../ring/known-rings.ts";
 import type { JoinPorts } from "../segments/join.ts";
-import type { RegionReply, TierRequest, UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../tier/tier.ts";
+import type {
+  RegionReply,
+  SharingReport,
+  TierRequest,
+  UpstreamAnswer,
+  UpstreamRequest,
+  UpstreamResult,
+} from "../tier/tier.ts";
 import type { EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.ts";
 import type { Patience } from "../upstream/only-once.ts";
 import type { VersionPorts } from "../version/edge-version.ts";
@@ -50,6 +57,8 @@ export interface EdgePorts extends VersionPorts, CrowdPorts, ReportPorts, JoinPo
   askOrigin(request: UpstreamRequest, admitted: Admitted, countedIn: RegionId): Promise<UpstreamResult>;
   /** Renews or returns a slot that this shard has lent. A report may be lost. */
   reportSlot(to: ShardId, report: SlotReport): Promise<void>;
+  /** Tells a shard what a request has shown. A report may be lost. */
+  reportSharing(to: ShardId, report: SharingReport): Promise<void>;
   /** Now and then compares a hit with what its origin sends, in the background. */
   checkOrigin(serving: AdmittedRequest, reply: { readonly answer: UpstreamAnswer; readonly region: RegionId }): void;
   /** Counts and logs an answered request. */

@@ -38,7 +38,7 @@ import type { Joined } from "../coalescing/crowds.ts";
 import type { Leader } from "../coalescing/leader.ts";
 import { mayUseCopies } from "../copies/copy.ts";
 import { type CopyExchange, CopyLookup } from "../copies/copy-lookup.ts";
-import { failureIn, VERSION_CHANGED_AT_EDGE } from "../http/cache-status.ts";
+import { VERSION_CHANGED_AT_EDGE } from "../http/cache-status.ts";
 import type { Fields } from "../http/fields.ts";
 import { countForward, forNextNode } from "../http/forwardable.ts";
 import { isSafe } from "../http/invalidate.ts";
@@ -52,7 +52,7 @@ import { contextOf } from "../request/context.ts";
 import { type Attempt, mustArriveOnce, RegionOrder, UNSENT } from "../route/ask-in-order.ts";
 import { joinSegments } from "../segments/join.ts";
 import { withOwnParameters } from "../sharing/redirects.ts";
-import { referred, reportOf, sharingOf } from "../sharing/referral.ts";
+import { findingOf, referred, reportCacheable, sharingOf } from "../sharing/referral.ts";
 import { type VisitorFacts, visitorOf } from "../sharing/visitor.ts";
 import { type Content, contentOf, type Referral, replyOf } from "../tier/reply.ts";
 import { type CacheKey, type RegionReply, timeOnTheWay, type UpstreamAnswer } from "../tier/tier.ts";
@@ -565,7 +565,7 @@ export class EdgeRequest {
     const { serving } = query;
     const { facts } = reply.answer;
     if (facts?.handover !== undefined) return this.#takeOver(query, facts.handover);
-    const failure = facts?.answered.by === "none" ? failureIn(facts.cacheStatus) : undefined;
+    const failure = facts?.failure;
     // mutant: any-error-falls-back, with "broken"
     const trouble = failure === undefined ? undefined : troubleOf(failure);
     if (failure !== undefined && trouble !== undefined) return this.#fallBack(query, trouble, forClient(reply));
@@ -660,8 +660,8 @@ export class EdgeRequest {
     }
     const delivery = deliver(this.#arrived, this.#admission, outcome, this.#edge, this.#ports);
     const referral = this.#referral;
-    const report = referral && outcome.kind === "response" && reportOf(referral.serving, outcome, this.#edge.now());
-    if (report) this.#ports.waitUntil(EdgeRequest.ask(this.#edge, this.#ports, report, referral.region));
+    const finding = referral && outcome.kind === "response" && findingOf(referral.serving, outcome, this.#edge.now());
+    if (finding) this.#ports.waitUntil(reportCacheable(referral, finding, this.#edge.regions.rings, this.#ports));
     return delivery;
   }
 

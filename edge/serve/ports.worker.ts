@@ -13,7 +13,7 @@ import type { Config } from "../../config/schema/schema.ts";
 import type { SlotReport } from "../../origin/lent-slots.ts";
 import type { BeforePorts } from "../action/before.ts";
 import { actionPorts } from "../action/ports.worker.ts";
-import type { ChangeReply, ChangeReport } from "../changes/invalidation.ts";
+import type { ChangeReply, ChangeReport, Forget } from "../changes/invalidation.ts";
 import type { ReportOutcome } from "../changes/report-change.ts";
 import type { Fields } from "../http/fields.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
@@ -28,10 +28,17 @@ import type { EdgeSegmentPorts } from "../segments/large-response.ts";
 import { segmentPorts } from "../segments/owners.worker.ts";
 import { dataCentreStore, type StoreOutcome } from "../store/cache-api-store.worker.ts";
 import type { DataCentreStore } from "../store/data-centre-store.ts";
-import type { RegionReply, TierRequest, UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../tier/tier.ts";
+import type {
+  RegionReply,
+  SharingReport,
+  TierRequest,
+  UpstreamAnswer,
+  UpstreamRequest,
+  UpstreamResult,
+} from "../tier/tier.ts";
 import type { EdgeLeaseRequest, EdgeLeaseResponse, VersionAsked, VersionTold } from "../tier/wire.ts";
 import { askOrigin } from "../upstream/ask-origin.worker.ts";
-import { askShard } from "../upstream/ask-shard.worker.ts";
+import { askShard, reportSharing } from "../upstream/ask-shard.worker.ts";
 import { isAlive, reach } from "../upstream/reach.worker.ts";
 import type { EdgeConfig } from "../version/edge-version.ts";
 import { isUnusable, readVersion } from "../version/fetch-version.worker.ts";
@@ -117,6 +124,10 @@ export class WorkerPorts implements EdgePorts {
     await this.#ask(to, "/slot", report, SHARD_LIMITS.syncTimeoutMillis);
   }
 
+  reportSharing(to: ShardId, report: SharingReport): Promise<void> {
+    return reportSharing(this.#env, to, report, after);
+  }
+
   /** A local region's emulated data centres share their version, and so its record. */
   versionStore(): HostStore | undefined {
     if (this.#client === undefined) return undefined;
@@ -140,7 +151,7 @@ export class WorkerPorts implements EdgePorts {
 
   /** The shard notifies the others of its region. */
   async sendReport({ region, shard }: ShardId, report: ChangeReport): Promise<ReportOutcome> {
-    const init = { method: "POST", body: JSON.stringify(report) };
+    const init = { method: "POST", body: JSON.stringify({ ...report, kind: "report" } satisfies Forget) };
     const call = { path: "/forget", init, budgetMillis: EDGE_LIMITS.changeReportMillis, after };
     const reached = await reach(() => nodesOf(this.#env).shard(region, shard), call);
     if (reached.kind === "unreachable") return "lost";

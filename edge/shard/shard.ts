@@ -27,8 +27,8 @@ import { presentOf } from "../sharing/predictor.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 import { factsOf } from "../store/release.ts";
 import { FAILURES } from "../tier/failures.ts";
-import type { KeyedRequest, TierRequest, TierResponse, UpstreamAnswer } from "../tier/tier.ts";
-import type { BehindResponse, LeaseAsked, LeaseGrant, ResponseOutline, ShardChange } from "../tier/wire.ts";
+import type { KeyedRequest, SharingReport, TierRequest, TierResponse, UpstreamAnswer } from "../tier/tier.ts";
+import type { BehindResponse, LeaseAsked, LeaseGrant, ShardChange } from "../tier/wire.ts";
 import { asArrived } from "../upstream/only-once.ts";
 import { normaliseAnswers } from "../upstream/origin-answer.ts";
 import { pass } from "../upstream/passed-request.ts";
@@ -163,12 +163,10 @@ export class ShardCore {
       );
     }
     if (context.passes) return this.#pass(shardRequest, signal);
-    if (context.longPoll !== undefined) return this.#expectLongPolls(shardRequest, context.longPoll);
     const isAsked = context.askedAs !== undefined;
     const forwarded = isAsked || others === undefined ? undefined : await askOwner(others, shardRequest, signal);
     if (forwarded === "overloaded") return this.#releaser.failed(shardRequest, FAILURES.overloaded);
     if (forwarded !== undefined) return forwarded;
-    if (context.cacheable !== undefined) return this.#takeReport(shardRequest, context.cacheable);
     if (context.tier === "shard" && request.fields.has("range") && this.#large.unsteady.has(shardRequest.url)) {
       const passing = { ...request, context: { ...context, passes: true, privateBy: "etag-differs" } };
       return this.#pass({ ...shardRequest, request: passing }, signal);
@@ -205,16 +203,18 @@ export class ShardCore {
     return this.#large.storedAmong(object, segment, indexes);
   }
 
-  /** An edge reports that the response to a referred request was cacheable, so its URL may be shareable after all. */
-  #takeReport(shardRequest: ShardRequest, outline: ResponseOutline): TierResponse {
-    this.#flights.observer.ofReport(shardRequest, outline);
-    return this.#releaser.referral(shardRequest, "scout");
-  }
-
-  /** Another shard reports that a URL with this request's path was a cacheable long poll. */
-  #expectLongPolls(shardRequest: ShardRequest, outline: ResponseOutline): TierResponse {
-    this.#ports.predictor.expectLongPolls(shardRequest, outline, presentOf(this.#ports));
-    return this.#releaser.referral(shardRequest, "scout");
+  /** Learns from a request that this shard has not answered. Only a key's owner takes `cacheable`, since a fill may follow. */
+  async learn({ request, kind, outline }: SharingReport): Promise<void> {
+    const { config, knowledge, predictor, others, now } = this.#ports;
+    const arrivedAt = now();
+    const route = routeOfRequest(config, request.context);
+    if (route === undefined) return;
+    const leaseState = await knowledge.consult(request.context.vector, route);
+    if (leaseState.kind === "behind" || trustOf(leaseState, route, "shard", now()) === "refuse") return;
+    const shardRequest = shardRequestOf(config, { request, route, leaseState, arrivedAt });
+    if (kind === "long-poll") predictor.expectLongPolls(shardRequest, outline, presentOf(this.#ports));
+    else if (others?.ring.otherOwner(shardRequest.key) === undefined)
+      this.#flights.observer.ofReport(shardRequest, outline);
   }
 
   /** Adds over how many other shards an edge should spread the requests for this key. */

@@ -3,6 +3,7 @@
 //
 // - serving: /request, /held (which segments are stored), /turns (waiting rooms), /version (an edge's configuration)
 // - invalidation: /apply (purges), /forget (URLs that a POST has changed), /lease (for an edge's copies), /dry-run
+// - sharing: /learn (what a request has shown that went another way)
 // - connections: /slot (renews or returns a lent slot), /alive
 // - monitoring: /inspect, /trace (by request id), /watch (`meridian tail`), /add (an edge's counts), /counts (for the
 //   meter)
@@ -30,7 +31,7 @@ import { TurnsShell } from "../action/turns.worker.ts";
 import type { CopyPermits } from "../changes/copy-permits.ts";
 import { CopyRecall } from "../changes/copy-recall.ts";
 import { forgetInRegion, type Notified, type RegionShards } from "../changes/forget-in-region.ts";
-import type { ChangeReply, ChangeReport } from "../changes/invalidation.ts";
+import { type ChangeReply, type Forget, forgetOf } from "../changes/invalidation.ts";
 import { notifyShards, submitOwed } from "../changes/send-change.worker.ts";
 import { Unshielding } from "../changes/unshielding.ts";
 import { SHARD_LIMITS } from "../limits.ts";
@@ -43,11 +44,12 @@ import { takesManifest } from "../segments/manifest.ts";
 import { decodedText, digesterWith } from "../sharing/content.worker.ts";
 import type { EntryStore } from "../store/entries.ts";
 import { releaseFailure } from "../store/release.ts";
+import { reportIn, reportTaken } from "../tier/earlier-releases.ts";
 import { FAILURES } from "../tier/failures.ts";
-import { ofOtherRelease, readTierRequest, toNodeResponse } from "../tier/message.worker.ts";
+import { ofOtherRelease, readReport, readTierRequest, toNodeResponse } from "../tier/message.worker.ts";
 import type { ShardReply, TierRequest } from "../tier/tier.ts";
 import type { EdgeLeaseRequest, EdgeLeaseResponse, EdgesBefore, ShardChange } from "../tier/wire.ts";
-import { askShard } from "../upstream/ask-shard.worker.ts";
+import { askShard, reportSharing } from "../upstream/ask-shard.worker.ts";
 import { factsForSender } from "../upstream/exactness.ts";
 import { fetchVersion } from "../version/fetch-version.worker.ts";
 import {
@@ -137,6 +139,7 @@ export class Shard extends NodeObject {
       origins: new Map(),
       connections: this.#connections,
       ask: (...asked) => this.#askOther(...asked),
+      tell: (shard, report) => void reportSharing(env, { region, shard }, report, after),
       notify: (...to) => this.#notify(...to),
       unshielding: new Unshielding({
         now,
@@ -172,7 +175,7 @@ export class Shard extends NodeObject {
       case "/apply":
         return Response.json(this.#apply(await request.json<ApplyRequest>()));
       case "/forget":
-        return Response.json(await this.#takeChange(await request.json()));
+        return Response.json(await this.#takeChange(forgetOf(await request.json())));
       case "/lease":
         return Response.json(await this.#leaseEdge(await request.json()));
       case "/version": {
@@ -181,6 +184,8 @@ export class Shard extends NodeObject {
       }
       case "/turns":
         return Response.json(await this.#turns.give(await request.json<TurnAsked>()));
+      case "/learn":
+        return this.#learn(request);
       case "/held":
         return this.#held(request);
       case "/dry-run": {
@@ -219,6 +224,13 @@ export class Shard extends NodeObject {
     const read = await this.#read(request);
     const inspection = await read?.core.inspect(read.tierRequest);
     return inspection === undefined ? ofOtherRelease() : Response.json(inspection);
+  }
+
+  async #learn(request: Request): Promise<Response> {
+    const read = await this.#read(request);
+    await read?.core.learn(readReport(read.tierRequest));
+    this.#shelf?.answered();
+    return new Response(null, { status: 204 });
   }
 
   async #held(request: Request): Promise<Response> {
@@ -262,7 +274,10 @@ export class Shard extends NodeObject {
     const { tierRequest, core } = read;
     addSentAlong(this.#region, request.headers);
     try {
-      const answer = await core.handle(tierRequest, request.signal, arrivedAt);
+      const report = reportIn(tierRequest);
+      const answer = await (report
+        ? core.learn(report).then(reportTaken)
+        : core.handle(tierRequest, request.signal, arrivedAt));
       this.#shelf?.answered();
       if (this.#knowledge.leaseLeft > 0) this.#recall.resume();
       this.#count();
@@ -284,12 +299,9 @@ export class Shard extends NodeObject {
     }
   }
 
-  /** A message with a route is an edge's report, and is passed on. One without comes from a shard, and ends here. */
-  async #takeChange(message: Pick<ShardChange, "urls"> & Partial<ShardChange & ChangeReport>): Promise<ChangeReply> {
-    const { site = "", groups = [], route, extent = "region" } = message;
-    const change = { ...message, site, groups };
-    if (route === undefined) return { v: 1, edges: await this.#forget(change) };
-    return this.#versions.any.core.change({ ...change, route, extent });
+  async #takeChange(message: Forget): Promise<ChangeReply> {
+    if (message.kind === "report") return this.#versions.any.core.change(message);
+    return { v: 1, edges: await this.#forget(message) };
   }
 
   /** Asks another shard of the region. An earlier owner only looks into its store, so its timeout is short. */
@@ -393,6 +405,7 @@ interface CommonParts extends Omit<ShardParts, "config" | "tally" | "isReported"
   readonly permits: CopyPermits;
   readonly ring: OwnRing;
   readonly ask: OtherShards["ask"];
+  readonly tell: OtherShards["tell"];
   readonly notify: RegionShards["notify"];
   readonly unshielding: Unshielding;
   readonly touchStorage: () => void;
@@ -405,7 +418,7 @@ interface VersionHandler {
 }
 
 function partsFor(common: CommonParts, config: Config, rules: VersionRules): VersionHandler {
-  const { env, region, ring, after, ask, notify, store, knowledge, permits, hold, touchStorage } = common;
+  const { env, region, ring, after, ask, tell, notify, store, knowledge, permits, hold, touchStorage } = common;
   const upstream = new UpstreamShell(env, region, { ...common, ...rules, config, tally: shardTally(region) });
   const core = new ShardCore({
     store,
@@ -424,7 +437,7 @@ function partsFor(common: CommonParts, config: Config, rules: VersionRules): Ver
     countComparison: common.countComparison,
     now,
     after,
-    others: { ring, ask },
+    others: { ring, ask, tell },
     invalidate: (change) => forgetInRegion({ ring, knowledge, after, notify }, change),
     unshielding: common.unshielding,
     region,

@@ -2,10 +2,17 @@
 // The shard never sees that response, so the edge reports a cacheable one. Otherwise a draft that was private once
 // would stay uncached after it is published.
 
-import type { EpochMillis } from "../../config/runtime/units.ts";
+import { LIMITS } from "../../config/limits.ts";
+import { type EpochMillis, millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { policyOf, type StoredResponse } from "../http/terms.ts";
 import { type AdmittedRequest, handlingWithoutCache } from "../request/admit.ts";
+import { keyOfAdmitted } from "../request/cache-key.ts";
+import { contextOf } from "../request/context.ts";
+import type { KnownRings, ShardId } from "../ring/known-rings.ts";
 import type { Content, Referral } from "../tier/reply.ts";
+import type { SharingReport } from "../tier/tier.ts";
+import type { Finding } from "../tier/wire.ts";
 import { outlineOf } from "./outline.ts";
 import { shareabilityOf } from "./suitability.ts";
 import { visitorOf } from "./visitor.ts";
@@ -16,12 +23,12 @@ export function referred(serving: AdmittedRequest, privateBy: string): AdmittedR
   return { ...serving, admitted: { ...admitted, handling: handlingWithoutCache(method, admitted.route), privateBy } };
 }
 
-/** The report for the shard that referred `serving`; undefined if the origin's response was private, as predicted. */
-export function reportOf(
+/** What the shard that referred `serving` should learn; undefined if the origin's response was private, as predicted. */
+export function findingOf(
   serving: AdmittedRequest,
   { status, fields }: Pick<StoredResponse, "status" | "fields">,
   now: EpochMillis,
-): AdmittedRequest | undefined {
+): Finding | undefined {
   const { admitted, method } = serving;
   const { route, config } = admitted;
   const response = { status, fields, bornAt: now, receivedAt: now };
@@ -31,7 +38,21 @@ export function reportOf(
   if (method !== "GET" || shareability.kind !== "shareable") return undefined;
   // A browser revalidates its ranges too. That 304 does not show whether the file is still too large (ranges.ts).
   if (status === 304 && serving.fields.has("range")) return undefined;
-  return { ...serving, arrivedAt: now, sharing: { cacheable: outlineOf(response, visitor.parameters) } };
+  return { kind: "cacheable", outline: outlineOf(response, visitor.parameters) };
+}
+
+/** Sends a finding to the owner of the request's key in the region that referred it. */
+export function reportCacheable(
+  { serving, region }: { readonly serving: AdmittedRequest; readonly region: RegionId },
+  finding: Finding,
+  rings: KnownRings,
+  ports: { reportSharing(to: ShardId, report: SharingReport): Promise<void> },
+): Promise<void> {
+  const { admitted, method, fields, content } = serving;
+  const ring = rings.of(admitted.config, region);
+  const context = contextOf({ ...serving, sharing: {} }, ring.version, millis(LIMITS.requestBudgetMillis));
+  const shard = ring.owner(keyOfAdmitted(admitted, fields).key);
+  return ports.reportSharing({ region, shard }, { ...finding, request: { method, fields, content, context } });
 }
 
 /** Whether a shard's reply shows that the request is private; undefined if it shows nothing, as an error does. */
@@ -41,5 +62,5 @@ export function sharingOf(
   now: EpochMillis,
 ): "private" | "shared" | undefined {
   if (serving.method !== "GET" || answer.status >= 400 || answer.facts?.handover !== undefined) return undefined;
-  return kind === "referral" || (isOwn && reportOf(serving, answer, now) === undefined) ? "private" : "shared";
+  return kind === "referral" || (isOwn && findingOf(serving, answer, now) === undefined) ? "private" : "shared";
 }

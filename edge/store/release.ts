@@ -48,6 +48,7 @@ export function factsOf(
     v: 1,
     answered: answeredBy(tier, releasing.outcome, releasing.upstream),
     cacheStatus: [...(releasing.upstream?.cacheStatus ?? []), cacheStatusMember(NAMES[tier], releasing.outcome)],
+    failure: failureOf(releasing),
     vector: releasing.vector,
     drained: releasing.drained,
     ring: releasing.ring,
@@ -57,6 +58,11 @@ export function factsOf(
     bornAt: entry?.bornAt,
     ...releasing.chosen,
   };
+}
+
+function failureOf({ outcome, upstream }: ReleaseFacts): string | undefined {
+  if (outcome.kind === "failed") return outcome.detail;
+  return outcome.kind === "forwarded" ? upstream?.failure : undefined;
 }
 
 /**

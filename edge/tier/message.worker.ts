@@ -9,11 +9,14 @@ import { type BytesReader, isShort, readEarly } from "../../origin/early-body.wo
 import { flightMemory } from "../body/flight-memory.ts";
 import type { Body, ByteSource } from "../body/source.ts";
 import { Fields } from "../http/fields.ts";
-import type { TierRequest, TierResponse, UpstreamAnswer } from "./tier.ts";
+import { withTypedFacts } from "./earlier-releases.ts";
+import type { SharingReport, TierRequest, TierResponse, UpstreamAnswer } from "./tier.ts";
 import {
   CONTEXT_FIELD,
   COUNTS_FIELD,
   FACTS_FIELD,
+  FINDING_FIELD,
+  type Finding,
   OTHER_RELEASE_STATUS,
   type RequestContext,
   type ResponseFacts,
@@ -68,6 +71,19 @@ export function toNodeInit(request: TierRequest): RequestInit {
     encodeResponseBody: "manual",
     body: (request.upload ?? request.content) as BodyInit | undefined,
   };
+}
+
+/** A report for a shard's `/learn`: its request, with the finding in a field. */
+export function toReportInit({ request, ...finding }: SharingReport): RequestInit {
+  const fields = Fields.from(request.fields);
+  fields.set(FINDING_FIELD, JSON.stringify(finding));
+  return toNodeInit({ ...request, fields });
+}
+
+/** Reverses `toReportInit`, for a request that `readTierRequest` has read. */
+export function readReport(sent: TierRequest): SharingReport {
+  const finding = JSON.parse(sent.fields.get(FINDING_FIELD) ?? "") as Finding;
+  return { ...finding, request: { ...sent, fields: sent.fields.only((name) => name !== FINDING_FIELD) } };
 }
 
 /** Fields for another node, with the internal field `name` that carries `value`. */
@@ -138,7 +154,7 @@ export function readNodeAnswer(
     status: response.status,
     fields,
     body: bodyOf(response.body, fields.get("content-length") ?? null),
-    facts,
+    facts: withTypedFacts(facts),
     requestAt,
     responseAt,
     timings: facts.timings,

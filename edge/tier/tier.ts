@@ -6,7 +6,7 @@ import type { Vector } from "../../control-plane/purge/vector.ts";
 import type { CancelSignal, LentSlot, Urgency } from "../../origin/ports.ts";
 import type { Body } from "../body/source.ts";
 import type { Fields } from "../http/fields.ts";
-import { type Handover, type RequestContext, type ResponseFacts, timeSpent } from "./wire.ts";
+import { type Finding, type Handover, type RequestContext, type ResponseFacts, timeSpent } from "./wire.ts";
 
 /** A request that a tier receives. */
 export interface TierRequest {
@@ -17,6 +17,11 @@ export interface TierRequest {
   readonly upload?: unknown;
   /** The content that `context.content` describes. It can be sent any number of times. */
   readonly content?: Uint8Array | undefined;
+}
+
+/** A finding, with the request that has shown it. */
+export interface SharingReport extends Finding {
+  readonly request: TierRequest;
 }
 
 /** The response of a tier to the previous one. */

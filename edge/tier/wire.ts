@@ -21,6 +21,8 @@ export const FACTS_FIELD = "meridian-internal-facts";
 export const OTHER_RELEASE_STATUS = 501;
 /** Counts that an edge sends along with a request (tally.worker.ts). */
 export const COUNTS_FIELD = "meridian-internal-counts";
+/** What a request at `/learn` has shown (`Finding`). */
+export const FINDING_FIELD = "meridian-internal-finding";
 
 /**
  * The role in which a node handles a request. An `edge` takes it from the client, and sends it on or straight to the
@@ -65,6 +67,16 @@ export interface ResponseOutline {
   /** Whether it has `Access-Control-Allow-Origin`. */
   readonly allowsOrigins: boolean;
   readonly vary: readonly string[];
+}
+
+/**
+ * Edge or shard -> shard, `/learn`, with a request that the receiver has not answered: what the origin's response has
+ * shown. `cacheable`: a referred request was not private after all (edge/sharing/referral.ts). `long-poll`: the origin
+ * held it, and then sent a shared response (edge/shard/fetch/long-polls.ts).
+ */
+export interface Finding {
+  readonly kind: "cacheable" | "long-poll";
+  readonly outline: ResponseOutline;
 }
 
 /** The sender takes its request back if the receiver has no free connection for it (shard/fetch/handover.ts). */
@@ -130,10 +142,6 @@ export interface RequestContext {
   readonly waitedFor?: Millis | undefined;
   /** The shard takes an overtaken response from its shield, and decides which requests get it. */
   readonly takesOvertaken?: true;
-  /** The edge needs no response. It reports that the origin's response to this referred request was cacheable. */
-  readonly cacheable?: ResponseOutline;
-  /** Another shard needs no response. It reports that this request was a long poll (edge/shard/fetch/long-polls.ts). */
-  readonly longPoll?: ResponseOutline;
   /**
    * Version of the ring with which the sender chose the owner. If the receiver has another one, its answer brings that.
    */
@@ -277,6 +285,10 @@ export interface ResponseFacts {
   readonly answered: Answered;
   /** Cache-Status members of the tiers passed so far, origin side first (RFC 9211). */
   readonly cacheStatus: readonly string[];
+  /** The response is a tier's own error with this code (failures.ts). */
+  readonly failure?: string | undefined;
+  /** The answering tier has not stored the response because of its size. */
+  readonly isTooLarge?: true | undefined;
   /**
    * The vector that was known when the origin fetch began (`seen`), raised to the requesting tier's knowledge if that
    * changes nothing (stamp.ts). Absent on responses in which no cache took part.
@@ -365,7 +377,7 @@ export interface Change {
 /** A version of a large object. */
 export type ObjectVersion = Pick<SegmentSet, "etag" | "total">;
 
-/** A change that a shard sends to the others of its region. Shards of earlier releases ignore these members. */
+/** A change as one shard applies it. Shards of earlier releases ignore these members. */
 export interface ShardChange extends Change {
   /** No request has made the change: the origin has sent another version in place of a segment of this one. */
   readonly replaced?: ObjectVersion | undefined;

@@ -6,12 +6,14 @@ import type { Environment } from "../../config/node/environment.worker.ts";
 import { configOf, nodesOf } from "../../config/node/nodes.worker.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
 import { STORAGE_FAILED_STATUS, storageFault } from "../../config/runtime/storage-fault.ts";
+import type { After } from "../../config/runtime/timers.ts";
 import { now } from "../../config/runtime/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
+import { SHARD_LIMITS } from "../limits.ts";
 import { sendAlong } from "../observe/tally.worker.ts";
 import type { ShardId } from "../ring/known-rings.ts";
-import { readNodeAnswer, toNodeInit } from "../tier/message.worker.ts";
-import { type ShardReply, type TierRequest, timeOnTheWay } from "../tier/tier.ts";
+import { readNodeAnswer, toNodeInit, toReportInit } from "../tier/message.worker.ts";
+import { type ShardReply, type SharingReport, type TierRequest, timeOnTheWay } from "../tier/tier.ts";
 import { type BehindResponse, OTHER_RELEASE_STATUS } from "../tier/wire.ts";
 import { factsFromReceiver, sentExactly } from "./exactness.ts";
 import { knownNodes } from "./known-nodes.worker.ts";
@@ -74,6 +76,18 @@ export async function askShard(
   if (response.status === OTHER_RELEASE_STATUS) return { kind: "other-release" };
   if (response.status === STORAGE_FAILED_STATUS) return { kind: "lost", storage: true };
   return { kind: "refused" };
+}
+
+/** Tells a shard what a request has shown. Never rejects: a lost report costs a scout. */
+export async function reportSharing(
+  env: Environment,
+  { region, shard }: ShardId,
+  report: SharingReport,
+  after: After,
+): Promise<void> {
+  const call = { path: "/learn", init: toReportInit(report), budgetMillis: SHARD_LIMITS.syncTimeoutMillis, after };
+  const reached = await reach(() => nodesOf(env).shard(region, shard), call);
+  if (reached.kind === "response") await reached.response.body?.cancel();
 }
 
 function overloaded({ context }: TierRequest, tally: Tally): ShardReply {

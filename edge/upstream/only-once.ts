@@ -10,7 +10,6 @@
 // Step 4 compares two clocks. If they differ by seconds, that costs a round trip (serve/edge-request.ts).
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import { failureIn } from "../http/cache-status.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { TierRequest, UpstreamAnswer, UpstreamRequest } from "../tier/tier.ts";
@@ -38,8 +37,7 @@ export const mayBePrivate = ({ isOwn, stored, context }: UpstreamRequest): boole
   isOwn === true || context.passes || (stored ?? context.fill?.like ?? context.segment) === undefined;
 
 /** Whether a shard has held the request back. */
-export const isHeldBack = ({ facts }: UpstreamAnswer): boolean =>
-  facts?.answered.by === "none" && failureIn(facts.cacheStatus) === FAILURES.heldBack.code;
+export const isHeldBack = ({ facts }: UpstreamAnswer): boolean => facts?.failure === FAILURES.heldBack.code;
 
 /** Whether a node has held back a request that was no repeat because the node is slow, and not because of its clock. */
 export const wasTooSlow = (answer: UpstreamAnswer): boolean =>

@@ -48,6 +48,7 @@ import type {
   BehindResponse,
   EdgeLeaseRequest,
   EdgeLeaseResponse,
+  Finding,
   RequestContext,
   ResponseFacts,
 } from "../../edge/tier/wire.ts";
@@ -81,7 +82,8 @@ interface Messages extends AccessMessages, rollout.RolloutMessages {
   "/request": RequestContext;
   "/request answer": ResponseFacts;
   "/request answer 409": BehindResponse;
-  "/forget": ChangeReport;
+  "/learn": Finding;
+  "/forget": ChangeReport & { readonly kind?: "report" };
   "/forget answer": ChangeReply;
   "/slot": SlotReport;
   "/lease": EdgeLeaseRequest;
@@ -311,8 +313,6 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "sentAt?": "instant",
     "isRepeat?": true,
     "takesOver?": { from: { shard: "", shield: "" }, visitors: "number", takesSlot: "boolean" },
-    "cacheable?": outline,
-    "longPoll?": outline,
     ring: text,
     vector: numbers,
     client: { "address?": text, "country?": text, scheme: { http: "", https: "" }, host: text },
@@ -353,6 +353,8 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
       by: { edge: "", shard: "", shield: "", origin: "", none: "" },
     },
     cacheStatus: [text],
+    "failure?": text,
+    "isTooLarge?": true,
     "seen?": numbers,
     "bornAt?": "instant",
     "validFor?": "milliseconds",
@@ -402,8 +404,10 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "keptIn?": ["region"],
   },
   "/request answer 409": { v: 1, vector: numbers },
+  "/learn": { "kind cacheable": { outline }, "kind long-poll": { outline } },
   "/forget": {
     v: 1,
+    "kind?": { report: "" },
     ...change,
     route: text,
     extent,

@@ -97,8 +97,7 @@ describe.each(SENDERS)(
       const world = new ShardWorld();
       for (const sentContext of sent("/request") as RequestContext[]) {
         // With these, the answer would be a segment or a referral instead of the shield's.
-        const { segment: _segment, referable: _referable, ...asking } = sentContext;
-        const { cacheable: _cacheable, longPoll: _longPoll, ...context } = asking;
+        const { segment: _segment, referable: _referable, ...context } = sentContext;
         // With a digest to compare, the shard would request the segments of the sample's head.
         const fill = context.fill?.like
           ? { ...context.fill, like: { ...context.fill.like, digest: undefined } }

@@ -123,9 +123,7 @@ const actionPorts = (): BeforePorts => ({
 
 /** The code of the error that a tier has made in place of a response. */
 const errorOf = (facts: ResponseFacts | undefined): string | undefined =>
-  facts?.answered.by === "none" && facts.referred === undefined
-    ? (/detail=([\w-]+)/.exec(facts.cacheStatus.join())?.[1] ?? "unknown")
-    : undefined;
+  facts?.answered.by === "none" && facts.referred === undefined ? (facts.failure ?? "unknown") : undefined;
 
 class NoCrowds extends Crowds {
   override memberOf(): undefined {
@@ -222,6 +220,8 @@ export class EdgeNode {
       isAlive: (to) => this.site.isAlive(this.#life, shard(to.region, to.shard).probe()),
       reportSlot: (to, report) =>
         this.#call("slot", shard(to.region, to.shard).reportSlot(report), SHARD_LIMITS.syncTimeoutMillis),
+      reportSharing: (to, report) =>
+        this.#call("learn", shard(to.region, to.shard).learn(report), SHARD_LIMITS.syncTimeoutMillis),
       askShard: async (to, request, { isPatient, onSilent }) => {
         let wasSilent = false;
         const silent = (): void => {

@@ -48,7 +48,7 @@ import { Negotiation } from "../../edge/shard/upstream/negotiation.ts";
 import { FillAllowance } from "../../edge/sharing/fill-allowance.ts";
 import { Predictor } from "../../edge/sharing/predictor.ts";
 import { EntryStore } from "../../edge/store/entries.ts";
-import type { ShardReply, TierRequest, UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
+import type { ShardReply, SharingReport, TierRequest, UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
 import type {
   EdgeLeaseRequest,
   EdgeLeaseResponse,
@@ -213,6 +213,11 @@ export class ShardNode {
   reportSlot(report: SlotReport): Target<void> {
     const message = copy(report);
     return this.#target(async ({ gated }) => gated?.connections.lent.take(message));
+  }
+
+  learn({ request, ...finding }: SharingReport): Target<void> {
+    const asked = { ...request, fields: Fields.from(request.fields), context: copy(request.context) };
+    return this.#target((instance) => instance.learn({ ...copy(finding), request: asked }));
   }
 
   leaseEdge(request: EdgeLeaseRequest): Target<EdgeLeaseResponse> {
@@ -413,7 +418,14 @@ export class Instance {
       hold: this.memory.hold,
       mayStore: rules.mayStore,
       isReported,
-      others: { ring, ask: (shard, request) => this.#askOther(shard, request) },
+      others: {
+        ring,
+        ask: (shard, request) => this.#askOther(shard, request),
+        tell: (shard, report) => {
+          const target = this.#around.shard(this.life.region, shard).learn(report);
+          void this.#site.reach(this.life, "learn", target, SHARD_LIMITS.syncTimeoutMillis, () => undefined);
+        },
+      },
       config,
       knowledge: this.knowledge,
       upstream: (request) => asker().ask(request),
@@ -491,6 +503,12 @@ export class Instance {
     const watched = releases.released(arrival, answer);
     const version = this.versions.newsFor(request.context);
     return { ...answer, fields: Fields.from(answer.fields), facts: copy({ ...answer.facts, version }), body: watched };
+  }
+
+  async learn(report: SharingReport): Promise<void> {
+    const core = this.#around.version === undefined ? this.core : (await this.versions.for(report.request))?.parts.core;
+    await core?.learn(report);
+    if (this.shelf.isDue) this.shelf.write();
   }
 
   /** Like the shell. */

@@ -62,7 +62,8 @@ export class Releaser {
     }
     if (result.isTooLarge || result.isInvalidated) {
       const outcome = forwarded(why, answer, result.isTooLarge ? "too-large" : "invalidated");
-      return this.#release(shardRequest, entry, { outcome, body, result });
+      const released = this.#release(shardRequest, entry, { outcome, body, result });
+      return result.isTooLarge ? { ...released, facts: { ...released.facts, isTooLarge: true } } : released;
     }
     const detail = withheld === undefined ? {} : { detail: "vary-withheld" };
     return this.#release(shardRequest, entry, { outcome: { ...forwarded(why, answer), ...detail }, body, result });

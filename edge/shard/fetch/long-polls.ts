@@ -4,7 +4,6 @@
 
 import { type Bucket, takeFrom } from "../../../config/runtime/token-bucket.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
-import { discard } from "../../body/source.ts";
 import type { OtherShards } from "../../ring/own-ring.ts";
 import { withoutContent } from "../../sharing/outline.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
@@ -25,16 +24,13 @@ export class LongPollNews {
 
   /** The origin has held a request, and then sent a shared response with this outline. */
   send({ whole, url }: ShardRequest, outline: ResponseOutline): void {
-    const { ring, ask } = this.#others;
+    const { ring, tell } = this.#others;
     if (whole.context.tier !== "shard" || !url.includes("?")) return;
     const { kind, bucket } = takeFrom(this.#budget, LONG_POLL_NEWS_RATE, this.#now());
     this.#budget = bucket;
     // mutant: no-news-of-long-polls
     if (kind === "refused") return;
-    // In this role, a shard of an earlier release only looks into its store.
-    const context = { ...whole.context, askedAs: "earlier-owner", longPoll: withoutContent(outline) } as const;
-    for (const shard of ring.otherShards) {
-      void ask(shard, { ...whole, context }).then((reply) => reply.kind === "answer" && discard(reply.answer.body));
-    }
+    const report = { request: whole, kind: "long-poll", outline: withoutContent(outline) } as const;
+    for (const shard of ring.otherShards) tell(shard, report);
   }
 }

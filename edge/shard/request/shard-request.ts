@@ -64,7 +64,7 @@ export function shardRequestOf(
 
 /** A request as a shared fill: of its cookies outside the key, only the names travel. */
 function reduced({ request, route, visitor }: Pick<ShardRequest, "request" | "route" | "visitor">): TierRequest {
-  const { cacheable: _reported, logins: _ofClient, ...context } = request.context;
+  const { logins: _ofClient, ...context } = request.context;
   const fill = { cookies: [], ...fillFor(visitor), isSpare: context.fill?.isSpare };
   return { ...request, fields: withoutCredentials(request.fields, route, context.url), context: { ...context, fill } };
 }

@@ -80,7 +80,7 @@ test("an earlier owner of the key gets the content, too, because it may refresh 
     asked.push(contentOf(request));
     return { kind: "lost" };
   };
-  const world = new ShardWorld(CONFIG, undefined, undefined, { ring, ask });
+  const world = new ShardWorld(CONFIG, undefined, undefined, { ring, ask, tell: () => undefined });
   const sent = post(world, "red");
   (await world.only()).answer(200, PAGE, "result");
   await sent;

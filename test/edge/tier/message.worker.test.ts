@@ -28,8 +28,9 @@ test.each(["constructor", "__proto__", "toString", "x-plain"])("a field named %s
   expect(new Map(Object.entries(headers)).get(name.toLowerCase())).toBe("one, two");
 });
 
+const facts: ResponseFacts = { v: 1, answered: { outcome: "hit", by: "shard" }, cacheStatus: [], timings: {} };
 const respond = (body: Body, caller: AbortController): Response =>
-  toNodeResponse({ status: 200, fields: new Fields(), body, facts: { v: 1 } as ResponseFacts }, caller);
+  toNodeResponse({ status: 200, fields: new Fields(), body, facts }, caller);
 
 test("a stored body without Content-Length reaches the edge with its length, which a copy needs", () => {
   const body = { kind: "bytes", bytes: new Uint8Array(7) } as const;

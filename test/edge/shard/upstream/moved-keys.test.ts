@@ -27,7 +27,7 @@ class Region {
     const { config } = new ShardWorld();
     const ring = new OwnRing({ config, region: "weur", shard }, () => this.ring);
     const ask: OtherShards["ask"] = (to, request) => this.#ask(to, request);
-    return new ShardWorld(CONFIG, undefined, undefined, { ring, ask });
+    return new ShardWorld(CONFIG, undefined, undefined, { ring, ask, tell: () => undefined });
   }
 
   async #ask(to: number, request: TierRequest): Promise<ShardReply> {

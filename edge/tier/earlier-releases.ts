@@ -1,0 +1,33 @@
+// Reads what nodes of releases up to 0.15.0 send in another form, so that no decision needs to know those forms.
+
+import { NO_BODY } from "../body/source.ts";
+import { Fields } from "../http/fields.ts";
+import type { SharingReport, TierRequest, TierResponse } from "./tier.ts";
+import type { RequestContext, ResponseFacts, ResponseOutline } from "./wire.ts";
+
+/** Adds the facts that such a node gives only as words of `Cache-Status`. */
+export function withTypedFacts(facts: ResponseFacts): ResponseFacts {
+  const { answered, cacheStatus, failure, isTooLarge } = facts;
+  if (failure === undefined && answered.by === "none")
+    return { ...facts, failure: /^[\w-]+;fwd=miss;detail=([\w-]+)/.exec(cacheStatus[0] ?? "")?.[1] };
+  return !isTooLarge && cacheStatus.at(-1)?.endsWith(";detail=too-large") ? { ...facts, isTooLarge: true } : facts;
+}
+
+type ReportingContext = RequestContext & { readonly cacheable?: ResponseOutline; readonly longPoll?: ResponseOutline };
+
+/** The report that such a node has sent as a client's request; undefined for a real request. */
+export function reportIn(request: TierRequest): SharingReport | undefined {
+  const sent: ReportingContext = request.context;
+  const outline = sent.longPoll ?? sent.cacheable;
+  if (outline === undefined) return undefined;
+  const { cacheable: _cacheable, longPoll, ...context } = sent;
+  return { request: { ...request, context }, kind: longPoll === undefined ? "cacheable" : "long-poll", outline };
+}
+
+/** The answer that its sender expects. After any other, an edge would send the request again. */
+export const reportTaken = (): TierResponse => ({
+  status: 204,
+  fields: new Fields(),
+  body: NO_BODY,
+  facts: { v: 1, answered: { outcome: "bypass", by: "origin" }, cacheStatus: [], timings: {}, referred: "scout" },
+});
