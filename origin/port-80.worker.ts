@@ -12,6 +12,8 @@ import { originSender, type WorkerBody } from "./fetch.worker.ts";
 import type { OriginOutcome, OriginRequest } from "./ports.ts";
 import { sendInTime } from "./send-in-time.ts";
 
+/** A firewall may drop port 80's packets. After this time, a GET or HEAD is redirected to https instead. */
+const PORT_80_READ_SECONDS = 3;
 /** How servers refuse a request without their secret header. */
 const REFUSALS: readonly number[] = [401, 403, 404];
 
@@ -27,10 +29,10 @@ export async function askPort80(
 ): Promise<OriginOutcome<WebSocket>> {
   const requestAt = now();
   const ports = { now, after, send: originSender(environment, name, origin, after, "without-secrets") };
-  const { reply, cancel } = await sendInTime(request, {
-    ports,
-    allowed: toMillis(seconds(origin.headerTimeoutSeconds)),
-  });
+  const { headerTimeoutSeconds: usual } = origin;
+  // Any other request may have been carried out, so its client must get the response.
+  const allowed = ["GET", "HEAD"].includes(request.method) ? Math.min(usual, PORT_80_READ_SECONDS) : usual;
+  const { reply, cancel } = await sendInTime(request, { ports, allowed: toMillis(seconds(allowed)) });
   if (reply.kind === "error") return originFailure(reply.error);
   const lacksSecret = origin.secretHeader !== undefined && REFUSALS.includes(reply.status);
   const error = lacksSecret ? "not-configured" : errorOfReply(reply);

@@ -1,6 +1,6 @@
 // An origin with a binding has no port 80: a client certificate, a private network or a Worker never gets plain HTTP.
 
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { Environment } from "../../config/node/environment.worker.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { isBoundBucket } from "../../origin/fetch.worker.ts";
@@ -14,6 +14,24 @@ test("nothing is sent through a binding", async () => {
   const origin = originSchema.parse({ url: "http://origin.test" });
   const outcome = await askPort80(environment, "shop", origin, { method: "GET", path: "/", fields: [] });
   expect([outcome, asked]).toMatchObject([{ error: "not-configured" }, []]);
+});
+
+test.each([
+  ["GET", 3_000],
+  ["HEAD", 3_000],
+  ["DELETE", 90_000],
+])("if a firewall drops the packets, a %s ends after %i ms", async (method, millis) => {
+  vi.useFakeTimers().stubGlobal("fetch", () => new Promise(() => undefined));
+  onTestFinished(() => void vi.useRealTimers().unstubAllGlobals());
+  const origin = originSchema.parse({ url: "http://origin.test" });
+  let isOver = false;
+  void askPort80(environment, "server", origin, { method, path: "/", fields: [] }).then(() => {
+    isOver = true;
+  });
+  await vi.advanceTimersByTimeAsync(millis - 1);
+  expect(isOver).toBe(false);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(isOver).toBe(true);
 });
 
 test("only a bucket's binding still answers visitors on plain HTTP", () => {
