@@ -9,3 +9,9 @@ export type DeploymentMatch = "same" | "other" | "unknown";
 
 /** The variable of a deployed version in which `deploy` records the digest of its `fetchOrigin`. */
 export const HOOK_VARIABLE = "MERIDIAN_FETCH_ORIGIN";
+
+/** The variable in which `deploy` records the control host, so that `undeploy` needs no configuration. */
+export const RECORDED_CONTROL_VARIABLE = "MERIDIAN_DEPLOYED_CONTROL_HOST";
+
+/** The variable with the token of one run of `deploy`: its SHA-256, a colon, and its expiry in milliseconds since 1970. */
+export const RUN_TOKEN_VARIABLE = "MERIDIAN_DEPLOY_TOKEN";

@@ -11,7 +11,8 @@ type Bindings = readonly { readonly binding: string }[] | undefined;
 
 type WorkersCache = { readonly enabled?: boolean | undefined } | undefined;
 
-type WrittenRoute =
+/** A route or a custom domain as wrangler's file has it. */
+export type WrittenRoute =
   | string
   | { readonly pattern: string; readonly custom_domain?: boolean | undefined; readonly zone_name?: string | undefined };
 
@@ -25,6 +26,8 @@ export interface BuildSettings {
   readonly tsconfig?: string | undefined;
   readonly jsxFactory?: string;
   readonly jsxFragment?: string;
+  /** `keep_names`, which is on by default. */
+  readonly keepNames?: boolean | undefined;
   /** Whether `vars` has NODE_ENV. */
   readonly setsNodeEnv?: boolean;
 }
@@ -33,12 +36,15 @@ export interface BuildSettings {
 export interface PlatformSettings {
   /** The Worker's name. */
   readonly name?: string | undefined;
+  /** The variable that has replaced the name of the file, if one has. */
+  readonly nameVariable?: string | undefined;
   readonly account_id?: string | undefined;
   readonly compliance_region?: string | undefined;
   readonly migrations?: readonly { readonly tag: string }[] | undefined;
   readonly vars?: Readonly<Record<string, unknown>> | undefined;
   readonly workers_dev?: boolean | undefined;
   readonly placement?: unknown;
+  readonly assets?: { readonly run_worker_first?: boolean | readonly string[] | undefined } | undefined;
   /** Workers Cache, for every entrypoint that has no setting of its own in `exports`. */
   readonly cache?: WorkersCache;
   readonly exports?: Readonly<Record<string, { readonly type?: string; readonly cache?: WorkersCache }>> | undefined;

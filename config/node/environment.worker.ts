@@ -18,6 +18,8 @@ export interface Environment {
   readonly MERIDIAN_CONNECTIONS?: string;
   /** Set by `meridian deploy`: this environment's routes (config/deployment/public-routes.ts). */
   readonly MERIDIAN_ROUTES?: string;
+  /** Set by `meridian deploy` while it adds a host (config/deployment/deployment-check.ts). */
+  readonly MERIDIAN_DEPLOY_TOKEN?: string;
   /** Local: the configuration (`compiledText` of config/version/compiled.ts), instead of the bundled one. */
   readonly MERIDIAN_CONFIG?: string;
   /** In a local run: the JSON of its file's `FixedSettings`. */

@@ -69,6 +69,16 @@ export function parseTokens(json: string): ParsedTokens {
   return { kind: "tokens", tokens: (list as TokenRecord[]).map(withHostsSpelt) };
 }
 
+/**
+ * The token with which one run of `deploy` purges and requests a site before it takes its traffic. A run may have no
+ * other, and whoever can set the variable can also replace the code.
+ */
+export function runTokenIn(variable = ""): TokenRecord | undefined {
+  const [, sha256, expiry] = /^([0-9a-f]{64}):(\d+)$/.exec(variable) ?? [];
+  if (sha256 === undefined) return undefined;
+  return { name: "meridian-deploy", sha256, scopes: ["purge"], expiresAt: Number(expiry) as EpochMillis };
+}
+
 /** Hosts are compared with those of purges, which are normalized: `bücher.example.` becomes `xn--bcher-kva.example`. */
 function withHostsSpelt(record: TokenRecord): TokenRecord {
   if (record.hosts === undefined) return record;

@@ -31,6 +31,8 @@ export interface ControlPorts {
   readonly ownRegion: RegionId;
   /** Without tokens only public routes answer. */
   readonly tokens: readonly TokenRecord[];
+  /** That of the run of `deploy` which has uploaded this version. It is not listed, and valid until it expires. */
+  readonly runToken?: TokenRecord | undefined;
   /** Checks what Cloudflare Access has signed. */
   readonly checkToken: CheckToken;
   /** Whether this is a local run: plain HTTP, so no Strict-Transport-Security. */

@@ -16,7 +16,7 @@ import { dataCentre } from "../../config/runtime/world/data-centres.ts";
 import { nearestRegion } from "../../config/runtime/world/expected-trip.ts";
 import { regionsOf } from "../../config/schema/places.ts";
 import { secretsNeeded } from "../../config/schema/secrets.ts";
-import { parseTokens, type TokenRecord } from "../access/access.ts";
+import { parseTokens, runTokenIn, type TokenRecord } from "../access/access.ts";
 import { controlApp } from "./app.worker.ts";
 import type { ControlPorts } from "./ports.worker.ts";
 import { receiptSigner } from "./purges/receipt-signer.worker.ts";
@@ -60,6 +60,7 @@ function build(request: Request, env: Environment, edge: EdgePorts): ControlApp 
     platformFaults: platformFaultsOf(request, env),
     ownRegion: region,
     tokens: readTokens(env.API_TOKENS),
+    runToken: runTokenIn(env.MERIDIAN_DEPLOY_TOKEN),
     checkToken: (token, issuer) => checker.check(token, issuer),
     localMode: ownRegion(env) !== undefined,
     signer: receiptSigner(env.CLUSTER_KEY),

@@ -7,13 +7,21 @@ import { forTerminal } from "./text/colours.node.ts";
 
 /** The commands under the headings of `--help`, the everyday ones first. */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
-  "Every day:": ["init", "up", "purge", "status", "deploy"],
+  "Every day:": ["init", "up", "purge", "status", "deploy", "undeploy"],
   "Finding out why:": ["top", "explain", "tail", "doctor", "latency"],
   "Operating:": ["prefetch", "config", "token", "audit", "region", "relay", "sign", "observe"],
   "Planning and testing:": ["cost", "distances", "chaos"],
   "Tools:": ["wrangler", "build", "completion"],
 };
 const COMMANDS = Object.values(GROUPS).flat();
+
+/** What other tools call a command. */
+const ELSEWHERE: Readonly<Record<string, string>> = {
+  dev: "npx meridian up runs the CDN on this machine.",
+  start: "npx meridian up runs the CDN on this machine.",
+  logs: "npx meridian tail shows requests. A local run's own logs are in .meridian/logs/.",
+  dashboard: "The dashboard is at the control API's address. npx meridian up prints its link.",
+};
 
 /**
  * The program with every command, or only with `wanted` if that is one: loading the others takes time and memory. Usage
@@ -27,6 +35,8 @@ export async function buildProgram(wanted = ""): Promise<Command> {
     .description("Run, purge, measure and operate a Meridian CDN.")
     .version(version, "-V, --version", "print the version")
     .showHelpAfterError("(see --help)");
+  const hint = Object.hasOwn(ELSEWHERE, wanted) ? ELSEWHERE[wanted] : undefined;
+  if (hint !== undefined) program.showSuggestionAfterError(false).showHelpAfterError(hint);
   // `completion` lists the other commands.
   for (const name of COMMANDS.includes(wanted) && wanted !== "completion" ? [wanted] : COMMANDS) {
     const command = (await import(`./commands/${name}.node.ts`)) as { readonly register: (program: Command) => void };

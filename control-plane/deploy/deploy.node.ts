@@ -4,7 +4,13 @@
 // prints what is left to do, and checks that the Worker builds.
 
 import { join } from "node:path";
-import { allRoutes, fileOf, openOrigins, type PlatformSettings } from "../../config/deployment/platform-settings.ts";
+import {
+  allRoutes,
+  fileOf,
+  openOrigins,
+  type PlatformSettings,
+  publicRoutes,
+} from "../../config/deployment/platform-settings.ts";
 import { printable } from "../../config/runtime/printable.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { checkOrigins, type OriginFacts } from "../doctor/origin-checks.ts";
@@ -15,6 +21,7 @@ import { CONFIG_NAME, PROJECT } from "../package/locations.node.ts";
 import { otherApi } from "./account/account.node.ts";
 import { isHere } from "./arrival/arrival.node.ts";
 import { checkDeployment, type Finding, remedyText } from "./checks/deploy-checks.ts";
+import { describeFurtherHosts } from "./checks/host-checks.ts";
 import { checkPlatform } from "./checks/platform-checks.ts";
 import type { ChosenHosts } from "./hosts/first-hosts.node.ts";
 import { lacksHosts } from "./hosts/host-proposal.ts";
@@ -22,7 +29,7 @@ import { purgeCommand } from "./publish/changed-hook.node.ts";
 import { type DeployOutcome, publish, wranglerOptions } from "./publish/publish.node.ts";
 import { localSecrets } from "./secrets/local-secrets.node.ts";
 import { describeLocalSecrets, type LocalSecret } from "./secrets/missing-secrets.ts";
-import { selectedSettings } from "./wrangler/read-settings.node.ts";
+import { selectedSettings, whyNotSelected } from "./wrangler/read-settings.node.ts";
 import { runWrangler } from "./wrangler/wrangler.node.ts";
 
 /** The options of `meridian deploy`. */
@@ -62,12 +69,8 @@ const stopsAnyway = ({ severity, path }: Finding): boolean => severity !== "warn
 function settingsFor({ env }: DeployOptions, machine: Machine): PlatformSettings | string[] {
   try {
     const settings = machine.settings(env);
-    const { environment, namedEnvironment: named } = settings;
-    if (env !== undefined || environment === named) return settings;
-    return [
-      `error: CLOUDFLARE_ENV selects ${named}, in this shell or in .env, but ${fileOf(settings)} has no [env.${named}].`,
-      'For the main environment:  npx meridian deploy --env=""',
-    ];
+    const fault = whyNotSelected(settings, env, "deploy");
+    return fault === undefined ? settings : `error: ${fault}`.split("\n");
   } catch (error) {
     return `error: ${(error as Error).message}`.trimEnd().split("\n");
   }
@@ -142,6 +145,7 @@ async function checkAndDeploy(
   const audience = machine.chooseHosts === undefined ? "pipeline" : "person";
   if (!options.dryRun)
     return machine.publish({ ...wanted, newSecrets: options.newSecrets === true, localSecrets, audience }, machine);
+  for (const line of describeFurtherHosts(publicRoutes(settings), settings, config)) machine.err(line);
   const words = [...wranglerOptions(settings), "--dry-run", "--outdir", join(PROJECT.output, "deploy")];
   if ((await machine.build(words)) !== 0) {
     machine.err("wrangler failed: see above. Nothing was deployed.");

@@ -4,6 +4,7 @@
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { isRoutable } from "../../config/deployment/public-routes.ts";
 import { readText, readTextLeniently } from "../input/read-text.node.ts";
 import { IS_CLONE, PROJECT, upwardFrom, withDocumentPaths } from "./locations.node.ts";
 
@@ -34,21 +35,25 @@ export function wranglerFile(project: string = PROJECT.folder): string {
   return found ?? join(usesWrangler ? apart : project, "wrangler.toml");
 }
 
-/** Writes the file unless it exists. Returns its path if it was written. */
-export function addWranglerFile(project: string = PROJECT.folder): string | undefined {
+/** Writes the file unless it exists. Returns its path if it was written. `site`: the host that names the Worker. */
+export function addWranglerFile(project: string = PROJECT.folder, site?: string): string | undefined {
   const file = wranglerFile(project);
   if (existsSync(file)) return undefined;
   mkdirSync(dirname(file), { recursive: true });
-  const text = wranglerText(workerName(project), dirname(file) === project ? "" : "../");
+  const text = wranglerText(workerName(project, site), dirname(file) === project ? "" : "../");
   writeFileSync(file, withDocumentPaths(text), { flag: "wx" });
   return file;
 }
 
-/** Each project gets its own name, so that two sites of one account do not replace each other's CDN. */
-function workerName(project: string): string {
+/**
+ * Each site gets its own name, because two sites of one account may both have their CDN in a folder `cdn`. A server
+ * without a public name leaves only the folder.
+ */
+function workerName(project: string, site = ""): string {
+  const isPublic = /\.[a-z][\w-]*$/i.test(site) && isRoutable(site);
   // With "-staging" it must fit the 63 characters of a DNS label.
   const words =
-    basename(project)
+    (isPublic ? site : basename(project))
       .toLowerCase()
       .slice(0, 40)
       .match(/[a-z0-9]+/g) ?? [];

@@ -14,7 +14,11 @@ import { atTerminal, CTRL_C, CTRL_D } from "./pseudo-terminal.node.ts";
 const guide = readFileSync(`${ROOT}docs/deploying.md`, "utf8");
 const [INIT = "", , DEPLOY = ""] = /^```sh\n([\s\S]*?)^```/m.exec(guide)?.[1]?.split("\n") ?? [];
 const PROPOSAL = /^```text\n([\s\S]*?)\n\n/m.exec(guide)?.[1] ?? "the guide shows no proposal";
-const [WORKER, STAGING, WRANGLER_FILE] = ["meridian-shop", "meridian-shop-staging", "meridian-cdn/wrangler.toml"];
+const [WORKER, STAGING, WRANGLER_FILE] = [
+  "meridian-www-example-com",
+  "meridian-www-example-com-staging",
+  "meridian-cdn/wrangler.toml",
+];
 
 const scratch = makeScratch();
 const project = new Project(join(scratch, "shop"));

@@ -21,8 +21,8 @@ const [INIT = "", , , PURGE = ""] = commands("The first deployment");
 const [FIRST = ""] = commands("Deploying without a terminal");
 const [PUT_SECRET = "", DEPLOY = ""] = commands("Closing the origin");
 const [ROLLBACK = ""] = commands("Going back");
-const [TAKE_OFF = ""] = commands("Taking Meridian out");
-const [WORKER, STAGING] = ["meridian-shop", "meridian-shop-staging"];
+const [TAKE_OFF = "", RETURN = ""] = commands("Taking Meridian out");
+const [WORKER, STAGING] = ["meridian-www-example-com", "meridian-www-example-com-staging"];
 const [SITE, CONTROL] = ["www.example.com", "cdn-control.example.com"];
 const KEY = "the-origin-key";
 
@@ -116,11 +116,11 @@ test("a Free plan is named, and leaves neither a Worker nor a token", async () =
   expect(account.workers.size).toBe(0);
 });
 
-test("after a refused route the code is said to be live, and its token to be valid", async () => {
+test("after a refused route the site is said to be as before, and the token to be valid", async () => {
   account.forbidden = /^(?:PUT|POST) .*\/routes$/;
   const said = await failing(FIRST);
-  expect(said).toContain(`The new code is live (version ${liveVersion()})`);
-  expect(said).toContain("The admin token above is valid");
+  expect(said).toContain(`Version ${liveVersion()} is uploaded, but:\n  wrangler did not set the routes`);
+  expect(said).toMatch(/the site is as before\.\n.*\nKeep the admin token above/);
   expect(said).not.toContain("rollback");
   expect(said).not.toContain(account.live(WORKER)?.secrets.CLUSTER_KEY);
   expect(hostsOf(WORKER)).toEqual([CONTROL]);
@@ -252,16 +252,25 @@ test("a record that is not proxied fails the deployment, which is said to be liv
   expect(said).toContain(`Version ${liveVersion()} is live, but:\n  https://${SITE}: its DNS record is not proxied`);
 });
 
-test("a route that is taken out of the file is removed, or the command fails", async () => {
-  edit("wrangler.toml", /^routes = \[[\s\S]*?^\]\n/m, blocks("Taking Meridian out", "toml").join());
-  account.forbidden = /^DELETE/;
-  expect(await failing(TAKE_OFF)).toContain(
-    `${SITE}/* is not removed and still leads to Meridian (Authentication error`,
+test("one command takes a project that does not build off its site, and the next deployment returns", async () => {
+  const configuration = project.read("meridian.config.ts");
+  project.write("meridian.config.ts", "export default {");
+  expect(await failing(TAKE_OFF, 2)).toContain("confirm with --yes");
+  expect(await run(`${TAKE_OFF} --yes --json`)).toContain(
+    JSON.stringify({ worker: WORKER, removed: [`${SITE}/*`], remaining: [], controlHost: CONTROL }),
   );
-  account.forbidden = undefined;
-  expect(await run(TAKE_OFF)).toContain(`Removed ${SITE}/*`);
   expect([hostsOf(WORKER), hostsOf(STAGING).length]).toEqual([[CONTROL], 2]);
   expect((await visit(SITE)).headers.has("meridian-request-id")).toBe(false);
+
+  project.write("meridian.config.ts", configuration);
+  expect(await run(RETURN)).toContain(`Purged what Meridian had cached for ${SITE}/*`);
+  expect((await visit(SITE)).headers.has("meridian-request-id")).toBe(true);
+});
+
+test("a route that is taken out of the file is removed", async () => {
+  edit("wrangler.toml", /^ {2}\{ pattern = "www.*\n/m, "");
+  expect(await run(DEPLOY)).toContain(`Removed ${SITE}/*`);
+  expect([hostsOf(WORKER), hostsOf(STAGING).length]).toEqual([[CONTROL], 2]);
 });
 
 test("wrangler's logs have no secret", () => {

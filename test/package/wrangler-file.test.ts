@@ -34,3 +34,14 @@ test.each(["wrangler.toml", "wrangler.json", "../wrangler.jsonc", ".dev.vars"])(
     expect(readFileSync(file, "utf8")).toContain('main = "../.meridian/');
   },
 );
+
+test.each([
+  ["www.example.com", "meridian-www-example-com"],
+  ["blog.example.com", "meridian-blog-example-com"],
+  ["localhost", "meridian-cdn"],
+  ["192.168.0.2", "meridian-cdn"],
+])("the Worker for %s in a folder cdn is %s, and keeps that name", (site, name) => {
+  const folder = join(scratch, site, "cdn");
+  for (const host of [site, "other.example.com"]) addWranglerFile(folder, host);
+  expect(unstable_readConfig({ config: wranglerFile(folder) }).name).toBe(name);
+});

@@ -90,7 +90,8 @@ async function identify(
     });
   }
   const digest = await sha256(presented);
-  const own = findToken(tokens, digest);
+  const { runToken } = ports;
+  const own = findToken(runToken && now() < (runToken.expiresAt ?? 0) ? [...tokens, runToken] : tokens, digest);
   if (own !== undefined) return { kind: "admitted", token: own };
   if (!CREATED.test(presented)) return UNKNOWN;
   const listed = await created.read(ports);

@@ -5,6 +5,7 @@ import type { Command } from "commander";
 import type { DeployOptions, Machine } from "../../deploy/deploy.node.ts";
 import { CONFIG_NAME, installedFile, shown } from "../../package/locations.node.ts";
 import { addWranglerFile, whyWranglerMisreads, wranglerFile } from "../../package/wrangler-file.node.ts";
+import { outliveReader } from "../closed-output.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { ownConfiguration } from "../own-configuration.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
@@ -32,6 +33,7 @@ Examples:
   npx meridian deploy
 
 It deploys ${CONFIG_NAME}. At a terminal, a first deployment proposes its hosts, and writes them after a yes.
+It takes a site's traffic last, and gives it back unless the check passes. To go back later:  npx meridian undeploy
 ${shown(installedFile("docs/deploying.md"))} leads to the first deployment.`,
     )
     .action(async (options: DeployOptions, command: Command) => {
@@ -47,6 +49,8 @@ ${shown(installedFile("docs/deploying.md"))} leads to the first deployment.`,
       const { config } = await ownConfiguration(command);
       const written = addWranglerFile();
       if (written !== undefined) terminal.err(`Wrote ${shown(written)}.`);
+      // A lost terminal must not end the run between a new route and its check.
+      if (!options.dryRun) outliveReader();
       const { ask, err: say } = terminal;
       const machine: Machine = {
         ...processMachine,

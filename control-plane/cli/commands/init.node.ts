@@ -136,7 +136,7 @@ async function init(
   else {
     await writeFile(DEFAULT_CONFIG, configuration);
     makeStateFolder();
-    const written = addWranglerFile();
+    const written = addWranglerFile(PROJECT.folder, host?.replace(/:\d+$/, "") ?? url.hostname);
     if (written !== undefined) say(`Wrote ${shown(written)}, for deployments.`);
     say(`Wrote ${CONFIG_NAME}. Its comments explain each route.`);
   }

@@ -42,8 +42,14 @@ const credentialsShape = z.union([z.object({ token: z.string() }), z.object({ ke
 const envelopeShape = z.object({
   success: z.boolean(),
   result: z.unknown().optional(),
+  result_info: z.unknown().optional(),
   errors: z.array(z.object({ code: z.number(), message: z.string() })).nullish(),
 });
+
+const pageShape = z.object({ page: z.number(), per_page: z.number(), total_count: z.number() });
+
+/** Pages of one list that are read. Each has 50 accounts. */
+const LIST_PAGES = 100;
 
 /** How to log in, and how to do without. */
 export const LOG_IN = [
@@ -135,32 +141,51 @@ async function accountsOfLogin(call: PlatformCall, settings: PlatformSettings): 
   return { kind: "opened", accounts: own.length > 0 ? own : all };
 }
 
-const callerOf =
+/** Reads all pages of a list, by wrangler's `hasMorePages`. A success without Cloudflare's envelope gives its text. */
+export const callerOf =
   (base: string, credentials: Readonly<Record<string, string>>): PlatformCall =>
   async (path, shape, method, content) => {
     const failed = (detail: string, codes: readonly number[] = []) => ({ kind: "failed", codes, detail }) as const;
     const signal = AbortSignal.timeout(OPERATION_LIMITS.answerMillis);
     const agent = proxiedAgent();
     try {
-      const { origin, pathname, search } = new URL(base + path);
+      const url = new URL(base + path);
       const headers = {
         ...credentials,
         "user-agent": USER_AGENT,
         ...(content && { "content-type": "application/json" }),
       };
-      const request = { origin, path: pathname + search, method: method ?? "GET", headers, signal };
-      const { statusCode, body } = await agent.request({ ...request, body: content ? JSON.stringify(content) : null });
-      const envelope = envelopeShape.safeParse(parseJson(await body.text())).data;
-      if (envelope?.success !== true) {
-        const errors = envelope?.errors ?? [];
-        const said = errors.map(({ code, message }) => `${message} (code ${code})`).join("; ");
-        return failed(
-          said || `status ${statusCode}`,
-          errors.map(({ code }) => code),
-        );
+      const earlier: unknown[] = [];
+      for (let page = 1; page <= LIST_PAGES; url.searchParams.set("page", `${++page}`)) {
+        const request = {
+          origin: url.origin,
+          path: url.pathname + url.search,
+          method: method ?? "GET",
+          headers,
+          signal,
+        };
+        const { statusCode, body } = await agent.request({
+          ...request,
+          body: content ? JSON.stringify(content) : null,
+        });
+        const text = await body.text();
+        const envelope = envelopeShape.safeParse(parseJson(text)).data ?? { success: statusCode === 200, result: text };
+        if (!envelope.success) {
+          const errors = envelope.errors ?? [];
+          const said = errors.map(({ code, message }) => `${message} (code ${code})`).join("; ");
+          return failed(
+            said || `status ${statusCode}`,
+            errors.map(({ code }) => code),
+          );
+        }
+        const items = Array.isArray(envelope.result) ? envelope.result : undefined;
+        earlier.push(...(items ?? []));
+        const info = pageShape.safeParse(envelope.result_info).data;
+        if (items?.length && info !== undefined && info.page * info.per_page < info.total_count) continue;
+        const result = shape.safeParse(items === undefined ? envelope.result : earlier);
+        return result.success ? { kind: "value", value: result.data } : failed("its answer has an unknown form");
       }
-      const result = shape.safeParse(envelope.result);
-      return result.success ? { kind: "value", value: result.data } : failed("its answer has an unknown form");
+      return failed(`its list has more than ${LIST_PAGES} pages`);
     } catch (error) {
       const { code = "", message } = error as NodeJS.ErrnoException;
       return failed(connectionFault(signal.aborted ? "UND_ERR_HEADERS_TIMEOUT" : code, message).clause);

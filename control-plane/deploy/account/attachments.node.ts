@@ -1,14 +1,20 @@
-// Reads the routes, custom domains and DNS records that concern a Worker, and removes those of its routes and domains
-// that wrangler.toml no longer lists. wrangler does that only while the file lists another one of the same kind.
+// Reads the routes, custom domains and DNS records that concern a Worker, and removes routes and domains.
+// wrangler removes them only with an upload or a list that has another one of the same kind.
 
 import * as z from "zod";
 import { type PlatformSettings, publicRoutes } from "../../../config/deployment/platform-settings.ts";
 import { hostPattern, isWithin, type PublicRoute } from "../../../config/deployment/public-routes.ts";
 import type { Account, PlatformAnswer } from "./account.node.ts";
-import { type AccountHosts, type Attachment, leftOver } from "./attachments.ts";
+import type { AccountHosts, Attachment } from "./attachments.ts";
 
 const zonesShape = z.array(
-  z.object({ id: z.string(), name: z.string(), status: z.string().optional(), paused: z.boolean().optional() }),
+  z.object({
+    id: z.string(),
+    name: z.string(),
+    status: z.string().optional(),
+    paused: z.boolean().optional(),
+    type: z.string().optional(),
+  }),
 );
 const routesShape = z.array(z.object({ id: z.string(), pattern: z.string(), script: z.string().nullish() }));
 const ownRoutesShape = z.array(z.object({ pattern: z.string(), zone_name: z.string().optional() }));
@@ -75,7 +81,11 @@ export async function accountHosts(
   if (listed.kind === "failed") gaps.push({ kind: "domain", where: "anywhere", detail: listed.detail });
   return {
     attachments,
-    zones: zones.map(({ name, status = "active", paused }) => ({ name, isActive: status === "active" && !paused })),
+    zones: zones.map(({ name, status = "active", paused, type }) => ({
+      name,
+      isActive: status === "active" && !paused,
+      isPartial: type === "partial",
+    })),
     ...(await recordsOf(account, zones, new Set([...wanted.map(hostPattern), ...servers]))),
     gaps,
   };
@@ -100,17 +110,17 @@ async function recordsOf(
   return { lookedUp, records: records.map(({ name, proxied }) => ({ name, isProxied: proxied === true })) };
 }
 
-/** Removes what is left over. Returns the account as it is afterwards, and the reasons of refusals. */
-export async function removeLeftOver(
+/** Removes these attachments of `hosts`. Returns the account as it is afterwards, and the reasons of refusals. */
+export async function removeAttachments(
   account: Account,
   settings: PlatformSettings,
   hosts: AccountHosts,
+  unwanted: readonly Attachment[],
 ): Promise<{ readonly hosts: AccountHosts; readonly refusals: readonly string[] }> {
-  const resources = leftOver(hosts, settings).flatMap(({ resource }) => resource ?? []);
-  const refusals = [];
-  for (const resource of resources) {
-    const answer = await account.call(resource, z.unknown(), "DELETE");
-    if (answer.kind === "failed") refusals.push(answer.detail);
+  const refusals = new Set<string>();
+  for (const { resource } of unwanted) {
+    const answer = resource === undefined ? undefined : await account.call(resource, z.unknown(), "DELETE");
+    if (answer?.kind !== "value") refusals.add(answer?.detail ?? "this login cannot read its zone's routes");
   }
-  return { hosts: resources.length === 0 ? hosts : await accountHosts(account, settings), refusals };
+  return { hosts: unwanted.length === 0 ? hosts : await accountHosts(account, settings), refusals: [...refusals] };
 }

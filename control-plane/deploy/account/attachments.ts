@@ -23,7 +23,7 @@ export interface Attachment extends PublicRoute {
 /** What could be read of the zones that a Worker has or wants. */
 export interface AccountHosts {
   readonly attachments: readonly Attachment[];
-  readonly zones: readonly { readonly name: string; readonly isActive: boolean }[];
+  readonly zones: readonly { readonly name: string; readonly isActive: boolean; readonly isPartial?: boolean }[];
   /** The address records of the hosts that wrangler.toml names in full, and of origins with a client certificate. */
   readonly records: readonly { readonly name: string; readonly isProxied: boolean }[];
   /** The hosts whose records could be read, whether they have any or not. */
@@ -36,7 +36,8 @@ export interface AccountHosts {
   }[];
 }
 
-const isSame = (one: PublicRoute, other: PublicRoute): boolean =>
+/** Whether two routes or domains are one to Cloudflare. */
+export const isSame = (one: PublicRoute, other: PublicRoute): boolean =>
   one.kind === other.kind &&
   hostPattern(one) === hostPattern(other) &&
   pathPattern(one) === pathPattern(other) &&
@@ -84,11 +85,17 @@ export function conflictsIn(hosts: AccountHosts, settings: PlatformSettings): st
   });
 }
 
+/** The Worker's routes and domains. */
+export const attachedTo = ({ attachments }: AccountHosts, { name }: PlatformSettings): Attachment[] =>
+  attachments.filter(({ worker }) => worker === name);
+
+/** The patterns of routes, for a message. */
+export const patternsOf = (routes: readonly PublicRoute[]): string => routes.map(({ pattern }) => pattern).join(", ");
+
 /** The Worker's routes and domains that wrangler.toml does not list. */
-export const leftOver = ({ attachments }: AccountHosts, settings: PlatformSettings): Attachment[] =>
-  attachments.filter(
-    (attachment) =>
-      attachment.worker === settings.name && !publicRoutes(settings).some((route) => isSame(route, attachment)),
+export const leftOver = (hosts: AccountHosts, settings: PlatformSettings): Attachment[] =>
+  attachedTo(hosts, settings).filter(
+    (attachment) => !publicRoutes(settings).some((route) => isSame(route, attachment)),
   );
 
 /** Why no request for a host can reach a Worker, if the account shows that. */

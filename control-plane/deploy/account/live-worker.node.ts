@@ -1,5 +1,5 @@
-// What an account has of a Worker: its secrets' names, its last migration and the versions that serve. `deploy` reads
-// this before and after wrangler runs, because wrangler activates the code before it sets the routes.
+// What an account has of a Worker: whose code it is, its variables, its last migration and the versions that serve.
+// `deploy` reads this before and after wrangler runs, because wrangler activates the code before it sets the routes.
 
 import * as z from "zod";
 import type { PlatformSettings } from "../../../config/deployment/platform-settings.ts";
@@ -17,21 +17,43 @@ const deploymentsShape = z.object({
   deployments: z.array(z.object({ versions: z.array(z.object({ version_id: z.string() })) })),
 });
 
+const bindingsShape = z.object({
+  bindings: z.array(z.object({ name: z.string(), type: z.string(), text: z.string().nullish() })).nullish(),
+});
+
+/** The script of wrangler's `createDraftWorker`, alone or as the part of a form. */
+const EMPTY_SCRIPT = /^export default \{ fetch\(\) \{\} \}\r?$/m;
+
 /** The Worker with this name. */
 export async function liveWorker({ id, call }: Account, name: string): Promise<PlatformAnswer<LiveWorker>> {
-  const [secrets, service, listed] = await Promise.all([
+  const [secrets, service, listed, settings] = await Promise.all([
     call(`/accounts/${id}/workers/scripts/${name}/secrets`, secretsShape),
     call(`/accounts/${id}/workers/services/${name}`, serviceShape),
     call(`/accounts/${id}/workers/scripts/${name}/deployments`, deploymentsShape),
+    call(`/accounts/${id}/workers/scripts/${name}/settings`, bindingsShape),
   ]);
   if (secrets.kind === "failed") {
-    const none = { exists: false, secrets: [], migration: undefined, versions: [] };
+    const none: LiveWorker = { code: "none", secrets: [], variables: {}, migration: undefined, versions: [] };
     return secrets.codes.some((code) => NOT_FOUND.includes(code)) ? { kind: "value", value: none } : secrets;
   }
   if (service.kind === "failed") return service;
   if (listed.kind === "failed") return listed;
+  if (settings.kind === "failed") return settings;
+  const bindings = (settings.value.bindings ?? []).filter(({ type }) => type !== "secret_text");
+  const objects = bindings.filter(({ type }) => type === "durable_object_namespace").map((binding) => binding.name);
+  let code: LiveWorker["code"] = objects.includes("SHARD") && objects.includes("HUB") ? "meridian" : "other";
+  if (bindings.length === 0) {
+    const script = await call(
+      `/accounts/${id}/workers/services/${name}/environments/production/content/v2`,
+      z.string(),
+    );
+    if (script.kind === "failed") return script;
+    if (EMPTY_SCRIPT.test(script.value)) code = "empty";
+  }
+  const variables = bindings.filter(({ type }) => type === "plain_text" || type === "json");
   const value = {
-    exists: true,
+    code,
+    variables: Object.fromEntries(variables.map((binding) => [binding.name, binding.text ?? undefined])),
     secrets: secrets.value.map((secret) => secret.name),
     migration: service.value.default_environment.script.migration_tag ?? undefined,
     // The first is the latest.
@@ -45,13 +67,3 @@ export const describeUnread = (
   { codes, detail }: Extract<PlatformAnswer<unknown>, { kind: "failed" }>,
   { name }: PlatformSettings,
 ): string[] => [`Cloudflare did not describe the Worker ${name}: ${detail}.`, ...(codes.length === 0 ? [] : LOG_IN)];
-
-const bindingsShape = z.object({ bindings: z.array(z.object({ name: z.string(), type: z.string() })) });
-
-/** The names of the Worker's variables that outlast a deployment although the file does not have them. */
-export async function keptVariables({ id, call }: Account, { name, keep_vars }: PlatformSettings): Promise<string[]> {
-  if (keep_vars !== true) return [];
-  const read = await call(`/accounts/${id}/workers/scripts/${name}/settings`, bindingsShape);
-  const bindings = read.kind === "value" ? read.value.bindings : [];
-  return bindings.filter(({ type }) => type === "plain_text" || type === "json").map((binding) => binding.name);
-}

@@ -2,12 +2,16 @@
 // claims more than that shows.
 
 import { environmentOption, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
+import { hostPattern, type PublicRoute } from "../../../config/deployment/public-routes.ts";
 
 /** A Worker as it is deployed. One that does not exist has nothing. */
 export interface LiveWorker {
-  readonly exists: boolean;
+  /** `empty`: that of the Worker which `wrangler secret put` creates. */
+  readonly code: "none" | "empty" | "meridian" | "other";
   readonly secrets: readonly string[];
-  /** Absent for the empty Worker that `wrangler secret put` creates. */
+  /** The variables that are no secrets. Those with JSON have no text. */
+  readonly variables: Readonly<Record<string, string | undefined>>;
+  /** Absent if the Worker declares its classes in `exports`. */
   readonly migration: string | undefined;
   /** The versions that get requests: two during a gradual deployment. */
   readonly versions: readonly string[];
@@ -30,23 +34,30 @@ export function describeFailure(
       ? "Meridian needs the Workers Paid plan, and this account has the Free plan. Change it in Cloudflare's dashboard."
       : "wrangler did not finish: see above.";
   const repeat = "Correct the cause, and repeat the same command.";
-  if (after === undefined || (after.exists && after.versions.length === 0)) {
+  if (after === undefined || (after.code !== "none" && after.versions.length === 0)) {
     return [cause, `The new code may be live. To find out:  ${wranglerFor(settings, "deployments status")}`, repeat];
   }
   if (after.versions.join() !== before.versions.join()) {
     const live = `The new code is live (version ${after.versions.join(", ")}), but its routes may be incomplete.`;
     return [cause, live, repeat, ...wayBack(before, settings)];
   }
-  const unchanged = before.migration === undefined ? "" : ` Version ${before.versions.join(", ")} still runs.`;
+  const unchanged = before.code !== "meridian" ? "" : ` Version ${before.versions.join(", ")} still runs.`;
   return [cause, `Nothing was deployed.${unchanged}`, repeat];
 }
 
 /** The command that returns to the version before. Cloudflare refuses that across a migration, such as the first. */
-export function wayBack({ migration, versions }: LiveWorker, settings: PlatformSettings): string[] {
+export function wayBack({ code, migration, versions }: LiveWorker, settings: PlatformSettings): string[] {
   const [version, ...more] = versions;
-  if (migration === undefined || migration !== settings.migrations?.at(-1)?.tag || version === undefined) return [];
+  const wanted = settings.migrations?.at(-1)?.tag ?? migration;
+  if (code !== "meridian" || migration !== wanted || version === undefined) return [];
   return more.length > 0 ? [] : [`To go back:  ${wranglerFor(settings, `rollback ${version}`)}`];
 }
+
+/** The command that takes Meridian off these hosts, or off all of the site. */
+export const undeployCommand = (settings: PlatformSettings, routes: readonly PublicRoute[] = []): string => {
+  const hosts = new Set(routes.map((route) => hostPattern(route).replace(/^\*.*/, '"$&"')));
+  return ["npx meridian undeploy", ...hosts].join(" ") + environmentOption(settings);
+};
 
 /** What has become of an admin token that was shown before the upload. */
 export function describeToken(after: LiveWorker | undefined): string {

@@ -5,7 +5,7 @@
 import { setTimeout } from "node:timers/promises";
 import { type Dispatcher, ProxyAgent } from "undici";
 import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
-import { fetchResponse } from "../../site/fetch-response.node.ts";
+import { type FetchOptions, fetchResponse } from "../../site/fetch-response.node.ts";
 import { otherApi, proxiedAgent } from "../account/account.node.ts";
 import type { ArrivalPorts, HostAnswer } from "./arrival.ts";
 
@@ -20,13 +20,19 @@ export function hostConnector(): (() => Dispatcher) | undefined {
 }
 
 /** This machine's network and clock. */
-export function arrivalPorts(): ArrivalPorts {
+export function arrivalPorts(signal: AbortSignal = new AbortController().signal): ArrivalPorts {
   const connect = hostConnector();
-  return { ask: connect && ((url, fields) => ask(connect(), url, fields)), now: Date.now, pause: setTimeout };
+  return {
+    ask: connect && ((url, fields) => ask(url, fields, { dispatcher: connect(), signal })),
+    now: Date.now,
+    // The caller reads the signal.
+    pause: (time) => setTimeout(time, undefined, { signal }).catch(() => undefined),
+    signal,
+  };
 }
 
-async function ask(dispatcher: Dispatcher, url: string, sent: Readonly<Record<string, string>>): Promise<HostAnswer> {
+async function ask(url: string, sent: Readonly<Record<string, string>>, options: FetchOptions): Promise<HostAnswer> {
   const request = { server: url, path: new URL(url).pathname, fields: { "user-agent": "meridian-deploy", ...sent } };
-  const response = await fetchResponse(request, { dispatcher, bodyMillis: 0 });
+  const response = await fetchResponse(request, { ...options, bodyMillis: 0 });
   return "status" in response ? response : { code: response.code, fault: response };
 }

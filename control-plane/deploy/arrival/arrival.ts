@@ -8,6 +8,7 @@ import type { Millis } from "../../../config/runtime/units.ts";
 import { isChallenge } from "../../client/cloudflare-challenge.ts";
 import type { ConnectionFault } from "../../site/connection-faults.ts";
 import { isFromMeridian, plainUrlOf, REDIRECT_ADVICE, whyNotRedirected } from "../../site/plain-http.ts";
+import { resolved } from "../../site/response.ts";
 import { type AccountHosts, rivalsFor, whyNoRequests } from "../account/attachments.ts";
 
 /**
@@ -16,6 +17,9 @@ import { type AccountHosts, rivalsFor, whyNoRequests } from "../account/attachme
  */
 export const PROPAGATION_MILLIS = 120_000;
 export const PROPAGATION_PAUSE_MILLIS = 3_000;
+
+/** Failed requests after which a site is not asked again. Visitors get the same failure meanwhile. */
+const FAILED_TRIES = 2;
 
 /** A response's head, or why there is none. `code` is the system's or TLS's. */
 export type HostAnswer =
@@ -42,6 +46,8 @@ export interface SoughtDeployment {
   readonly worker: string | undefined;
   readonly version: string;
   readonly hosts: AccountHosts;
+  /** By URL, what the hosts answered before this run took them. */
+  readonly before?: ReadonlyMap<string, HostAnswer>;
 }
 
 /** Requests and time. */
@@ -50,6 +56,8 @@ export interface ArrivalPorts {
   readonly ask: ((url: string, fields: Readonly<Record<string, string>>) => Promise<HostAnswer>) | undefined;
   readonly now: () => number;
   readonly pause: (time: Millis) => Promise<void>;
+  /** Ends requests and pauses early. */
+  readonly signal?: { readonly aborted: boolean };
 }
 
 /** A target for each route. For a wildcard, one for each of the `known` hosts that it covers. */
@@ -62,12 +70,14 @@ export function targetsOf(
     const pattern = hostPattern(route);
     const candidates = new Set([pattern.replace(/^\*/, ""), ...known, controlHost ?? ""]);
     const hosts = [...candidates].filter((host) => /^\w/.test(host) && coversHost(route, host));
-    if (hosts.length === 0) return [{ name: route.pattern, route, url: undefined, role: "site" }];
+    const hasSite = pattern === controlHost || hosts.some((host) => host !== controlHost);
+    const unknown: HostTarget[] = hasSite ? [] : [{ name: route.pattern, route, url: undefined, role: "site" }];
     const scheme = /^http:/i.test(route.pattern) ? "http" : "https";
-    return hosts.map((host) => {
+    const named = hosts.map((host): HostTarget => {
       const url = `${scheme}://${host}${pathPattern(route).replace(/\*$/, "")}`;
       return { name: url.replace(/\/$/, ""), route, url, role: host === controlHost ? "control" : "site" };
     });
+    return [...named, ...unknown];
   });
   return [...new Map(targets.map((target) => [target.name, target])).values()];
 }
@@ -85,20 +95,33 @@ export async function verdictOn(
   const url = new URL(target.url);
   const certain = whyNoRequests(sought.hosts, url.hostname);
   if (certain !== undefined) return { kind: "wrong", cause: certain };
-  const { ask, now, pause } = ports;
+  const { ask, now, pause, signal } = ports;
   if (ask === undefined) return unverified("Cloudflare's API is on this machine, so no host was asked");
   const until = now() + PROPAGATION_MILLIS;
-  for (;;) {
-    let verdict = judge(await ask(url.href, { [DEPLOYMENT_FIELD]: sought.version }), target, url, sought);
-    if (verdict.kind === "reached" && target.role === "site") verdict = judgeOrigin(await ask(url.href, {}));
-    if (verdict.kind === "reached" && target.role === "site") return judgePlainHttp(url, ask);
-    if (verdict.kind === "reached" || !verdict.mayPass || now() >= until) return verdict;
-    await pause(PROPAGATION_PAUSE_MILLIS as Millis);
+  const before = sought.before?.get(url.href);
+  for (let failures = 0; ; await pause(PROPAGATION_PAUSE_MILLIS as Millis)) {
+    const answer = await ask(url.href, { [DEPLOYMENT_FIELD]: sought.version });
+    let verdict = judge(answer, target, url, sought);
+    if ("fault" in answer && before !== undefined && "status" in before) failures += 1;
+    if (verdict.kind === "reached" && target.role === "site") {
+      verdict = judgeOrigin(await ask(url.href, {}), url, before);
+      if (verdict.kind === "reached") return judgePlainHttp(url, ask);
+      failures += 1;
+    }
+    const isOver = failures === FAILED_TRIES || now() >= until || signal?.aborted;
+    if (verdict.kind === "reached" || !verdict.mayPass || isOver) return verdict;
   }
 }
 
-function judge(answer: HostAnswer, { route }: HostTarget, url: URL, { hosts, worker }: SoughtDeployment): HostVerdict {
+function judge(
+  answer: HostAnswer,
+  { route }: HostTarget,
+  url: URL,
+  { hosts, worker, before }: SoughtDeployment,
+): HostVerdict {
   if ("fault" in answer) {
+    if ("status" in (before?.get(url.href) ?? {}))
+      return wrong(`it answered before, but not now: ${answer.fault.clause}`);
     const hasRecord = route.kind === "domain" || hosts.records.some(({ name }) => name === url.hostname);
     return judgeFault(answer.code, answer.fault, hasRecord ? "record" : "unknown");
   }
@@ -122,7 +145,9 @@ function judge(answer: HostAnswer, { route }: HostTarget, url: URL, { hosts, wor
     const cause = `a rule of the zone, or the server, answers with ${status}${to}`;
     return { kind: "unverified", cause, mayPass: true };
   }
-  return wrong(`Cloudflare answers with ${status}, but not from Meridian: check the zone's Workers Routes`);
+  return wrong(
+    `Cloudflare answers with ${status}, but not from Meridian: check that its DNS record is proxied, and the zone's Workers Routes`,
+  );
 }
 
 function judgeFault(code: string, { kind, clause }: ConnectionFault, dns: "record" | "unknown"): HostVerdict {
@@ -139,14 +164,23 @@ function judgeFault(code: string, { kind, clause }: ConnectionFault, dns: "recor
 
 /** The errors of `Proxy-Status` that mean that Meridian did not get through to its origin (RFC 9209 section 2.3). */
 const NO_ORIGIN =
-  /(?:^|, *)meridian;error=(dns_\w+|tls_\w+|connection_(?:refused|timeout|terminated)|destination_\w+|proxy_(?:loop_detected|configuration_error))/;
+  /(?:^|, *)meridian;error=(dns_\w+|tls_\w+|connection_(?:refused|timeout|terminated)|destination_\w+|http_(?:response_timeout|protocol_error)|proxy_(?:loop_detected|configuration_error|internal_error))/;
 
-function judgeOrigin(answer: HostAnswer): HostVerdict {
-  if ("fault" in answer) return unverified(`Meridian answers, but not for its first page: ${answer.fault.clause}`);
-  const error = NO_ORIGIN.exec(answer.fields["proxy-status"] ?? "")?.[1];
-  return error === undefined || answer.status < 500
-    ? { kind: "reached" }
-    : wrong(`it reaches Meridian, but Meridian does not reach the origin (${answer.status}, ${error})`);
+/** `before`: the host's answer without Meridian, if this run has taken it. */
+function judgeOrigin(answer: HostAnswer, url: URL, before: HostAnswer | undefined): HostVerdict {
+  if ("fault" in answer) return wrong(`Meridian answers, but not for its first page: ${answer.fault.clause}`);
+  const { status, fields } = answer;
+  const error = NO_ORIGIN.exec(fields["proxy-status"] ?? "")?.[1];
+  if (error !== undefined && status >= 500)
+    return wrong(`it reaches Meridian, but Meridian does not reach the origin (${status}, ${error})`);
+  if (before === undefined || "fault" in before || before.status === status) return { kind: "reached" };
+  // A waiting room or a page for maintenance says when to return.
+  if (status >= 500 && before.status < 500 && fields["retry-after"] === undefined)
+    return wrong(`its first page answered with ${before.status} before, and with ${status} through Meridian`);
+  const isLoop = fields.location !== undefined && resolved(fields.location, url.href)?.href === url.href;
+  return isLoop && fields["set-cookie"] === undefined
+    ? wrong("its first page redirects to itself through Meridian: check the origin's url, and the zone's SSL mode")
+    : { kind: "reached" };
 }
 
 /** A site that reaches the deployment is also asked on plain HTTP. A response that Meridian has not seen is as before. */

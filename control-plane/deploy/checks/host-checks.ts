@@ -138,6 +138,44 @@ function checkSites(settings: PlatformSettings, config: Config, { routes, contro
   return unrouted.length === 0 ? findings : [...findings, warning(placeOf(settings, "routes"), detail)];
 }
 
+/**
+ * The origin whose pages a host gets only because a route is for all hosts. Undefined if the configuration names the
+ * host, or the server is asked under that name.
+ */
+export function borrowedOrigin(host: string, { routes, origins, aliases }: Config): string | undefined {
+  const general = routes.findLast(({ match }) => match.hosts === undefined);
+  const isNamed = routes.some(
+    ({ match: { hosts = [], paths = ["/*"] } }) =>
+      paths.includes("/*") && hosts.some((pattern) => coversHost({ pattern }, host)),
+  );
+  const origin = origins[general?.origin ?? ""];
+  if (origin === undefined || isNamed || Object.entries(aliases).flat().includes(host)) return undefined;
+  const sent = origin.host?.toLowerCase() ?? new URL(origin.url).hostname;
+  return sent === host || (sent === "client" && !host.startsWith("*")) ? undefined : origin.url;
+}
+
+/**
+ * The warnings for those of `taken` that get another host's pages. A single host may be the site of an origin with
+ * another name, but each further one may have a site or a redirect of its own.
+ */
+export function describeFurtherHosts(
+  taken: readonly PublicRoute[],
+  settings: PlatformSettings,
+  config: Config,
+): string[] {
+  const { routes, controlHost } = entrancesOf(settings, config);
+  const hosts = [...new Set(siteRoutes(routes, controlHost).map(hostPattern))];
+  return hosts.flatMap((host) => {
+    const isFurther = (hosts.length > 1 || host.startsWith("*")) && taken.some((route) => hostPattern(route) === host);
+    const origin = isFurther ? borrowedOrigin(host, config) : undefined;
+    if (origin === undefined) return [];
+    return (
+      `warning: ${host} will show the pages of ${origin}, instead of any other site or redirect that it has today. ` +
+      `To keep that, remove it from routes in ${fileOf(settings)}, or give it a route with match.hosts.`
+    );
+  });
+}
+
 /** Only a request from the same zone passes a route. One from workers.dev reaches the route's Worker. */
 function checkOriginsElsewhere(settings: PlatformSettings, config: Config, entrances: Entrances): Finding[] {
   const sites = siteRoutes(entrances.routes, entrances.controlHost);

@@ -51,6 +51,10 @@ function bindingsOf(config: Config): NamedBinding[] {
   return [["telemetry.requestLog.to.bucket", bucket, line], ...limits];
 }
 
+/** Whether every request passes the Worker before the static assets. In a list, `!` begins an exception. */
+const runsWorkerFirst = (setting: boolean | readonly string[] = false): boolean =>
+  typeof setting === "boolean" ? setting : setting.includes("/*") && !setting.some((path) => path.startsWith("!"));
+
 /**
  * Errors and warnings about these settings, and about origins that would behave differently on the platform than
  * locally.
@@ -61,6 +65,16 @@ export function checkPlatform(settings: PlatformSettings, config: Config): Findi
   const refuse = (path: string, detail: string) => findings.push({ severity: "error", path, detail });
   if (settings.placement !== undefined) {
     refuse(`${file}: placement`, "moves the edge away from its clients, and every hit with it: remove it");
+  }
+  if (settings.assets !== undefined && !runsWorkerFirst(settings.assets.run_worker_first)) {
+    const line = fileOf(settings).endsWith(".toml") ? "run_worker_first = true" : '"run_worker_first": true';
+    findings.push({
+      ...error(`${file}: assets`, "would answer before the cache, the access rules and the dashboard, on all hosts"),
+      remedy: {
+        advice: "Let your code serve the files through their binding, and write this in assets",
+        lines: [line],
+      },
+    });
   }
   // Clients reach the default entrypoint. Its own setting overrides the Worker's.
   const ownCache = settings.exports?.default?.cache?.enabled;

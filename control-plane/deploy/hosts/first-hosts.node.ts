@@ -1,6 +1,6 @@
 // Chooses the hosts of a first deployment with the person at the terminal: reads the account, shows a proposal, and
 // writes it after a yes. It changes nothing in the account, and asks nothing about a Worker that is already deployed.
-// `wrangler login` cannot read DNS, so a request to the site then shows whether Cloudflare proxies it.
+// `wrangler login` cannot read DNS, so a request to the site may then show that Cloudflare does not proxy it.
 
 import { entrancesOf, type PlatformSettings, sectionOf } from "../../../config/deployment/platform-settings.ts";
 import { CONTROL_HOST_VARIABLE } from "../../../config/deployment/public-routes.ts";
@@ -47,7 +47,8 @@ export async function chooseHosts(wanted: Wanted, dialogue: Dialogue): Promise<C
   const { accounts } = opened;
   for (const account of accounts) {
     const live = await liveWorker(account, settings.name ?? "");
-    if (live.kind === "value" && live.value.migration !== undefined) return { kind: "kept" };
+    // The deployment refuses a Worker that is not this project's.
+    if (live.kind === "value" && !["none", "empty"].includes(live.value.code)) return { kind: "kept" };
     // A member need not have access to the Workers of every account.
     if (live.kind === "failed" && accounts.length === 1)
       return { kind: "stopped", lines: describeUnread(live, settings) };
@@ -113,12 +114,12 @@ async function proposalFor(
   return { ...proposal, lines, accountId: accounts.length > 1 ? account.id : undefined };
 }
 
-/** How a host is served, as a request shows it. */
+/** How a host is served, as a request shows it. `CF-Ray` proves nothing: a hosting provider may use Cloudflare too. */
 async function observedState(host: string): Promise<HostState> {
   const answer = await arrivalPorts().ask?.(`https://${host}/`, {});
   if (answer === undefined) return "unknown";
   if ("fault" in answer) return answer.code === "ENOTFOUND" ? "absent" : "unknown";
-  return answer.fields["cf-ray"] === undefined ? "direct" : "proxied";
+  return answer.fields["cf-ray"] === undefined ? "direct" : "unknown";
 }
 
 /** The errors for which a deployment with these hosts would be refused. */

@@ -20,6 +20,7 @@ import {
 import { whyNoControlHost } from "../../../config/schema/rules.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import type { AccountHosts, Attachment } from "../account/attachments.ts";
+import { borrowedOrigin } from "../checks/host-checks.ts";
 
 /** How many names are tried for the control host. Each costs a call of the API. */
 const CONTROL_NAMES = 5;
@@ -137,10 +138,21 @@ function whyNoSite(
   return state === "absent" && isOrigin(host, config) ? `${host} is an origin, but has no DNS record.` : undefined;
 }
 
-function describeSite({ host, state }: SiteHost, hosts: AccountHosts, settings: PlatformSettings): string[] {
+/** A partial zone's DNS is at another provider (Cloudflare's documents, "CNAME setup"). */
+const whoCreates = (hosts: AccountHosts, host: string): string =>
+  zoneOf(hosts, host)?.isPartial
+    ? `First create its record at your DNS provider: a CNAME to ${host}.cdn.cloudflare.net.`
+    : "Cloudflare creates its DNS record and certificate.";
+
+function describeSite(
+  { host, state }: SiteHost,
+  hosts: AccountHosts,
+  config: Config,
+  settings: PlatformSettings,
+): string[] {
   const effect =
     state === "absent"
-      ? "is a new name for the site. Cloudflare creates its DNS record and certificate."
+      ? `is a new name for the site. ${whoCreates(hosts, host)}`
       : "sends ALL its visitors to Meridian from now on. Its DNS record stays as it is.";
   const rivals = rivalsOn(hosts, host, settings).map((rival) => {
     if (rival.kind === "domain")
@@ -150,7 +162,10 @@ function describeSite({ host, state }: SiteHost, hosts: AccountHosts, settings: 
     return `${rival.pattern} belongs to ${ownerOf(rival)}, which may then no longer get this host's requests.`;
   });
   const doubt = state === "unknown" ? ["That record must be proxied, which could not be checked."] : [];
-  return [`${host} ${effect}`, ...[...doubt, ...rivals].map((line) => `  ${line}`)];
+  const origin = borrowedOrigin(host, config);
+  const instead = state === "absent" ? "" : ", instead of any other site or redirect that it has today";
+  const pages = origin === undefined ? [] : [`It will show the pages of ${origin}${instead}.`];
+  return [`${host} ${effect}`, ...[...pages, ...doubt, ...rivals].map((line) => `  ${line}`)];
 }
 
 /** The proposal for these hosts. `controls`: the result of `controlNames`. */
@@ -198,8 +213,8 @@ export function proposeHosts(
     ],
     controlHost,
     lines: [
-      ...sites.flatMap((site) => describeSite(site, hosts, settings)),
-      `${controlHost} is a new name for the dashboard and for purges. Cloudflare creates its DNS record and certificate.`,
+      ...sites.flatMap((site) => describeSite(site, hosts, config, settings)),
+      `${controlHost} is a new name for the dashboard and for purges. ${whoCreates(hosts, controlHost)}`,
       ...(hosts.lookedUp.includes(controlHost) ? [] : [unread]),
       ...hosts.gaps
         .filter(({ where }) => where === "anywhere")

@@ -32,7 +32,7 @@ export function purgeCommand({ config, settings }: Hooked): string {
 export async function compareHooks(
   { id, call }: Account,
   wanted: Hooked,
-  before: Pick<LiveWorker, "migration" | "versions">,
+  before: Pick<LiveWorker, "code" | "versions">,
 ): Promise<{ readonly options: readonly string[]; readonly advice: readonly string[] }> {
   const { hook = NONE, settings } = wanted;
   const digestIn = async (version: string): Promise<unknown> => {
@@ -41,8 +41,7 @@ export async function compareHooks(
       (read.kind === "value" && read.value.resources.bindings.find(({ name }) => name === HOOK_VARIABLE)?.text) || NONE
     );
   };
-  // Before the first migration, nothing is cached.
-  const live = await Promise.all(before.migration === undefined ? [] : before.versions.map(digestIn));
+  const live = await Promise.all(before.code === "meridian" ? before.versions.map(digestIn) : []);
   const isChanged = live.some((digest) => digest !== hook);
   const change = live.includes(NONE) ? "may be new" : "or its variables have changed";
   const advice = [

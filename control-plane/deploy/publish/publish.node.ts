@@ -1,18 +1,19 @@
-// A deployment to an account: what can be refused is refused before the upload. Afterwards it removes routes that are
-// left over, and checks that each host reaches the new version. Every step can be repeated, and every failure says what
-// is live. It never prints or replaces a secret that is set. A new admin token is shown before the upload, so that no
-// interruption can lose it.
+// A deployment to an account: what can be refused is refused before the upload. The upload sets every route except those
+// that would take a site's traffic, which take-site.node.ts adds last. Every step can be repeated, and every failure or
+// interruption says what is live. It never prints or replaces a secret that is set. A new admin token is shown before
+// the upload, so that no interruption can lose it.
 
 import { randomBytes } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
+import { RECORDED_CONTROL_VARIABLE } from "../../../config/deployment/deployment-check.ts";
 import { whyNoCertificate } from "../../../config/deployment/origin-reach.ts";
 import {
   entrancesOf,
-  fileOf,
   namedHosts,
   originKind,
   type PlatformSettings,
   publicRoutes,
+  type WrittenRoute,
 } from "../../../config/deployment/platform-settings.ts";
 import { type PublicRoute, ROUTES_VARIABLE, siteRoutes } from "../../../config/deployment/public-routes.ts";
 import { REQUIRED_SECRETS, secretsNeeded } from "../../../config/schema/secrets.ts";
@@ -21,20 +22,36 @@ import { withDocumentPaths } from "../../package/locations.node.ts";
 import { fetchResponse } from "../../site/fetch-response.node.ts";
 import { pathAndQuery } from "../../site/response.ts";
 import { type Account, openAccount } from "../account/account.node.ts";
-import { accountHosts, removeLeftOver } from "../account/attachments.node.ts";
-import { type AccountHosts, conflictsIn, leftOver } from "../account/attachments.ts";
-import { describeUnread, keptVariables, liveWorker } from "../account/live-worker.node.ts";
-import { describeFailure, describeToken, type LiveWorker, wayBack } from "../account/what-is-live.ts";
+import { accountHosts } from "../account/attachments.node.ts";
+import {
+  type AccountHosts,
+  attachedTo,
+  conflictsIn,
+  isSame,
+  leftOver,
+  patternsOf,
+  uncheckedDomains,
+} from "../account/attachments.ts";
+import { describeUnread, liveWorker } from "../account/live-worker.node.ts";
+import { whyForeign } from "../account/ownership.ts";
+import { describeFailure, describeToken, type LiveWorker, undeployCommand, wayBack } from "../account/what-is-live.ts";
 import { arrivalPorts, hostConnector } from "../arrival/arrival.node.ts";
-import { type HostTarget, type SoughtDeployment, targetsOf, verdictOn } from "../arrival/arrival.ts";
+import { type HostTarget, targetsOf } from "../arrival/arrival.ts";
+import { checkHosts, type Output } from "../arrival/check-hosts.node.ts";
 import { type HitPorts, reportHit } from "../arrival/first-hit.ts";
+import { makeRunToken, rehearsalAt } from "../arrival/rehearsal.node.ts";
 import { reportShields } from "../arrival/time-origins.node.ts";
-import { routesVariable } from "../checks/host-checks.ts";
+import { describeFurtherHosts, routesVariable } from "../checks/host-checks.ts";
 import { describeMissingSecrets, type LocalSecret } from "../secrets/missing-secrets.ts";
 import { makeToken } from "../secrets/new-token.node.ts";
+import { withRoutes } from "../wrangler/other-routes.node.ts";
+import { runWrangler } from "../wrangler/wrangler.node.ts";
 import { compareHooks, type Hooked } from "./changed-hook.node.ts";
+import { planRoutes, type RoutePlan } from "./route-plan.ts";
+import { isLeftToDashboard, settleRoutes } from "./settle-routes.node.ts";
 import { whyDomainsAreUnsafe, whyWorkersDevOpens } from "./side-effects.node.ts";
-import { upload } from "./upload.node.ts";
+import { asBefore, type Taken, type TakingPorts, takeSite } from "./take-site.node.ts";
+import { type UploadResult, upload } from "./upload.node.ts";
 
 /** For a first deployment. Cloudflare goes on accepting the site's purges. */
 const MOVE_PURGES =
@@ -50,8 +67,6 @@ export interface Publication extends Hooked {
   readonly audience: "person" | "pipeline";
 }
 
-type Output = Readonly<Record<"out" | "err", (line: string) => void>>;
-
 /** `usage`: the configuration cannot be deployed as it is. */
 export type DeployOutcome = "done" | "failed" | "usage";
 
@@ -65,75 +80,208 @@ export function wranglerOptions(settings: PlatformSettings): string[] {
   ];
 }
 
+/** The effects of a deployment. */
+export interface PublishPorts extends TakingPorts {
+  readonly openAccount: typeof openAccount;
+  /** Uploads, and sets `routes` or else those of the file. */
+  readonly upload: (
+    accountId: string,
+    settings: PlatformSettings,
+    upload: { readonly words: readonly string[]; readonly secrets: Readonly<Record<string, string>> },
+    routes: readonly WrittenRoute[] | undefined,
+  ) => Promise<UploadResult>;
+  readonly rehearsalAt: typeof rehearsalAt;
+  /** Calls back instead of ending the process, until the returned function is called. */
+  readonly onInterrupt: (callback: () => void) => () => void;
+}
+
+const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+
+const PROCESS_PORTS: PublishPorts = {
+  openAccount,
+  upload: (id, settings, { words, secrets }, routes) =>
+    routes === undefined
+      ? upload(id, words, secrets)
+      : withRoutes(settings, routes, (file) => upload(id, words, secrets, file)),
+  setRoutes: (id, settings, routes) =>
+    withRoutes(settings, routes, async (file) => {
+      const words = ["triggers", "deploy", "--env", settings.environment ?? ""];
+      return (await runWrangler(words, "show", { CLOUDFLARE_ACCOUNT_ID: id }, file)).code === 0 ? "set" : "failed";
+    }),
+  portsFor: arrivalPorts,
+  rehearsalAt,
+  onInterrupt(callback) {
+    for (const signal of SIGNALS) process.on(signal, callback);
+    return () => SIGNALS.map((signal) => process.off(signal, callback));
+  },
+};
+
+/** A deployment that nothing keeps from being uploaded. */
+interface Run extends Publication {
+  readonly account: Account;
+  readonly before: LiveWorker;
+  readonly hosts: AccountHosts;
+  readonly plan: RoutePlan;
+  readonly interrupt: AbortSignal;
+  readonly runToken: string;
+}
+
 /** Deploys, and checks the result. */
-export async function publish(asked: Publication, output: Output): Promise<DeployOutcome> {
-  const { settings, audience } = asked;
-  const { name = "" } = settings;
+export async function publish(
+  asked: Publication,
+  output: Output,
+  ports: PublishPorts = PROCESS_PORTS,
+): Promise<DeployOutcome> {
+  const { config, settings, audience } = asked;
   const fail = (lines: readonly string[]): DeployOutcome => {
     for (const line of lines) output.err(line);
     return "failed";
   };
-  const account = await openAccount(settings);
+  const account = await ports.openAccount(settings);
   if (!("call" in account)) return fail([...account, "Nothing was deployed."]);
-  const read = await liveWorker(account, name);
+  const read = await liveWorker(account, settings.name ?? "");
   if (read.kind === "failed") return fail([...describeUnread(read, settings), "Nothing was deployed."]);
   const before = read.value;
-  const isFirst = before.migration === undefined;
-  const wanted = { ...asked, newSecrets: asked.newSecrets || (isFirst && audience === "person") };
-  const { hosts: hostsBefore, obstacles } = await inspect(account, wanted, before);
+  const wanted = { ...asked, newSecrets: asked.newSecrets || (before.code !== "meridian" && audience === "person") };
+  const { hosts, obstacles } = await inspect(account, wanted, before);
   if (obstacles.length > 0) return fail([...obstacles, "Nothing was deployed."]);
 
+  const { controlHost } = entrancesOf(settings, config);
+  const plan = planRoutes(hosts, before, settings, controlHost);
+  for (const line of describeFurtherHosts(plan.held, settings, config)) output.err(line);
   const hooks = await compareHooks(account, wanted, before);
+  const [runToken, interruption] = [makeRunToken(), new AbortController()];
+  const run = { ...wanted, account, before, hosts, plan, interrupt: interruption.signal, runToken: runToken.token };
+  const words = [
+    ...wranglerOptions(settings),
+    ...hooks.options,
+    ...(controlHost === undefined ? [] : ["--var", `${RECORDED_CONTROL_VARIABLE}:${controlHost}`]),
+    ...(controlHost === undefined || plan.held.length === 0 ? [] : runToken.options),
+  ];
   const { secrets, newToken } = wanted.newSecrets ? createSecrets(before, output) : NO_SECRETS;
-  const result = await upload(account.id, [...wranglerOptions(settings), ...hooks.options], secrets);
-  if (result.kind === "failed") {
-    const again = await liveWorker(account, name);
-    const after = again.kind === "value" ? again.value : undefined;
-    const token = "API_TOKENS" in secrets ? [describeToken(after)] : [];
-    // The next run would find the new hook live, and ask for no purge.
-    const purge = after?.versions.join() === before.versions.join() ? [] : hooks.advice;
-    return fail([...describeFailure(result.code, { before, after }, settings), ...purge, ...token]);
+  const release = ports.onInterrupt(() => interruption.abort());
+  let [result, checked]: [UploadResult?, Checked?] = [];
+  try {
+    result = await ports.upload(
+      account.id,
+      settings,
+      { words, secrets },
+      plan.held.length > 0 ? plan.first : undefined,
+    );
+    if (result.kind === "failed") return fail(await describeUpload(run, result.code, hooks.advice, newToken));
+    checked = await putIntoService(run, result, ports, output);
+  } finally {
+    release();
   }
 
-  const { hosts, faults } = await settleRoutes(account, settings, { hosts: hostsBefore, wasLive: !isFirst }, output);
-  const devNames = result.targets.filter((target) => /^https:\/\/[^/]+\.workers\.dev$/.test(target));
+  const token = newToken === undefined ? [] : ["Keep the admin token above: it is not shown again."];
+  const hadSite = plan.held.length === 0 || siteRoutes(attachedTo(hosts, settings), controlHost).length > 0;
+  const [back = `There is no version to roll back to. To take Meridian off the site:  ${undeployCommand(settings)}`] =
+    hadSite ? wayBack(before, settings) : [];
+  if (checked.faults.length > 0) {
+    return fail([
+      `Version ${result.version} is ${hadSite ? "live" : "uploaded"}, but:`,
+      ...checked.faults.map((line) => `  ${line}`),
+      ...checked.state,
+      "Correct that, and repeat the same command.",
+      ...(hadSite ? hooks.advice : []),
+      ...token,
+      ...(hadSite || checked.state.length === 0 ? [back] : []),
+    ]);
+  }
+  // An environment without a site has no misses.
+  if (checked.targets.some(({ role }) => role === "site"))
+    await reportShields(config, { api: apiIn(checked.reached), newToken }, output);
+  const doubt =
+    checked.unverified === 0
+      ? ""
+      : " Open the hosts that are not verified in a browser: their responses must have Meridian-Request-Id.";
+  const purges = before.code === "meridian" && hadSite ? hooks.advice : [withDocumentPaths(MOVE_PURGES)];
+  for (const line of [`Deployed version ${result.version}.${doubt}`, ...purges, ...token, back]) output.out(line);
+  if (audience === "person") await showResult(checked, output);
+  return "done";
+}
+
+/** The lines after wrangler has failed with `code`. */
+async function describeUpload(
+  { account, settings, before, hosts, plan, interrupt }: Run,
+  code: unknown,
+  hookAdvice: readonly string[],
+  newToken: string | undefined,
+): Promise<string[]> {
+  const again = await liveWorker(account, settings.name ?? "");
+  const after = again.kind === "value" ? again.value : undefined;
+  const isUploaded = after?.versions.join() !== before.versions.join();
+  const asked = uncheckedDomains(hosts, settings).filter(
+    ({ pattern }) => !plan.held.some((one) => one.pattern === pattern),
+  );
+  const declined = `If you kept the DNS record of ${patternsOf(asked)}, write an unused name in its place, in both files.`;
+  return [
+    ...describeFailure(code, { before, after }, settings),
+    ...(isUploaded && asked.length > 0 && isAttended(process) && !interrupt.aborted ? [declined] : []),
+    ...asBefore(plan),
+    // The next run would find the new hook live, and ask for no purge.
+    ...(isUploaded ? hookAdvice : []),
+    ...(newToken === undefined ? [] : [describeToken(after)]),
+  ];
+}
+
+/** All hosts of the deployment, and what their checks have found. */
+interface Checked extends Taken {
+  readonly targets: readonly HostTarget[];
+}
+
+/** The control API's address, if it is among these targets. */
+function apiIn(targets: readonly HostTarget[]): string | undefined {
+  const control = targets.find(({ role }) => role === "control");
+  return control && `https://${new URL(control.url ?? "").host}`;
+}
+
+/** Checks the hosts that the upload has set, and then takes the others. Old routes go only once the new ones work. */
+async function putIntoService(
+  run: Run,
+  { version, targets: uploaded }: Extract<UploadResult, { readonly kind: "deployed" }>,
+  ports: PublishPorts,
+  output: Output,
+): Promise<Checked> {
+  const { account, config, settings, before, plan, interrupt } = run;
+  const settle = () =>
+    settleRoutes(account, settings, { hosts: run.hosts, wasLive: before.code === "meridian" }, output);
+  const { hosts, faults } = plan.held.length === 0 ? await settle() : { hosts: run.hosts, faults: [] };
+  const devNames = uploaded.filter((target) => /^https:\/\/[^/]+\.workers\.dev$/.test(target));
   const routes: PublicRoute[] = [
     ...publicRoutes(settings),
     ...leftOver(hosts, settings).filter(() => isLeftToDashboard(settings)),
     ...devNames.map((pattern) => ({ pattern, kind: "domain" }) as const),
   ];
-  const checked = await checkArrival(routes, wanted, { worker: name, version: result.version, hosts }, output);
-  const problems = [...faults, ...checked.faults];
-  const token = "API_TOKENS" in secrets ? ["Keep the admin token above: it is not shown again."] : [];
-  const back = wayBack(before, settings);
-  if (back.length === 0)
-    back.push(withDocumentPaths("There is no version to roll back to. To take Meridian off a host: docs/deploying.md"));
-  if (problems.length > 0) {
-    const repeat = "Correct that, and repeat the same command.";
-    return fail([
-      `Version ${result.version} is live, but:`,
-      ...problems.map((line) => `  ${line}`),
-      repeat,
-      ...hooks.advice,
-      ...token,
-      ...back,
-    ]);
-  }
-  // An environment without a site has no misses.
-  if (siteRoutes(routes, entrancesOf(settings, wanted.config).controlHost).length > 0)
-    await reportShields(wanted.config, { api: checked.api, newToken }, output);
-  const doubt =
-    checked.unverified === 0
-      ? ""
-      : " Open the hosts that are not verified in a browser: their responses must have Meridian-Request-Id.";
-  const purges = isFirst ? [withDocumentPaths(MOVE_PURGES)] : hooks.advice;
-  for (const line of [`Deployed version ${result.version}.${doubt}`, ...purges, ...token, ...back]) output.out(line);
-  if (audience === "person") await showResult(checked, output);
-  return "done";
+  const targets = targetsOf(routes, namedHosts(config), entrancesOf(settings, config).controlHost);
+  const held = targets.filter(({ role, route }) => role === "site" && plan.held.some((one) => isSame(one, route)));
+  const sought = { worker: settings.name, version, hosts };
+  const first = await checkHosts(
+    targets.filter((one) => !held.includes(one)),
+    sought,
+    { ...ports, interrupt },
+    output,
+  );
+  if (plan.held.length === 0 || first.faults.length > 0)
+    return { ...first, faults: [...faults, ...first.faults], state: asBefore(plan), targets };
+
+  // Behind Access the control host is not verified, but a service token may pass.
+  const api = apiIn(targets);
+  const rehearsal = api === undefined ? undefined : ports.rehearsalAt(api, run.runToken, interrupt);
+  const taken = await takeSite({ ...run, targets: held, sought, rehearsal }, ports, output);
+  return {
+    faults: taken.faults.length > 0 ? taken.faults : (await settle()).faults,
+    state: taken.state,
+    unverified: first.unverified + taken.unverified,
+    reached: [...taken.reached, ...first.reached],
+    targets,
+  };
 }
 
 /** The last lines for a person: a hit on the site, and the dashboard's address. */
-async function showResult({ site, dashboard }: Arrivals, { out }: Output): Promise<void> {
+async function showResult({ reached, targets }: Checked, { out }: Output): Promise<void> {
+  const [site, dashboard] = [reached.find(({ role }) => role === "site")?.url, apiIn(targets)];
   const connect = hostConnector();
   const visit: HitPorts["visit"] | undefined =
     connect &&
@@ -157,22 +305,26 @@ async function inspect(
   const certified = origins.filter(([name]) => originKind(name, settings) === "certificate");
   const servers = certified.map(([, { url }]) => new URL(url).hostname);
   const hosts = await accountHosts(account, settings, servers);
+  const named = [...namedHosts(config), ...Object.values(config.origins).map(({ url }) => new URL(url).hostname)];
+  const foreign = whyForeign(before, hosts, { settings, controlHost, named });
+  // Any other advice, as about secrets, would change that Worker.
+  if (foreign.length > 0) return { hosts, obstacles: foreign };
   const proxied = hosts.records.filter(({ isProxied }) => isProxied).map(({ name }) => name);
   const obstacles = [
-    ...(await missingSecrets(account, wanted, before)),
+    ...missingSecrets(wanted, before),
     ...conflictsIn(hosts, settings),
     ...certified.flatMap(([, origin]) => whyNoCertificate(origin, proxied) ?? []).map(({ detail }) => `${detail}.`),
     ...(isAttended(process) ? [] : await whyDomainsAreUnsafe(account, settings, hosts)),
     // A first deployment without routes has no other name.
-    ...(before.migration === undefined ? [] : await whyWorkersDevOpens(account, settings, hosts)),
+    ...(before.code !== "meridian" ? [] : await whyWorkersDevOpens(account, settings, hosts)),
   ];
   return { hosts, obstacles };
 }
 
-async function missingSecrets(account: Account, wanted: Publication, { secrets }: LiveWorker): Promise<string[]> {
+function missingSecrets(wanted: Publication, { secrets, variables }: LiveWorker): string[] {
   const { config, settings, newSecrets, localSecrets } = wanted;
   const present = [...secrets, ...(newSecrets ? REQUIRED_SECRETS : [])];
-  const kept = localSecrets.length === 0 ? [] : await keptVariables(account, settings);
+  const kept = settings.keep_vars === true ? Object.keys(variables) : [];
   const ofCode = localSecrets.map(({ name }) => name).filter((name) => !kept.includes(name));
   const needed = new Set([...secretsNeeded(config), ...(settings.secrets?.required ?? []), ...ofCode]);
   const missing = [...needed].filter((name) => !present.includes(name));
@@ -197,90 +349,4 @@ function createSecrets({ secrets: present }: LiveWorker, output: Output): Create
   const { token, record } = makeToken({ name: "admin", scopes: ["admin"] });
   output.out(`The admin token of this deployment, shown only once: ${token}`);
   return { secrets: { ...secrets, API_TOKENS: JSON.stringify([record]) }, newToken: token };
-}
-
-const listsRoutes = ({ routes, route }: PlatformSettings): boolean => routes !== undefined || route !== undefined;
-
-/** wrangler's way to keep the routes in the dashboard. */
-const isLeftToDashboard = (settings: PlatformSettings): boolean =>
-  !listsRoutes(settings) && settings.workers_dev === false;
-
-/** Makes the Worker's routes those of the file. A file without any list removes nothing. */
-async function settleRoutes(
-  account: Account,
-  settings: PlatformSettings,
-  { hosts: before, wasLive }: { readonly hosts: AccountHosts; readonly wasLive: boolean },
-  output: Output,
-): Promise<{ readonly hosts: AccountHosts; readonly faults: readonly string[] }> {
-  const uploaded = await accountHosts(account, settings);
-  if (isLeftToDashboard(settings)) return { hosts: uploaded, faults: [] };
-  const { hosts, refusals } = listsRoutes(settings)
-    ? await removeLeftOver(account, settings, uploaded)
-    : {
-        hosts: uploaded,
-        refusals: [`${fileOf(settings)} has no routes: list it there, or write routes = [] and workers_dev = false`],
-      };
-  const remaining = leftOver(hosts, settings).map(({ pattern }) => pattern);
-  const reason = refusals.length === 0 ? "" : ` (${[...new Set(refusals)].join("; ")})`;
-  const faults = remaining.map(
-    (pattern) =>
-      `${pattern} is not removed and still leads to Meridian${reason}. Cloudflare's dashboard can remove it.`,
-  );
-  for (const { pattern, kind } of leftOver(before, settings).filter((one) => !remaining.includes(one.pattern))) {
-    const gap = hosts.gaps.find((one) => one.kind === kind);
-    if (gap === undefined) output.out(`Removed ${pattern}, which ${fileOf(settings)} does not list.`);
-    else faults.push(`${pattern} may still lead to Meridian: Cloudflare did not list the ${kind}s (${gap.detail}).`);
-  }
-  // wrangler has replaced all of a kind that the file lists.
-  const gap = hosts.gaps.find(({ kind }) => !publicRoutes(settings).some((route) => route.kind === kind));
-  if (gap !== undefined && faults.length === 0 && listsRoutes(settings)) {
-    const doubt = `A ${gap.kind} that ${fileOf(settings)} no longer lists may still lead to Meridian: Cloudflare did not list the ${gap.kind}s (${gap.detail}).`;
-    if (gap.kind === "route" && gap.where === "anywhere" && wasLive) faults.push(doubt);
-    else output.err(`warning: ${doubt}`);
-  }
-  return { hosts, faults };
-}
-
-/** What the check of the hosts has found. */
-interface Arrivals {
-  readonly faults: readonly string[];
-  readonly unverified: number;
-  /** The control API's address, if that reaches the new version. */
-  readonly api: string | undefined;
-  /** The first URL of a site that reaches it. */
-  readonly site: string | undefined;
-  /** The control host's address, also if a login keeps this command out. */
-  readonly dashboard: string | undefined;
-}
-
-async function checkArrival(
-  routes: readonly PublicRoute[],
-  { config, settings }: Publication,
-  sought: SoughtDeployment,
-  output: Output,
-): Promise<Arrivals> {
-  const targets = targetsOf(routes, namedHosts(config), entrancesOf(settings, config).controlHost);
-  const ports = arrivalPorts();
-  if (targets.length > 0) output.err("Checking the hosts. A new route or certificate may take two minutes.");
-  const faults: string[] = [];
-  let unverified = 0;
-  const reached = new Set<HostTarget>();
-  await Promise.all(
-    targets.map(async (target) => {
-      const verdict = await verdictOn(target, sought, ports);
-      if (verdict.kind === "reached") {
-        reached.add(target);
-        output.out(`${target.name} reaches this deployment.`);
-        if (verdict.warning !== undefined) output.err(`warning: ${verdict.warning}.`);
-        return;
-      }
-      if (verdict.kind === "wrong") return void faults.push(`${target.name}: ${verdict.cause}.`);
-      unverified += 1;
-      output.err(`warning: ${target.name} is not verified: ${verdict.cause}.`);
-    }),
-  );
-  const control = targets.find(({ role }) => role === "control");
-  const dashboard = control && `https://${new URL(control.url ?? "").host}`;
-  const site = targets.find((target) => target.role === "site" && reached.has(target))?.url;
-  return { faults, unverified, api: control && reached.has(control) ? dashboard : undefined, site, dashboard };
 }

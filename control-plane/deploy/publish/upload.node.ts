@@ -18,11 +18,12 @@ export type UploadResult =
 const deployedShape = z.object({ type: z.literal("deploy"), version_id: z.string(), targets: z.array(z.string()) });
 const failedShape = z.object({ type: z.literal("command-failed"), code: z.unknown().optional() });
 
-/** Deploys to this account. `words` are wrangler's options. */
+/** Deploys to this account. `words` are wrangler's options, and `file` replaces its own. */
 export async function upload(
   accountId: string,
   words: readonly string[],
   secrets: Readonly<Record<string, string>>,
+  file?: string,
 ): Promise<UploadResult> {
   const folder = mkdtempSync(join(tmpdir(), "meridian-deploy-"));
   const [secretsFile, outputFile] = [join(folder, "secrets.json"), join(folder, "output.json")];
@@ -30,7 +31,7 @@ export async function upload(
     const more = Object.keys(secrets).length === 0 ? [] : ["--secrets-file", secretsFile];
     writeFileSync(secretsFile, JSON.stringify(secrets), { mode: 0o600 });
     const variables = { CLOUDFLARE_ACCOUNT_ID: accountId, WRANGLER_OUTPUT_FILE_PATH: outputFile };
-    const { code } = await runWrangler(["deploy", ...words, ...more], "show", variables);
+    const { code } = await runWrangler(["deploy", ...words, ...more], "show", variables, file);
     const output = existsSync(outputFile) ? readTextLeniently(outputFile) : "";
     passOn(output);
     const records = output.split("\n").map((line) => parseJson(line));

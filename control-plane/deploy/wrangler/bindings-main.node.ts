@@ -1,6 +1,6 @@
 // The process in which wrangler reads a project's variables and bindings for the local run (local/own-code/).
 // **Decided: it is a process of its own.** wrangler takes over a second to load, and keeps about 200 MB.
-// If a file is invalid, it exits without a message.
+// If wrangler's file is invalid, it sends only the place: an error's text may quote a value.
 
 import { join } from "node:path";
 import { getRegistryPath } from "@cloudflare/workers-utils";
@@ -13,7 +13,7 @@ import {
 } from "wrangler";
 import type { DeclaredBindings, Emulated } from "../../local/own-code/given-bindings.ts";
 import { hasOnlyOwnSecrets } from "../../local/prepare/dev-vars.node.ts";
-import { readSettings } from "./read-settings.node.ts";
+import { InvalidSettings, readSettings } from "./read-settings.node.ts";
 import { dotenvFiles } from "./wrangler-variables.node.ts";
 
 /** `file` is empty if there is no wrangler file. `.dev.vars` and `.env` are in `folder`. */
@@ -78,4 +78,13 @@ function emulatedBindings(settings: Unstable_Config, folder: string): Emulated {
   };
 }
 
-process.send?.(read(...process.argv.slice(2)), () => process.exit(0));
+function answer(): DeclaredBindings | string {
+  try {
+    return read(...process.argv.slice(2));
+  } catch (error) {
+    if (error instanceof InvalidSettings) return error.place;
+    throw error;
+  }
+}
+
+process.send?.(answer(), () => process.exit(0));

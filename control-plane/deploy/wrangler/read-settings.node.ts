@@ -8,7 +8,8 @@ import {
   unstable_convertConfigBindingsToStartWorkerBindings,
   unstable_readConfig,
 } from "wrangler";
-import type { BuildSettings, PlatformSettings } from "../../../config/deployment/platform-settings.ts";
+import { type BuildSettings, fileOf, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
+import { readTextLeniently } from "../../input/read-text.node.ts";
 import { PROJECT, shown } from "../../package/locations.node.ts";
 import { whyWranglerMisreads, wranglerFile } from "../../package/wrangler-file.node.ts";
 import { selectionFor } from "./wrangler-variables.node.ts";
@@ -26,7 +27,23 @@ export function selectedSettings(option: string | undefined): PlatformSettings {
     environment !== undefined && (option !== undefined || isDefined()) ? environment : undefined,
   );
   // Cloudflare's own CI names the Worker by this variable.
-  return { ...settings, name: variables.WRANGLER_CI_OVERRIDE_NAME ?? settings.name, namedEnvironment: named, file };
+  const { WRANGLER_CI_OVERRIDE_NAME: name } = variables;
+  const renamed = name !== undefined && { name, nameVariable: "WRANGLER_CI_OVERRIDE_NAME" };
+  return { ...settings, ...renamed, namedEnvironment: named, file };
+}
+
+/** The refusal of `command` if `CLOUDFLARE_ENV` names an environment that the file lacks. */
+export function whyNotSelected(
+  settings: PlatformSettings,
+  option: string | undefined,
+  command: string,
+): string | undefined {
+  const { environment, namedEnvironment: named } = settings;
+  if (option !== undefined || environment === named) return undefined;
+  return (
+    `CLOUDFLARE_ENV selects ${named}, in this shell or in .env, but ${fileOf(settings)} has no [env.${named}].\n` +
+    `For the main environment:  npx meridian ${command} --env=""`
+  );
 }
 
 /** The settings of an environment, with those of the others; none if there is no file. Throws if it is invalid. */
@@ -39,7 +56,7 @@ export function readSettings(environment: string | undefined, config: string = w
     ...unstable_readConfig({ config, env: env ?? "" }, { hideWarnings: true }),
     environment: env,
   });
-  const own = read(environment);
+  const own = withPlaceOfFault(config, () => read(environment));
   const names = [undefined, ...(own.definedEnvironments ?? [])];
   const others = names
     .filter((name) => name !== environment)
@@ -65,10 +82,43 @@ export function readSettings(environment: string | undefined, config: string = w
   };
 }
 
+/** A mistake in wrangler's file. Its `place` has the line if that is known, and never a value. */
+export class InvalidSettings extends Error {
+  readonly place: string;
+
+  constructor(place: string, detail: string) {
+    super(`${place}: ${detail}`);
+    this.place = place;
+  }
+}
+
+/** wrangler keeps the line of a syntax error out of its message. For a wrong setting, it quotes only the name. */
+function withPlaceOfFault<Read>(file: string, read: () => Read): Read {
+  try {
+    return read();
+  } catch (error) {
+    const { message, location } = error as Error & { readonly location?: { readonly line?: number } };
+    const [, name = "(?!)"] =
+      /^ *- (?:Expected |The field )?"(?:[^"\n]*\.)?(\w+)"(?! environment)/m.exec(message) ?? [];
+    const setting = new RegExp(`^[^#]*\\b${name}"?\\s*[=:]`);
+    const lines = readTextLeniently(file)
+      .split("\n")
+      .flatMap((text, index) => (setting.test(text) ? [index + 1] : []));
+    const line = location?.line ?? (lines.length === 1 ? lines[0] : undefined);
+    throw new InvalidSettings(line === undefined ? shown(file) : `${shown(file)}:${line}`, message);
+  }
+}
+
 function buildSettings(read: Unstable_Config, folder: string, setsNodeEnv: boolean): BuildSettings | undefined {
   const { rules, alias, define, tsconfig, jsx_factory: jsxFactory, jsx_fragment: jsxFragment } = read;
+  const keepNames = read.keep_names === false && { keepNames: false };
   const isUsualJsx = jsxFactory === "React.createElement" && jsxFragment === "React.Fragment";
   const isUsual =
-    isUsualJsx && !tsconfig && !setsNodeEnv && Object.keys({ ...rules, ...alias, ...define }).length === 0;
-  return isUsual ? undefined : { folder, rules, alias, define, tsconfig, jsxFactory, jsxFragment, setsNodeEnv };
+    isUsualJsx &&
+    !tsconfig &&
+    !setsNodeEnv &&
+    Object.keys({ ...rules, ...alias, ...define, ...keepNames }).length === 0;
+  return isUsual
+    ? undefined
+    : { folder, rules, alias, define, tsconfig, jsxFactory, jsxFragment, setsNodeEnv, ...keepNames };
 }

@@ -68,13 +68,17 @@ export function selectionFor(option: string | undefined, folder: string = PROJEC
  * Gives this process the selecting variables, as wrangler does with its own. Returns the reason instead if the variable
  * and the option for one environment would select different things: the commands that `deploy` prints use the option.
  */
-export function adoptSelection(option: string | undefined, folder: string = PROJECT.folder): string | undefined {
+export function adoptSelection(
+  option: string | undefined,
+  folder: string = PROJECT.folder,
+  command = "deploy",
+): string | undefined {
   const { environment, variables, ambiguous } = selectionFor(option, folder);
   if (ambiguous.length > 0) {
     const files = dotenvFiles(environment).slice(2).join(" or ");
     return (
       `CLOUDFLARE_ENV selects ${environment}, but wrangler reads ${ambiguous.join(" and ")} from ${files} only with ` +
-      `the option:  npx meridian deploy --env ${environment}`
+      `the option:  npx meridian ${command} --env ${environment}`
     );
   }
   Object.assign(process.env, variables);

@@ -35,10 +35,10 @@ export async function runWrangler(
   words: readonly string[],
   output: "show" | "keep",
   variables: Readonly<Record<string, string>> = {},
+  file: string = wranglerFile(),
 ): Promise<Ran> {
   // Not its `bin`, which passes no signal on, and exits with 0 if this script is killed.
   const script = fileURLToPath(import.meta.resolve("wrangler"));
-  const file = wranglerFile();
   const stream = output === "show" ? "inherit" : "pipe";
   makeStateFolder();
   const caches = { WRANGLER_CACHE_DIR: WRANGLER_CACHE, MINIFLARE_CACHE_DIR: WRANGLER_CACHE };

@@ -22,12 +22,13 @@ const DEFAULT_RULES = [
 
 /** The bundler's options. `wasm` gets the modules that the code imports. */
 export function wranglerRules(settings: BuildSettings, wasm: WasmModules): BuildOptions & { plugins: Plugin[] } {
-  const { folder = "", alias, rules = [], define, tsconfig, jsxFactory, jsxFragment } = settings;
+  const { folder = "", alias, rules = [], define, tsconfig, jsxFactory, jsxFragment, keepNames = true } = settings;
   // Always production, because the same script runs everywhere. A variable of that name keeps its effect.
   const mode = settings.setsNodeEnv ? "process.env.NODE_ENV" : '"production"';
   const modes = ["", "global.", "globalThis."].map((owner) => [`${owner}process.env.NODE_ENV`, mode]);
   return {
     platform: "browser",
+    keepNames,
     conditions: ["workerd", "worker", "browser"],
     loader: { ".js": "jsx", ".mjs": "jsx", ".cjs": "jsx" },
     define: { ...Object.fromEntries(modes), ...define },

@@ -76,7 +76,8 @@ export const digestOfHook = async (built: Built): Promise<string | undefined> =>
 export async function hookDigest(ownFile: string, settings?: BuildSettings): Promise<string | undefined> {
   if (!existsSync(ownFile)) return undefined;
   // Building the whole script reports a mistake. If that succeeds, the file has been saved meanwhile.
-  return buildOwnCode(ownFile, settings).then(digestOfHook, () => randomUUID());
+  // The digests that earlier releases have recorded are of code without kept names.
+  return buildOwnCode(ownFile, { ...settings, keepNames: false }).then(digestOfHook, () => randomUUID());
 }
 
 /** A hook's digest together with its variables, in any order. */

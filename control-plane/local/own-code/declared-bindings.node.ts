@@ -56,11 +56,13 @@ export async function readBindings(ownFile: string, before: ReadBindings): Promi
   if (files.length === 0) return nothing;
   const [misread] = used.flatMap((each) => whyWranglerMisreads(each) ?? []);
   const declared = misread === undefined ? await askWrangler(hasFile ? file : "", folder) : undefined;
-  const fault = misread ?? `wrangler cannot read ${shown(files[0] as string)} (npx meridian deploy --dry-run says why)`;
-  return { ...nothing, ...(declared ?? { fault }) };
+  if (typeof declared === "object") return { ...nothing, ...declared };
+  const place = declared ?? shown(files[0] as string);
+  return { ...nothing, fault: misread ?? `wrangler cannot read ${place} (npx meridian deploy --dry-run says why)` };
 }
 
-function askWrangler(file: string, folder: string): Promise<DeclaredBindings | undefined> {
+/** A text is the place of a mistake in wrangler's file. */
+function askWrangler(file: string, folder: string): Promise<DeclaredBindings | string | undefined> {
   const child = fork(moduleFile("control-plane/deploy/wrangler/bindings-main.node.ts"), [file, folder], {
     env: { ...ENVIRONMENT, WRANGLER_WRITE_LOGS: "false" },
     // An error's text may quote a value.
@@ -69,7 +71,7 @@ function askWrangler(file: string, folder: string): Promise<DeclaredBindings | u
     killSignal: "SIGKILL",
   });
   return new Promise((resolve) => {
-    child.once("message", (declared) => resolve(declared as DeclaredBindings));
+    child.once("message", (declared) => resolve(declared as DeclaredBindings | string));
     for (const event of ["error", "close"]) child.on(event, () => resolve(undefined));
   });
 }

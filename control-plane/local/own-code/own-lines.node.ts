@@ -20,12 +20,12 @@ const OF_MERIDIAN = ["edge/", "origin/", "control-plane/", "config/runtime/"].ma
 const isOwn = (place: string): boolean =>
   !/node_modules|^joined:/.test(place) && !OF_MERIDIAN.some((folder) => resolve(place).startsWith(folder));
 
-/** Whether own code has printed a line. Meridian's are JSON, and the runtime's own begin with a mark or a place in its source. */
+/** Whether own code has printed a line. Meridian's are JSON, and the runtime's own begin with a mark or a place in its source, or have its stack. */
 export const isOwnLog = ({ level, message }: RuntimeLine): boolean =>
   ["log", "info", "warn", "debug"].includes(level) &&
   readLogLine(message) === undefined &&
   !UNCAUGHT.test(message) &&
-  !/^(?:NOSENTRY |workerd\/|kj\/)/.test(message);
+  !/^(?:NOSENTRY |workerd\/|kj\/|(?:\w+ = )?\S+\.(?:rs|c\+\+|h):\d+: )|\nstack: .*@[\da-f]+/.test(message);
 
 export class OwnLines {
   readonly #notify: (text: string) => void;

@@ -13,6 +13,7 @@ import { type AccountHosts, conflictsIn, leftOver } from "../../../control-plane
 import { describeFailure, type LiveWorker } from "../../../control-plane/deploy/account/what-is-live.ts";
 import { checkDeployment, type Finding } from "../../../control-plane/deploy/checks/deploy-checks.ts";
 import { checkPlatform } from "../../../control-plane/deploy/checks/platform-checks.ts";
+import { withRoutes } from "../../../control-plane/deploy/wrangler/other-routes.node.ts";
 import { readSettings } from "../../../control-plane/deploy/wrangler/read-settings.node.ts";
 import { ROOT } from "../../tidy/source-tree.ts";
 
@@ -289,8 +290,38 @@ describe("the account", () => {
   });
 });
 
+test.each([
+  ["a syntax error", "workers_dev = false\nroutes = [ of-mistake ]\n", 3],
+  ["a wrong value", '# no workers_dev = here\nworkers_dev = "no"\n', 3],
+])("%s in wrangler's file is named with its line", (_, text, line) => {
+  expect(() => settingsOf(text)).toThrow(`wrangler.toml:${line}: `);
+});
+
+test.each([
+  ["", ["error assets"]],
+  [', run_worker_first = ["/api/*"]', ["error assets"]],
+  [', run_worker_first = ["/*", "!/img/*"]', ["error assets"]],
+  [', run_worker_first = ["/*"]', []],
+  [", run_worker_first = true", []],
+])("assets with %j may not answer before Meridian", (more, expected) => {
+  expect(findings(`assets = { directory = "."${more} }\n${MAIN}`, {})).toEqual(expected);
+});
+
+test("wrangler's copy of a file has other routes in one environment, and never opens workers.dev", async () => {
+  const settings = settingsOf(`${STAGING}route = "s.example.com/*"\nvars.A = 1\n`.replace(MAIN, ""), "staging");
+  const read = async (copy: string) => readSettings("staging", copy);
+  const copy = await withRoutes({ ...settings, name: "chosen" }, [], read, join(folder, "wrangler.toml"));
+  expect(copy).toMatchObject({
+    name: "chosen",
+    routes: [],
+    workers_dev: false,
+    vars: { A: 1 },
+    others: [{ name: "cdn" }],
+  });
+});
+
 test("a failure claims no more than the account shows, and offers no rollback across a migration", () => {
-  const before: LiveWorker = { exists: true, secrets: [], migration: "v1", versions: ["a"] };
+  const before: LiveWorker = { code: "meridian", secrets: [], variables: {}, migration: "v1", versions: ["a"] };
   const said = (after: LiveWorker | undefined, tag = "v1") =>
     describeFailure(undefined, { before, after }, { migrations: [{ tag }], environment: "staging" }).join("\n");
   expect(said(before)).toContain("Nothing was deployed. Version a still runs.");

@@ -92,6 +92,14 @@ test("a .dev.vars hides .env and says so, unless it has only the secrets that a 
   ]);
 });
 
+test("a class that refers to itself keeps its name, unless keep_names is off", async () => {
+  const file = among({ [OWN]: "class Gone { static of = () => new Gone(); }\nexport default Gone.name;" });
+  const nameWith = async (settings) =>
+    (await import(`data:text/javascript;base64,${btoa((await buildOwnCode(file, settings)).code)}`)).default;
+  expect(await nameWith({})).toBe("Gone");
+  expect(await nameWith({ keepNames: false })).not.toBe("Gone");
+});
+
 test("a variable named NODE_ENV keeps its effect", async () => {
   const file = among({ [OWN]: "export default process.env.NODE_ENV;" });
   expect((await buildOwnCode(file)).code).toContain('"production"');

@@ -1,5 +1,5 @@
-// A stand-in for Cloudflare's API: one account with the zone example.com. The calls and their shapes are those in
-// wrangler's source and in the package `cloudflare`. Each refusal names its source. An unknown call fails the test.
+// A stand-in for Cloudflare's API: one account with the zones example.com and example.net. The calls and their shapes
+// are those in wrangler's source and in the package `cloudflare`. Each refusal names its source. An unknown call fails the test.
 
 import { randomUUID } from "node:crypto";
 
@@ -46,6 +46,9 @@ export const EMPTY_ACCOUNT_ID = "fedcba9876543210fedcba9876543210";
 /** The API token that it accepts. */
 export const API_TOKEN = "stand-in-token";
 const forbidden = (): ApiRefusal => new ApiRefusal(10000, "Authentication error");
+/** The ids of the zones. The DNS of example.net is at another provider. */
+const ZONES: Readonly<Record<string, string>> = { "example.com": "zone", "example.net": "partial" };
+const zoneNameOf = (pattern: string): string => /example\.\w+/.exec(pattern)?.[0] ?? "";
 const idOf = (text: string): string => Buffer.from(text).toString("hex");
 
 /** The account. Tests read and change its fields. */
@@ -60,6 +63,8 @@ export class StandInAccount {
   zone: { readonly status: "active" | "pending"; readonly paused: boolean } = { status: "active", paused: false };
   /** Whether the login is also a member of the empty account. */
   hasTwoAccounts = false;
+  /** Further accounts of the login, which are listed first and refuse every call. */
+  strangers = 0;
   plan: "free" | "paid" = "paid";
   /** Calls, as method and path, for which the token has no permission. */
   forbidden: RegExp | undefined;
@@ -75,7 +80,9 @@ export class StandInAccount {
     try {
       if (request.headers.get("authorization") !== `Bearer ${API_TOKEN}` || this.forbidden?.test(call))
         throw forbidden();
-      const result = (await this.#ofWorker(call, request)) ?? this.#ofAccount(call, searchParams);
+      const result = (await this.#ofWorker(call, request)) ?? (await this.#ofAccount(call, searchParams, request));
+      if (result instanceof Response) return result;
+      if (/^GET \/(?:accounts|memberships|zones)$/.test(call)) return pageOf(result as unknown[], searchParams);
       if (result !== undefined) return Response.json({ success: true, result, errors: [], messages: [] });
       this.unknownCalls.push(call);
       throw new ApiRefusal(7003, "No route for that URI");
@@ -87,35 +94,44 @@ export class StandInAccount {
     }
   }
 
-  #ofAccount(call: string, query: URLSearchParams): unknown {
+  async #ofAccount(call: string, query: URLSearchParams, request: Request): Promise<unknown> {
     const name = query.get("name") ?? "";
-    const [, list, id] = /^DELETE \/(?:zones\/zone\/workers\/)?(routes|domains)\/(\w+)$/.exec(call) ?? [];
+    const [, list, id] = /^DELETE \/(?:zones\/\w+\/workers\/)?(routes|domains)\/(\w+)$/.exec(call) ?? [];
     if (id !== undefined) return this[list as "routes"].delete(Buffer.from(id, "hex").toString()) ? { id } : undefined;
+    const [, method, zone] = /^(GET|POST) \/zones\/(\w+)\/workers\/routes$/.exec(call) ?? [];
+    if (method === "GET")
+      return [...this.routes]
+        .filter(([pattern]) => ZONES[zoneNameOf(pattern)] === zone)
+        .map(([pattern, script]) => ({ id: idOf(pattern), pattern, script }));
+    if (method === "POST") {
+      const { pattern, script } = (await request.json()) as { pattern: string; script: string };
+      this.routes.set(pattern, script);
+      return { id: idOf(pattern), pattern, script };
+    }
+    if (/^GET \/accounts\/stranger/.test(call)) throw forbidden();
     // `wrangler delete` looks for what depends on the Worker.
     if (/^GET .*\/(?:tails\/by-consumer\/.+|(?:storage\/kv|durable_objects)\/namespaces)$/.test(call)) return [];
     const ofEmpty = call.split(`GET /accounts/${EMPTY_ACCOUNT_ID}/workers/`)[1];
     if (ofEmpty === "domains") return [];
     if (ofEmpty !== undefined) throw new ApiRefusal(10007, "This Worker does not exist on your account.");
     const accounts = [
+      ...Array.from({ length: this.strangers }, (_, index) => ({ id: `stranger${index}`, name: `Client ${index}` })),
       ...(this.hasTwoAccounts ? [{ id: EMPTY_ACCOUNT_ID, name: "Private" }] : []),
       { id: ACCOUNT_ID, name: "Team" },
     ];
-    const hasZone = name === "example.com" && query.get("account.id") !== EMPTY_ACCOUNT_ID;
+    const hasZone = name in ZONES && (query.get("account.id") ?? ACCOUNT_ID) === ACCOUNT_ID;
     const isProxied = this.records.get(name);
     const answers: Record<string, unknown> = {
       "GET /accounts": accounts,
       "GET /memberships": accounts.map((account) => ({ account, status: "accepted" })),
       "GET /subdomain": { subdomain: "team" },
-      "GET /zones": hasZone ? [{ id: "zone", name, ...this.zone }] : [],
+      "GET /zones": hasZone
+        ? [{ id: ZONES[name], name, type: ZONES[name] === "partial" ? "partial" : "full", ...this.zone }]
+        : [],
       "GET /zones/zone/dns_records": isProxied === undefined ? [] : [{ name, type: "A", proxied: isProxied }],
-      "GET /zones/zone/workers/routes": [...this.routes].map(([pattern, script]) => ({
-        id: idOf(pattern),
-        pattern,
-        script,
-      })),
       "GET /domains": [...this.domains].map(([hostname, service]) => ({ id: idOf(hostname), hostname, service })),
     };
-    return answers[call];
+    return answers[call.replace("/zones/partial/", "/zones/zone/")];
   }
 
   async #ofWorker(call: string, request: Request): Promise<unknown> {
@@ -137,7 +153,13 @@ export class StandInAccount {
       case "GET services/environments/production/routes":
         return [...this.routes]
           .filter(([, script]) => script === name)
-          .map(([pattern, script]) => ({ id: idOf(pattern), pattern, script, zone_name: "example.com" }));
+          .map(([pattern, script]) => ({ id: idOf(pattern), pattern, script, zone_name: zoneNameOf(pattern) }));
+      case "GET services/environments/production/content/v2": {
+        // wrangler's `fetchWorkerDefinitionFromDash`.
+        const form = new FormData();
+        form.set(live.metadata.main_module, new File([live.script], live.metadata.main_module));
+        return new Response(form);
+      }
       case "GET workers":
         return { subdomain: { ...subdomain(), url: `https://${name}.team.workers.dev` } };
       case "POST scripts/subdomain":
@@ -201,6 +223,8 @@ export class StandInAccount {
         return this.workers.delete(name);
       case "PUT scripts/domains/records": {
         const hosts = (await json<{ origins: { hostname: string }[] }>()).origins.map(({ hostname }) => hostname);
+        // Cloudflare's documents, "Custom Domains": the domain's own record takes the place of any other.
+        for (const host of hosts) this.records.delete(host);
         replace(this.domains, name, hosts);
         return [];
       }
@@ -249,4 +273,12 @@ export class StandInAccount {
 function replace(owners: Map<string, string>, worker: string, names: readonly string[]): void {
   for (const [name, owner] of owners) if (owner === worker) owners.delete(name);
   for (const name of names) owners.set(name, worker);
+}
+
+/** The package's `V4PagePaginationArray`: 20 items unless the call asks for more, and at most 50. */
+function pageOf(all: readonly unknown[], query: URLSearchParams): Response {
+  const [page, size] = [Number(query.get("page") ?? 1), Math.min(Number(query.get("per_page") ?? 20), 50)];
+  const result = all.slice((page - 1) * size, page * size);
+  const info = { page, per_page: size, count: result.length, total_count: all.length };
+  return Response.json({ success: true, result, result_info: info, errors: [], messages: [] });
 }

@@ -30,9 +30,18 @@ export class StandInNetwork {
   lastKey: string | null = null;
   /** The headers of each request that a Worker sent to its port 80. */
   readonly atPort80: Readonly<Record<string, string>>[] = [];
-  readonly #runtimes = new Map<string, { readonly id: string; readonly runtime: Miniflare }>();
+  /** Whether objects keep their storage across versions, as on the platform. Otherwise each has an empty cache. */
+  keepsStorage = false;
+  /** The page that the server has now. */
+  page = PAGE;
+  /** What a Worker's fetch of the server gets. Cloudflare answers a refused connection with 521 ("5xx errors"). */
+  server: "up" | "refusing" | "hanging" = "up";
+  /** Called with each request from the user's machine, when its response is ready. The response waits for it. */
+  beforeResponse: ((request: Request) => Promise<void> | void) | undefined;
+  readonly #runtimes = new Map<string, { readonly id: string; readonly runtime: Promise<Miniflare> }>();
   readonly #secure = createServer({ cert: ZONE_CERTIFICATE, key: ZONE_KEY }, this.#listener("https"));
   readonly #plain = createPlainServer(this.#listener("http"));
+  #home = "";
   readonly #sockets = new Set<Socket>();
   readonly #server = createDoor((socket) => {
     this.#sockets.add(socket.on("error", () => socket.destroy()).on("close", () => this.#sockets.delete(socket)));
@@ -46,6 +55,7 @@ export class StandInNetwork {
 
   /** Listens, and returns the variables that send a command's requests here. `home` replaces the user's settings. */
   async start(home: string): Promise<Record<string, string | undefined>> {
+    this.#home = home;
     await once(this.#server.listen(0, "127.0.0.1"), "listening");
     writeFileSync(join(home, "zone.pem"), ZONE_CERTIFICATE);
     const inherited = Object.keys(process.env).filter((name) => /^(?:CLOUDFLARE|CF)_|_proxy$/i.test(name));
@@ -67,7 +77,7 @@ export class StandInNetwork {
   async stop(): Promise<void> {
     this.#server.close();
     for (const socket of this.#sockets) socket.destroy();
-    for (const { runtime } of this.#runtimes.values()) await runtime.dispose();
+    for (const { runtime } of this.#runtimes.values()) await (await runtime).dispose();
   }
 
   /** The response that a visitor gets. */
@@ -75,16 +85,16 @@ export class StandInNetwork {
     const { hostname, protocol } = new URL(request.url);
     if (hostname === API_HOST) return this.account.answer(request);
     const { records, routes, domains, workers } = this.account;
-    if (records.get(hostname) === false) return new Response(...fromServer(request.url));
+    if (records.get(hostname) === false) return new Response(...fromServer(this.page, request.url));
     const devName = hostname.replace(/\.team\.workers\.dev$/, "");
     const worker =
-      (records.has(hostname) ? routes.get(`${hostname}/*`) : undefined) ??
+      (records.has(hostname) ? routes.get(routeFor(new URL(request.url), [...routes.keys()]) ?? "") : undefined) ??
       domains.get(hostname) ??
       (workers.get(devName)?.workersDev ? devName : undefined);
     const ray = { "cf-ray": "0-FRA" };
     if (worker === undefined)
       return records.has(hostname)
-        ? new Response(...fromServer(request.url, ray))
+        ? new Response(...fromServer(this.page, request.url, ray))
         : new Response(null, { status: 530 });
     const { method, url } = request;
     const body = request.body && (await request.arrayBuffer());
@@ -117,7 +127,9 @@ export class StandInNetwork {
     const body = await buffer(request);
     const fields = Object.entries(headers).filter(([name]) => !/^(?:connection|transfer-encoding)$/.test(name));
     const init = { method, headers: fields as [string, string][], body: body.length === 0 ? null : body };
-    const answer = await this.visit(new Request(`${scheme}://${headers.host}${url}`, init));
+    const sent = new Request(`${scheme}://${headers.host}${url}`, init);
+    const answer = await this.visit(sent);
+    await this.beforeResponse?.(sent);
     response.writeHead(answer.status, Object.fromEntries(answer.headers)).end(await answer.bytes());
   }
 
@@ -125,9 +137,18 @@ export class StandInNetwork {
     const version = this.account.live(worker) as ScriptVersion;
     const running = this.#runtimes.get(worker);
     if (running?.id === version.id) return running.runtime;
+    // Two runtimes must not share the storage.
+    const runtime = Promise.resolve(running?.runtime)
+      .then((earlier) => earlier?.dispose())
+      .then(() => this.#run(worker, version));
+    this.#runtimes.set(worker, { id: version.id, runtime });
+    return runtime;
+  }
+
+  #run(worker: string, version: ScriptVersion): Miniflare {
     const { id, script, wasm, secrets, metadata } = version;
     const of = (kind: string) => metadata.bindings.filter(({ type }) => type === kind);
-    const runtime = new Miniflare(
+    return new Miniflare(
       convertV4MiniflareOptions({
         modules: [
           { type: "ESModule", path: "worker.js", contents: script },
@@ -136,6 +157,7 @@ export class StandInNetwork {
         compatibilityDate: metadata.compatibility_date,
         compatibilityFlags: metadata.compatibility_flags,
         cf: false,
+        ...(this.keepsStorage && { resourcePersistencePath: join(this.#home, "objects", worker) }),
         host: "127.0.0.1",
         port: 0,
         bindings: Object.fromEntries([
@@ -154,16 +176,29 @@ export class StandInNetwork {
         ),
         outboundService: ({ url, headers }) => {
           if (!this.account.records.has(new URL(url).hostname)) return new WorkerResponse(null, { status: 530 });
+          if (this.server === "refusing") return new WorkerResponse(null, { status: 521 });
+          if (this.server === "hanging") return new Promise(() => undefined);
           if (url.startsWith("http:")) this.atPort80.push(Object.fromEntries(headers));
           else this.lastKey = headers.get("x-origin-key");
-          return new WorkerResponse(...fromServer(url));
+          return new WorkerResponse(...fromServer(this.page, url));
         },
       }),
     );
-    this.#runtimes.set(worker, { id, runtime });
-    await running?.runtime.dispose();
-    return runtime;
   }
+}
+
+/** The most specific pattern that matches a URL (Cloudflare's documents, "Routes", "Matching behavior"). */
+function routeFor({ protocol, hostname, pathname, search }: URL, patterns: readonly string[]): string | undefined {
+  const matching = patterns.flatMap((pattern) => {
+    const [, scheme = protocol, any, host = "", path = "", rest] =
+      /^(?:(https?:)\/\/)?(\*)?([^/]*)([^*]*)(\*)?$/.exec(pattern) ?? [];
+    const hasHost = any ? hostname.endsWith(host) : hostname === host;
+    const hasPath = rest ? (pathname + search).startsWith(path) : pathname + search === (path || "/");
+    return scheme === protocol && hasHost && hasPath
+      ? [{ pattern, host: host.length + (any ? 0 : 1), path: path.length }]
+      : [];
+  });
+  return matching.sort((one, other) => other.host - one.host || other.path - one.path)[0]?.pattern;
 }
 
 /** What the site's server answers to everything on port 443. */
@@ -172,10 +207,11 @@ const PAGE_FIELDS = { "content-type": "text/html", "cache-control": "public, max
 
 /** The arguments of the server's response. Its port 80 has only certificates' tokens, each of which is its own name. */
 function fromServer(
+  page: string,
   url: string,
   added: Record<string, string> = {},
 ): [string, { status: number; headers: Record<string, string> }] {
-  if (url.startsWith("https:")) return [PAGE, { status: 200, headers: { ...PAGE_FIELDS, ...added } }];
+  if (url.startsWith("https:")) return [page, { status: 200, headers: { ...PAGE_FIELDS, ...added } }];
   const [, token] = /\/\.well-known\/acme-challenge\/(.+)/.exec(url) ?? [];
   if (token !== undefined) return [token, { status: 200, headers: added }];
   return ["", { status: 301, headers: { location: url.replace("http:", "https:"), ...added } }];

@@ -65,6 +65,13 @@ function propose({ host = SITE, state = "proxied", config = configOf(), environm
   return { routes, said: result.lines.join("\n") };
 }
 
+test("a proposal says whose pages another host will show, and who creates a record in a partial zone", () => {
+  expect(propose({ host: "example.com" }).said).toContain(`It will show the pages of https://${SITE}, instead of`);
+  expect(propose({}).said).not.toContain("will show");
+  const zones = [{ name: "example.com", isActive: true, isPartial: true }];
+  expect(propose({ zones }).said).toContain(`at your DNS provider: a CNAME to ${CONTROL}.cdn.cloudflare.net`);
+});
+
 describe("a proposal", () => {
   const route = `${SITE}/* in example.com`;
   const zones = [...ACCOUNT.zones, { name: "eu.example.com", isActive: true }];

@@ -24,7 +24,7 @@ test.each([
   ["a removal is reported once", ["none"], undefined, /^$/, undefined],
 ])("%s", async (_name, versions, hook, said, recorded) => {
   const wanted = { config: {} as Config, settings: { vars: { MERIDIAN_CONTROL_HOST: "staging.example" } }, hook };
-  const { advice, options } = await compareHooks({ id: "", call }, wanted, { migration: "v1", versions });
+  const { advice, options } = await compareHooks({ id: "", call }, wanted, { code: "meridian", versions });
   expect(advice.join(" ")).toMatch(said);
   expect(options[1]?.split(":")[1]).toBe(recorded);
 });

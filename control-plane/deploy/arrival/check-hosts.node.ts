@@ -1,0 +1,54 @@
+// Checks several hosts at once, and reports each result. arrival.ts judges a host. The first host that is wrong
+// ends the check, because its visitors must not wait for the others' two minutes.
+
+import { type ArrivalPorts, type HostTarget, type SoughtDeployment, verdictOn } from "./arrival.ts";
+
+/** A command's two streams. */
+export type Output = Readonly<Record<"out" | "err", (line: string) => void>>;
+
+/** What the check of the hosts has found. */
+export interface Arrivals {
+  readonly faults: readonly string[];
+  readonly unverified: number;
+  readonly reached: readonly HostTarget[];
+}
+
+/** The fault of a run that has got a signal. */
+export const INTERRUPTED = "The command was interrupted.";
+
+/** Checks these targets until `interrupt`. `portsFor` gives ports that end with a signal. */
+export async function checkHosts(
+  targets: readonly HostTarget[],
+  sought: SoughtDeployment,
+  {
+    portsFor,
+    interrupt,
+  }: { readonly portsFor: (signal: AbortSignal) => ArrivalPorts; readonly interrupt: AbortSignal },
+  output: Output,
+): Promise<Arrivals> {
+  const failure = new AbortController();
+  const ports = portsFor(AbortSignal.any([interrupt, failure.signal]));
+  if (targets.length > 0) output.err("Checking the hosts. A new route or certificate may take two minutes.");
+  const faults: string[] = [];
+  const reached = new Set<HostTarget>();
+  let unverified = 0;
+  await Promise.all(
+    targets.map(async (target) => {
+      const verdict = await verdictOn(target, sought, ports);
+      if (interrupt.aborted || failure.signal.aborted) return;
+      if (verdict.kind === "reached") {
+        reached.add(target);
+        output.out(`${target.name} reaches this deployment.`);
+        if (verdict.warning !== undefined) output.err(`warning: ${verdict.warning}.`);
+      } else if (verdict.kind === "wrong") {
+        faults.push(`${target.name}: ${verdict.cause}.`);
+        failure.abort();
+      } else {
+        unverified += 1;
+        output.err(`warning: ${target.name} is not verified: ${verdict.cause}.`);
+      }
+    }),
+  );
+  if (interrupt.aborted) faults.push(INTERRUPTED);
+  return { faults, unverified, reached: targets.filter((target) => reached.has(target)) };
+}

@@ -1,0 +1,83 @@
+// What `deploy` asks of the control API before it takes a site's traffic: a purge of what Meridian has cached for those
+// hosts earlier, and their first pages, fetched as for a visitor. The run has a token of its own for that, which is never
+// shown or stored, so any machine that may deploy can do it. The token can only purge and prefetch, for an hour.
+
+import { RUN_TOKEN_VARIABLE } from "../../../config/deployment/deployment-check.ts";
+import { hostPattern, type PublicRoute } from "../../../config/deployment/public-routes.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { ROUTES } from "../../api/routes.ts";
+import { bareValue } from "../../input/bare-value.ts";
+import { ACCESS_VARIABLES, ApiClient } from "../../operations/client.node.ts";
+import { describeFailure } from "../../operations/failure.ts";
+import { OPERATION_LIMITS } from "../../operations/limits.ts";
+import { makeToken } from "../secrets/new-token.node.ts";
+import { hostConnector } from "./arrival.node.ts";
+
+/** How long a run's token is valid. wrangler may wait for a person meanwhile. */
+const RUN_TOKEN_MILLIS = 3_600_000;
+/** How long a first page may take. Cloudflare gives up a connection to an origin after 19 seconds. */
+const FIRST_PAGE_MILLIS = 30_000;
+
+/** A token for this run, and wrangler's options that give its digest to the new version. */
+export function makeRunToken(): { readonly token: string; readonly options: readonly string[] } {
+  const { token, record } = makeToken({ name: "", scopes: [] });
+  return { token, options: ["--var", `${RUN_TOKEN_VARIABLE}:${record.sha256}:${Date.now() + RUN_TOKEN_MILLIS}`] };
+}
+
+/** Calls of the control API. Each returns why it has failed, if it has. */
+export interface Rehearsal {
+  purge(routes: readonly PublicRoute[]): Promise<string | undefined>;
+  /** Fails only if the origin is known to fail. A page that is not cached cannot be requested. */
+  request(url: string, region: RegionId): Promise<string | undefined>;
+}
+
+/** The calls of the API at `api`, until `signal`. Undefined if no request may leave this machine. */
+export function rehearsalAt(api: string, token: string, signal: AbortSignal): Rehearsal | undefined {
+  const connect = hostConnector();
+  if (connect === undefined) return undefined;
+  const variable = (name: string): string | undefined => bareValue(process.env[name] ?? "") || undefined;
+  const access = {
+    clientId: variable(ACCESS_VARIABLES.clientId),
+    clientSecret: variable(ACCESS_VARIABLES.clientSecret),
+  };
+  const using = async <Result>(call: (client: ApiClient) => Promise<Result>): Promise<Result> => {
+    const dispatcher = connect();
+    const end = (): void => void dispatcher.destroy();
+    signal.addEventListener("abort", end);
+    return call(new ApiClient(api, token, access, dispatcher)).finally(() => {
+      signal.removeEventListener("abort", end);
+      end();
+    });
+  };
+  return {
+    purge: (routes) => using((client) => purge(client, routes)),
+    request: (url, region) => using((client) => request(client, url, region)),
+  };
+}
+
+async function purge(client: ApiClient, routes: readonly PublicRoute[]): Promise<string | undefined> {
+  const hosts = [...new Set(routes.map(hostPattern))];
+  // No scope is like `*example.com`.
+  const scope = hosts.some((host) => /^\*(?!\.)/.test(host)) ? { everything: true } : { hosts };
+  const { purgeWaitSeconds: timeoutSeconds, answerMillis } = OPERATION_LIMITS;
+  const body = { ...scope, wait: "complete", timeoutSeconds, reason: "deploy takes these hosts" } as const;
+  const answer = await client.ask(
+    ROUTES.purge,
+    { query: {}, body },
+    { timeoutMillis: timeoutSeconds * 1000 + answerMillis },
+  );
+  if (answer.kind === "failed") return describeFailure(answer.failure)[0]?.replace(/\.$/, "");
+  return answer.status === 200 ? undefined : `the purge was not complete after ${timeoutSeconds} s`;
+}
+
+async function request(client: ApiClient, url: string, region: RegionId): Promise<string | undefined> {
+  let [fault, hasBegun]: [string | undefined, boolean] = [undefined, false];
+  const body = { urls: [url], regions: [region] };
+  const failure = await client.follow(ROUTES.prefetch, { body }, FIRST_PAGE_MILLIS, (line) => {
+    hasBegun = true;
+    if (line.kind === "visited" && [502, 504].includes(line.status)) fault = `it answers with ${line.status}`;
+    return "more";
+  });
+  const isSilent = hasBegun && failure?.kind === "unreachable" && /TIMEOUT/.test(failure.code);
+  return isSilent ? `no response came within ${FIRST_PAGE_MILLIS / 1000} s` : fault;
+}

@@ -1,0 +1,50 @@
+// Removes the routes and domains that wrangler.toml no longer lists, and reports each one that stays or may stay.
+// wrangler removes them only while the file lists another one of the same kind.
+
+import { fileOf, type PlatformSettings, publicRoutes } from "../../../config/deployment/platform-settings.ts";
+import type { Account } from "../account/account.node.ts";
+import { accountHosts, removeAttachments } from "../account/attachments.node.ts";
+import { type AccountHosts, leftOver } from "../account/attachments.ts";
+import type { Output } from "../arrival/check-hosts.node.ts";
+
+const listsRoutes = ({ routes, route }: PlatformSettings): boolean => routes !== undefined || route !== undefined;
+
+/** wrangler's way to keep the routes in the dashboard. */
+export const isLeftToDashboard = (settings: PlatformSettings): boolean =>
+  !listsRoutes(settings) && settings.workers_dev === false;
+
+/** Makes the Worker's routes those of the file. A file without any list removes nothing. */
+export async function settleRoutes(
+  account: Account,
+  settings: PlatformSettings,
+  { hosts: before, wasLive }: { readonly hosts: AccountHosts; readonly wasLive: boolean },
+  output: Output,
+): Promise<{ readonly hosts: AccountHosts; readonly faults: readonly string[] }> {
+  const uploaded = await accountHosts(account, settings);
+  if (isLeftToDashboard(settings)) return { hosts: uploaded, faults: [] };
+  const { hosts, refusals } = listsRoutes(settings)
+    ? await removeAttachments(account, settings, uploaded, leftOver(uploaded, settings))
+    : {
+        hosts: uploaded,
+        refusals: [`${fileOf(settings)} has no routes: list it there, or write routes = [] and workers_dev = false`],
+      };
+  const remaining = leftOver(hosts, settings).map(({ pattern }) => pattern);
+  const reason = refusals.length === 0 ? "" : ` (${refusals.join("; ")})`;
+  const faults = remaining.map(
+    (pattern) =>
+      `${pattern} is not removed and still leads to Meridian${reason}. Cloudflare's dashboard can remove it.`,
+  );
+  for (const { pattern, kind } of leftOver(before, settings).filter((one) => !remaining.includes(one.pattern))) {
+    const gap = hosts.gaps.find((one) => one.kind === kind);
+    if (gap === undefined) output.out(`Removed ${pattern}, which ${fileOf(settings)} does not list.`);
+    else faults.push(`${pattern} may still lead to Meridian: Cloudflare did not list the ${kind}s (${gap.detail}).`);
+  }
+  // wrangler has replaced all of a kind that the file lists.
+  const gap = hosts.gaps.find(({ kind }) => !publicRoutes(settings).some((route) => route.kind === kind));
+  if (gap !== undefined && faults.length === 0 && listsRoutes(settings)) {
+    const doubt = `A ${gap.kind} that ${fileOf(settings)} no longer lists may still lead to Meridian: Cloudflare did not list the ${gap.kind}s (${gap.detail}).`;
+    if (gap.kind === "route" && gap.where === "anywhere" && wasLive) faults.push(doubt);
+    else output.err(`warning: ${doubt}`);
+  }
+  return { hosts, faults };
+}

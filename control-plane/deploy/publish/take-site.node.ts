@@ -1,0 +1,177 @@
+// The last step of a deployment: gives Meridian the traffic of hosts that it did not have. The new version is live, and
+// its control host is set up. Invariant: unless the check of these hosts passes, every route that this step has added is
+// removed before anything else is done or printed, or the user is told which one is left.
+
+import {
+  entrancesOf,
+  environmentOption,
+  type PlatformSettings,
+  type WrittenRoute,
+} from "../../../config/deployment/platform-settings.ts";
+import { hostPattern, type PublicRoute, ROUTES_VARIABLE, routesIn } from "../../../config/deployment/public-routes.ts";
+import type { Millis } from "../../../config/runtime/units.ts";
+import { regionsOf } from "../../../config/schema/places.ts";
+import type { Config } from "../../../config/schema/schema.ts";
+import type { Account } from "../account/account.node.ts";
+import { accountHosts, removeAttachments } from "../account/attachments.node.ts";
+import { type AccountHosts, attachedTo, isSame, patternsOf, whyNoRequests } from "../account/attachments.ts";
+import { type LiveWorker, undeployCommand } from "../account/what-is-live.ts";
+import {
+  type ArrivalPorts,
+  type HostAnswer,
+  type HostTarget,
+  PROPAGATION_PAUSE_MILLIS,
+  type SoughtDeployment,
+} from "../arrival/arrival.ts";
+import { type Arrivals, checkHosts, INTERRUPTED, type Output } from "../arrival/check-hosts.node.ts";
+import type { Rehearsal } from "../arrival/rehearsal.node.ts";
+import type { RoutePlan } from "./route-plan.ts";
+
+/** Tries of each call of the control API. A version that has just been uploaded may not have spread yet. */
+const REHEARSAL_TRIES = 2;
+
+/** A deployment that is about to take hosts. */
+export interface Taking {
+  readonly account: Account;
+  readonly config: Config;
+  readonly settings: PlatformSettings;
+  /** The Worker before this run. */
+  readonly before: LiveWorker;
+  readonly plan: RoutePlan;
+  /** Those of the held routes. */
+  readonly targets: readonly HostTarget[];
+  readonly sought: SoughtDeployment;
+  /** Absent if there is no control API that this machine may ask. */
+  readonly rehearsal: Rehearsal | undefined;
+  readonly interrupt: AbortSignal;
+}
+
+/** The effects of this step. */
+export interface TakingPorts {
+  /** Without a signal, nothing ends early. */
+  readonly portsFor: (signal?: AbortSignal) => ArrivalPorts;
+  /** Makes these the Worker's routes. Some may be set although it fails. */
+  readonly setRoutes: (
+    accountId: string,
+    settings: PlatformSettings,
+    routes: readonly WrittenRoute[],
+  ) => Promise<"set" | "failed">;
+}
+
+/** The check's result. After a fault, `state` says who serves the site now. */
+export interface Taken extends Arrivals {
+  readonly state: readonly string[];
+}
+
+/** The line for held routes that are not set. */
+export const asBefore = ({ held }: RoutePlan): string[] =>
+  held.length === 0 ? [] : [`Meridian has not taken ${patternsOf(held)}: the site is as before.`];
+
+/** Adds the held routes, checks them, and removes them again unless that passes. */
+export async function takeSite(taking: Taking, ports: TakingPorts, output: Output): Promise<Taken> {
+  const { account, settings, plan, targets, sought, interrupt } = taking;
+  const failed = (faults: readonly string[], state: readonly string[]): Taken => ({
+    faults,
+    state,
+    unverified: 0,
+    reached: [],
+  });
+  const { ask, pause } = ports.portsFor(interrupt);
+  const obstacles = await obstaclesTo(taking, ask, pause, output);
+  const before = new Map<string, HostAnswer>();
+  // Resolvers would remember that a new custom domain did not exist.
+  const urls = targets.flatMap(({ route, url }) => (route.kind === "route" && obstacles.length === 0 && url) || []);
+  if (ask !== undefined) await Promise.all(urls.map(async (url) => before.set(new URL(url).href, await ask(url, {}))));
+  if (interrupt.aborted) return failed([INTERRUPTED], asBefore(plan));
+  if (obstacles.length > 0) return failed(obstacles, asBefore(plan));
+
+  output.err(`Adding ${patternsOf(plan.held)}. Unless the check then passes, that is undone.`);
+  const undo = (): Promise<string[]> => giveBack(taking, ports.portsFor().pause);
+  try {
+    if ((await ports.setRoutes(account.id, settings, plan.all)) === "failed")
+      return failed([interrupt.aborted ? INTERRUPTED : "wrangler did not set the routes: see above."], await undo());
+    const checked = await checkHosts(targets, { ...sought, before }, { ...ports, interrupt }, output);
+    return { ...checked, state: checked.faults.length === 0 ? [] : await undo() };
+  } catch (error) {
+    return failed([(error as Error).message], await undo());
+  }
+}
+
+/** Why the routes must not be added, as far as that shows without them. */
+async function obstaclesTo(
+  { config, settings, before, plan, targets, sought, rehearsal, interrupt }: Taking,
+  ask: ArrivalPorts["ask"],
+  pause: ArrivalPorts["pause"],
+  output: Output,
+): Promise<string[]> {
+  const certain = targets.flatMap(({ name, url }) => {
+    const cause = url && whyNoRequests(sought.hosts, new URL(url).hostname);
+    return cause ? [`${name}: ${cause}.`] : [];
+  });
+  if (certain.length > 0) return certain;
+  const patiently = async (call: () => Promise<string | undefined>): Promise<string | undefined> => {
+    for (let tries = 1; !interrupt.aborted; tries += 1) {
+      const fault = await call();
+      if (fault === undefined || tries === REHEARSAL_TRIES) return fault;
+      await pause(PROPAGATION_PAUSE_MILLIS as Millis);
+    }
+    return undefined;
+  };
+  // Without a route, Meridian has seen none of the site's edits.
+  if (before.code === "meridian") {
+    const lacking = entrancesOf(settings, config).controlHost
+      ? "no control API was reached"
+      : "there is no controlHost";
+    const fault = rehearsal === undefined ? lacking : await patiently(() => rehearsal.purge(plan.held));
+    if (interrupt.aborted) return [];
+    const unpurged = `Pages that Meridian has cached for ${patternsOf(plan.held)} earlier were not purged: ${fault}.`;
+    const earlier = routesIn(before.variables[ROUTES_VARIABLE] ?? "").map(hostPattern);
+    if (fault === undefined) output.out(`Purged what Meridian had cached for ${patternsOf(plan.held)}.`);
+    else if (ask === undefined || !plan.held.some((route) => earlier.includes(hostPattern(route))))
+      output.err(`warning: ${unpurged}`);
+    else {
+      const command = `npx meridian wrangler triggers deploy${environmentOption(settings)}`;
+      return [
+        unpurged,
+        `If you have purged them yourself, or accept them, this adds the routes unchecked:  ${command}`,
+      ];
+    }
+  }
+  const [region] = regionsOf(config);
+  // A team's own code may answer without the origin.
+  if (rehearsal === undefined || region === undefined || settings.hasOwnWorker) return [];
+  const faults = targets.map(async ({ name, url }) => {
+    const fault = url && (await patiently(() => rehearsal.request(url, region)));
+    return fault ? [`${name}: Meridian does not reach the origin, or the origin fails (${fault}).`] : [];
+  });
+  return (await Promise.all(faults)).flat();
+}
+
+/** Removes the held routes, and says who serves their hosts now. */
+async function giveBack({ account, settings, plan, sought }: Taking, pause: ArrivalPorts["pause"]): Promise<string[]> {
+  const added = (hosts: AccountHosts) =>
+    attachedTo(hosts, settings).filter((one) => plan.held.some((route) => isSame(route, one)));
+  const remove = async () => {
+    const hosts = await accountHosts(account, settings);
+    return removeAttachments(account, settings, hosts, added(hosts));
+  };
+  await remove();
+  // Cloudflare may still be carrying out the call of an interrupted wrangler, and a refusal may be brief.
+  await pause(PROPAGATION_PAUSE_MILLIS as Millis);
+  const { hosts, refusals } = await remove();
+  const gaps = hosts.gaps.filter(({ where }) => where === "anywhere");
+  const unknown = plan.held.filter((route) => gaps.some(({ kind }) => kind === route.kind));
+  const [left, verb, reasons]: [readonly PublicRoute[], string, readonly string[]] =
+    added(hosts).length > 0
+      ? [added(hosts), "STILL LEADS", refusals]
+      : [unknown, "MAY STILL LEAD", gaps.map(({ detail }) => detail)];
+  if (left.length > 0) {
+    return [
+      `${patternsOf(left)} ${verb} to Meridian, because the removal failed: ${[...new Set(reasons)].join("; ")}.`,
+      `Remove it in Cloudflare's dashboard, or with:  ${undeployCommand(settings, left)}`,
+    ];
+  }
+  const unread = plan.held.filter(({ kind, pattern }) => kind === "domain" && !sought.hosts.lookedUp.includes(pattern));
+  const record = `If you let wrangler replace a DNS record of ${patternsOf(unread)}, create that record again.`;
+  return [...asBefore(plan), ...(unread.length === 0 ? [] : [record])];
+}

@@ -1,0 +1,142 @@
+// `meridian undeploy`: takes Meridian off a site by removing the site's routes. It runs no code of the project, builds
+// nothing, and asks only Cloudflare's API, so it works while everything else is broken. The Worker, its data and its
+// control host stay. **Decided: a custom domain is removed only if it is named.** It is its host's DNS record, so no
+// server answers after it.
+
+import { posix } from "node:path";
+import * as z from "zod";
+import { RECORDED_CONTROL_VARIABLE } from "../../config/deployment/deployment-check.ts";
+import {
+  entrancesOf,
+  environmentOption,
+  fileOf,
+  type PlatformSettings,
+  publicRoutes,
+} from "../../config/deployment/platform-settings.ts";
+import { coversHost, hostPattern, type PublicRoute, siteRoutes } from "../../config/deployment/public-routes.ts";
+import type { Account } from "./account/account.node.ts";
+import { accountHosts, removeAttachments } from "./account/attachments.node.ts";
+import { type Attachment, attachedTo, isSame, patternsOf } from "./account/attachments.ts";
+import { describeUnread, liveWorker } from "./account/live-worker.node.ts";
+import { whyForeign } from "./account/ownership.ts";
+import { undeployCommand } from "./account/what-is-live.ts";
+
+/** What is to be taken off. */
+export interface UndeployOrder {
+  readonly settings: PlatformSettings;
+  /** The configuration's text, which need not be valid. */
+  readonly configuration: string;
+  /** All hosts of the site if there are none. */
+  readonly hosts: readonly string[];
+  /** Shows these lines, and returns whether to go on. */
+  readonly confirm: (lines: readonly string[]) => Promise<boolean>;
+}
+
+/** `refused`: nothing was changed. Otherwise the site's patterns that are gone and that still lead to Meridian. */
+export type Undeployment =
+  | { readonly kind: "refused"; readonly lines: readonly string[] }
+  | {
+      readonly kind: "ended";
+      readonly removed: readonly string[];
+      readonly remaining: readonly string[];
+      readonly controlHost: string | undefined;
+      readonly lines: readonly string[];
+    };
+
+/** What the site loses. */
+export const PROTECTIONS: readonly string[] = [
+  "Meridian's access rules, signed URLs, rate limits, waiting rooms and redirects end there, and so does your own code.",
+  "Your server gets all requests. If it demands a secretHeader, it refuses visitors until you lift that rule.",
+];
+
+/** Removes the routes, or says why not. */
+export async function undeploy(account: Account, order: UndeployOrder): Promise<Undeployment> {
+  const { settings, configuration, hosts: named } = order;
+  const refused = (...lines: string[]): Undeployment => ({
+    kind: "refused",
+    lines: [...lines, "Nothing was changed."],
+  });
+  const [live, hosts] = await Promise.all([liveWorker(account, settings.name ?? ""), accountHosts(account, settings)]);
+  if (live.kind === "failed") return refused(...describeUnread(live, settings));
+  if (live.value.code !== "meridian") return refused(`The account has no Meridian named ${settings.name}.`);
+  const unlisted = hosts.gaps.find(({ kind, where }) => kind === "route" && where === "anywhere");
+  if (unlisted !== undefined) return refused(`Cloudflare did not list the routes: ${unlisted.detail}.`);
+
+  const attached = attachedTo(hosts, settings);
+  const written = /^(?![ \t]*\/[/*]).*?\bcontrolHost["']?\s*:\s*["'`]([\w.-]+)["'`]/m.exec(configuration)?.[1];
+  const own = entrancesOf(settings, { controlHost: written }).controlHost;
+  // Earlier releases did not record it.
+  const [domain, ...moreDomains] = attached.filter(({ kind }) => kind === "domain");
+  const likely = moreDomains.length === 0 && attached.length > 1 ? domain?.pattern : undefined;
+  const controlHost = live.value.variables[RECORDED_CONTROL_VARIABLE] ?? own ?? likely;
+  const site = attached.filter((one) => siteRoutes([one], controlHost).length > 0);
+  const unknown = named.find((host) => !site.some((one) => hostPattern(one) === host));
+  if (unknown !== undefined)
+    return refused(
+      `${unknown} is no host of the site that ${settings.name} serves. It has: ${patternsOf(site) || "none"}.`,
+    );
+  const mentioned = site.map(hostPattern).filter((host) => configuration.includes(host));
+  if (
+    named.length === 0 &&
+    site.length > 0 &&
+    whyForeign(live.value, hosts, { settings, controlHost: own, named: mentioned }).length > 0
+  ) {
+    const doubt = `The Worker ${settings.name} serves ${patternsOf(site)}, which ${fileOf(settings)} does not list.`;
+    return refused(doubt, `If that is this site, name its hosts:  ${undeployCommand(settings, site)}`);
+  }
+
+  const chosen = site.filter((one) => named.length === 0 || named.includes(hostPattern(one)));
+  const unwanted = chosen.filter(({ kind }) => kind === "route" || named.length > 0);
+  const effects = unwanted.map(({ pattern, kind }) =>
+    kind === "route"
+      ? `${pattern} goes to the server in its DNS record.`
+      : `${pattern} loses its DNS record, and is OFFLINE until you create one for your server.`,
+  );
+  if (unwanted.length > 0 && !(await order.confirm([...effects, ...PROTECTIONS]))) return refused();
+  const kept = await keepControlHost(account, attached, unwanted, controlHost);
+  const { hosts: after, refusals } = await removeAttachments(account, settings, hosts, unwanted);
+  // Where a list is missing, only the refusals tell.
+  const isLeft = (one: Attachment): boolean =>
+    !unwanted.includes(one) ||
+    attachedTo(after, settings).some((other) => isSame(one, other)) ||
+    (refusals.length > 0 && after.gaps.some(({ kind }) => kind === one.kind));
+  const [removed, remaining] = [chosen.filter((one) => !isLeft(one)), chosen.filter(isLeft)];
+  const lines = [
+    ...(chosen.length === 0 ? [`${settings.name} has no route for a site.`] : []),
+    ...describeRemoved(removed, settings),
+    ...kept,
+    ...remaining.map((one) =>
+      unwanted.includes(one)
+        ? `${one.pattern} STILL LEADS to Meridian (${refusals.join("; ")}). Remove it in Cloudflare's dashboard.`
+        : `${one.pattern} stays: as a custom domain, it has no server behind it. To remove it anyway:  ${undeployCommand(settings, [one])}`,
+    ),
+  ];
+  const patterns = (routes: readonly PublicRoute[]): string[] => routes.map(({ pattern }) => pattern);
+  return { kind: "ended", removed: patterns(removed), remaining: patterns(remaining), controlHost, lines };
+}
+
+/** Gives the control host a route of its own if only a site's wildcard leads to it. Returns a line if that fails. */
+async function keepControlHost(
+  { call }: Account,
+  attached: readonly Attachment[],
+  unwanted: readonly Attachment[],
+  controlHost: string | undefined,
+): Promise<string[]> {
+  const leading = attached.filter((one) => controlHost !== undefined && coversHost(one, controlHost));
+  const [{ resource, worker: script } = { resource: undefined, worker: undefined }] = leading;
+  if (resource === undefined || !leading.every((one) => unwanted.includes(one))) return [];
+  const added = await call(posix.dirname(resource), z.unknown(), "POST", { pattern: `${controlHost}/*`, script });
+  return added.kind === "value" ? [] : [`${controlHost} has lost its route too: ${added.detail}.`];
+}
+
+function describeRemoved(removed: readonly PublicRoute[], settings: PlatformSettings): string[] {
+  if (removed.length === 0) return [];
+  const unlisted = removed.filter((one) => !publicRoutes(settings).some((route) => isSame(route, one)));
+  const deploy = `npx meridian deploy${environmentOption(settings)}`;
+  return [
+    `Removed ${patternsOf(removed)}. Send your purges to Cloudflare meanwhile.`,
+    unlisted.length === 0
+      ? `The next deployment, also a pipeline's, purges Meridian's old pages and takes the site again:  ${deploy}`
+      : `To return with an empty cache, list ${patternsOf(unlisted)} in routes of ${fileOf(settings)}, and run:  ${deploy}`,
+  ];
+}

@@ -1,0 +1,34 @@
+// Gives wrangler other routes than those of its file. `wrangler deploy` sets all routes together with the upload, and its
+// options cannot name an empty list. So it gets a copy of the file, which lies beside it because of relative paths.
+// The user's file is never changed.
+
+import { randomUUID } from "node:crypto";
+import { rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { experimental_readRawConfig } from "wrangler";
+import { entrancesOf, type PlatformSettings, type WrittenRoute } from "../../../config/deployment/platform-settings.ts";
+import { wranglerFile } from "../../package/wrangler-file.node.ts";
+
+/** Calls `run` with a file in which the environment of `settings` has these routes. */
+export async function withRoutes<Result>(
+  settings: PlatformSettings,
+  routes: readonly WrittenRoute[],
+  run: (file: string) => Promise<Result>,
+  config: string = wranglerFile(),
+): Promise<Result> {
+  const { environment, name } = settings;
+  const { rawConfig: raw } = experimental_readRawConfig({ config });
+  // Without routes, wrangler would turn workers.dev on. Only its `deploy` takes the name from a variable.
+  const changes = { name, route: undefined, routes, workers_dev: entrancesOf(settings, {}).workersDev };
+  const changed =
+    environment === undefined
+      ? changes
+      : { env: { ...raw.env, [environment]: { ...raw.env?.[environment], ...changes } } };
+  const copy = join(dirname(config), `.meridian-${randomUUID()}.json`);
+  try {
+    writeFileSync(copy, JSON.stringify({ ...raw, ...changed }), { mode: 0o600 });
+    return await run(copy);
+  } finally {
+    rmSync(copy, { force: true });
+  }
+}

@@ -1,0 +1,305 @@
+// The order of a deployment's steps and what it undoes, with a fake wrangler, fake hosts and a clock that only pauses
+// advance. test/package/failed-deployment.test.ts has the real wrangler and the real script.
+
+import { describe, expect, test } from "vitest";
+import * as z from "zod";
+import {
+  type PlatformSettings,
+  publicRoutes,
+  type WrittenRoute,
+} from "../../../../config/deployment/platform-settings.ts";
+import { configSchema } from "../../../../config/schema/schema.ts";
+import type { HostAnswer } from "../../../../control-plane/deploy/arrival/arrival.ts";
+import { type PublishPorts, publish } from "../../../../control-plane/deploy/publish/publish.node.ts";
+import { connectionFault } from "../../../../control-plane/site/connection-faults.ts";
+import { attach, patternsIn, putVersion, servedAccount, type Uploaded, written } from "../served-account.node.ts";
+
+const [WWW, SHOP, CONTROL] = ["www.example.com/*", "shop.example.net/*", "cdn-control.example.com"];
+const answer = (status: number, fields: object = {}): HostAnswer => ({ status, fields: { "cf-ray": "1", ...fields } });
+const TIMEOUT: HostAnswer = { code: "UND_ERR_HEADERS_TIMEOUT", fault: connectionFault("UND_ERR_HEADERS_TIMEOUT", "") };
+const NO_ORIGIN = answer(502, { "proxy-status": "meridian;error=connection_refused" });
+const RECORDED = { MERIDIAN_DEPLOYED_CONTROL_HOST: CONTROL, MERIDIAN_ROUTES: JSON.stringify([{ pattern: WWW }]) };
+
+interface Situation {
+  readonly routes?: readonly string[];
+  readonly settings?: PlatformSettings;
+  readonly config?: object;
+  /** The Worker before, and its hosts. */
+  readonly live?: Uploaded;
+  readonly attached?: readonly string[];
+  /** The answers through Meridian to requests for a page, and to the check, for hosts that begin with `failing`. */
+  readonly page?: HostAnswer;
+  readonly check?: HostAnswer;
+  readonly failing?: string;
+  /** The step that fails, and that at which the signal comes. */
+  readonly refused?: "purge" | "request" | "routes";
+  readonly interrupted?: string;
+  /** Calls that are forbidden from the start, and once the routes are set. */
+  readonly forbidden?: RegExp;
+  readonly forbiddenLater?: RegExp;
+  /** Whether Cloudflare sets the routes only after wrangler has ended. */
+  readonly isLate?: boolean;
+}
+
+async function deployed(situation: Situation) {
+  const { routes = [WWW, CONTROL], live, attached = [], failing = "", refused } = situation;
+  const { cloud, account } = await servedAccount();
+  const before = live && putVersion(cloud, live);
+  attach(cloud, attached);
+  cloud.forbidden = situation.forbidden;
+  const [steps, said]: [string[], string[]] = [[], []];
+  let [now, interrupt, pending] = [0, (): void => undefined, (): void => undefined];
+  const step = (name: string): string | undefined => {
+    steps.push(name);
+    if (name === situation.interrupted) interrupt();
+    return name === refused ? "refused" : undefined;
+  };
+  /** As wrangler: a list replaces all of its kind, unless it has none. */
+  const set = (list: readonly WrittenRoute[] = []): void => {
+    const wanted = publicRoutes({ routes: list });
+    for (const { kind } of wanted) (kind === "route" ? cloud.routes : cloud.domains).clear();
+    attach(
+      cloud,
+      wanted.map(({ pattern }) => pattern),
+    );
+  };
+  const ask = async (url: string, fields: Readonly<Record<string, string>>): Promise<HostAnswer> => {
+    const { hostname } = new URL(url);
+    const isCheck = "meridian-deployment" in fields;
+    if (isCheck) step(`check ${hostname.split(".")[0]}`);
+    if (!patternsIn(cloud).some((pattern) => hostname.endsWith(pattern.replace(/^\*|\/\*$/g, "")))) return answer(200);
+    const { check, page } = hostname.startsWith(failing) && hostname !== CONTROL ? situation : {};
+    return isCheck ? (check ?? answer(409, { "meridian-deployment": "same" })) : (page ?? answer(200));
+  };
+  const ports: PublishPorts = {
+    openAccount: async () => account,
+    async upload(_id, settings, _upload, first) {
+      step("upload");
+      set(first ?? settings.routes);
+      return { kind: "deployed", version: putVersion(cloud, { migration: live?.migration }), targets: [] };
+    },
+    async setRoutes(_id, _settings, all) {
+      if (situation.isLate) pending = () => set(all);
+      else set(all);
+      cloud.forbidden = situation.forbiddenLater;
+      return step("routes") === undefined && !situation.isLate ? "set" : "failed";
+    },
+    portsFor: (signal) => ({
+      ask,
+      now: () => now,
+      async pause(time) {
+        now += time;
+        pending();
+      },
+      signal,
+    }),
+    rehearsalAt: () => ({ purge: async () => step("purge"), request: async () => step("request") }),
+    onInterrupt(callback) {
+      interrupt = callback;
+      return () => undefined;
+    },
+  };
+  const config = configSchema.parse({
+    controlHost: CONTROL,
+    origins: { site: { url: "https://www.example.com" } },
+    regions: { weur: {} },
+    routes: [{ name: "all", origin: "site" }],
+    ...situation.config,
+  });
+  const settings = { name: "cdn", routes: written(routes), workers_dev: false, ...situation.settings };
+  const asked = {
+    config,
+    settings,
+    hook: undefined,
+    newSecrets: true,
+    localSecrets: [],
+    audience: "pipeline",
+  } as const;
+  const say = (line: string): void => void said.push(line);
+  const outcome = await publish(asked, { out: say, err: say }, ports);
+  return { outcome, steps, said: said.join("\n"), hosts: patternsIn(cloud), before, now };
+}
+
+describe("a first deployment", () => {
+  test("takes the site last, and names the way back", async () => {
+    const { outcome, steps, said, hosts } = await deployed({});
+    expect(steps).toEqual(["upload", "check cdn-control", "request", "routes", "check www"]);
+    expect([outcome, hosts]).toEqual(["done", [WWW, CONTROL]]);
+    expect(said).toContain("off the site:  npx meridian undeploy");
+  });
+
+  test.each<[string, Situation, string]>([
+    ["the origin fails before the routes", { refused: "request" }, "does not reach the origin"],
+    ["wrangler fails after it has set them", { refused: "routes" }, "did not set the routes"],
+    ["Cloudflare sets them after wrangler's end", { isLate: true, interrupted: "routes" }, "interrupted"],
+    ["the origin fails after them", { page: NO_ORIGIN }, "connection_refused"],
+    [
+      "the origin is too slow for Meridian",
+      { page: answer(504, { "proxy-status": "meridian;error=http_response_timeout" }) },
+      "504",
+    ],
+    ["the first page times out", { page: TIMEOUT }, "not for its first page"],
+    ["the check times out", { check: TIMEOUT }, "it answered before"],
+    ["the Worker throws", { page: answer(500) }, "with 200 before, and with 500"],
+    ["the page redirects to itself", { page: answer(301, { location: "/" }) }, "SSL mode"],
+    ["one of two zones' sites fails", { routes: [WWW, SHOP, CONTROL], failing: "shop", page: NO_ORIGIN }, "shop"],
+    ["a custom domain fails", { routes: ["new.example.com", CONTROL], page: NO_ORIGIN }, "new.example.com"],
+    ...["upload", "check cdn-control", "request", "routes", "check www"].map(
+      (interrupted): [string, Situation, string] => [
+        `a signal comes during: ${interrupted}`,
+        { interrupted },
+        "interrupted",
+      ],
+    ),
+  ])("leaves the site as it was within seconds if %s", async (_, situation, cause) => {
+    const { outcome, said, hosts, now } = await deployed(situation);
+    expect([outcome, hosts]).toEqual(["failed", [CONTROL]]);
+    expect(said).toMatch(new RegExp(`but:\\n.*${cause}.*\\n.*the site is as before`));
+    expect(now).toBeLessThanOrEqual(6_000);
+  });
+
+  test.each<[string, HostAnswer]>([
+    ["a waiting room", answer(503, { "retry-after": "20" })],
+    ["an access rule", answer(403)],
+    ["a redirect that sets a cookie", answer(302, { location: "/", "set-cookie": "a=1" })],
+  ])("is not undone because of %s", async (_, page) => {
+    expect((await deployed({ page })).outcome).toBe("done");
+  });
+
+  test.each([
+    [/^DELETE/, "STILL LEADS"],
+    [/routes/, "MAY STILL LEAD"],
+  ])("says what is left, and how to remove it, if Cloudflare refuses %s", async (forbiddenLater, words) => {
+    const { outcome, said } = await deployed({ page: NO_ORIGIN, forbiddenLater, settings: { environment: "staging" } });
+    expect(said).toContain(`${WWW} ${words} to Meridian, because the removal failed: Authentication error`);
+    expect(said).toContain("npx meridian undeploy www.example.com --env staging");
+    expect([outcome, said.includes("as before")]).toEqual(["failed", false]);
+  });
+
+  test("reaches a control host under the site's wildcard before it takes that", async () => {
+    const routes = ["*.example.com/*"];
+    expect((await deployed({ routes, interrupted: "check cdn-control" })).hosts).toEqual([`${CONTROL}/*`]);
+    expect(await deployed({ routes })).toMatchObject({ outcome: "done", hosts: routes });
+  });
+
+  test.each<[object, boolean]>([
+    [{}, true],
+    [{ aliases: { "shop.example.net": "www.example.com" } }, false],
+    [{ origins: { site: { url: "https://www.example.com", host: "client" } } }, false],
+    [
+      {
+        routes: [
+          { name: "shop", origin: "site", match: { hosts: ["*.example.net"] } },
+          { name: "all", origin: "site" },
+        ],
+      },
+      false,
+    ],
+  ])("with %j, says whose pages a further host will show: %s", async (config, isSaid) => {
+    const { said } = await deployed({ routes: [WWW, SHOP, CONTROL], config });
+    expect(said.match(/\S+ will show the pages of \S+/g)).toEqual(
+      isSaid ? ["shop.example.net will show the pages of https://www.example.com,"] : null,
+    );
+  });
+});
+
+describe("a later deployment", () => {
+  const running = { live: { variables: RECORDED }, attached: [WWW, CONTROL] };
+
+  test.each([undefined, "v1"])(
+    "that fails keeps its routes, and names the rollback (migration %s)",
+    async (migration) => {
+      const { outcome, steps, said, hosts, before } = await deployed({
+        ...running,
+        live: { migration },
+        page: TIMEOUT,
+      });
+      expect([outcome, hosts, steps.includes("purge")]).toEqual(["failed", [WWW, CONTROL], false]);
+      expect(said).toMatch(new RegExp(`To go back:  npx meridian wrangler rollback ${before}$`));
+    },
+  );
+
+  test("gives back only the host that it has added, and keeps one that it was to remove", async () => {
+    const { outcome, hosts } = await deployed({
+      ...running,
+      attached: [WWW, "old.example.com/*", CONTROL],
+      routes: [WWW, SHOP, CONTROL],
+      failing: "shop",
+      page: NO_ORIGIN,
+    });
+    expect([outcome, hosts]).toEqual(["failed", [WWW, "old.example.com/*", CONTROL]]);
+  });
+
+  test("removes no route that it may have had before", async () => {
+    expect((await deployed({ ...running, forbidden: /^GET .*routes/, page: NO_ORIGIN })).hosts).toContain(WWW);
+  });
+
+  test("fails if a route that the file no longer lists stays", async () => {
+    const { outcome, said } = await deployed({ ...running, routes: [CONTROL], forbidden: /^DELETE/ });
+    expect([outcome, said]).toEqual([
+      "failed",
+      expect.stringContaining(`${WWW} is not removed and still leads to Meridian (Auth`),
+    ]);
+  });
+
+  test("purges before a site returns, which it does not without that", async () => {
+    const off = { ...running, attached: [CONTROL] };
+    expect((await deployed(off)).steps).toEqual([
+      "upload",
+      "check cdn-control",
+      "purge",
+      "request",
+      "routes",
+      "check www",
+    ]);
+    expect(await deployed({ ...off, refused: "purge" })).toMatchObject({ outcome: "failed", hosts: [CONTROL] });
+    const without = { ...off, attached: [], routes: [WWW], config: { controlHost: undefined } };
+    expect(await deployed(without)).toMatchObject({ hosts: [], said: expect.stringContaining("no controlHost") });
+  });
+
+  test("adds a new host although the purge fails", async () => {
+    expect((await deployed({ ...running, routes: [WWW, SHOP, CONTROL], refused: "purge" })).outcome).toBe("done");
+  });
+});
+
+describe("a Worker with the project's name", () => {
+  const blog = { variables: { MERIDIAN_DEPLOYED_CONTROL_HOST: "c.example.net" } };
+
+  test.each<[string, Situation, RegExp]>([
+    ["is not Meridian", { live: { script: "export default site" } }, /is not Meridian/],
+    ["has variables and other code", { live: { script: "", variables: { A: "1" } } }, /is not Meridian/],
+    ["serves another site", { live: blog, attached: [SHOP, "c.example.net"] }, /keep "shop.example.net\/\*" in routes/],
+    ["is another site's from an earlier release", { live: {}, attached: [SHOP] }, /other hosts/],
+    ["serves another site with the same control host", { live: {}, attached: [SHOP, CONTROL] }, /other hosts/],
+    ["is another site's that is taken off", { live: blog, attached: ["c.example.net"] }, /other hosts/],
+    ["has another site's wildcard", { live: blog, attached: ["*.example.com/*"] }, /other hosts/],
+    ["would lose another site's hosts to an empty list", { live: blog, attached: [SHOP], routes: [] }, /other hosts/],
+    ["was named by a variable", { live: {}, attached: [SHOP], settings: { nameVariable: "NAME" } }, /unset NAME/],
+  ])("is left alone if it %s", async (_, situation, words) => {
+    const { outcome, steps, said } = await deployed(situation);
+    expect([outcome, steps, said]).toEqual(["failed", [], expect.stringMatching(words)]);
+  });
+
+  test.each<[string, Situation]>([
+    ["only holds secrets", { live: { script: "export default { fetch() {} }" } }],
+    ["has no hosts", { live: {} }],
+    ["moves to another site and lists both", { live: {}, attached: [SHOP, CONTROL], routes: [SHOP, WWW, CONTROL] }],
+    ["gets another control host", { live: blog, attached: [WWW, "c.example.net"] }],
+    [
+      "has failed to take the site, and gets another control host",
+      { live: { variables: { ...RECORDED, ...blog.variables } }, attached: ["c.example.net"] },
+    ],
+    ["narrows its wildcard", { live: { variables: RECORDED }, attached: ["*.example.com/*", CONTROL] }],
+    ["loses all its hosts", { live: { variables: RECORDED }, attached: [SHOP, CONTROL], routes: [] }],
+    ["has its routes in the dashboard", { live: {}, attached: [SHOP], settings: { routes: undefined } }],
+  ])("is deployed if it %s", async (_, situation) => {
+    expect((await deployed(situation)).outcome).toBe("done");
+  });
+});
+
+test("all pages of a list are read", async () => {
+  const { cloud, account } = await servedAccount();
+  cloud.strangers = 100;
+  const listed = await account.call("/accounts?per_page=50", z.array(z.object({ name: z.string() })));
+  expect(listed.kind === "value" && [listed.value.length, listed.value.at(-1)]).toEqual([101, { name: "Team" }]);
+});

@@ -1,0 +1,62 @@
+// The stand-in for Cloudflare's API on a port of its own, with the product's client. Nothing that is uploaded runs.
+
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { text } from "node:stream/consumers";
+import { onTestFinished } from "vitest";
+import { type Account, callerOf } from "../../../control-plane/deploy/account/account.node.ts";
+import { ACCOUNT_ID, API_TOKEN, StandInAccount } from "../../package/cloudflare/account.node.ts";
+
+/** A new account, until the test ends. */
+export async function servedAccount(): Promise<{ readonly cloud: StandInAccount; readonly account: Account }> {
+  const cloud = new StandInAccount();
+  const server = createServer(async (request, response) => {
+    const init = { method: request.method, headers: { authorization: `${request.headers.authorization}` } };
+    const answer = await cloud.answer(
+      new Request(`http://api${request.url}`, { ...init, body: (await text(request)) || null }),
+    );
+    response.writeHead(answer.status).end(await answer.text());
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void server.close());
+  const base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return { cloud, account: { id: ACCOUNT_ID, call: callerOf(base, { authorization: `Bearer ${API_TOKEN}` }) } };
+}
+
+/** What a Worker has besides Meridian's code and objects, or instead of them. */
+export interface Uploaded {
+  readonly variables?: Readonly<Record<string, string>>;
+  readonly script?: string;
+  readonly migration?: string;
+}
+
+/** Makes a new version of the Worker `cdn` live, and returns its id. */
+export function putVersion(cloud: StandInAccount, { variables = {}, script, migration }: Uploaded = {}): string {
+  const bindings = [
+    ...(script === undefined ? ["SHARD", "HUB"] : []).map((name) => ({ type: "durable_object_namespace", name })),
+    ...Object.entries(variables).map(([name, text]) => ({ type: "plain_text", name, text })),
+  ];
+  const metadata = { main_module: "worker.js", bindings };
+  const version = { id: randomUUID(), script: script ?? "", wasm: {}, metadata, secrets: {}, migration };
+  const { versions = [], deployments = [] } = cloud.workers.get("cdn") ?? {};
+  cloud.workers.set("cdn", {
+    versions: [...versions, version],
+    deployments: [version, ...deployments],
+    workersDev: false,
+  });
+  return version.id;
+}
+
+/** Gives a Worker these routes, and as custom domains those without a path. */
+export function attach(cloud: StandInAccount, patterns: readonly string[], worker = "cdn"): void {
+  for (const pattern of patterns) (pattern.includes("/") ? cloud.routes : cloud.domains).set(pattern, worker);
+}
+
+/** The routes and custom domains of the account. */
+export const patternsIn = ({ routes, domains }: StandInAccount): string[] => [...routes.keys(), ...domains.keys()];
+
+/** The same patterns as wrangler's file has them. */
+export const written = (patterns: readonly string[]): (string | { pattern: string; custom_domain: true })[] =>
+  patterns.map((pattern) => (pattern.includes("/") ? pattern : { pattern, custom_domain: true }));
