@@ -30,10 +30,9 @@ const BODILESS = new Set([101, 103, 204, 205, 304]);
  * case-insensitively.
  */
 const SPELT: ReadonlyMap<string, string> = new Map(
-  ["Cache-Status", "Proxy-Status", "Server-Timing", "Meridian-Region", "Meridian-Request-Id"].map((name) => [
-    name.toLowerCase(),
-    name,
-  ]),
+  ["Cache-Status", "Proxy-Status", "Server-Timing", "Meridian-Region", "Meridian-Request-Id", "Meridian-Error"].map(
+    (name) => [name.toLowerCase(), name],
+  ),
 );
 
 /**

@@ -53,9 +53,9 @@ test("the history of an idle site is deleted after a day, and then no meter wake
   }
   const stored = (): string => run.platform.storedIn("meter:weur");
   await run.pass(23 * 3_600_000);
-  expect(stored().match(/"failures"/g)).toHaveLength(3);
+  expect(stored().match(/"paths":\{"/g)).toHaveLength(3);
   await run.pass(3_600_000);
-  expect(stored()).not.toMatch(/quarter|"failures"/);
+  expect(stored()).not.toMatch(/quarter|"paths":\{"/);
   run.forget();
   await run.pass(3_600_000);
   expect(run.usage.activeMillis.meter).toBe(0);

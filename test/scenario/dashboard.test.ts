@@ -135,7 +135,7 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
     it("has charts of the day, and of the last hour on request", async () => {
       await openSignedIn();
       await page
-        .getByRole("img", { name: /^Requests over time: \d+k, errors 90; 0 purges and 1 version marked$/ })
+        .getByRole("img", { name: /^Requests over time: \d+k, 4xx 0, 5xx 90; 0 purges and 1 version marked$/ })
         .waitFor();
       await page.getByRole("img", { name: "Hit ratio over time: 90.0 %, pages 60.0 %;" }).waitFor();
       await page.getByRole("img", { name: "Time to first byte over time: 3.40 ms, p99" }).waitFor();
@@ -152,7 +152,7 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
       expect(await page.getByText("/a-long-path/").getAttribute("href")).toBeNull();
       await page.getByRole("link", { name: "/api/stock?…" }).click();
       await page.getByRole("button", { name: "Purge /api/stock and all below it" }).click();
-      await page.getByText("Purge applied in 0 of 9 regions.").waitFor();
+      await page.getByText("Purge applied in 0 of 9 regions").waitFor();
       expect(api.bodies).toMatchObject([{ prefixes: ["https://shop.example/api/stock"] }]);
     });
 
@@ -219,15 +219,16 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
       await openSignedIn("network");
       await refresh();
       await verdict().getByRole("heading", { name: "afr does not answer" }).waitFor();
+      expect(await row("afr").innerText()).toContain("unreachable");
+      await verdict().getByRole("link").click();
       await verdict()
-        .getByText(/^First seen here at \d\d:\d\d:\d\d/)
+        .getByText(/next region\..* First seen here at \d\d:\d\d:\d\d/)
         .waitFor();
       await verdict().getByText("If it is to stay down, drain it").waitFor();
       await verdict()
         .getByText(/^\d more alerts?: /)
         .click();
       await verdict().getByText("Origin requests fail in enam", { exact: true }).waitFor();
-      expect(await row("afr").innerText()).toContain("unreachable");
       cluster.down.clear();
       cluster.failingOrigin.clear();
       await refresh(20);
@@ -243,6 +244,7 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
       await openSignedIn("network");
       await refresh();
       await verdict().getByRole("heading", { name: "afr is lost" }).waitFor();
+      await verdict().getByRole("link").click();
       await verdict().getByText("1 more alert: The link weur → apac is cut").click();
       await verdict()
         .getByText(/apac has not answered weur for 1[24] s/)
@@ -250,6 +252,7 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
       await verdict()
         .getByText(/enam last heard from it 3 min ago/)
         .waitFor();
+      await page.goBack();
       const name = "World map with 9 regions: 8 live, 0 drained, 0 unreachable, 1 lost; cut links: weur to apac";
       await page.getByRole("img", { name }).waitFor();
       expect(await page.locator(".map .link .line").count()).toBe(1);
@@ -268,9 +271,11 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
       await openSignedIn("network");
       api.cluster.cut.set(["weur", "moon" as "apac"], 12);
       await refresh();
+      await verdict().getByRole("link").click();
       await verdict()
         .getByText(/\/v1\/regions does not match this page's version \(cutLinks\[0\]\.to is not one of/)
         .waitFor();
+      await page.goBack();
       await row("weur").waitFor();
       api.cluster.cut.clear();
       await refresh();

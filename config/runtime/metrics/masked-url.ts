@@ -47,6 +47,6 @@ function looksRandom(written: string): boolean {
 export function maskedUrl(url: string): string {
   const [, site = "", path = "", query = ""] = /^(.*?\/\/[^/?]*)?([^?]*)(.*)$/s.exec(url) ?? [];
   const masked = (part: string): string =>
-    looksRandom(part) ? MASK + (part.includes("@") ? "" : (EXTENSION.exec(part)?.[0] ?? "")) : part;
+    looksRandom(part) ? MASK + (/@|%40/.test(part) ? "" : (EXTENSION.exec(part)?.[0] ?? "")) : part;
   return site + path.replace(/;[^/]*/g, "").replace(/[^/]+/g, masked) + query.replace(/[^?&=;]+/g, masked);
 }

@@ -15,17 +15,19 @@ import { explain } from "./problem.browser.ts";
 import { prose } from "./prose.browser.tsx";
 import { emptyNote } from "./purges/purge-list.browser.tsx";
 
-/** The panel. Other views have only a line, and only while something is wrong. */
-export function verdict(state: PageState): JSX.Element | false {
+/** The panel. Other views have only its sentence, which leads to it. */
+export function verdict(state: PageState): JSX.Element {
   const silence = state.connection.kind === "lost" ? explain(state.connection.problem) : "";
   const found = verdictOf(state, silence);
   const now = nowOf(state);
   const brief = (
-    <h2 class={`brief ${found.tone}`}>
-      <a href="#site">{found.sentence}</a>
-    </h2>
+    <section class={`brief ${found.tone}`} aria-label="State" aria-live="polite">
+      <h2>
+        <a href="#site">{found.sentence}</a>
+      </h2>
+    </section>
   );
-  if (state.address.view !== "site") return found.since !== undefined && brief;
+  if (state.address.view !== "site") return brief;
   return (
     <section class={`panel verdict ${found.tone}`} aria-label="State">
       <div role="status">
@@ -34,12 +36,8 @@ export function verdict(state: PageState): JSX.Element | false {
           {found.sentence}
         </h2>
       </div>
-      <p class="since">{found.since && sinceText(found.since, now)}</p>
-      <p>{found.detail}</p>
-      <p>
-        {found.action !== undefined && <strong>{"What to do: "}</strong>}
-        {found.action !== undefined && prose(found.action)}
-      </p>
+      <p>{found.since ? `${found.detail} ${sinceText(found.since, now)}.` : found.detail}</p>
+      <p>{found.action !== undefined && [<strong key="title">{"What to do: "}</strong>, prose(found.action)]}</p>
       {found.tone === "good" && latestPurge(state, now)}
       {found.others.length > 0 && others(found.others, now)}
     </section>

@@ -124,6 +124,10 @@ describe("an invalid shape", () => {
     [undefined, /^: is missing; it must be an object/],
     [[], /^: must be an object/],
     [{ ...base, rotues: [] }, /^rotues: is unknown; did you mean routes\?$/],
+    [
+      { ...base, routes: [{ ...base.routes[0], redirect: {} }] },
+      /^routes\[0\]\.redirect: is unknown here; use actions\.redirect$/,
+    ],
     [{ ...base, extra: 1 }, /^extra: is unknown; known fields are origins, regions, routes/],
     [withRoute({ ttl: { edgeSecond: 1 } }), /^routes\[0\]\.ttl\.edgeSecond: .*did you mean edgeSeconds\?/],
     [withRoute({ ttl: { edgeSeconds: "1" } }), /^routes\[0\]\.ttl\.edgeSeconds: must be a number$/],

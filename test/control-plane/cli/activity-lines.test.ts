@@ -1,7 +1,9 @@
 // What `meridian up` prints in a terminal for requests and for own code's logs.
 
 import { expect, test } from "vitest";
+import { millis } from "../../../config/runtime/units.ts";
 import { ActivityLines, LINES_IN_A_SECOND } from "../../../control-plane/cli/text/activity-lines.ts";
+import { isOwnLog } from "../../../control-plane/local/own-code/own-lines.node.ts";
 
 const request = (cacheStatus, status = 200) => ({
   kind: "request",
@@ -50,4 +52,15 @@ test("Meridian's own refusal is shown with its code, as an error", () => {
   expect(new ActivityLines().add({ kind: "request", ...refused })).toEqual([
     { tone: "error", text: expect.stringMatching(/^404 .* no-route +GET \/$/) },
   ]);
+});
+
+test.each([
+  [
+    "exception = rust/cxx/kj-hyper/client.rs:947: disconnected: Connection reset by peer\nstack: bin/workerd@5589678",
+    false,
+  ],
+  ["something new\nstack: bin/workerd@5589678 bin/workerd@3a28c80", false],
+  ["exception = none\nstack: 3 plates", true],
+])("whether the runtime's line %j is of own code", (message, isOwn) => {
+  expect(isOwnLog({ level: "info", message })).toBe(isOwn);
 });

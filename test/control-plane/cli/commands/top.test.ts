@@ -89,7 +89,7 @@ it("names the cookies that cost hits, and prints the whole line however few rows
     },
   ];
   const address = await api.start(() => ({ status: 200, body: { ...TOPS, cookies, advice } }));
-  const { out } = await runCommand(register, ["top", "--rows", "2", "--api", address]);
+  const { out } = await runCommand(register, ["top", "--verbose", "--rows", "2", "--api", address]);
   expect(out).toMatch(/\nb +pages +42 +40 +0 +2 +0 +yes +changes no page\n\n/);
   expect(out).toContain(` and 2 more (route pages): why.\n    Set:\n      ${line}\n    Gain: about 20 % of`);
   expect(out).not.toContain("\u001b");
