@@ -44,7 +44,7 @@ export type Undeployment =
     };
 
 /** What the site loses. */
-export const PROTECTIONS: readonly string[] = [
+const PROTECTIONS: readonly string[] = [
   "Meridian's access rules, signed URLs, rate limits, waiting rooms and redirects end there, and so does your own code.",
   "Your server gets all requests. If it demands a secretHeader, it refuses visitors until you lift that rule.",
 ];
