@@ -7,7 +7,7 @@ import { KiB, MiB } from "../../config/runtime/units.ts";
 import { objectsOf } from "../bench/log/isolates.node.ts";
 import { fetchFields, navigationFields, subresourceFields, withCookie } from "../fixtures/browser-fields.ts";
 import type { StartIsolate } from "./isolate.node.ts";
-import { overload } from "./overloaded-origin.node.ts";
+import { overload, SLOWDOWN } from "./overloaded-origin.node.ts";
 import { type SiteOptions, SlowSite, type Visited, type Visitor } from "./slow-site.node.ts";
 
 interface Mechanism {
@@ -313,10 +313,10 @@ export const MECHANISMS: readonly Mechanism[] = [
   {
     name: "the adaptive gate",
     mutant: "gate-ignores-lent-slots",
-    situation: "an origin behind one shard loses seven of its eight workers, under 16 new URLs a second",
-    counts: "the number of failures",
-    atMost: 0,
-    play: async (script) => failures((await overload(script, 1)).visits),
+    situation: "an origin loses four of its eight workers, under 50 new URLs a second",
+    counts: "the number of its requests at a time after half a minute",
+    atMost: 200,
+    play: async (script) => (await overload(script, SLOWDOWN, 1)).atOnce,
   },
   {
     name: "early fills of slow pages",

@@ -1,4 +1,4 @@
-// An origin that loses seven of its eight workers under 16 new URLs a second, behind the deployed script on virtual time.
+// An origin that loses some of its eight workers under a stream of new URLs, behind the deployed script on virtual time.
 // Its workers share their time among all requests, and lose some with each request beyond their number.
 
 import { Chance } from "../sim/chance.ts";
@@ -7,11 +7,22 @@ import { SlowSite, type Visited } from "./slow-site.node.ts";
 
 const WORK_MILLIS = 100;
 const TICK_MILLIS = 20;
-const VISITS_PER_SECOND = 16;
-const CONTENTION = 0.03;
 /** When the workers are lost, and when the visitors stop coming. */
 const [LOST_AT, ENDS_AT] = [3_000, 38_000];
 const COUNTED_MILLIS = 10_000;
+
+export interface Trouble {
+  readonly shards: number;
+  readonly visitsPerSecond: number;
+  readonly workersLeft: number;
+  /** The share of their time that each further request costs. */
+  readonly contention: number;
+}
+
+/** It still answers, more and more slowly. */
+export const SLOWDOWN: Trouble = { shards: 4, visitsPerSecond: 50, workersLeft: 4, contention: 0.005 };
+/** It hardly answers any more, like one that holds long polls. Only a long queue tells them apart, so it has one shard. */
+export const COLLAPSE: Trouble = { shards: 1, visitsPerSecond: 16, workersLeft: 1, contention: 0.03 };
 
 export interface Overload {
   /** Means of the overload's last ten seconds. */
@@ -22,8 +33,13 @@ export interface Overload {
 }
 
 /** Plays the overload with arrivals at random by `seed`, until every visitor has an answer. `origin`: its settings. */
-export async function overload(start: StartIsolate, seed: number, origin: object = {}): Promise<Overload> {
-  const site = new SlowSite(start, { origin, pageAt: () => ({}) });
+export async function overload(
+  start: StartIsolate,
+  { shards, visitsPerSecond, workersLeft, contention }: Trouble,
+  seed: number,
+  origin: object = {},
+): Promise<Overload> {
+  const site = new SlowSite(start, { shards, origin, pageAt: () => ({}) });
   await site.until(site.visit("/start"));
   await site.pass(5_000);
   const jobs = new Set<{ left: number; readonly done: (response: Response) => void }>();
@@ -36,7 +52,7 @@ export async function overload(start: StartIsolate, seed: number, origin: object
   });
   const chance = new Chance(seed);
   let visits: Visited[] | undefined;
-  const visiting = Array.from({ length: (VISITS_PER_SECOND * ENDS_AT) / 1_000 }, (_, index) =>
+  const visiting = Array.from({ length: (visitsPerSecond * ENDS_AT) / 1_000 }, (_, index) =>
     site.visit(`/new/${index}`, { after: chance.between(0, ENDS_AT), isolate: index % 4 }),
   );
   void Promise.all(visiting).then((all) => {
@@ -44,9 +60,9 @@ export async function overload(start: StartIsolate, seed: number, origin: object
   });
   for (let at = 0; visits === undefined; at += TICK_MILLIS) {
     await site.pass(TICK_MILLIS);
-    const workers = at < LOST_AT ? 8 : 1;
+    const workers = at < LOST_AT ? 8 : workersLeft;
     const counted = at >= ENDS_AT - COUNTED_MILLIS && at < ENDS_AT ? 1 / COUNTED_MILLIS : 0;
-    const speed = Math.min(1, workers / jobs.size) / (1 + CONTENTION * Math.max(0, jobs.size - workers));
+    const speed = Math.min(1, workers / jobs.size) / (1 + contention * Math.max(0, jobs.size - workers));
     seen.atOnce += jobs.size * TICK_MILLIS * counted;
     for (const job of jobs) {
       job.left -= TICK_MILLIS * speed;

@@ -2,19 +2,19 @@
 
 import { expect, test } from "vitest";
 import { scriptOf } from "./isolate.node.ts";
-import { overload } from "./overloaded-origin.node.ts";
+import { COLLAPSE, overload } from "./overloaded-origin.node.ts";
 
 const start = await scriptOf();
 
 test.each([1, 2])("with 32 slots and seed %i, it has few requests at a time, and no page twice", async (seed) => {
-  const { atOnce, requests, visits } = await overload(start, seed, { maxConcurrent: 32 });
+  const { atOnce, requests, visits } = await overload(start, COLLAPSE, seed, { maxConcurrent: 32 });
   expect(visits.filter(({ status }) => status !== 200)).toEqual([]);
   expect(atOnce).toBeLessThan(10);
   expect(requests).toBeLessThan(1.02 * visits.length);
 });
 
-test("with the default slots, it works off its backlog, and every visitor gets the page", async () => {
-  const { answersPerSecond, visits } = await overload(start, 3);
+test("with the default slots of one shard, it works off its backlog, and every visitor gets the page", async () => {
+  const { answersPerSecond, visits } = await overload(start, COLLAPSE, 3);
   expect(visits.filter(({ status }) => status !== 200)).toEqual([]);
   expect(answersPerSecond).toBeGreaterThan(7);
 });
