@@ -1,7 +1,7 @@
 // Why requests miss the cache, in words, and what to do about it. The names are those that edges count
 // (edge/observe/cause.ts): reasons for not storing a response, as `Cache-Status` has them, and reasons for a lookup without
 // a result. Settings are those of a route. `doctor`, `explain`, `prefetch`, `tail`, `top` and the dashboard
-// use these tables, and docs/errors.md is generated from them. errors.ts has the causes that are errors.
+// use these tables, and docs/reference/errors.md is generated from them. errors.ts has the causes that are errors.
 
 import { errorText } from "./errors.ts";
 import type { LABEL_VALUES } from "./metrics/metric-catalogue.ts";
@@ -81,7 +81,7 @@ export const UNCACHED_CAUSES: CauseTexts = {
   },
   "form-token": {
     text: "the page has a form's token or a nonce, or was too long or too slow to be searched for one, so pageSeconds leaves it out",
-    advice: "If guests never send that form, give the page a lifetime with fetchOrigin (docs/own-code.md).",
+    advice: "If guests never send that form, give the page a lifetime with fetchOrigin (docs/reference/own-code.md).",
   },
   "cross-origin": {
     text: "the origin answers requests from other sites differently, without Vary: Origin",

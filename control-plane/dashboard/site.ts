@@ -58,9 +58,11 @@ export const formatHits = ({ hits, requests }: Pick<UrlRow, "hits" | "requests">
   formatRatio(requests > 0 ? hits / requests : null);
 
 /** Whether the cache makes pages faster, as the end of a sentence. */
-export function speedOf({ total: { cachedPageMillis: cached, originPageMillis: fetched } }: SiteTraffic): string {
+export function speedOf({ total }: SiteTraffic): string {
+  const { cachedPageMillis: cached, originPageMillis: fetched, pages } = total;
   const [fromCache, fromOrigin] = [cached, fetched].map((time = 0) => (time < 1 ? "under 1 ms" : formatMillis(time)));
+  const none = pages.hits > 0 ? "no page from the cache was timed." : "no page came from the cache.";
   if (cached === undefined)
-    return `no page came from the cache${fetched === undefined ? "" : `. Pages took ${fromOrigin} from your origin`}.`;
+    return fetched === undefined ? none : `pages took ${fromOrigin} from your origin, and ${none}`;
   return `pages took ${fromCache} from the cache, and ${fetched === undefined ? "none came" : fromOrigin} from your origin.`;
 }

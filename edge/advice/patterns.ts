@@ -20,7 +20,7 @@ export function matcherOf(patterns: readonly string[]): (path: string) => boolea
 export const firstFolderOf = (path: string): string => /^\/[^/]+(?=\/.)/.exec(path)?.[0] ?? "";
 
 /** Matches a path that ends in `7`, `7.json`, `7-green-tea`, a mask, a UUID or `p35zbATmP9`, and not in `v2` or `tea-500g`. */
-const ENDS_IN_ID = /\/(?:…|\d+|(?=[a-z]*\d)[a-z\d]{8,})(?:[-.][^/]*)?\/*$/i;
+const ENDS_IN_ID = /\/(?:\u2026|\d+|(?=[a-z]*\d)[a-z\d]{8,})(?:[-.][^/]*)?\/*$/i;
 
 /** The patterns for a path and those like it; none if it stands only for itself. */
 export const patternsLike = (path: string): string[] =>

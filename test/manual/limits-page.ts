@@ -1,4 +1,4 @@
-// The page of limits, docs/limits.md: those that a visitor, an origin or an operator can meet, by topic. Every value
+// The page of limits, docs/reference/limits.md: those that a visitor, an origin or an operator can meet, by topic. Every value
 // is imported from the code. Limits of internal queues, tables and timers have their reasons beside their values only.
 
 import { LIMITS } from "../../config/limits.ts";
@@ -78,7 +78,7 @@ import { ORIGIN_HEADER_BYTES } from "../../origin/failure.ts";
 import { EVENT_STREAM_IDLE_MILLIS } from "../../origin/fetch.worker.ts";
 
 /** The page that lists the limits. */
-export const LIMITS_PAGE = "docs/limits.md";
+export const LIMITS_PAGE = "docs/reference/limits.md";
 
 /** `20,000`. Throws if the value is no number. */
 export function count(value: number): string {

@@ -88,7 +88,7 @@ export function tailPanel({ tail }: PageState, controls: PageControls): JSX.Elem
           {
             name: "Request",
             kind: "wide",
-            cell: ({ method, host, path }) => <span class="id">{`${method} ${host}${path}`}</span>,
+            cell: ({ method, host, path }) => <span class="id" title={path}>{`${method} ${host}${path}`}</span>,
           },
           { name: "First byte", kind: "number", cell: ({ tookMillis }) => formatMillis(tookMillis) },
           {
