@@ -1,6 +1,6 @@
 // Limits that several files read, of several areas or of the configuration. Everything that can grow (a queue, map,
 // body, retry, loop or fan-out) has a limit, with its unit in its name and its reason next to it. Values that a user
-// may want to change are in the configuration instead. docs/limits.md lists the limits that users can meet.
+// may want to change are in the configuration instead. docs/reference/limits.md lists the limits that users can meet.
 
 import { KiB, MiB } from "./runtime/units.ts";
 

@@ -1,5 +1,5 @@
 // The settings of wrangler.toml that the checks before a deployment use, and what they make of an origin: the
-// configuration alone does not say whether an origin is a server (docs/origins.md, "Buckets and Workers").
+// configuration alone does not say whether an origin is a server (docs/reference/origins.md, "Buckets and Workers").
 
 import { originBinding } from "../schema/origin-binding.ts";
 import type { Config } from "../schema/schema.ts";

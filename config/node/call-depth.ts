@@ -1,6 +1,6 @@
 // Bounds the depth of one Durable Object's calls. The platform ends a chain of calls at 16 invocations, and counts an
 // object's call as caused by its newest request, whatever caused it (workerd, `IoContext_IncomingRequest`). Hubs,
-// shards and meters call each other in cycles (docs/architecture.md), so under traffic their depth would add up.
+// shards and meters call each other in cycles (docs/internals/architecture.md), so under traffic their depth would add up.
 // Invariant: an object whose newest request is too deep sends nothing until a shallower one arrives. It sets an alarm
 // for that, which begins a new chain. A call only waits, and none is dropped.
 //

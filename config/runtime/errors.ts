@@ -1,5 +1,5 @@
 // Every error that Meridian itself sends to a visitor, by its `code`: the status, what it means, and what to do. An
-// error's code is also its cause in `top`, `tail` and `explain` (causes.ts). docs/errors.md is generated from these
+// error's code is also its cause in `top`, `tail` and `explain` (causes.ts). docs/reference/errors.md is generated from these
 // tables, and a test compares them with the codes and statuses in the source.
 
 import { PURGE_NOT_HERE, RELAY_ADVICE } from "./purge-methods.ts";

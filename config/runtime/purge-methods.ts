@@ -9,7 +9,7 @@ export const isPurgeMethod = (method: string): boolean => /^[A-Z-]{0,8}(?:PURGE|
 export const PURGE_NOT_HERE = "purge-not-here";
 
 export const RELAY_ADVICE =
-  'Run npx meridian relay --listen 127.0.0.1:PORT beside the site, and let the site send its purges there. See "Sites that send PURGE" in docs/migration.md.';
+  'Run npx meridian relay --listen 127.0.0.1:PORT beside the site, and let the site send its purges there. See "Sites that send PURGE" in docs/reference/migration.md.';
 
 /** The refusal's text for the client. */
 export const PURGE_REFUSAL = `Nothing was purged: the site's address takes no purges. Use the control API (POST /v1/purges), or the relay. ${RELAY_ADVICE}`;

@@ -7,7 +7,7 @@
 // A deployed clock never passes the due time of a pending native timer, and shows that time in the timer's callback
 // (workerd, `IoContext::now`). So a late tick holds the clock back, at exactly its due time. A clock that shows any
 // other time is not held. Invariant: while the clock may be held, no delay ends, no native timer starts, and
-// `caughtUp` waits (docs/consistency.md, "Clocks that fall behind"). That fails inside `blockConcurrencyWhile`, so an
+// `caughtUp` waits (docs/reference/consistency.md, "Clocks that fall behind"). That fails inside `blockConcurrencyWhile`, so an
 // object uses that only before it has any timer. The local runtime never holds its clock.
 //
 // Only these keep an object awake, and each ends with its work:

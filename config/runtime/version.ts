@@ -1,6 +1,6 @@
 // A version of the configuration's part that can change at run time: routes, with their actions, and origins. Regions,
 // shards and secrets need a deployment. The compiled configuration is version 0. Every other version is an event in the
-// hubs' logs, and never changes. docs/operating.md explains how versions spread, and what happens to
+// hubs' logs, and never changes. docs/reference/operating.md explains how versions spread, and what happens to
 // stored responses.
 
 import type { RegionId } from "./world/regions.ts";

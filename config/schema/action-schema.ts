@@ -1,5 +1,5 @@
 // The schema of a route's actions, which change its requests and responses in addition to caching.
-// docs/routes.md describes their meaning and order; validate-actions.ts has the rules between them and the rest
+// docs/reference/routes.md describes their meaning and order; validate-actions.ts has the rules between them and the rest
 // of the configuration.
 
 import * as z from "zod";
@@ -94,7 +94,7 @@ const leadsAway = rule(({ from, to }: FromTo) => {
   return loops ? `must lead away from ${from}, or the redirect would loop` : undefined;
 }, "to");
 
-/** What a site or a route does in addition to caching; docs/routes.md has examples and the order. */
+/** What a site or a route does in addition to caching; docs/reference/routes.md has examples and the order. */
 export const actionsSchema = z.strictObject({
   /**
    * Access by country or address. `deny` wins. With `allow`, only clients on one of its lists may use the route. A

@@ -98,7 +98,7 @@ export const routeSchema = z.strictObject({
    */
   framework: z.enum(FRAMEWORK_NAMES).optional(),
   /**
-   * Cookies of logins and previews, in addition to the common ones (docs/caching.md). Visitors who have one get pages
+   * Cookies of logins and previews, in addition to the common ones (docs/reference/caching.md). Visitors who have one get pages
    * from the origin, and only static files from the cache. `wordpress_logged_in_*` means all such names.
    */
   bypassCookies: cookieNames.default([]),
@@ -108,7 +108,7 @@ export const routeSchema = z.strictObject({
    */
   ignoreCookies: cookieNames.optional(),
   /**
-   * What visitors get who have a cookie that no list knows (docs/caching.md). "compare", the default: cached pages, once
+   * What visitors get who have a cookie that no list knows (docs/reference/caching.md). "compare", the default: cached pages, once
    * the origin has sent the same page with that cookie. "ignore": cached pages at once, as from nginx. "origin": pages
    * from the origin, as from Varnish. Logins, `Vary: Cookie` and the route's lists hold under all three.
    */
@@ -263,7 +263,7 @@ export const configSchema = z.strictObject({
   }),
   /** Rules for sets of URLs; the first that matches a request is used. */
   routes: z.array(routeSchema).min(1).max(256),
-  /** Checks, redirects and changes of requests and responses on every route, in the order of docs/routes.md. */
+  /** Checks, redirects and changes of requests and responses on every route, in the order of docs/reference/routes.md. */
   actions: actionsSchema.optional(),
   /**
    * From 48 to 100: the memory that each isolate (a running instance of the Worker) may use. Of the default, 40 MiB are

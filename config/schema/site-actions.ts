@@ -1,4 +1,4 @@
-// Gives every route the actions that stand beside `routes`. docs/routes.md has the table of what it means to have an
+// Gives every route the actions that stand beside `routes`. docs/reference/routes.md has the table of what it means to have an
 // action in both places, and validate-actions.ts refuses the pairs that have no safe meaning. Invariant: `asOwn` undoes
 // a merge, so settings are stored and sent as they were written, and none is merged twice. A route that has no
 // switch, on a site without actions, stays the same object. The Worker runs this without the schema.

@@ -7,7 +7,7 @@ import { STORAGE_FAILED_STATUS } from "../../config/runtime/storage-fault.ts";
 /** Prefix of a problem's `type`: an identifier, not an address to fetch. */
 const PROBLEM_TYPE = "urn:meridian:problem:";
 
-/** Every code with its status and title, in the order of statuses. docs/api.md lists each. */
+/** Every code with its status and title, in the order of statuses. docs/reference/api.md lists each. */
 export const PROBLEMS = {
   "malformed-body": { status: 400, title: "The body is not JSON" },
   "malformed-query": { status: 400, title: "A query parameter is invalid" },

@@ -1,6 +1,6 @@
 // How many shards a region needs for its traffic. `init` and `cost` ask before there is any traffic, and `status` asks
 // with what a region gets. A shard is bounded by its processor, and by the platform's connections
-// (docs/origins.md#six-connections). The size of a site is not considered: `shelfMiB` gives a shard more disk.
+// (docs/reference/origins.md#six-connections). The size of a site is not considered: `shelfMiB` gives a shard more disk.
 
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import { MONTH_SECONDS, type Traffic } from "./bill.ts";
@@ -25,7 +25,7 @@ const PEAK = 3;
 
 /**
  * Requests a second that a shard should get. It has room for twice as many, even if all are for new URLs
- * (docs/measurements.md#processor-time).
+ * (docs/internals/measurements.md#processor-time).
  */
 const SHARD_PER_SECOND = 100;
 

@@ -140,7 +140,7 @@ function checkDepth({ chain, roundTrips }: Probes): CheckResult {
 }
 
 const MORE_SHARDS =
-  "If cold pages are slow or stay uncached, give the origin's shield region more shards (docs/origins.md)";
+  "If cold pages are slow or stay uncached, give the origin's shield region more shards (docs/reference/origins.md)";
 const LIFT_LIMIT = 'Meridian uses more with vars.MERIDIAN_CONNECTIONS = "unlimited" in wrangler.toml';
 
 function checkCalls({ callsAtOnce }: Probes): CheckResult {

@@ -213,7 +213,7 @@ function routesFor(
     hasOnlyFiles &&
       "Every response was a file, and a file server reads no cookies: with unknownCookies, visitors who have some get cached pages at once. Remove it if a program answers other paths of this site.",
     isSilentWordPress &&
-      "WordPress gives its pages no lifetime, so guests see a change after at most five minutes. With the plugin in docs/recipes.md they see it at once, and pages are stored for longer. Visitors with an unknown cookie get their pages from WordPress: npx meridian top names such cookies for ignoreCookies.",
+      "WordPress gives its pages no lifetime, so guests see a change after at most five minutes. With the plugin in docs/reference/recipes.md they see it at once, and pages are stored for longer. Visitors with an unknown cookie get their pages from WordPress: npx meridian top names such cookies for ignoreCookies.",
     framework === "next" &&
       "Next.js lets caches store static pages until they are purged. Install the cache handler (control-plane/client/README.md), or purge after each build and revalidation.",
     translated.length > 0 &&

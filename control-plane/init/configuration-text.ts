@@ -25,7 +25,7 @@ export function configurationText(
   const shards = shardsForMonth({ requests, regions: ids.length, hits: USUAL_HITS / 100 });
   const regions = ids.map((id) => `    ${keyOf(id)}: ${shards === DEFAULT_SHARDS ? "{}" : inline({ shards })},\n`);
   return `// The configuration for ${origin.url}, from a look at its responses.
-// docs/settings.md lists all settings.
+// docs/reference/settings.md lists all settings.
 
 import { defineConfig } from ${inline(entry)};
 

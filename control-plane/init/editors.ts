@@ -32,7 +32,7 @@ export function parseEditors(text: string, hosts?: readonly string[]): ParsedEdi
       return invalid(`${JSON.stringify(word)} is no path. ${EXAMPLE}`);
     if (isUrl && hosts?.some((own) => nameOf(own) === nameOf(host)) === false) {
       return invalid(
-        `${host} is not this site's host, ${hosts[0]}. If it is another name of this site, give only the path. For editors on another host, see invalidationHosts in docs/settings.md.`,
+        `${host} is not this site's host, ${hosts[0]}. If it is another name of this site, give only the path. For editors on another host, see invalidationHosts in docs/reference/settings.md.`,
       );
     }
     // A folder's index script stands for the folder.

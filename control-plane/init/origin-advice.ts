@@ -34,7 +34,7 @@ export function originAdvice(survey: SiteSurvey, site: Recognized): OriginAdvice
       ? "The site makes its addresses from the Host that it gets."
       : "The site gets the visitor's Host, so that the Origin of its forms and WebSockets agrees with it.";
     originNotes.push(
-      `${why} If a deployment cannot send that Host, npx meridian deploy says so (docs/origins.md#host-names).`,
+      `${why} If a deployment cannot send that Host, npx meridian deploy says so (docs/reference/origins.md#host-names).`,
     );
   } else if (host !== undefined) {
     const later = isLoopback(new URL(`http://${host}`).hostname) ? " Change both before you deploy." : "";
@@ -59,7 +59,7 @@ export function originAdvice(survey: SiteSurvey, site: Recognized): OriginAdvice
   if (seen.some((one) => isThroughCloudflare(one) || isFromZoneCache(one))) originNotes.push(CLOUDFLARE);
   if (seen.some(isFromCache)) {
     originNotes.push(
-      "Another cache answers for this site. After a purge it may still return old responses: purge it first, or use a name of the server behind it if there is one (docs/origins.md#an-origin-behind-another-cache).",
+      "Another cache answers for this site. After a purge it may still return old responses: purge it first, or use a name of the server behind it if there is one (docs/reference/origins.md#an-origin-behind-another-cache).",
     );
   }
   return { origin, originNotes, warnings };
@@ -69,7 +69,7 @@ const CLOUDFLARE =
   "Cloudflare answers for this name. If that is your zone, keep the name: a deployment reaches the server in its DNS record, past Cloudflare's cache, and cannot use the server's bare address.";
 
 const WAGTAIL =
-  "Before you give Wagtail's pages a lifetime, let it purge them through npx meridian relay (docs/migration.md#setting-up-the-site). It purges neither a page that becomes restricted nor a deleted document, so give /documents/* no lifetime.";
+  "Before you give Wagtail's pages a lifetime, let it purge them through npx meridian relay (docs/reference/migration.md#setting-up-the-site). It purges neither a page that becomes restricted nor a deleted document, so give /documents/* no lifetime.";
 
 const VERCEL =
   'Vercel replaces X-Forwarded-Host, so originHeader: "host" sends forms under the site\'s name there, in deployments too. If you give a login the public name as its base URL, set "site", and add that name to serverActions.allowedOrigins.';

@@ -1,4 +1,4 @@
-# Prometheus rules for Meridian: recorded series and alerts. docs/monitoring.md shows how Prometheus scrapes a deployment.
+# Prometheus rules for Meridian: recorded series and alerts. docs/reference/monitoring.md shows how Prometheus scrapes a deployment.
 #
 # `page`: clients or purges suffer, so somebody should look at once. `ticket`: look within days. Each alert's section in ALERTS.md says
 # what it means, what clients notice and what to do. `runbook_url` is its path in this repository; the manual shows how to make it a link.
@@ -97,7 +97,7 @@ groups:
           summary: "Requests go to the origin uncached, because shards are busy ({{ $labels.reason }})"
           runbook_url: control-plane/monitoring/ALERTS.md#meridianshardsbusy
 
-      # A lost region delays a purge by up to 85 s (docs/consistency.md), so two minutes mean that most hubs lack it.
+      # A lost region delays a purge by up to 85 s (docs/reference/consistency.md), so two minutes mean that most hubs lack it.
       - alert: MeridianPurgeUnapplied
         expr: meridian_purge_unapplied_oldest_seconds > 120
         labels: { severity: page }

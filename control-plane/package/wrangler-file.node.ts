@@ -77,7 +77,7 @@ durable_objects.bindings = [
 const wranglerText = (
   name: string,
   up: string,
-): string => `# How \`npx meridian deploy\` deploys Meridian: see docs/deploying.md
+): string => `# How \`npx meridian deploy\` deploys Meridian: see docs/reference/deploying.md
 
 name = "${name}"
 # workers_dev = false

@@ -3,7 +3,7 @@
 import { LIMITS } from "../../config/limits.ts";
 
 export const PURGE_LIMITS = {
-  /** By what share of a time two clocks may drift apart (docs/consistency.md). */
+  /** By what share of a time two clocks may drift apart (docs/reference/consistency.md). */
   driftMargin: 0.03,
   /** Settle times of one scope, per hub. They differ by condition, and more of them within minutes is a mistake. */
   settlesPerScope: 16,

@@ -1,4 +1,4 @@
-// Translates the requests that programs send to Varnish into purges. docs/migration.md lists the forms. Any other request
+// Translates the requests that programs send to Varnish into purges. docs/reference/migration.md lists the forms. Any other request
 // is refused with the part that was not understood. It is never taken for a purge of its URL instead: most programs send
 // their lists of tags to `/`, and would seem to work while they purge only the home page.
 

@@ -20,7 +20,7 @@ export interface GuestsPage {
 
 /** What to do about a program that shares no pages. */
 export const RECIPE =
-  "For a shop or another program that you cannot edit, follow docs/own-code.md#cache-a-program-that-you-cannot-edit";
+  "For a shop or another program that you cannot edit, follow docs/reference/own-code.md#cache-a-program-that-you-cannot-edit";
 
 /** Why guests can share neither the first page nor most others, as a clause; undefined if they can. */
 export function whyNoSharedPages(seen: readonly GuestsPage[]): string | undefined {

@@ -12,7 +12,7 @@ export interface CacheReport {
   readonly outcome: "hit" | "stale" | "revalidated" | "miss" | "bypass" | "none";
   /** Where the response came from. Whether the edge or the shard has a hit depends on timing. */
   readonly tier: "edge" | "shard" | "shield" | "origin" | undefined;
-  /** Why it was no hit, such as `new` or `private` (docs/errors.md). */
+  /** Why it was no hit, such as `new` or `private` (docs/reference/errors.md). */
   readonly reason: string | undefined;
   /** For how long the cached response is still fresh. */
   readonly ttlSeconds: number | undefined;

@@ -1,4 +1,4 @@
-// `meridian/test`: the local run inside a team's own tests (docs/cache-tests.md). This file and what it imports run in the
+// `meridian/test`: the local run inside a team's own tests (docs/reference/cache-tests.md). This file and what it imports run in the
 // test's process, on Node 20 or newer. The CDN itself runs in others (launcher-process.node.ts).
 
 import { type Advice, adviceLines } from "../../config/runtime/advice.ts";

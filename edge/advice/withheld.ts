@@ -9,7 +9,7 @@ const LEAST_SHARE = 0.02;
 const MOST_PATHS = 20;
 
 /** Where the manual has a hook that gives pages a lifetime, and drops only the cookies that it names. */
-export const RECIPE_PAGE = "docs/own-code.md#cache-a-program-that-you-cannot-edit";
+export const RECIPE_PAGE = "docs/reference/own-code.md#cache-a-program-that-you-cannot-edit";
 
 const RECIPE = `fetchOrigin can give them a lifetime (${RECIPE_PAGE}).`;
 

@@ -155,6 +155,6 @@ function warnOfChangedUrl({ request, calls }: Visit, result: Response): void {
   const [asked, cached] = [request, page.request].map(({ url }) => url.replace(/\?.*/, "?..."));
   const problem =
     `meridian.worker.ts has changed ${asked} to ${cached} before the cache. A purge of the first URL will be complete ` +
-    "and remove nothing. Purge the second, or change the path in fetchOrigin instead: docs/own-code.md";
+    "and remove nothing. Purge the second, or change the path in fetchOrigin instead: docs/reference/own-code.md";
   log("warn", "own code changed a URL", { problem });
 }

@@ -1,7 +1,7 @@
 // When an edge asks the origin itself, because no shard can help. The origin then gets the visitor's whole request, and
 // its response is stored nowhere. The route's actions have run before, so access rules and waiting rooms hold.
 // **Decided: only a failure of Meridian itself is a reason.** A full `maxConcurrent` or an open breaker protects the
-// origin, and an overloaded shard keeps a crowd away from it. docs/origins.md lists the requests that are refused.
+// origin, and an overloaded shard keeps a crowd away from it. docs/reference/origins.md lists the requests that are refused.
 
 import type { FallbackCause } from "../../config/runtime/causes.ts";
 import { isSafe } from "../http/invalidate.ts";

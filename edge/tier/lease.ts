@@ -1,6 +1,6 @@
 // A lease as its holder sees it, at a shard or an edge. It counts from before the request for it, on the holder's own
 // clock. A clock that was set back cannot tell how much of it has passed, so the lease is void before its beginning
-// (docs/consistency.md).
+// (docs/reference/consistency.md).
 
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 

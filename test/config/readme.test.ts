@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { validate } from "../../config/schema/validate.ts";
 import { ROOT, readTree } from "../tidy/source-tree.ts";
 
-const [, page = ""] = readFileSync(`${ROOT}docs/recipes.md`, "utf8").split("## Routes for common sites");
+const [, page = ""] = readFileSync(`${ROOT}docs/reference/recipes.md`, "utf8").split("## Routes for common sites");
 const recipes = [...page.matchAll(/^```ts\n([\s\S]*?)^```/gm)].map(([, text = ""]) => text);
 
 describe("each route for a common site", () => {
@@ -34,7 +34,7 @@ describe("documents name", () => {
   });
 
   test("only settings of a route that exist", () => {
-    const settings = readFileSync(`${ROOT}docs/settings.md`, "utf8");
+    const settings = readFileSync(`${ROOT}docs/reference/settings.md`, "utf8");
     const names = [...named(/`((?:actions|key|match|ttl)\.\w+)(?!\.ts|\w)/g)];
     expect(names.length).toBeGreaterThan(15);
     const exists = (name: string) => {

@@ -1,4 +1,4 @@
-// The page of all commands, docs/commands.md: arguments, options, defaults and exit codes come from the command line's
+// The page of all commands, docs/reference/commands.md: arguments, options, defaults and exit codes come from the command line's
 // own definitions, as `--help` prints them. Examples and notes are left to `--help` and to the pages on each topic. The page describes
 // the installed package, so it has none of the paths that `--help` prints in a clone.
 
@@ -9,7 +9,7 @@ import { type SourceFile, withoutComments } from "../tidy/source-tree.ts";
 import { code, sentence, table } from "./markdown.ts";
 
 /** The page that lists all commands. */
-export const COMMANDS_PAGE = "docs/commands.md";
+export const COMMANDS_PAGE = "docs/reference/commands.md";
 
 const EXIT_CODES: Readonly<Record<keyof typeof EXIT, string>> = {
   done: "Done.",

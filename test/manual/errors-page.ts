@@ -1,4 +1,4 @@
-// The page of errors and of the causes of misses, docs/errors.md. Its texts are those that `top`, `tail` and `explain`
+// The page of errors and of the causes of misses, docs/reference/errors.md. Its texts are those that `top`, `tail` and `explain`
 // print. Only what they do not print is described here: the errors of the local run's front door, and the reasons for
 // an expired response.
 
@@ -22,7 +22,7 @@ import { STALE_AFTER_MILLIS } from "../../edge/shard/cached-request.ts";
 import { code, sentence, table } from "./markdown.ts";
 
 /** The page that lists errors and causes. */
-export const ERRORS_PAGE = "docs/errors.md";
+export const ERRORS_PAGE = "docs/reference/errors.md";
 
 const DOOR_LOG = "The logs in .meridian/logs have the reason.";
 
@@ -53,7 +53,7 @@ const CAUSE_SECTIONS: Readonly<Record<string, CauseTexts>> = {
 };
 
 const INTRODUCTION = `Look up the \`code\` of an [error](#errors), or the cause of a [miss](#causes-of-misses). To start from a symptom, see
-[Troubleshooting](troubleshooting.md). The control API has [errors of its own](api.md#errors).
+[Troubleshooting](../guide/troubleshooting.md). The control API has [errors of its own](api.md#errors).
 
 A request passes up to three caches: the *edge* in the visitor's data centre, a *shard* (one of a region's cache
 servers), and the *shield* (the region that sends the origin requests of all others).`;
@@ -84,8 +84,8 @@ const CODE_IN_TEXT =
 
 /** A text for the terminal as Markdown. A reference to the manual at its end becomes a link. */
 function marked(text: string): string {
-  const [before = "", heading, page] = text.split(/See "(.+)" in docs\/(\w+\.md)\.$/);
-  const link = heading && `See [${heading}](${page}#${heading.toLowerCase().replaceAll(" ", "-")}).`;
+  const [before = "", heading, page] = text.split(/See "(.+)" in docs\/(\w+\/[\w-]+\.md)\.$/);
+  const link = heading && `See [${heading}](../${page}#${heading.toLowerCase().replaceAll(" ", "-")}).`;
   return before.replaceAll(CODE_IN_TEXT, code) + (link ?? "");
 }
 

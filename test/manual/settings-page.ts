@@ -1,4 +1,4 @@
-// The page of all settings, docs/settings.md: types and defaults come from the configuration's schema, and
+// The page of all settings, docs/reference/settings.md: types and defaults come from the configuration's schema, and
 // descriptions from the comments beside its fields, which editors show as well. Either all fields of an object have a
 // comment or none: then the object is one setting, whose comment describes it as a whole.
 
@@ -18,7 +18,7 @@ import {
 import type { SourceFile } from "../tidy/source-tree.ts";
 
 /** The page that lists all settings. */
-export const SETTINGS_PAGE = "docs/settings.md";
+export const SETTINGS_PAGE = "docs/reference/settings.md";
 
 /** One table: the settings of an object, by the name of its schema in the code. */
 export interface SettingsSection {

@@ -1,4 +1,4 @@
-// Runs the examples of docs/cache-tests.md as one file for vitest, with the installed package and outside the checkout.
+// Runs the examples of docs/reference/cache-tests.md as one file for vitest, with the installed package and outside the checkout.
 // Only the shop's port, and where Playwright and its browser are, differ from the page.
 
 import { cpSync, readFileSync, rmSync } from "node:fs";
@@ -15,7 +15,7 @@ interface Result {
 }
 
 const browser = findBrowser();
-const page = readFileSync(`${ROOT}docs/cache-tests.md`, "utf8");
+const page = readFileSync(`${ROOT}docs/reference/cache-tests.md`, "utf8");
 const blocks = [...page.matchAll(/^```\w*\n(.*?)^```/gms)].map(([, block = ""]) => block);
 const examples = [...blocks.join("").matchAll(/^test\("(.+?)", (.*)/gm)].map(([, title = "", rest]) => ({
   title,

@@ -1,5 +1,5 @@
 // Copies each project of config/examples out of the installed package, and runs its tests with the machine's Node.
-// The examples of docs/own-code.md run as they stand on the page, with the tests in own-code-page.mjs.
+// The examples of docs/reference/own-code.md run as they stand on the page, with the tests in own-code-page.mjs.
 
 import { cpSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
@@ -7,7 +7,7 @@ import { ROOT } from "../tidy/source-tree.ts";
 import { makeScratch, Project } from "./project.node.ts";
 
 const EXAMPLES = readdirSync(`${ROOT}config/examples`);
-const page = readFileSync(`${ROOT}docs/own-code.md`, "utf8");
+const page = readFileSync(`${ROOT}docs/reference/own-code.md`, "utf8");
 const blocks = [...page.matchAll(/^```ts\n(.*?)^```/gms)].map(([, block = ""]) => block);
 
 const scratch = makeScratch();

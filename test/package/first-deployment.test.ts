@@ -11,7 +11,7 @@ import { StandInNetwork } from "./cloudflare/network.node.ts";
 import { makeScratch, Project } from "./project.node.ts";
 import { atTerminal, CTRL_C, CTRL_D } from "./pseudo-terminal.node.ts";
 
-const guide = readFileSync(`${ROOT}docs/deploying.md`, "utf8");
+const guide = readFileSync(`${ROOT}docs/reference/deploying.md`, "utf8");
 const [INIT = "", , DEPLOY = ""] = /^```sh\n([\s\S]*?)^```/m.exec(guide)?.[1]?.split("\n") ?? [];
 const PROPOSAL = /^```text\n([\s\S]*?)\n\n/m.exec(guide)?.[1] ?? "the guide shows no proposal";
 const [WORKER, STAGING, WRANGLER_FILE] = [

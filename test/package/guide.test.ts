@@ -1,4 +1,4 @@
-// Follows docs/deploying.md with the installed package and the real wrangler, against a stand-in for Cloudflare that
+// Follows docs/reference/deploying.md with the installed package and the real wrangler, against a stand-in for Cloudflare that
 // runs what is uploaded. Commands and files are the page's own. The tests run in order, as a user's commands do.
 // They have no terminal, as in a pipeline. first-deployment.test.ts has one.
 
@@ -9,7 +9,7 @@ import { ROOT } from "../tidy/source-tree.ts";
 import { PAGE, StandInNetwork } from "./cloudflare/network.node.ts";
 import { makeScratch, Project } from "./project.node.ts";
 
-const sections = readFileSync(`${ROOT}docs/deploying.md`, "utf8").split(/^## /m);
+const sections = readFileSync(`${ROOT}docs/reference/deploying.md`, "utf8").split(/^## /m);
 const section = (title: string): string => sections.find((text) => text.startsWith(title)) ?? expect.unreachable(title);
 const blocks = (title: string, language: string): string[] =>
   [...section(title).matchAll(/^```(\w+)\n([\s\S]*?)^```/gm)].flatMap(([, kind, text = ""]) =>

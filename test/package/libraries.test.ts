@@ -127,7 +127,7 @@ test("beside the user's own .dev.vars, wrangler dev has Meridian's secrets too, 
 });
 
 test("the manual's handler gives the hook's exception to Sentry", async () => {
-  const [, recipe] = /^```js\n(.*?)^```/ms.exec(readFileSync(`${ROOT}docs/own-code.md`, "utf8"));
+  const [, recipe] = /^```js\n(.*?)^```/ms.exec(readFileSync(`${ROOT}docs/reference/own-code.md`, "utf8"));
   project.write("meridian.worker.ts", recipe);
   project.write("my-hook.js", 'export function myHook() { throw new Error("no tea today"); }');
   project.write("wrangler.toml", `main = ".meridian/script/worker.js"\nvars.SENTRY_DSN = "http://key@${address}/1"`);

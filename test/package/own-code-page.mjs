@@ -1,4 +1,4 @@
-// Tests the examples of docs/own-code.md in a user's project, where examples.test.ts has saved them. The shop behaves
+// Tests the examples of docs/reference/own-code.md in a user's project, where examples.test.ts has saved them. The shop behaves
 // like OpenCart: every guest gets a session, a currency and a language, and no response may be stored.
 
 import assert from "node:assert/strict";

@@ -1,4 +1,4 @@
-// The shop that the examples of docs/cache-tests.md test. It is copied into their project, so it imports only from Node.
+// The shop that the examples of docs/reference/cache-tests.md test. It is copied into their project, so it imports only from Node.
 
 import { once } from "node:events";
 import { createServer } from "node:http";

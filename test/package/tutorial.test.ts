@@ -1,4 +1,4 @@
-// Follows docs/tutorial.md with the installed package, outside the checkout. A `js` block is saved under the name in its
+// Follows docs/guide/tutorial.md with the installed package, outside the checkout. A `js` block is saved under the name in its
 // first line. A command of a `console` block must print the lines that follow it, in their order. A `diff` block
 // adds lines to the configuration.
 
@@ -11,7 +11,7 @@ import { ROOT } from "../tidy/source-tree.ts";
 import { makeScratch, Project } from "./project.node.ts";
 
 const port = await freeFrontDoor();
-const tutorial = readFileSync(`${ROOT}docs/tutorial.md`, "utf8")
+const tutorial = readFileSync(`${ROOT}docs/guide/tutorial.md`, "utf8")
   .replaceAll(/\b8787\b/g, `${port}`)
   .replaceAll(/\b3000\b/g, `${port + 12}`)
   .replace("$ npx meridian up", `$& --watch --port ${port}`);

@@ -67,12 +67,12 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/site/": ["scenario/local/doctor-site", "package/tutorial", ...sites("express nginx")],
   "control-plane/testing/": [...scenarios("advance test-api own-bindings"), "package/tutorial", "package/cache-tests"],
 
-  "docs/cache-tests.md": ["package/cache-tests"],
-  "docs/deploying.md": ["scenario/guides", "package/guide", "package/first-deployment"],
-  "docs/migration.md": ["scenario/guides", "sites/mediawiki"],
-  "docs/own-code.md": ["package/examples", "package/libraries"],
-  "docs/recipes.md": ["scenario/guides", ...sites("api deployments graphql images nginx")],
-  "docs/tutorial.md": ["package/tutorial"],
+  "docs/reference/cache-tests.md": ["package/cache-tests"],
+  "docs/reference/deploying.md": ["scenario/guides", "package/guide", "package/first-deployment"],
+  "docs/reference/migration.md": ["scenario/guides", "sites/mediawiki"],
+  "docs/reference/own-code.md": ["package/examples", "package/libraries"],
+  "docs/reference/recipes.md": ["scenario/guides", ...sites("api deployments graphql images nginx")],
+  "docs/guide/tutorial.md": ["package/tutorial"],
 
   "edge/": [...scenarios("overload memory"), ...platform("scenarios objects clock")],
   "edge/advice/": [...scenarios("top-cookies local/doctor-site test-api"), ...sites("gitit laravel tiddlywiki")],

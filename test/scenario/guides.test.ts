@@ -22,7 +22,7 @@ interface Guide {
   readonly config: ConfigInput;
 }
 
-const PAGES = ["docs/deploying.md", "docs/migration.md", "docs/recipes.md"];
+const PAGES = ["docs/reference/deploying.md", "docs/reference/migration.md", "docs/reference/recipes.md"];
 const pages = readTree(".md").filter(({ path }) => PAGES.includes(path));
 const sections = pages.flatMap(({ text }) => text.split(/^## /m).slice(1));
 const guides: readonly Guide[] = sections.flatMap((section) => {

@@ -1,4 +1,4 @@
-// Who shares a response (docs/caching.md), in three regions of real processes. test/edge/sharing/visitors.test.ts has
+// Who shares a response (docs/reference/caching.md), in three regions of real processes. test/edge/sharing/visitors.test.ts has
 // the rules. These tests need what it lacks: several shards behind one shield, an edge that takes referrals and holds
 // copies, the origin's gate, and a disk.
 

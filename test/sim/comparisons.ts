@@ -1,5 +1,5 @@
 // Calm runs on a page that members get in another version, which is cacheable too. Their cookie is in no list, and other
-// visitors have expired values of it. No member may get the guests' page, within the limits that docs/caching.md states.
+// visitors have expired values of it. No member may get the guests' page, within the limits that docs/reference/caching.md states.
 // And the origin gets no more requests than without a CDN, apart from a new URL's fill and its repetition.
 
 import type { Chance } from "./chance.ts";

@@ -17,7 +17,7 @@ const crowds = (chance: Chance, kinds: readonly VisitorKind[]): Step[] =>
   });
 
 /**
- * Three expired logins in a row make a cookie look harmless (docs/caching.md). So either there are only two, or a member
+ * Three expired logins in a row make a cookie look harmless (docs/reference/caching.md). So either there are only two, or a member
  * has been in each region before them. Then it takes ten, and there are at most nine.
  */
 function club(chance: Chance): Partial<Plan> {

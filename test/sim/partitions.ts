@@ -64,7 +64,7 @@ export const PARTITIONS = {
     const at = chance.between(BEGINS, 20_000);
     // If most regions are removed, the others cannot wait for a majority. Such a deploy has to reach all of them soon.
     const removesMost = before === names && some.length < majorityOf(names.length);
-    // So does one whose new regions are a majority: they do not know that there were others (docs/consistency.md).
+    // So does one whose new regions are a majority: they do not know that there were others (docs/reference/consistency.md).
     const addsMost = before === some && names.length - some.length >= majorityOf(names.length);
     const within = removesMost || addsMost ? 5_000 : chance.pick([300, 5_000, 30_000]);
     const reached = names.map((region) => ({ region, after: chance.is(0.5) ? 0 : within }));

@@ -147,7 +147,7 @@ class World {
     this.#checkFetches();
     this.#mend();
     await this.#time.run(this.#time.now + SETTLING_MILLIS, between);
-    // A delayed change may be lost with a log (docs/consistency.md#changes-by-unsafe-methods).
+    // A delayed change may be lost with a log (docs/reference/consistency.md#changes-by-unsafe-methods).
     if (!steps.some(({ kind }) => kind === "lose-disk" || kind === "configure")) this.#changes.settled();
     // The first may find that hubs have not heard each other for long; it has them do so. Edges hear only by the
     // answers to it that a region is not drained any more, and what goes there then is its first.

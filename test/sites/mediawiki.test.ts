@@ -39,7 +39,8 @@ beforeAll(async () => {
   return () => relay.stop().then(() => rm(state, { recursive: true, force: true }));
 });
 beforeAll(async () => {
-  const [, printed = ""] = /```php\n(\$wgUseCdn[^`]*)```/.exec(readFileSync(`${ROOT}docs/migration.md`, "utf8")) ?? [];
+  const [, printed = ""] =
+    /```php\n(\$wgUseCdn[^`]*)```/.exec(readFileSync(`${ROOT}docs/reference/migration.md`, "utf8")) ?? [];
   const [, address = ""] = /ready at http:\/\/(\S+)\./.exec(relay.output()) ?? [];
   wiki = await startMediawiki(ports.site, `https://${HOST}`, printed.replace("127.0.0.1:6081", address));
   return wiki.stop;

@@ -6,7 +6,7 @@ import type { ConfigInput } from "../../config/schema/schema.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";
 
-const PAGE = "docs/recipes.md";
+const PAGE = "docs/reference/recipes.md";
 
 /** The first block of code in this language under a recipe's heading. Throws if there is none. */
 export function recipeCode(heading: string, language: string): string {

@@ -1,5 +1,5 @@
 // Import rules: the arrows between the top-level folders, the split by runtime, and one home for each library. The
-// tables below are the rules; docs/architecture.md explains them.
+// tables below are the rules; docs/internals/architecture.md explains them.
 
 import {
   importsOf,

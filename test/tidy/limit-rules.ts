@@ -1,4 +1,4 @@
-// A limit that no code reads has no effect, and docs/limits.md would state it nevertheless. A limit that a test names
+// A limit that no code reads has no effect, and docs/reference/limits.md would state it nevertheless. A limit that a test names
 // must exist: tests are not type-checked, so it would silently be undefined.
 
 import { type Rule, resolveImport, type SourceFile, withoutComments } from "./source-tree.ts";

@@ -1,6 +1,6 @@
 // The one rule for everything that Meridian stores: databases, applied configurations and the state folder. Data has
 // the number of its format, and data without a number has format 1. Migrations lead from each format to the next. Data
-// of a format that this release does not know is refused before anything is written (docs/upgrading.md).
+// of a format that this release does not know is refused before anything is written (docs/reference/upgrading.md).
 
 /** The formats of one kind of data. */
 export interface StoredFormat<Migration> {

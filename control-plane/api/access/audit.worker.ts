@@ -1,5 +1,5 @@
 // GET /v1/audit, and what the API adds to the audit log: requests that it refused, and those that change something but
-// log no event of their own. docs/api.md says what is logged, and for how long.
+// log no event of their own. docs/reference/api.md says what is logged, and for how long.
 
 import type { Context } from "hono";
 import { epochMillis, instant } from "../../../config/runtime/units.ts";

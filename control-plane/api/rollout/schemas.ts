@@ -1,5 +1,5 @@
 // Schemas of what the API takes and answers about versions of the configuration. The settings themselves are described
-// by the configuration's own schema (docs/settings.md), and checked by it.
+// by the configuration's own schema (docs/reference/settings.md), and checked by it.
 
 import * as z from "zod";
 import { isPlain } from "../../../config/runtime/printable.ts";

@@ -34,7 +34,7 @@ Examples:
 
 It deploys ${CONFIG_NAME}. At a terminal, a first deployment proposes its hosts, and writes them after a yes.
 It takes a site's traffic last, and gives it back unless the check passes. To go back later:  npx meridian undeploy
-${shown(installedFile("docs/deploying.md"))} leads to the first deployment.`,
+${shown(installedFile("docs/reference/deploying.md"))} leads to the first deployment.`,
     )
     .action(async (options: DeployOptions, command: Command) => {
       if (options.dryRun && options.newSecrets)

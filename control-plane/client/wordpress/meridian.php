@@ -1,7 +1,7 @@
 <?php
 /**
  * Plugin Name: Meridian
- * Description: Lets Meridian cache guests' pages, and purges them after each visible change. Setup: docs/recipes.md.
+ * Description: Lets Meridian cache guests' pages, and purges them after each visible change. Setup: docs/reference/recipes.md.
  */
 
 namespace Meridian;

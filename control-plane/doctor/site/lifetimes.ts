@@ -25,6 +25,6 @@ export function longLifetimes(urls: readonly ObservedUrl[], lastPurgeAt: string 
   const detail = `${long.map(({ url }) => pathAndQuery(url)).join(", ")}: a change or a deletion stays unseen for up to ${time} without a purge`;
   if (lastPurgeAt !== undefined) return [ok("site lifetimes", `${detail}; the last purge was at ${lastPurgeAt}`)];
   const routes = [...new Set(long.map(({ plan }) => plan.route.name))].join(" and ");
-  const advice = `Let the site or its release script purge what changes (docs/purging.md). Otherwise send a shorter max-age, or set ttl.maxSeconds on the route ${routes}`;
+  const advice = `Let the site or its release script purge what changes (docs/reference/purging.md). Otherwise send a shorter max-age, or set ttl.maxSeconds on the route ${routes}`;
   return [warning("site lifetimes", `${detail}, and the CDN knows of no purge`, advice)];
 }

@@ -1,7 +1,7 @@
 // Texts of a hub's log that may not fit into a row, which the platform limits to 2 MB (Cloudflare, "Limits" of Durable
 // Objects). Such a text is stored in parts, and its own row has a stand-in. **Decided: this is no new format**, so that
 // a deployment can go back. A text that fits stays in its row, and earlier releases ignore the table and read the
-// stand-in (docs/upgrading.md). Call all methods that write within the transaction of that row.
+// stand-in (docs/reference/upgrading.md). Call all methods that write within the transaction of that row.
 
 /** The text or value in one row. The platform allows 2 MB, with the row's other columns. */
 export const ROW_BYTES = 1_900_000;

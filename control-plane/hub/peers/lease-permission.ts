@@ -194,7 +194,7 @@ export class LeasePermission {
   }
 }
 
-// Which hubs this hub has heard, and when (docs/consistency.md, rule 4). A hub is heard if it has joined and answered a
+// Which hubs this hub has heard, and when (docs/reference/consistency.md, rule 4). A hub is heard if it has joined and answered a
 // query, and this hub has stored all events that the answer named. A hearing counts from before the query. So a purge
 // that the other hub had at that time is known here. An incoming message alone proves nothing, since it may be old.
 

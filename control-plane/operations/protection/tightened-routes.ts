@@ -1,5 +1,5 @@
 // Whether the deployed configuration could let a request through that a version refuses, restricts or sends elsewhere.
-// A data centre that reaches no region may know only the deployed one (docs/operating.md). **Decided: in doubt, a change
+// A data centre that reaches no region may know only the deployed one (docs/reference/operating.md). **Decided: in doubt, a change
 // is a tightening.** Settings that only decide what is cached never are, because such a data centre caches nothing.
 
 import { spellPart } from "../../../config/runtime/spelling/normal-url.ts";

@@ -5,7 +5,7 @@
 // - The purge gives the origin time to settle, for example until a database replica has caught up.
 // - Another cache has answered for the origin, such as its host's CDN, which purges do not reach. **Decided: this
 //   distrust ends** when `Age` shows a fetch after the purge, or after `PURGE_LIMITS.otherCacheMillis`. Such a cache
-//   may keep an unchanged file for months, and one purge must not stop caching for so long (docs/consistency.md).
+//   may keep an unchanged file for months, and one purge must not stop caching for so long (docs/reference/consistency.md).
 
 import { signOfCache } from "../../../config/runtime/sign-of-cache.ts";
 import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";

@@ -47,7 +47,7 @@ test("every call that a document names exists", () => {
 test("other CDNs' calls are those that their page describes", () => {
   // `{zone}`, `{key}{.+}` and `*` stand for any text.
   const plain = (route: string): string => route.replaceAll(/(?:\{[^}]*\})+|\*/g, "...").replace(/\/$/, "");
-  const page = textOf("docs/migration.md");
+  const page = textOf("docs/reference/migration.md");
   const named = [...page.matchAll(/`((?:GET|POST|DELETE|PURGE) \/[^`]+)`/g)].map(([, call = ""]) => plain(call));
   const mounted = world.mounted.filter(isForeign).map(plain);
   expect(new Set(mounted)).toEqual(new Set(named.filter(isForeign)));
@@ -55,7 +55,7 @@ test("other CDNs' calls are those that their page describes", () => {
 
 describe("the error codes", () => {
   test("are all in the manual, each with its status", () => {
-    const rows = textOf("docs/api.md").matchAll(/^\| (\d{3}) \| (.+) \|$/gm);
+    const rows = textOf("docs/reference/api.md").matchAll(/^\| (\d{3}) \| (.+) \|$/gm);
     const listed = [...rows].flatMap(([, status, cell = ""]) =>
       // Explanations in parentheses may contain other names.
       [...cell.replaceAll(/\([^)]*\)/g, "").matchAll(/`([a-z-]+)`/g)].map(([, code]) => `${code} ${status}`),

@@ -364,7 +364,7 @@ describe("the document", () => {
 
   test("names every error code, and its examples fit their schemas", () => {
     const text = JSON.stringify(document.paths);
-    // `malformed-field` occurs only in calls of other CDNs' clients, which docs/migration.md describes instead.
+    // `malformed-field` occurs only in calls of other CDNs' clients, which docs/reference/migration.md describes instead.
     const general = ["malformed-field", "not-found", "method-not-allowed"];
     expect(CODES.filter((code) => !text.includes(`\`${code}\``))).toEqual(general);
     const schemas = Object.entries(document.components.schemas);

@@ -81,7 +81,7 @@ describe("every receipt that the API answers is signed", () => {
 });
 
 test("the manual's ten lines verify a receipt, and reject a forgery", () => {
-  const page = readFileSync(new URL("../../../docs/purging.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../../../docs/reference/purging.md", import.meta.url), "utf8");
   const code = /```js\n([\s\S]*?)```/.exec(page)?.[1] ?? "";
   const body = code.replaceAll(/^import .*\n/gm, "").replaceAll(/JSON\.parse\(readFileSync\("(\w+)\.json"\)\)/g, "$1");
   const run = new Function("createPublicKey", "verify", "receipt", "keys", `${body}; return genuine;`);

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { ROOT } from "../../tidy/source-tree.ts";
 
 const SITE = "https://www.example.com";
-const guide = readFileSync(`${ROOT}docs/purging.md`, "utf8");
+const guide = readFileSync(`${ROOT}docs/reference/purging.md`, "utf8");
 const STEP = (/^ {2}run: \|\n(.*?)^```/ms.exec(guide)?.[1] ?? "exit 1").replaceAll(/^ {4}/gm, "");
 const ENVIRONMENT = { PATH: `${dirname(process.execPath)}:${process.env.PATH}`, GIT_CONFIG_NOSYSTEM: "1", SITE };
 

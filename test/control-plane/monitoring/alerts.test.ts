@@ -68,7 +68,7 @@ test("the commands, options and settings that the sections name exist", async ()
     const options = command?.options.map(({ long }) => long);
     for (const option of words.filter((word) => word.startsWith("--"))) expect(options).toContain(option);
   }
-  const settings = read("docs/settings.md");
+  const settings = read("docs/reference/settings.md");
   for (const [, setting] of runbook.matchAll(/`(?:\w+\.)?([a-z]+[A-Z][a-zA-Z]+)`/g))
     expect(settings).toContain(`\`${setting}\``);
 });

@@ -35,7 +35,7 @@ export function differenceIn(run: Run, exchange: Exchange): Difference | undefin
   }
   const foreign = ["set-cookie", ECHO].find((name) => ![undefined, right.fields[name]].includes(answer.fields[name]));
   if (foreign !== undefined) return { kind: "foreign", detail: `${foreign}: ${answer.fields[foreign]}` };
-  // An echoed value may be absent, because a fill is anonymous (docs/caching.md, "Who shares a response").
+  // An echoed value may be absent, because a fill is anonymous (docs/reference/caching.md, "Who shares a response").
   if (answer.fields["set-cookie"] !== right.fields["set-cookie"]) {
     return { kind: isPrivate(right) ? "wrong" : "cookieless", detail: "the visitor's own cookie is missing" };
   }

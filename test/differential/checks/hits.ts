@@ -1,7 +1,7 @@
 // Checks that visitors who can share a response get hits. These are everybody at a site with plain content or with
 // variants, and the guests at a site with members or with another `Vary`. Together they cost two origin requests for
 // each URL and variant, a scout and a fill, and one after an expiry. An origin that compresses gets a fill for each
-// coding (docs/caching.md, "Who shares a response" and "Keys and variants"). Each further request needs a limit that
+// coding (docs/reference/caching.md, "Who shares a response" and "Keys and variants"). Each further request needs a limit that
 // the manual states, and the comment beside it names the page and the section.
 
 import { isPrivate, type Response } from "../messages.ts";
@@ -22,9 +22,9 @@ import {
 } from "./expected.ts";
 import { CLEARING_VALUES, needsField } from "./limits.ts";
 
-/** A fill that is repeated may need a new scout too (docs/caching-rules.md, "Sharing", rule 3). */
+/** A fill that is repeated may need a new scout too (docs/reference/caching-rules.md, "Sharing", rule 3). */
 const REQUESTS_PER_REPETITION = 2;
-/** A longer field that selects a variant bypasses the cache (docs/caching-rules.md, "Variants"). */
+/** A longer field that selects a variant bypasses the cache (docs/reference/caching-rules.md, "Variants"). */
 const SELECTING_CHARACTERS = 1_024;
 
 /** Whether a site's content is cacheable and the same for everybody. */
@@ -33,9 +33,9 @@ export const isPlain = (site: Site): boolean => isCacheable(site) && site.input 
 /** Whether an anonymous request gets a response with a lifetime that suits some visitors. */
 function isCacheable(site: Site): boolean {
   const { story, route, declaration, sharedControl, input } = site;
-  // docs/caching.md, "Keys and variants": these are not in the key.
+  // docs/reference/caching.md, "Keys and variants": these are not in the key.
   const isByClient = input.field === "x-forwarded-for" || (input.field === "meridian-country" && route !== "countries");
-  // docs/caching.md, "Who shares a response": fills differ. docs/caching-rules.md, "Cookies and credentials": a form
+  // docs/reference/caching.md, "Who shares a response": fills differ. docs/reference/caching-rules.md, "Cookies and credentials": a form
   // with a CSRF token stays private.
   const suitsNobody = isByClient || needsField(site) || input.name.startsWith("CSRF");
   const isStorable = story !== "failing" && declaration !== "private" && sharedControl !== ALWAYS_VALIDATE;
@@ -66,17 +66,17 @@ export function hitFaultsOf(run: Run): string[] {
 function canShare(site: Site, exchange: Exchange): boolean {
   const { trait, idleCookies } = exchange.visitor;
   const right = rightResponse(site, exchange);
-  // docs/caching-rules.md, "Cookies and credentials": a guest who lacks the origin's cookie gets it from the origin.
+  // docs/reference/caching-rules.md, "Cookies and credentials": a guest who lacks the origin's cookie gets it from the origin.
   if (isPrivate(right) || "set-cookie" in right.fields) return false;
   if (Object.values(trait.fields).some(({ length }) => length > SELECTING_CHARACTERS)) return false;
-  // docs/caching.md, "Cookies": a page with a nonce never has the same content twice, so no comparison succeeds.
+  // docs/reference/caching.md, "Cookies": a page with a nonce never has the same content twice, so no comparison succeeds.
   if (site.hasNonce && (idleCookies.length > 0 || isRefusal(right))) return false;
-  // docs/caching.md, "Cookies": `Vary: Cookie` sends every unknown cookie to the origin.
+  // docs/reference/caching.md, "Cookies": `Vary: Cookie` sends every unknown cookie to the origin.
   if (idleCookies.length > 0 && right.fields.vary === "cookie") return false;
   return hasVariants(site) || Object.keys(trait.fields).length === 0;
 }
 
-/** A stored refusal needs a comparison (docs/caching-rules.md, "Sharing"). */
+/** A stored refusal needs a comparison (docs/reference/caching-rules.md, "Sharing"). */
 const isRefusal = ({ status }: Response): boolean => status === 401 || status === 403;
 
 /** The most requests that fills and guests may cost for one variant. `visits` are everybody's. */
@@ -108,7 +108,7 @@ const codingOf = ({ codings }: Site, { request }: Exchange): string | undefined 
 
 /**
  * Whether a visit has a cookie that earlier visits have not shown to be harmless: by this value, or by three others
- * (docs/caching-rules.md, "Cookies and credentials": "agreement"). Three are not enough for a name that also came with
+ * (docs/reference/caching-rules.md, "Cookies and credentials": "agreement"). Three are not enough for a name that also came with
  * a cookie that matters (there: "a difference"). A refusal needs a comparison for each client (there: "Sharing").
  */
 function needsComparison(site: Site, visit: Exchange, visits: readonly Exchange[]): boolean {
@@ -138,7 +138,7 @@ const issuesLogin = ({ fields }: Response): boolean =>
 
 /**
  * The requests for a head or a range that may have found nothing stored, and those that came with a range before any
- * whole GET and may have waited for it (docs/caching-rules.md, "Sharing"). A fill in the background takes any time, so
+ * whole GET and may have waited for it (docs/reference/caching-rules.md, "Sharing"). A fill in the background takes any time, so
  * only a whole GET that was spared shows that its coding is stored.
  */
 function coldPartsIn(site: Site, variant: readonly Exchange[]): Exchange[] {
@@ -152,7 +152,7 @@ function coldPartsIn(site: Site, variant: readonly Exchange[]): Exchange[] {
 }
 
 /**
- * Other content counts if strong tags confirm it (docs/caching-rules.md, "Sharing", rule 3), or if it may belong to a
+ * Other content counts if strong tags confirm it (docs/reference/caching-rules.md, "Sharing", rule 3), or if it may belong to a
  * cookie that only the fill was given (there: "Cookies and credentials", on guest cookies).
  */
 const hasDiffered = (fill: Response, own: Response): boolean =>

@@ -7,10 +7,10 @@ import type { Site } from "../sites/site.ts";
 import { anonymousResponse, bringsBody, differByStrongTags, isSameKind, rightResponse, variantOf } from "./expected.ts";
 
 /**
- * - `asset`: scripts, styles and images are shared whatever the cookies and credentials (docs/caching.md, "Cookies").
- * - `three-values`: the first three values of a cookie or credential got the guests' response (docs/caching.md,
- *   "Cookies"; docs/caching-rules.md, "Cookies and credentials").
- * - `needed-field`: a field changes only the body, and no strong tag shows that (docs/caching-rules.md, "Sharing").
+ * - `asset`: scripts, styles and images are shared whatever the cookies and credentials (docs/reference/caching.md, "Cookies").
+ * - `three-values`: the first three values of a cookie or credential got the guests' response (docs/reference/caching.md,
+ *   "Cookies"; docs/reference/caching-rules.md, "Cookies and credentials").
+ * - `needed-field`: a field changes only the body, and no strong tag shows that (docs/reference/caching-rules.md, "Sharing").
  */
 export type Limit = "asset" | "three-values" | "needed-field";
 

@@ -1,4 +1,4 @@
-// Checks that a cache never costs an origin more than no cache would, at every site (docs/caching-rules.md, "Sharing",
+// Checks that a cache never costs an origin more than no cache would, at every site (docs/reference/caching-rules.md, "Sharing",
 // rules 2, 3 and 6):
 // - A private response is made from its visitor's whole request, which the origin gets once.
 // - A URL gets at most one request for each visit. If it can be cached, one fill is added for each variant, and again
@@ -86,7 +86,7 @@ function fillsFor(site: Site, visits: readonly Exchange[], received: readonly Ar
 
 /**
  * After an error or a response that cannot be shared, each coding of a crowd asks by itself, and so does a HEAD
- * (docs/caching-rules.md, "Sharing"). This counts the fills of each such crowd beyond its first, once for each coding.
+ * (docs/reference/caching-rules.md, "Sharing"). This counts the fills of each such crowd beyond its first, once for each coding.
  */
 function fillsOfCodingsIn(site: Site, visits: readonly Exchange[], received: readonly Arrival[]): number {
   const crowds = [...Map.groupBy(visits, ({ step }) => step).values()].filter(({ length }) => length > 1);

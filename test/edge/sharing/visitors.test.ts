@@ -1,4 +1,4 @@
-// What browsers get through a shard and its shield, and what that costs the origin: the table of docs/caching.md.
+// What browsers get through a shard and its shield, and what that costs the origin: the table of docs/reference/caching.md.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

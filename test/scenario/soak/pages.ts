@@ -95,7 +95,7 @@ export function pagesOf(scope: Scope): readonly Page[] {
 }
 
 /**
- * Above one twentieth of 20 MiB, the size from which objects are stored in segments (docs/caching.md, "Large objects").
+ * Above one twentieth of 20 MiB, the size from which objects are stored in segments (docs/reference/caching.md, "Large objects").
  */
 const LARGE_LINES = 120_000;
 

@@ -1,5 +1,5 @@
 // Checks that a request which the origin would answer is answered, in every run and under every fault. The exceptions are
-// the rows of docs/origins.md#when-no-shard-can-help. Each excuses only its own error codes.
+// the rows of docs/reference/origins.md#when-no-shard-can-help. Each excuses only its own error codes.
 // The edge's way to the origin must open nothing and flood nothing:
 // - a route with `residency` never takes it, and one that refuses when cut off takes it only if a shard has answered;
 // - a path with an access rule or a full waiting room stays closed;
@@ -142,7 +142,7 @@ export class AnswerChecks {
     if (code === OPEN_BREAKER) return this.#load?.wasFailingSince(askedAt - TRAVEL_MILLIS) === true;
     if (FULL_GATE.includes(code)) return this.#load !== undefined && askedAt - this.#load.fullAt <= TRAVEL_MILLIS;
     if (code === "purge-unknown") return journey.demandsPurge;
-    // The origin would not deliver a file that it has dropped either (docs/consistency.md#files-that-are-not-kept).
+    // The origin would not deliver a file that it has dropped either (docs/reference/consistency.md#files-that-are-not-kept).
     if (code === "cut-off") return whenCutOff === "refuse" || this.#origin.dropped.has(object);
     if (closed && code === CLOSED[closed.by]) return closed.objects.includes(object);
     const mustNotFallBack = residency !== undefined;
@@ -159,7 +159,7 @@ export class AnswerChecks {
       : kind === "private" && journey.wasPrivate;
   }
 
-  /** A data centre that has missed a version goes by the one before (docs/operating.md#while-no-region-answers). */
+  /** A data centre that has missed a version goes by the one before (docs/reference/operating.md#while-no-region-answers). */
   #isClosed({ object, askedAt, isolate, dataCentre }: Journey): boolean {
     const { closed } = this.#plan;
     if (!closed?.objects.includes(object)) return false;

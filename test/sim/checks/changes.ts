@@ -1,4 +1,4 @@
-// Checks that a client reads its own write (docs/consistency.md#changes-by-unsafe-methods):
+// Checks that a client reads its own write (docs/reference/consistency.md#changes-by-unsafe-methods):
 // - once a region and its shields have confirmed a change, the region answers no later request with an older version.
 //   Under a long lease an edge may, until that ends, but no new isolate of the writer's data centre;
 // - unless the response names a delay, that holds for the client's home region, whether or not it was asked;
@@ -83,7 +83,7 @@ export class ChangeChecks {
   delivered({ dataCentre, region, isNewIsolate }: Reader, askedAt: number, bytes: Uint8Array, longLease = 0): void {
     const content = this.#origin.contentOf(bytes);
     if (content === undefined) return;
-    // A change does not wait for long leases, which another isolate's clock may lengthen (docs/consistency.md#long-leases).
+    // A change does not wait for long leases, which another isolate's clock may lengthen (docs/reference/consistency.md#long-leases).
     const leasedFor = longLease && longLease * (1 + 2 * MOST_DRIFT) + LIMITS.dataCentreSkewMillis;
     const change = this.#assured.find(
       ({ to, object, version, since }) =>

@@ -67,7 +67,7 @@ export class FetchChecks {
     const own: Fill = { instance, fetch, asking, vector, datedAt: fetch.startedAt - instance.lag };
     const others = this.#underWay.get(subject) ?? new Set();
     for (const other of others) {
-      // A restarted shard knows nothing of its earlier instance's fills (docs/caching-rules.md#origin-requests).
+      // A restarted shard knows nothing of its earlier instance's fills (docs/reference/caching-rules.md#origin-requests).
       if (other.instance !== instance || !this.#isForAll(own) || !this.#isForAll(other) || this.#isTooOld(other))
         continue;
       this.#findings.report(
@@ -78,21 +78,21 @@ export class FetchChecks {
     this.#underWay.set(subject, others.add(own));
     return {
       landed: ({ fields }) => {
-        // A private response, or one with another status than visitors got, is not shared (docs/caching-rules.md#sharing).
+        // A private response, or one with another status than visitors got, is not shared (docs/reference/caching-rules.md#sharing).
         const isUnshared =
           fetch.recipients === "one" ||
           this.#origin.hasWavered(fetch.object) ||
           fields.has("set-cookie") ||
           /private|no-store/.test(fields.get("cache-control") ?? "");
         if (isUnshared) this.unshared(instance, fetch.object);
-        // An error or another cache's hit is only for those that wait already (docs/caching-rules.md#origin-requests).
+        // An error or another cache's hit is only for those that wait already (docs/reference/caching-rules.md#origin-requests).
         if (isUnshared || fetch.recipients === "those-waiting") others.delete(own);
       },
       ended: () => void others.delete(own),
     };
   }
 
-  /** A fill got a response that cannot be shared. Those that waited for it ask again (docs/caching-rules.md#shared-errors). */
+  /** A fill got a response that cannot be shared. Those that waited for it ask again (docs/reference/caching-rules.md#shared-errors). */
   unshared(instance: ObservedShard, object: number): void {
     for (const asking of this.#askingFor(instance, object).values()) asking.isApart ||= asking.waiting > 0;
   }
@@ -120,7 +120,7 @@ export class FetchChecks {
     return all;
   }
 
-  /** Each variant, coding and version has fills of its own, and so have reloads (docs/caching-rules.md#origin-requests). */
+  /** Each variant, coding and version has fills of its own, and so have reloads (docs/reference/caching-rules.md#origin-requests). */
   #subjectOf({ context, fields }: UpstreamRequest, sent: Fields, { object, sentAs }: Fetch): string {
     const variant = new Set([
       sent.get("accept-language") ?? "none",
@@ -133,12 +133,12 @@ export class FetchChecks {
     return `${pathOf(object)} (${[...variant].join("; ")}) under ${context.handledUnder?.version}${reload}`;
   }
 
-  /** A fill is not for all requests after a purge or an unsafe request (docs/caching-rules.md#origin-requests). */
+  /** A fill is not for all requests after a purge or an unsafe request (docs/reference/caching-rules.md#origin-requests). */
   #isForAll({ instance, fetch, asking, vector }: Fill): boolean {
     return asking?.isApart !== true && this.#purges.countSince(vector, instance, fetch.object) === 0;
   }
 
-  /** Without a lease, no request waits for a fill that is older than one (docs/consistency.md#when-a-region-is-cut-off). */
+  /** Without a lease, no request waits for a fill that is older than one (docs/reference/consistency.md#when-a-region-is-cut-off). */
   #isTooOld({ instance: { knowledge, unleasedAt }, datedAt }: Fill): boolean {
     const isUnleased = knowledge.leaseLeft === 0 || unleasedAt > datedAt;
     return isUnleased && this.#scheduler.now - datedAt > LIMITS.leaseMillis * (1 - 2 * MOST_DRIFT);

@@ -91,7 +91,7 @@ export class HubChecks {
       this.#findings.report("logs-differ", `${first.site.region}: ${text} but ${other.site.region}: ${logOf(other)}`);
     }
     for (const id of this.#purges.accepted) {
-      // An accepted purge is durable at two hubs, so it may be lost with both logs (docs/consistency.md#the-promises).
+      // An accepted purge is durable at two hubs, so it may be lost with both logs (docs/reference/consistency.md#the-promises).
       if ((this.#losses.get(id) ?? 0) >= 2) continue;
       if (!text.includes(` ${id} `)) this.#findings.report("accepted-purge-lost", id);
     }

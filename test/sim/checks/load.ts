@@ -15,7 +15,7 @@ export class LoadChecks {
   readonly #findings: Findings;
   readonly #scheduler: Scheduler;
   readonly #most: number;
-  /** A slot lapses if its renewals are lost (docs/origins.md#when-no-shard-can-help). Calm runs lose none. */
+  /** A slot lapses if its renewals are lost (docs/reference/origins.md#when-no-shard-can-help). Calm runs lose none. */
   readonly #lentFor: number;
   readonly #running = new Set<{ readonly shard: Life; readonly until: number }>();
   /** By the shard's name and the slot's id. */

@@ -81,7 +81,7 @@ export class PurgeChecks {
   reportedAccepted(id: string, regions: number): void {
     this.accepted.push(id);
     // Both disks may be lost immediately afterwards, so two hubs must have stored the purge before. With one region, one
-    // is enough (docs/consistency.md#the-promises).
+    // is enough (docs/reference/consistency.md#the-promises).
     const holders = this.#holders.get(id) ?? new Set();
     if (holders.size < Math.min(2, regions)) {
       this.#findings.report("accepted-before-durable", `${id} was held by ${[...holders].join(", ") || "nobody"}`);
@@ -105,7 +105,7 @@ export class PurgeChecks {
 
   /**
    * A client got a list of purges. A purge that was ever reported as complete is complete on every list. No run asks a
-   * hub for which docs/consistency.md#why-it-stays-complete makes an exception.
+   * hub for which docs/reference/consistency.md#why-it-stays-complete makes an exception.
    */
   listed(region: RegionId, receipts: readonly Pick<Receipt, "id" | "state">[]): void {
     for (const { id, state } of receipts) {
@@ -136,7 +136,7 @@ export class PurgeChecks {
   /**
    * How many purges beyond `vector` a shard has heard of that may have invalidated `object` there; soft ones too, unless
    * `severity` is given. Once the shard has purged more than was named, every event counts: purges are widened
-   * (docs/limits.md#purges), and new hubs purge everything (docs/consistency.md#why-it-holds).
+   * (docs/reference/limits.md#purges), and new hubs purge everything (docs/reference/consistency.md#why-it-holds).
    */
   countSince(vector: Vector, { knowledge: { purges } }: ObservedShard, object: number, severity?: Severity): number {
     const { heard } = purges;
@@ -170,7 +170,7 @@ const inOrder = (event: ControlEvent): unknown =>
 export const matches = (event: PurgeEvent, object: number): boolean =>
   event.scopes.some((scope) => matchesScope(scope, object));
 
-/** Whether a purge applies to the response of a fetch. It may spare files (docs/purging.md#keeping-immutable-files). */
+/** Whether a purge applies to the response of a fetch. It may spare files (docs/reference/purging.md#keeping-immutable-files). */
 export const applies = (event: PurgeEvent, { object, isImmutable }: Fetch): boolean =>
   matches(event, object) && !(event.keepImmutable && isImmutable);
 

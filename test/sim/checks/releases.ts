@@ -144,7 +144,7 @@ export class ReleaseChecks {
     }
   }
 
-  /** The exception to the promise (docs/consistency.md#the-promises). */
+  /** The exception to the promise (docs/reference/consistency.md#the-promises). */
   #checkOvertaken({ id, askedAt }: Asking, fetch: Fetch): void {
     const detail = `${id} of ${askedAt} gets fetch ${fetch.id}, begun at ${fetch.startedAt}`;
     if (askedAt > fetch.startedAt) this.#findings.report("overtaken-for-later-request", detail);
@@ -155,15 +155,15 @@ export class ReleaseChecks {
     if (!hasWaited) this.#findings.report("overtaken-without-repetition", detail);
   }
 
-  /** The promise itself (docs/consistency.md#the-promises). */
+  /** The promise itself (docs/reference/consistency.md#the-promises). */
   #checkComplete(client: string, { facts }: Delivered, at: number, { fetch, object, version }: Content): void {
     const isCutOff = facts?.cacheStatus.some((member) => member.includes("detail=cut-off")) === true;
     for (const { event, issuedAt, completeAt, versions } of this.#purges.all()) {
       if (event.severity !== "hard" || completeAt === undefined || completeAt > at) continue;
       if (fetch.startedAt >= issuedAt || !applies(event, fetch) || this.#isFromOtherCache(facts, fetch, issuedAt))
         continue;
-      // A route may choose to serve for a minute, or to revalidate (docs/consistency.md#when-a-region-is-cut-off). An origin
-      // that lags also confirms old versions (docs/purging.md#origins-that-lag).
+      // A route may choose to serve for a minute, or to revalidate (docs/reference/consistency.md#when-a-region-is-cut-off). An origin
+      // that lags also confirms old versions (docs/reference/purging.md#origins-that-lag).
       if (isCutOff && this.#site.servesWhenCutOff && at - completeAt <= SERVES_MILLIS) continue;
       if (isCutOff && (this.#mayLag || version >= (versions[object] ?? 0))) continue;
       this.#findings.report(
@@ -182,7 +182,7 @@ export class ReleaseChecks {
     if (content !== undefined && this.#origin.kindOf(content.object) === "page") this.#checkPage(release, content);
   }
 
-  /** A stored page under `pageStaleSeconds` (docs/caching-rules.md#freshness). */
+  /** A stored page under `pageStaleSeconds` (docs/reference/caching-rules.md#freshness). */
   #checkPage({ instance, request, answer, known }: Release, { object, version }: Content): void {
     const { outcome } = answer.facts.answered;
     if (outcome !== "hit" && outcome !== "stale") return;
@@ -201,14 +201,14 @@ export class ReleaseChecks {
 
   #checkKnown(release: Knowing, bytes: Uint8Array): void {
     const content = this.#origin.contentOf(bytes);
-    // Meridian's own problems are not content, and purges do not cover one client's response (docs/consistency.md#the-promises).
+    // Meridian's own problems are not content, and purges do not cover one client's response (docs/reference/consistency.md#the-promises).
     if (content?.fetch.recipients !== "all" || isOwn(release.answer)) return;
     // Its client is checked when it is delivered. A tier that stored it would release it later without this mark.
     if (release.answer.facts.overtaken) return;
     const { fetch, object, version } = content;
     for (const { event, issuedAt, versions } of this.#purges.within(release.known)) {
       if (event.severity !== "hard" || !applies(event, fetch)) continue;
-      // A later fetch from an origin that lags may bring an old version (docs/purging.md#origins-that-lag).
+      // A later fetch from an origin that lags may bring an old version (docs/reference/purging.md#origins-that-lag).
       const isOld = fetch.startedAt < issuedAt || (!this.#mayLag && version < (versions[object] ?? 0));
       if (!isOld || this.#isFromOtherCache(release.answer.facts, fetch, issuedAt)) continue;
       const demanded = covers(release.demanded, event.dot);
@@ -228,7 +228,7 @@ export class ReleaseChecks {
 
   /**
    * Whether a cache in front of the origin has repeated an old response. That reaches the waiting requests, and is stored a
-   * minute after the purge (docs/consistency.md#the-promises).
+   * minute after the purge (docs/reference/consistency.md#the-promises).
    */
   #isFromOtherCache(facts: ResponseFacts | undefined, { repeatedAt = 0 }: Fetch, purgedAt: number): boolean {
     if (!this.#site.otherCache) return false;
@@ -240,7 +240,7 @@ export class ReleaseChecks {
 
   /**
    * Hits of another cache are stored again a minute after a purge. That minute begins later while a hub or the shard lacks
-   * a purge (docs/caching-rules.md#origin-requests). So the last change of any log counts.
+   * a purge (docs/reference/caching-rules.md#origin-requests). So the last change of any log counts.
    */
   #checkDistrust({ answer, instance, at }: Release): void {
     if (!answer.facts.cacheStatus.at(-1)?.includes("other-cache")) return;
@@ -274,10 +274,10 @@ export class ReleaseChecks {
     this.#findings.report("stale-from-shield", `${instance.life.name} answers ${url} stale`);
   }
 
-  /** A request fails with `purged-while-filling` only if its URL is purged repeatedly meanwhile (docs/errors.md#a-region-fails). */
+  /** A request fails with `purged-while-filling` only if its URL is purged repeatedly meanwhile (docs/reference/errors.md#a-region-fails). */
   #checkGivenUp({ request, answer, instance, vector, at }: Release): void {
     if (!isFailure(answer, "purged-while-filling")) return;
-    // Without a lease, a slow fill fails in the same way (docs/consistency.md#when-a-region-is-cut-off).
+    // Without a lease, a slow fill fails in the same way (docs/reference/consistency.md#when-a-region-is-cut-off).
     if (this.#scheduler.now - at > LIMITS.leaseMillis / 2 && hasNoLease(instance, at)) return;
     const object = objectAt(new URL(request.context.url).pathname);
     const count = this.#purges.countSince(vector, instance, object, "hard");
@@ -290,7 +290,7 @@ export class ReleaseChecks {
 
   #checkAge({ request, answer, instance, known }: Release): void {
     const said = answer.facts.cacheStatus.at(-1) ?? "";
-    // A hit without a lease says so (docs/consistency.md#when-a-region-is-cut-off).
+    // A hit without a lease says so (docs/reference/consistency.md#when-a-region-is-cut-off).
     if (answer.facts.answered.outcome !== "hit" || said.includes("cut-off")) return;
     if (answer.facts.answered.by !== request.context.tier) return;
     const longest = LIMITS.leaseMillis * (1 + 2 * MOST_DRIFT) + 2;
@@ -315,7 +315,7 @@ const BODY_AND_TRIPS = 500;
 /** How far the clocks of two machines are apart at the beginning. */
 const MOST_SKEW = 4_000;
 
-/** How far skew and drift take two clocks apart until the distrust after a purge ends (docs/consistency.md#assumptions). */
+/** How far skew and drift take two clocks apart until the distrust after a purge ends (docs/reference/consistency.md#assumptions). */
 const CLOCKS_APART = 7_000;
 
 /** How long a response may be released after the last lease: by a slow clock, and with its way to the edge. */
