@@ -63,7 +63,7 @@ export function deployments(chance: Chance): Partial<Plan> {
     shields: [shield],
     encodes: true,
     size: 2_500,
-    keepsFile: { object: FILE, until: isRemoved ? removedAt - 1_500 : Number.POSITIVE_INFINITY },
+    keepsFile: { object: FILE, until: isRemoved ? removedAt : Number.POSITIVE_INFINITY },
     steps: inOrder([
       visit(3_000, FILE),
       ...visits(4, 3_000, 5_000, PAGES),

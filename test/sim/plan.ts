@@ -232,7 +232,7 @@ export interface Plan extends OriginPlan {
   readonly mostPurges?: number;
   /** At most one region is away after a write, so no region may answer its client with an older version. */
   readonly keepsWrites?: boolean;
-  /** Every request for this object gets it, up to this instant, although the origin drops it. */
+  /** Every response for this object up to this instant has it, although the origin drops it. */
   readonly keepsFile?: { readonly object: number; readonly until: number };
   readonly steps: readonly Step[];
 }

@@ -7,8 +7,8 @@
 // - a client gets no message between tiers in place of a response, and none under a version that is known to be replaced;
 // - no more clients get an error than the plan allows;
 // - a file that purges spare is served after the origin has dropped it, where the plan says so.
-// A lost region makes a request repeat (docs/caching-rules.md#origin-requests), and a restart may lose a stored response
-// (docs/caching.md#memory-and-disk). So these hold only in calm runs:
+// A lost region makes a request repeat (docs/reference/caching-rules.md#origin-requests), and a restart may lose a stored response
+// (docs/reference/caching.md#memory-and-disk). So these hold only in calm runs:
 // - the origin gets a client's whole request at most once, and no other request for a page that was always private;
 // - an origin's error does not replace a stored response.
 
@@ -65,8 +65,8 @@ export class SharingChecks {
     // The origin never sends this status, and a referral has it.
     if (status === 204) this.#report("not-a-response", visit, "gets a 204");
     if (status >= 429 && --this.#errorsLeft < 0) this.#report("too-many-errors", visit, `gets ${status}`);
-    const isKept = visit.object === this.#keepsFile?.object && visit.askedAt < this.#keepsFile.until;
-    // A file that nobody has requested is not kept (docs/consistency.md#files-that-are-not-kept).
+    const isKept = visit.object === this.#keepsFile?.object && this.#scheduler.now < this.#keepsFile.until;
+    // A file that nobody has requested is not kept (docs/reference/consistency.md#files-that-are-not-kept).
     const wasFetched = (): boolean => this.#origin.fetches.some(({ isImmutable }) => isImmutable);
     if (isKept && status !== 200 && wasFetched()) this.#report("file-lost", visit, `gets ${status}`);
     const isCompiled = config.handledUnder?.version === COMPILED;
@@ -114,11 +114,11 @@ export class SharingChecks {
 
   #checkInput(visit: Visit, status: number, fetch: Fetch): void {
     if (fetch.client === visit.id && fetch.input === this.#origin.inputOf(visit)) return;
-    // A cookie in the key is shared by those who have its value (docs/caching.md#keys-and-variants).
+    // A cookie in the key is shared by those who have its value (docs/reference/caching.md#keys-and-variants).
     if (this.#hasKeyCookie && visit.kind === "regular" && fetch.input === REGULAR) return;
     const detail = `gets fetch ${fetch.id} for ${fetch.client}, made from "${fetch.input}"`;
     const { object, fields } = visit;
-    // An origin's error goes to all requests that wait for the same fill (docs/caching-rules.md#shared-errors).
+    // An origin's error goes to all requests that wait for the same fill (docs/reference/caching-rules.md#shared-errors).
     const hasOwnPage =
       status < 429 && (this.#origin.isPersonal(object, fields) || this.#origin.setsGuestCookie(object, fields));
     if (fetch.input !== "" && fetch.client !== visit.id) this.#report("unkeyed-input-shared", visit, detail);
@@ -133,7 +133,7 @@ export class SharingChecks {
 
   /** Calm runs in which the origin fails have no hard purges, and their objects may be served stale throughout. */
   #checkKept(visit: Visit, status: number, fetch: Fetch | undefined): void {
-    // A login is not answered from the cache during an outage (docs/caching-rules.md#cookies-and-credentials).
+    // A login is not answered from the cache during an outage (docs/reference/caching-rules.md#cookies-and-credentials).
     if (!ANONYMOUS.includes(visit.kind)) return;
     const variant = ["accept-language", "accept-encoding"].map((name) => visit.fields.get(name));
     const place = `${visit.region} ${visit.object} ${variant}`;
