@@ -91,7 +91,7 @@ test("explain names both handlers", async () => {
 
 test("a mistake in the wrangler file changes nothing", async () => {
   save("wrangler.toml", `${WRANGLER} of-mistake`);
-  await hears(/not applied.*wrangler cannot read \S*wrangler\.toml:\d+ /s);
+  await hears(/not applied.*wrangler cannot read .*wrangler\.toml:\d+ /s);
   expect(await textOf("/env")).toContain("of-env");
 });
 
