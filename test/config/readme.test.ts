@@ -39,7 +39,8 @@ describe("documents name", () => {
     expect(names.length).toBeGreaterThan(15);
     const exists = (name: string) => {
       const [part, setting] = name.split(".");
-      const section = settings.split(/^## /m).find((text) => text.startsWith(`\`routes[].${part}\``));
+      const title = part === "actions" ? part : `routes[].${part}`;
+      const section = settings.split(/^## /m).find((text) => text.startsWith(`\`${title}\``));
       return section?.includes(`| \`${setting}\` |`);
     };
     expect(names.filter((name) => !exists(name))).toEqual([]);

@@ -1,8 +1,11 @@
-// Every setting has a comment, and is on the page of all settings.
+// Every setting has a comment, and is on the page of all settings. The page's examples load.
 
 import { readFileSync } from "node:fs";
+import { runInNewContext } from "node:vm";
 import { describe, expect, test } from "vitest";
 import * as z from "zod";
+import { validate } from "../../config/schema/validate.ts";
+import { settingWarnings } from "../../config/schema/warnings/warnings.ts";
 import { ROOT, readTree } from "../tidy/source-tree.ts";
 import { SECTIONS, SETTINGS_PAGE, settingsPage } from "./settings-page.ts";
 
@@ -10,7 +13,7 @@ const file = (...lines: string[]) => [
   { path: "config/schema/a.ts", text: `export const a = {\n${lines.join("\n")}\n};\n` },
 ];
 const page = (schema: z.ZodObject, ...lines: string[]): string =>
-  settingsPage([{ title: "A", constant: "a", schema }], file(...lines));
+  settingsPage([{ title: "A", constant: "a", schema, example: "" }], file(...lines));
 
 describe("settings", () => {
   test("are all listed on one page (`npm run pages` writes it)", () => {
@@ -28,6 +31,11 @@ describe("settings", () => {
     expect(rows).toContain("| `b` | number | required | One. |");
   });
 
+  test("whose lower bound is refused do not have it in their range", () => {
+    const rows = page(z.strictObject({ b: z.number().gt(0).max(100) }), "  /** One. */", "  b: 1,");
+    expect(rows).toContain("| `b` | above 0, up to 100 | required | One. |");
+  });
+
   test("of an inner object are listed if they have comments", () => {
     const schema = z.strictObject({ b: z.strictObject({ c: z.string() }).optional() });
     const outer = ["  /** One. */", "  b: {"];
@@ -41,5 +49,27 @@ describe("settings", () => {
     const schema = z.strictObject({ b: z.string(), c: z.string() });
     expect(() => page(schema, "  /** One. */", "  b: 1,", "  c: 2,")).toThrow("a.c has no comment");
     expect(() => page(schema, "  b: 1,", "  c: 2,")).toThrow("a has fields without a comment");
+  });
+});
+
+describe.each(SECTIONS)("the example of $title", ({ title }) => {
+  const section = readFileSync(ROOT + SETTINGS_PAGE, "utf8").split(`## ${title}\n`)[1] ?? "";
+  const members = /^\n```ts\n(.*?)^```/ms.exec(section)?.[1] ?? "";
+  const example = JSON.parse(JSON.stringify(runInNewContext(`({${members}})`)));
+
+  test("loads without a warning", () => {
+    const origins = { shop: { url: "https://origin.example" } };
+    const checked = validate({ origins, regions: { weur: {} }, routes: [{ name: "all", origin: "shop" }], ...example });
+    expect(checked.kind === "valid" ? settingWarnings(checked.config) : checked.errors).toEqual([]);
+  });
+
+  test("has a setting of its group", () => {
+    // In a title, `NAME` and `ID` stand for any member.
+    const path = title.startsWith("`") ? (title.match(/\w+/g) ?? []) : [];
+    const groups = path.reduce(
+      (objects, step) => objects.flatMap((one) => (/^[a-z]/.test(step) ? (one[step] ?? []) : Object.values(one))),
+      [example],
+    );
+    expect(groups.flatMap(Object.keys)).not.toEqual([]);
   });
 });

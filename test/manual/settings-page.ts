@@ -1,6 +1,6 @@
 // The page of all settings, docs/reference/settings.md: types and defaults come from the configuration's schema, and
 // descriptions from the comments beside its fields, which editors show as well. Either all fields of an object have a
-// comment or none: then the object is one setting, whose comment describes it as a whole.
+// comment or none: then the object is one setting, whose comment describes it as a whole. Each table follows an example.
 
 import type { z } from "zod";
 import { REGION_IDS } from "../../config/runtime/world/regions.ts";
@@ -25,21 +25,86 @@ export interface SettingsSection {
   readonly title: string;
   readonly constant: string;
   readonly schema: z.ZodObject;
+  /** Members of a configuration that use these settings. An origin `shop` and the region `weur` exist. */
+  readonly example: string;
 }
 
 export const SECTIONS: readonly SettingsSection[] = [
-  { title: "The configuration", constant: "configSchema", schema: configSchema },
-  { title: "`telemetry`", constant: "telemetrySchema", schema: telemetrySchema },
-  { title: "`telemetry.requestLog`", constant: "requestLogSchema", schema: requestLogSchema },
-  { title: "`telemetry.traces`", constant: "tracesSchema", schema: tracesSchema },
-  { title: "`telemetry.metrics`", constant: "metricsSchema", schema: metricsSchema },
-  { title: "`origins.NAME`", constant: "originSchema", schema: originSchema },
-  { title: "`regions.ID`", constant: "regionSchema", schema: regionSchema },
-  { title: "`routes[]`", constant: "routeSchema", schema: routeSchema },
-  { title: "`routes[].match`", constant: "matchSchema", schema: matchSchema },
-  { title: "`routes[].key`", constant: "keySchema", schema: keySchema },
-  { title: "`routes[].ttl`", constant: "ttlSchema", schema: ttlSchema },
-  { title: "`actions`", constant: "actionsSchema", schema: actionsSchema },
+  {
+    title: "The configuration",
+    constant: "configSchema",
+    schema: configSchema,
+    example: `origins: { shop: { url: "https://origin.shop.example" } },
+regions: { weur: {} },
+routes: [{ name: "all", origin: "shop" }],`,
+  },
+  {
+    title: "`telemetry`",
+    constant: "telemetrySchema",
+    schema: telemetrySchema,
+    example: 'telemetry: { requestLog: { to: { bucket: "LOGS" } } },',
+  },
+  {
+    title: "`telemetry.requestLog`",
+    constant: "requestLogSchema",
+    schema: requestLogSchema,
+    example: 'telemetry: { requestLog: { to: "https://logs.example/ingest", percent: 10 } },',
+  },
+  {
+    title: "`telemetry.traces`",
+    constant: "tracesSchema",
+    schema: tracesSchema,
+    example: 'telemetry: { traces: { to: "https://otel.example/v1/traces", percent: 5 } },',
+  },
+  {
+    title: "`telemetry.metrics`",
+    constant: "metricsSchema",
+    schema: metricsSchema,
+    example: 'telemetry: { metrics: { to: "https://otel.example/v1/metrics" } },',
+  },
+  {
+    title: "`origins.NAME`",
+    constant: "originSchema",
+    schema: originSchema,
+    example: 'origins: { shop: { url: "https://origin.shop.example", place: "weur", maxConcurrent: 16 } },',
+  },
+  {
+    title: "`regions.ID`",
+    constant: "regionSchema",
+    schema: regionSchema,
+    example: 'regions: { enam: {}, weur: { shards: 8, jurisdiction: "eu" }, apac: {} },',
+  },
+  {
+    title: "`routes[]`",
+    constant: "routeSchema",
+    schema: routeSchema,
+    example: 'routes: [{ name: "all", origin: "shop", bypassCookies: ["member"], ignoreCookies: ["seen_*"] }],',
+  },
+  {
+    title: "`routes[].match`",
+    constant: "matchSchema",
+    schema: matchSchema,
+    example:
+      'routes: [{ name: "images", origin: "shop", match: { hosts: ["shop.example"], paths: ["/img/*", "*.jpg"] } }],',
+  },
+  {
+    title: "`routes[].key`",
+    constant: "keySchema",
+    schema: keySchema,
+    example: 'routes: [{ name: "all", origin: "shop", key: { query: { only: ["page"] }, cookies: ["currency"] } }],',
+  },
+  {
+    title: "`routes[].ttl`",
+    constant: "ttlSchema",
+    schema: ttlSchema,
+    example: 'routes: [{ name: "all", origin: "shop", ttl: { pageSeconds: 3600, byStatus: { 404: 60 } } }],',
+  },
+  {
+    title: "`actions`",
+    constant: "actionsSchema",
+    schema: actionsSchema,
+    example: 'actions: { redirect: { https: true }, response: { set: { "X-Frame-Options": "DENY" } } },',
+  },
 ];
 
 const isSchemaFile = ({ path }: SourceFile): boolean => path.startsWith("config/schema/");
@@ -69,18 +134,17 @@ function commentsIn(files: readonly SourceFile[]): ReadonlyMap<string, string> {
 
 const INTRODUCTION = `<!-- \`npm run pages\` generates this page from the schema. -->
 
-These are the settings of your \`meridian.config.ts\`. A duration in seconds may be from 0 to a year.
-
-The *edge* is Meridian in the visitor's data centre. Behind it, each *region* divides its cache among *shards*. An origin's
-*shield* is the one region that requests pages from it for all others.`;
+These are the settings of your \`meridian.config.ts\`. Each example goes inside its \`defineConfig({ … })\`. A duration in seconds
+may be from 0 to a year. [How caching works](../guide/how-caching-works.md) explains *edge*, *region*, *shard* and *shield*.`;
 
 /** The page. Throws if a setting has no comment. `files` include those of the schema. */
 export function settingsPage(sections: readonly SettingsSection[], files: readonly SourceFile[]): string {
   const comments = commentsIn(files);
-  const tables = sections.map(({ title, constant, schema }) => {
+  const tables = sections.map(({ title, constant, schema, example }) => {
     const rows = rowsOf(schema, constant, { comments, sections });
     if (rows.length === 0) throw new Error(`${constant} has fields without a comment`);
-    return [`## ${title}`, "", "| setting | values | default | meaning |", "|---|---|---|---|", ...rows].join("\n");
+    const table = ["| setting | values | default | meaning |", "|---|---|---|---|", ...rows].join("\n");
+    return [`## ${title}`, ["```ts", example, "```"].join("\n"), table].join("\n\n");
   });
   return `${["# Settings", INTRODUCTION, ...tables].join("\n\n")}\n`;
 }
@@ -162,7 +226,8 @@ function valuesOf(schema: z.ZodType, source: Source): string {
       const { minValue, maxValue } = inner as z.ZodNumber;
       // Bounds that are checked outside the schema stand in the setting's comment.
       if (!Number.isFinite(minValue) || !Number.isFinite(maxValue)) return "number";
-      return `${minValue?.toLocaleString("en")} to ${maxValue?.toLocaleString("en")}`;
+      const [least, most] = [minValue, maxValue].map((bound) => bound?.toLocaleString("en"));
+      return inner.safeParse(minValue).success ? `${least} to ${most}` : `above ${least}, up to ${most}`;
     }
     case "boolean":
       return "boolean";
