@@ -36,7 +36,7 @@ async function fetch(request: Request, env: Env, ctx: ExecutionContext): Promise
   return page;
 }
 
-/** The response that the settings demand, if any. Files need no lookup. */
+/** The response that the settings require, if any. Files need no lookup. */
 async function fromSettings({ pathname, href }: URL, settings: KVNamespace): Promise<Response | undefined> {
   if (/^\/(static|media)\//.test(pathname) || pathname.length > LONGEST_PATH) return undefined;
   if (pathname.includes("/checkout") && (await settings.get("checkout")) === "closed")
@@ -81,7 +81,8 @@ const fetchOrigin: FetchOrigin<Env> = async (request, next) => {
     headers.set("Meridian-CDN-Cache-Control", "no-store");
   } else if ([200, 404].includes(status) && headers.get("Cache-Control")?.includes("public")) {
     // Any other cookie, such as an affiliate's, must reach its visitor, and keeps the response out of the cache.
-    if (headers.getSetCookie().every((cookie) => cookie.startsWith("session="))) headers.delete("Set-Cookie");
+    // Cloudflare's own, such as __cf_bm, are not the shop's.
+    if (headers.getSetCookie().every((cookie) => /^(session=|__?cf)/.test(cookie))) headers.delete("Set-Cookie");
     // The shop sends s-maxage, which turns `ttl.staleIfErrorSeconds` off.
     headers.append("Cache-Control", `stale-if-error=${OUTAGE_SECONDS}`);
   }
