@@ -147,7 +147,8 @@ export class ReleaseChecks {
   /** The exception to the promise (docs/reference/consistency.md#the-promises). */
   #checkOvertaken({ id, askedAt }: Asking, fetch: Fetch): void {
     const detail = `${id} of ${askedAt} gets fetch ${fetch.id}, begun at ${fetch.startedAt}`;
-    if (askedAt > fetch.startedAt) this.#findings.report("overtaken-for-later-request", detail);
+    // Another cache at the origin may answer a later fetch with this one's response.
+    if (askedAt > (fetch.repeatedAt ?? fetch.startedAt)) this.#findings.report("overtaken-for-later-request", detail);
     const { fetchTakes } = this.#site;
     if (fetchTakes === undefined) return;
     const earlier = this.#origin.fetches.slice(0, fetch.id).filter(({ object }) => object === fetch.object);
