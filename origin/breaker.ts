@@ -49,8 +49,8 @@ type BreakerState =
 export type Readiness = "ready" | "due" | "resting";
 
 /** Permission for one request; pass it to `settle` with the result, exactly once. */
-export interface Permit {
-  readonly kind: "permit";
+export interface Approval {
+  readonly kind: "approval";
   readonly generation: number;
 }
 
@@ -61,7 +61,7 @@ export interface Open {
 }
 
 /**
- * The outcome of a permitted request. `checked`: a check has passed, which says nothing about other pages. `abandoned`
+ * The outcome of an approved request. `checked`: a check has passed, which says nothing about other pages. `abandoned`
  * says nothing about the origin (the client disconnected).
  */
 export type BreakerResult = "success" | "checked" | "failure" | "abandoned";
@@ -128,21 +128,26 @@ export class Breaker {
   }
 
   /** Requests permission to send one request now. The first request after the pause becomes the probe. */
-  ask(now: EpochMillis): Permit | Open {
+  ask(now: EpochMillis): Approval | Open {
     const refusal = this.refusal(now);
     if (refusal !== undefined) return refusal;
     if (this.#state.kind === "open") this.#become({ kind: "half-open", probedAt: now, run: this.#state.run });
-    // The earlier probe's permit stays valid: the first result decides.
+    // The earlier probe's approval stays valid: the first result decides.
     else if (this.#state.kind === "half-open") this.#state = { ...this.#state, probedAt: now };
-    return { kind: "permit", generation: this.#generation };
+    return { kind: "approval", generation: this.#generation };
   }
 
   /**
-   * Records the result of a permitted request. `part` is where it failed; without one the whole origin failed. Returns
+   * Records the result of an approved request. `part` is where it failed; without one the whole origin failed. Returns
    * whether the breaker opened or closed.
    */
-  settle(permit: Permit, result: BreakerResult, now: EpochMillis, part?: string): "opened" | "closed" | "unchanged" {
-    if (permit.generation !== this.#generation) return "unchanged";
+  settle(
+    approval: Approval,
+    result: BreakerResult,
+    now: EpochMillis,
+    part?: string,
+  ): "opened" | "closed" | "unchanged" {
+    if (approval.generation !== this.#generation) return "unchanged";
     switch (this.#state.kind) {
       case "half-open": {
         const { run } = this.#state;
@@ -168,7 +173,7 @@ export class Breaker {
         return "opened";
       }
       case "open":
-        throw new Error("an open breaker cannot have given a permit");
+        throw new Error("an open breaker cannot have given an approval");
     }
   }
 

@@ -1,4 +1,4 @@
-// Asks the origins of one site in order until one gives a usable answer. What is usable, and what a failure permits, is
+// Asks the origins of one site in order until one gives a usable answer. What is usable, and what a failure allows, is
 // in the answer's `elsewhere`. There are five rules:
 // 1. An origin whose breaker is open is skipped. If all are open, the first one refuses the request and says when to
 //    retry.

@@ -27,7 +27,7 @@ import { contentTypeOf, OriginClient } from "./origin.ts";
 import { aroundOrigin, HookFailed } from "./own-code.worker.ts";
 import { OWN_FETCH_FIELD, ownFetchMark, withKnownHost } from "./own-host.worker.ts";
 import type { OriginPorts, OriginReply, OriginRequest, Sending } from "./ports.ts";
-import { platformOptions, resolveOrigin, type Target, UNDEMANDING_FIELDS } from "./resolve-origin.ts";
+import { NEUTRAL_FIELDS, platformOptions, resolveOrigin, type Target } from "./resolve-origin.ts";
 import { askBucket, bucketFields } from "./s3.worker.ts";
 import { gatherUpload, watchUpload } from "./upload.worker.ts";
 
@@ -225,7 +225,7 @@ function headersFor(
     headers[name] = before === undefined ? value : `${before}, ${value}`;
   }
   // The runtime replaces an empty field too.
-  for (const [name, value] of UNDEMANDING_FIELDS) headers[name] ||= value;
+  for (const [name, value] of NEUTRAL_FIELDS) headers[name] ||= value;
   if (secretHeader === undefined) return headers;
   const secret = secretNamed(environment, secretHeader.secret)?.trim();
   if (secret === undefined || NOT_IN_VALUE.test(secret)) return undefined;

@@ -1,6 +1,6 @@
 // One request to an origin: breaker, a slot at the gate, sending, header within the timeout, at most one retry. It
 // decides which responses count as failures. It never reads a body, caches or follows a redirect. Invariants: a slot is
-// always released once, and a permit is always settled once. Each attempt, including the retry, consults the breaker;
+// always released once, and an approval is always settled once. Each attempt, including the retry, consults the breaker;
 // both share one timeout for the header. There is one client per origin and per isolate or object.
 // **Decided: only an origin that does not answer is refused requests.** A 502, 503 or 504 is the origin's own answer,
 // such as a maintenance page, and the next visitor may be one whom it serves. Such answers only make the site's other
@@ -11,13 +11,13 @@ import { epochMillis, type Millis, millis, type Seconds, seconds, toMillis } fro
 import type { Origin } from "../config/schema/schema.ts";
 import { Beginnings } from "./beginnings.ts";
 import {
+  type Approval,
   Breaker,
   type BreakerResult,
   type Evidence,
   isFailedCheck,
   isFailureStatus,
   type Open,
-  type Permit,
   partOf,
   type Readiness,
 } from "./breaker.ts";
@@ -271,8 +271,8 @@ export class OriginClient<Body, Socket = never> {
   }
 
   async #attempt(request: OriginRequest<Body>, headerBy: number, attempt: 1 | 2): Promise<Attempt<Socket>> {
-    const permit = this.#breaker.ask(this.#ports.now());
-    if (permit.kind === "open") return { kind: "failed", error: "breaker-open", retryIn: permit.retryIn };
+    const approval = this.#breaker.ask(this.#ports.now());
+    if (approval.kind === "open") return { kind: "failed", error: "breaker-open", retryIn: approval.retryIn };
     const standing = this.#standing.ask(this.#ports.now());
     if (this.#breaker.state === "half-open") this.#ports.count("breaker-half-open");
     if (attempt === 2) this.#ports.count("retry");
@@ -313,7 +313,7 @@ export class OriginClient<Body, Socket = never> {
       endAttempt?.(hasFailed ? "failed" : result === "abandoned" ? result : "answered", this.#ports.now());
       this.#updateLimit();
       const part = request.isCheck ? undefined : partOf(evidence, request.path);
-      this.#settle(permit, result, part);
+      this.#settle(approval, result, part);
       this.#note(standing, result, { isErrorPage: status !== undefined && this.#isErrorPage(request, status), part });
     }
   }
@@ -325,7 +325,7 @@ export class OriginClient<Body, Socket = never> {
 
   /** Records what an attempt has shown about the origin's standing among those of its site. */
   #note(
-    standing: Permit | Open,
+    standing: Approval | Open,
     result: BreakerResult,
     { isErrorPage, part }: { readonly isErrorPage: boolean; readonly part: string | undefined },
   ): void {
@@ -336,7 +336,7 @@ export class OriginClient<Body, Socket = never> {
     if (result === "success") this.#servedAt = now;
     this.#answeredAt = works ? now : epochMillis(0);
     if (works) this.#hasFailedCheck = false;
-    if (standing.kind === "permit") this.#standing.settle(standing, isErrorPage ? "failure" : result, now, part);
+    if (standing.kind === "approval") this.#standing.settle(standing, isErrorPage ? "failure" : result, now, part);
   }
 
   /** What a failure says about the origin. Long polls time out together, and each may have a path of its own. */
@@ -383,8 +383,8 @@ export class OriginClient<Body, Socket = never> {
     return Promise.race([ended, resting, drips].filter((until) => until !== undefined));
   }
 
-  #settle(permit: Permit, result: BreakerResult, part: string | undefined): void {
-    const transition = this.#breaker.settle(permit, result, this.#ports.now(), part);
+  #settle(approval: Approval, result: BreakerResult, part: string | undefined): void {
+    const transition = this.#breaker.settle(approval, result, this.#ports.now(), part);
     if (transition !== "unchanged") this.#ports.count(`breaker-${transition}`);
   }
 

@@ -78,11 +78,11 @@ export function platformOptions({ resolveOverride }: Pick<Target, "resolveOverri
 }
 
 /**
- * Values that demand nothing, for a request that lacks these fields. With `cache: "no-store"` the runtime would send
+ * Values that require nothing, for a request that lacks these fields. With `cache: "no-store"` the runtime would send
  * `no-cache` in both. Express and Next.js then never answer 304, and Apache's cache forwards every request. `0` is an
  * unknown pragma, and the only value that nginx's `proxy_cache_bypass $http_pragma` treats as absent.
  */
-export const UNDEMANDING_FIELDS = [
+export const NEUTRAL_FIELDS = [
   ["cache-control", "min-fresh=0"],
   ["pragma", "0"],
 ] as const;

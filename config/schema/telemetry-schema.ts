@@ -39,7 +39,7 @@ const LOG_FIELDS = [
 ] as const;
 export type LogField = (typeof LOG_FIELDS)[number];
 
-/** Fields that say nothing of a person beyond what `tailClients` permits. */
+/** Fields that say nothing of a person beyond what `tailClients` allows. */
 const USUAL_FIELDS = LOG_FIELDS.filter((name) => name !== "userAgent" && name !== "referer");
 
 /** A log of all requests: a line of JSON for each, in compressed batches. */

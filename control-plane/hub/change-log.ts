@@ -26,7 +26,7 @@ export class ChangeLog {
     this.#holders = holders;
     this.#hub = hub;
     this.#listed = listed;
-    const stored = ports.log.recall("changes");
+    const stored = ports.log.remembered("changes");
     this.#changes = stored === undefined ? undefined : (JSON.parse(stored) as RegionChanges);
   }
 

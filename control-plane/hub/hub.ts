@@ -99,7 +99,7 @@ export class HubCore {
     this.#longLeases = new LongLeases({ ports, wanted: () => this.rollout.longLease });
     // If most logs are lost, no claim may be left of the leases that an earlier log permitted.
     // mutant: new-logs-expect-no-long-leases
-    if (setup.longLease !== undefined && ports.log.recall("joined") === undefined)
+    if (setup.longLease !== undefined && ports.log.remembered("joined") === undefined)
       this.#longLeases.inherit(setup.longLease);
     this.rollout = new Rollout({
       setup,
@@ -231,11 +231,11 @@ export class HubCore {
    */
   async sync(request: SyncRequest): Promise<SyncResponse> {
     await this.#catchUp(join(request.vector, request.want ?? {}), millis(HUB_LIMITS.wantTimeoutMillis));
-    const permit = request.atOnce === true ? this.#peers.leasePermission.atOnce() : "decided";
+    const permission = request.atOnce === true ? this.#peers.leasePermission.atOnce() : "decided";
     const lease = millis(LIMITS.leaseMillis);
-    const leaseMillis = permit === "decided" && (await this.#mayLease()) ? lease : undefined;
+    const leaseMillis = permission === "decided" && (await this.#mayLease()) ? lease : undefined;
     const pending =
-      permit === "decided" ? undefined : { provisionalMillis: permit === "provisional" ? lease : undefined };
+      permission === "decided" ? undefined : { provisionalMillis: permission === "provisional" ? lease : undefined };
     // Only the region's current hub may grant a lease, and this one may have been replaced while it waited.
     this.#ports.log.touch();
     this.#holders.hold(request);

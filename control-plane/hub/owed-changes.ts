@@ -74,7 +74,7 @@ export class OwedChanges {
   constructor(parts: AcceptanceParts, logged: (event: PurgeEvent) => void) {
     this.#parts = parts;
     this.#logged = logged;
-    const stored = parts.ports.log.recall("owed");
+    const stored = parts.ports.log.remembered("owed");
     this.#owed = stored === undefined ? { prompt: EMPTY, held: EMPTY, away: [] } : (JSON.parse(stored) as Owed);
     this.#plan();
   }

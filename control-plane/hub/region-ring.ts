@@ -92,7 +92,7 @@ type RingSetup = Pick<HubSetup, "shards" | "maxRetentionSeconds" | "ringOverlap"
 
 interface RingKeeperContext {
   readonly setup: RingSetup;
-  readonly log: Pick<EventLog, "recall" | "remember">;
+  readonly log: Pick<EventLog, "remembered" | "remember">;
   now(): EpochMillis;
   /** The latest command for this region. */
   decision(): ShardsEvent | undefined;
@@ -115,7 +115,7 @@ export class RingKeeper {
    */
   get state(): RingState | undefined {
     const { setup, log, decision, areLeasesOver } = this.#context;
-    const logged = log.recall("ring");
+    const logged = log.remembered("ring");
     const before = logged === undefined ? undefined : (JSON.parse(logged) as RingState);
     // mutant: ring-at-once
     if (!areLeasesOver(before?.since)) return before;

@@ -44,7 +44,7 @@ export class UnshieldedUrls {
     this.#ports = ports;
     this.#holders = holders;
     this.#hub = hub;
-    const stored = ports.log.recall("unshielded");
+    const stored = ports.log.remembered("unshielded");
     this.#stored = stored === undefined ? undefined : (JSON.parse(stored) as List);
   }
 

@@ -31,7 +31,7 @@ async function visit(ask: AskSite, start: URL, host: string): Promise<FirstPage>
   while (redirects.length < LOOKED_AT) {
     const next = redirectOf(page, site.origin);
     if (next === undefined || !own.includes(next.host)) break;
-    // A site behind a proxy names its public scheme. It demands that scheme only if nothing else changes.
+    // A site behind a proxy names its public scheme. It requires that scheme only if nothing else changes.
     if (next.protocol !== site.protocol && next.pathname + next.search === page.path) break;
     redirects.push(page);
     page = await ask(next.pathname + next.search, { host });

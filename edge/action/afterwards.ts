@@ -5,7 +5,7 @@
 
 import type { FieldLine, Fields } from "../http/fields.ts";
 import { toClient } from "../request/field-rules.ts";
-import { permit } from "./cors.ts";
+import { addCorsFields } from "./cors.ts";
 import { rulesForError } from "./error-caching.ts";
 import { type ErrorPages, pageFor } from "./error-page.ts";
 import type { RouteActions } from "./route-actions.ts";
@@ -34,7 +34,7 @@ export function actAfterwards(actions: RouteActions, leaving: Leaving): string |
     if (name === "set-cookie") fields.append(name, value);
     else fields.set(name, value);
   }
-  if (actions.cors !== undefined && leaving.from !== "preflight") permit(actions.cors, request, fields);
+  if (actions.cors !== undefined && leaving.from !== "preflight") addCorsFields(actions.cors, request, fields);
   const pages = leaving.pages ?? actions.errorPages;
   return pages && pageFor(pages, request, { status, fields, requestId });
 }

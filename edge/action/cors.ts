@@ -18,7 +18,7 @@ export const isPreflight = (method: string, fields: Fields): boolean =>
  */
 export function preflightFields(rules: CorsRules, request: Fields): Fields {
   const answer = new Fields();
-  const origin = permitted(rules, request.get("origin"));
+  const origin = allowedOrigin(rules, request.get("origin"));
   answer.append("vary", "Origin, Access-Control-Request-Method, Access-Control-Request-Headers");
   answer.append("cache-control", "no-store");
   if (origin === undefined) return answer;
@@ -31,14 +31,14 @@ export function preflightFields(rules: CorsRules, request: Fields): Fields {
 }
 
 /** Adds the permissions to a response's fields. */
-export function permit(rules: CorsRules, request: Fields, answer: Fields): void {
+export function addCorsFields(rules: CorsRules, request: Fields, answer: Fields): void {
   for (const name of new Set([...answer].map(([name]) => name))) {
     if (name.startsWith("access-control-")) answer.delete(name);
   }
   // Without a list all sites get the same response, so Vary is not needed. With a list every response needs it, even
   // one to a request without Origin.
   if (rules.origins !== "any") addVary(answer, "Origin");
-  const origin = permitted(rules, request.get("origin"));
+  const origin = allowedOrigin(rules, request.get("origin"));
   if (origin === undefined) return;
   answer.append("access-control-allow-origin", origin);
   if (rules.credentials) answer.append("access-control-allow-credentials", "true");
@@ -53,7 +53,7 @@ export function addVary(fields: Fields, name: string): void {
   fields.set("vary", vary === undefined || vary.trim() === "" ? name : `${vary}, ${name}`);
 }
 
-function permitted({ origins }: CorsRules, origin: string | undefined): string | undefined {
+function allowedOrigin({ origins }: CorsRules, origin: string | undefined): string | undefined {
   if (origins === "any") return "*";
   return origin !== undefined && origins.some((pattern) => matches(pattern, origin)) ? origin : undefined;
 }

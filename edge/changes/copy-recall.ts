@@ -1,4 +1,4 @@
-// Recalls edges' copies of what an unsafe method has changed. The shard that permitted them has the change numbered by
+// Recalls edges' copies of what an unsafe method has changed. The shard that granted them has the change numbered by
 // its hub, from where every later lease brings it to the edges. One message is under way at a time, and the changes of
 // that time share the next, so that clients cannot overload the hub.
 
@@ -6,10 +6,10 @@ import type { After } from "../../config/runtime/timers.ts";
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { ChangedRequest, ChangedResponse } from "../../control-plane/purge/wire.ts";
 import type { EdgesBefore, ShardChange } from "../tier/wire.ts";
-import type { CopyPermits } from "./copy-permits.ts";
+import type { CopyList } from "./copy-list.ts";
 
 export interface RecallPorts {
-  readonly permits: CopyPermits;
+  readonly copyList: CopyList;
   readonly now: () => EpochMillis;
   readonly after: After;
   /** Rejects if the hub does not answer in time. */
@@ -33,8 +33,8 @@ export class CopyRecall {
    * edges may still do with responses from before. Rejects if `forget` throws, or if the hub does not answer.
    */
   async change(change: ShardChange, forget: () => readonly { readonly isRead: boolean }[]): Promise<EdgesBefore> {
-    const { permits, now } = this.#ports;
-    const copied = permits.change(change, now());
+    const { copyList, now } = this.#ports;
+    const copied = copyList.change(change, now());
     // Before the store, which may throw: the edges must learn of the change in any case.
     const sent = copied ? this.#sendSoon() : millis(0);
     const isRead = forget().some((answer) => answer.isRead) || undefined;
@@ -45,7 +45,7 @@ export class CopyRecall {
 
   /** Repeats recalls that have failed. Call it under a lease, which shows that the hub answers. */
   resume(): void {
-    if (this.#messages === 0 && this.#ports.permits.owed !== undefined) void this.#sendSoon();
+    if (this.#messages === 0 && this.#ports.copyList.owed !== undefined) void this.#sendSoon();
   }
 
   #sendSoon(): Promise<Millis | undefined> {
@@ -62,16 +62,16 @@ export class CopyRecall {
   }
 
   async #send(): Promise<Millis | undefined> {
-    const { permits, after, tellHub } = this.#ports;
+    const { copyList, after, tellHub } = this.#ports;
     // Another shard of the isolate may have sent them. Only the hub knows how long to wait.
-    const recall = permits.owed ?? { changed: [], upTo: 0 };
+    const recall = copyList.owed ?? { changed: [], upTo: 0 };
     const scopes = recall.changed === "everything" ? undefined : recall.changed;
     const answer = await tellHub({ v: 1, scopes }).catch(() => undefined);
     if (answer === undefined) return undefined;
-    permits.numbered(recall);
+    copyList.numbered(recall);
     // Until then, a second change has to wait for the same copies.
-    // mutant: recalled-at-once, with permits.recalled(recall);
-    after(answer.appliesIn, () => permits.recalled(recall));
+    // mutant: recalled-at-once, with copyList.recalled(recall);
+    after(answer.appliesIn, () => copyList.recalled(recall));
     return answer.appliesIn;
   }
 }

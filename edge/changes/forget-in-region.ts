@@ -52,7 +52,7 @@ export async function forgetInRegion(
 
 /** How long a change must wait until no edge answers from before it. */
 function waitForEdges(answers: readonly EdgesBefore[]): Millis {
-  // A shard of an earlier release names its leases whether it has permitted copies or not.
+  // A shard of an earlier release names its leases whether it has granted copies or not.
   if (!answers.some(({ copied }) => copied)) return millis(0);
   return millis(Math.max(...answers.map(({ leasedFor }) => leasedFor)));
 }

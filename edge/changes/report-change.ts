@@ -214,7 +214,7 @@ class RouteReport {
     return { v: 1, ...this.#made.change, urls, route: this.#made.route.name, extent: "region" };
   }
 
-  /** Has a hub purge the change, if that is needed. The client's region is best: its fills then demand the purge. */
+  /** Has a hub purge the change, if that is needed. The client's region is best: its fills then require the purge. */
   async toHub(owed: OwedReport): Promise<ChangeFailure | undefined> {
     const { extent, missed } = owed;
     if (missed.length === 0 && extent === "region") return undefined;

@@ -40,7 +40,7 @@ const WITH_DIRECTIVES = [...CONDITIONS, "cache-control", "pragma"];
  */
 export function questionOf(request: CopyRequest): string | undefined {
   const { admitted, method, fields, upload, sharing, replaced } = request.serving;
-  const { route, config, demanded } = admitted;
+  const { route, config, requiredPurges } = admitted;
   if (method !== "GET" || sharing?.referable !== true) return undefined;
   // The boundary between several ranges has the request's id.
   if (upload !== undefined || replaced !== undefined || fields.get("range")?.includes(",")) return undefined;
@@ -53,7 +53,7 @@ export function questionOf(request: CopyRequest): string | undefined {
   const asked = (route.clientCacheControl === "ignore" ? CONDITIONS : WITH_DIRECTIVES).map((name) => fields.get(name));
   const kind = [Object.values(visitor), parameters.length > 0];
   const negotiated = variantKey(candidateNames(route), fields);
-  return JSON.stringify([config.handledUnder?.version, route.name, kind, demanded, asked, negotiated]);
+  return JSON.stringify([config.handledUnder?.version, route.name, kind, requiredPurges, asked, negotiated]);
 }
 
 /**

@@ -82,11 +82,11 @@ export class EdgeCache {
   /** The response from a copy that was found in this task of the event loop; undefined if its shard has to be asked. */
   answer({ copy, from }: FoundCopy, request: CopyRequest, ports: CopyPorts): UpstreamAnswer | undefined {
     const { serving, region, key } = request;
-    const { demanded, route } = serving.admitted;
+    const { requiredPurges, route } = serving.admitted;
     const lease = this.leases.of(region);
     const vector = lease.newsFor(route)?.purges.vector;
-    // mutant: edges-ignore-demands
-    if (vector === undefined || !coversAll(vector, demanded) || !lease.isAlive(copy)) return undefined;
+    // mutant: edges-ignore-min-purge
+    if (vector === undefined || !coversAll(vector, requiredPurges) || !lease.isAlive(copy)) return undefined;
     const now = this.#now();
     // mutant: copies-without-clearance
     if (unclearedTraits(copy.response, request.visitor, copy.cleared, now).length > 0) return undefined;

@@ -1,7 +1,7 @@
 // Reduces the codings that a client accepts to one of six forms (RFC 9110 section 12.5.3). Requests of one form get the
 // same variant and look the same to the origin. A preference is kept only if it contradicts ours (a client that prefers
 // gzip to br gets gzip), so browsers with and without zstd share `br`. A client that refuses even the identity coding
-// gets it if there is nothing else: the RFC permits that, and a body is better than an error.
+// gets it if there is nothing else: the RFC allows that, and a body is better than an error.
 
 import { memoized } from "../../config/runtime/memoized.ts";
 import { membersOf } from "./list.ts";

@@ -134,7 +134,7 @@ function add(directives: Building, member: string): void {
       );
       break;
     case "min-fresh":
-      // A demand: the greater value restricts more, and an invalid one demands nothing.
+      // A requirement: the greater value restricts more, and an invalid one requires nothing.
       if (delta !== undefined) directives.minFresh = seconds(Math.max(directives.minFresh ?? 0, delta));
       break;
   }

@@ -1,6 +1,6 @@
 // Explains a response in `Cache-Status` (RFC 9211): one member per tier, with these parameters:
 //   hit               served from the store without forwarding; a negative `ttl` means that it was stale
-//   fwd               forwarded, and why: uri-miss, vary-miss, stale, request (the client demanded it), partial, bypass,
+//   fwd               forwarded, and why: uri-miss, vary-miss, stale, request (the client required it), partial, bypass,
 //                     method
 //   fwd-status        the next tier's status; 304 means that the stored response was revalidated
 //   ttl               seconds of freshness left, rounded down

@@ -16,7 +16,7 @@ export type Reuse =
   | { readonly kind: "stale-while-revalidate"; readonly age: Millis; readonly ttl: Millis }
   | {
       readonly kind: "revalidate";
-      /** `request`: it is fresh, but the client demands revalidation. */
+      /** `request`: it is fresh, but the client requires revalidation. */
       readonly reason: "stale" | "request" | "purged-soft";
       /** Until when it may be served if the origin fails; undefined if never. */
       readonly usableOnErrorUntil: EpochMillis | undefined;
@@ -45,13 +45,13 @@ export function decideReuse(
   const age = ageAt(now, terms.bornAt);
   const ttl = millis(terms.freshFor - age);
   const fresh = ttl > 0 && verdict === "alive" && !terms.alwaysRevalidate;
-  const demand = demandOf(request.fields, policy, age, ttl);
-  if (fresh && demand.fresh) return { kind: "fresh", age, ttl };
+  const tolerance = toleranceOf(request.fields, policy, age, ttl);
+  if (fresh && tolerance.fresh) return { kind: "fresh", age, ttl };
 
   const staleAllowed = mayServeStale && !terms.mustRevalidate && !terms.alwaysRevalidate;
   // A soft purge makes it stale early, but its stale windows still end at their original times.
-  if (!fresh && staleAllowed && demand.staleFor > -ttl) {
-    const invited = demand.invited ? Math.min(demand.staleFor, toMillis(policy.maxStaleSeconds)) : 0;
+  if (!fresh && staleAllowed && tolerance.staleFor > -ttl) {
+    const invited = tolerance.invited ? Math.min(tolerance.staleFor, toMillis(policy.maxStaleSeconds)) : 0;
     const window = Math.max(terms.staleWhileRevalidateFor, invited);
     if (window > 0 && window > -ttl) return { kind: "stale-while-revalidate", age, ttl: millis(Math.min(ttl, 0)) };
   }
@@ -69,8 +69,8 @@ export function onlyIfCached(fields: Fields, policy: Policy): boolean {
 
 /** What a client's directives ask for, in so few classes that their spellings cannot split a crowd. */
 export function insistenceOf(fields: Fields, policy: Policy): "none" | "some" | "reload" {
-  const demand = demandOf(fields, policy, millis(0), millis(0));
-  return demand === UNDEMANDING ? "none" : demand === INSISTENT ? "reload" : "some";
+  const tolerance = toleranceOf(fields, policy, millis(0), millis(0));
+  return tolerance === TOLERANT ? "none" : tolerance === INSISTENT ? "reload" : "some";
 }
 
 function usableOnErrorUntil(terms: Terms, now: EpochMillis): EpochMillis | undefined {
@@ -86,31 +86,31 @@ interface ClientTolerance {
   readonly invited: boolean;
 }
 
-const UNDEMANDING: ClientTolerance = { fresh: true, staleFor: Number.POSITIVE_INFINITY, invited: false };
+const TOLERANT: ClientTolerance = { fresh: true, staleFor: Number.POSITIVE_INFINITY, invited: false };
 const INSISTENT: ClientTolerance = { fresh: false, staleFor: Number.NEGATIVE_INFINITY, invited: false };
 
-function demandOf(fields: Fields, policy: Policy, age: Millis, ttl: Millis): ClientTolerance {
-  if (policy.clientCacheControl === "ignore") return UNDEMANDING;
+function toleranceOf(fields: Fields, policy: Policy, age: Millis, ttl: Millis): ClientTolerance {
+  if (policy.clientCacheControl === "ignore") return TOLERANT;
   const value = fields.get("cache-control");
   const directives = parseCacheControl(value);
-  if (directives === NO_DIRECTIVES) return pragmaDemand(fields);
+  if (directives === NO_DIRECTIVES) return pragmaTolerance(fields);
   const { maxAge, minFresh, maxStale } = directives;
   if (directives.noCache) return INSISTENT;
   // Browsers send max-age=0 for F5, and no-cache for a hard reload. Over plain HTTP they omit Sec-Fetch-Mode.
   const isReload = maxAge === 0 && /^text\/html/i.test(fields.get("accept") ?? "");
-  if (isReload && policy.clientCacheControl === "except-reload") return UNDEMANDING;
-  // max-age=0 demands revalidation however young the response is.
+  if (isReload && policy.clientCacheControl === "except-reload") return TOLERANT;
+  // max-age=0 requires revalidation however young the response is.
   if (maxAge !== undefined && (maxAge === 0 || age > toMillis(maxAge))) return INSISTENT;
   const fresh = minFresh === undefined || ttl >= toMillis(minFresh);
   if (maxStale !== undefined) return { fresh, staleFor: toMillis(maxStale), invited: true };
   // A client that sends max-age or min-fresh without max-stale does not accept stale responses.
   if (maxAge !== undefined || minFresh !== undefined) return { ...INSISTENT, fresh };
-  return UNDEMANDING;
+  return TOLERANT;
 }
 
 /** `Pragma: no-cache` counts if there is no Cache-Control (RFC 9111 section 5.4). */
-function pragmaDemand(fields: Fields): ClientTolerance {
+function pragmaTolerance(fields: Fields): ClientTolerance {
   const pragma = fields.get("pragma");
-  if (pragma === undefined) return UNDEMANDING;
-  return membersOf(pragma).some((member) => member.toLowerCase() === "no-cache") ? INSISTENT : UNDEMANDING;
+  if (pragma === undefined) return TOLERANT;
+  return membersOf(pragma).some((member) => member.toLowerCase() === "no-cache") ? INSISTENT : TOLERANT;
 }

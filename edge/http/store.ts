@@ -126,7 +126,7 @@ function refusal(
   if (fields.has(FORM_TOKEN_FIELD)) return "form-token";
   if (isEventStream(fields.get("content-type"))) return "event-stream";
   // RFC 9111 section 3.5, applied to cookies as well: a response to one client's credentials belongs to that client.
-  if (isPersonal(request) && !(policy.storePersonal === "explicit" && permitsOthers(selected))) {
+  if (isPersonal(request) && !(policy.storePersonal === "explicit" && allowsOthers(selected))) {
     return [...request.fields].some(([name]) => isCredential(name)) ? "authorization" : "cookie";
   }
   // mutant: cookie-stored
@@ -139,18 +139,18 @@ function refusal(
 }
 
 /** The directives that let a shared cache store a response to a request with credentials (RFC 9111 section 3.5). */
-export const permitsOthers = ({ directives }: Selected): boolean =>
+export const allowsOthers = ({ directives }: Selected): boolean =>
   directives.public || directives.sMaxAge !== undefined || directives.mustRevalidate;
 
 const isPersonal = (request: StoreRequest): boolean =>
   request.personal ?? (request.fields.has("authorization") || request.fields.has("cookie"));
 
 function mayStoreCookie(selected: Selected, { storeSetCookie }: Policy): boolean {
-  return storeSetCookie === "always" || (storeSetCookie === "explicit" && permitsSharing(selected));
+  return storeSetCookie === "always" || (storeSetCookie === "explicit" && allowsSharing(selected));
 }
 
 /** Whether the origin explicitly addresses shared caches; a cookie in the response then does not prevent storing. */
-const permitsSharing = ({ directives, targeted }: Selected): boolean =>
+const allowsSharing = ({ directives, targeted }: Selected): boolean =>
   directives.public || directives.sMaxAge !== undefined || (targeted && directives.maxAge !== undefined);
 
 function termsOf(response: StoreResponse, selected: Selected, lifetime: Lifetime, policy: Policy): Terms {

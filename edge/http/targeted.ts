@@ -44,7 +44,7 @@ function parseTargeted(value: string): Directives | undefined {
   const dictionary = dictionaryOf(value);
   if (dictionary === undefined || dictionary.size === 0) return undefined;
   const says = (name: string): boolean => dictionary.has(name) && dictionary.get(name)?.[0] !== false;
-  const permits = (name: string): boolean => dictionary.get(name)?.[0] === true;
+  const isSet = (name: string): boolean => dictionary.get(name)?.[0] === true;
   const lifetime = (name: string): Seconds | undefined => {
     if (!dictionary.has(name)) return undefined;
     const delta: unknown = dictionary.get(name)?.[0];
@@ -59,11 +59,11 @@ function parseTargeted(value: string): Directives | undefined {
     private: says("private"),
     mustRevalidate: says("must-revalidate"),
     proxyRevalidate: says("proxy-revalidate"),
-    public: permits("public"),
-    mustUnderstand: permits("must-understand"),
+    public: isSet("public"),
+    mustUnderstand: isSet("must-understand"),
     maxAge: lifetime("max-age"),
     sMaxAge: lifetime("s-maxage"),
-    staleWhileRevalidate: permits("stale-while-revalidate") ? UNLIMITED_WINDOW : lifetime("stale-while-revalidate"),
+    staleWhileRevalidate: isSet("stale-while-revalidate") ? UNLIMITED_WINDOW : lifetime("stale-while-revalidate"),
     staleIfError: lifetime("stale-if-error"),
   };
 }

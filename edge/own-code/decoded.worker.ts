@@ -85,7 +85,7 @@ export function decoded(response: Response, after: After): View | undefined {
   return { shown, body, restore };
 }
 
-/** A stream that reads `source` only on demand. Like a body from `fetch`, it can fill a reader's own buffer. */
+/** A stream that reads `source` only when it is read itself. Like a body from `fetch`, it can fill a reader's own buffer. */
 export const byteStream = (source: ByteSource): ReadableStream<Uint8Array> =>
   new ReadableStream({
     type: "bytes",

@@ -1,5 +1,5 @@
 // The first decisions about a client's request, before any node is contacted: whether it is answered, by which route,
-// from which place and with which demands. Later code uses only what is admitted here. Pure: the platform's facts about
+// from which place and with which required purges. Later code uses only what is admitted here. Pure: the platform's facts about
 // the client are arguments, and a refusal is returned as a problem document.
 
 import { LIMITS } from "../../config/limits.ts";
@@ -56,7 +56,7 @@ export interface Admitted {
   readonly client: TrustedClient;
   readonly place: Place;
   /** Purges that the response must cover (Meridian-Min-Purge). */
-  readonly demanded: Vector;
+  readonly requiredPurges: Vector;
   readonly handling: Handling;
   /** See `RequestContext`. */
   readonly content?: KeyedContent;
@@ -195,12 +195,12 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
   const sent = isAllowed ? target : path + target.slice(spelt.length);
   const written = sent === targetOfUrl(url) ? undefined : sent;
 
-  const demand = fields.get("meridian-min-purge");
-  const dot = demand === undefined ? undefined : parseDot(demand.trim());
-  if (demand !== undefined && dot === undefined) {
+  const minPurge = fields.get("meridian-min-purge");
+  const dot = minPurge === undefined ? undefined : parseDot(minPurge.trim());
+  if (minPurge !== undefined && dot === undefined) {
     return refused(400, "bad-min-purge", "Meridian-Min-Purge takes the id of a purge's receipt.");
   }
-  const demanded = dot === undefined ? EMPTY_VECTOR : { [dot.hub]: dot.counter };
+  const requiredPurges = dot === undefined ? EMPTY_VECTOR : { [dot.hub]: dot.counter };
   const { handling, privateBy } = handlingOf(arrival, url, route);
   const alias = url === normal.url ? undefined : partsOfUrl(normal.url).host;
   const admitted = {
@@ -213,7 +213,7 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
     route,
     client,
     place,
-    demanded,
+    requiredPurges,
     handling,
     privateBy,
   } as const;

@@ -25,7 +25,7 @@ export function contextOf(
     takesHead: "shard",
     changed: replaced,
     ring,
-    vector: admitted.demanded,
+    vector: admitted.requiredPurges,
     client: { scheme, host: admitted.host, address, country },
     requestId,
     budgetMillis,

@@ -63,7 +63,7 @@ export function forwardedFields(input: ForwardInput): Fields {
 
 /**
  * The fields that the route itself names, for a bucket: those that it sets or adds, and those in its key, such as a
- * `Referer` that the bucket's policy demands. A client's `x-amz-*` field is never among them, because it would be signed.
+ * `Referer` that the bucket's policy requires. A client's `x-amz-*` field is never among them, because it would be signed.
  */
 export function configuredFields(input: ForwardInput): Fields {
   const { request, route } = input;

@@ -26,7 +26,7 @@ export function takeToken(
   return { token, fields: without };
 }
 
-/** The first claim that has none of the demanded values; undefined if all are right. A claim may be a list. */
+/** The first claim that has none of the required values; undefined if all are right. A claim may be a list. */
 export const wrongClaim = ({ claims = {} }: JwtRule, given: Readonly<Record<string, unknown>>): string | undefined =>
   Object.entries(claims).find(
     ([name, values]) => !valuesOf(name, claimAt(given, name)).some((value) => values.includes(value)),

@@ -116,9 +116,9 @@ function siteReference(reference: string, hosts: ReadonlySet<string>, request: N
   if (/^\/(?![/\\])/.test(reference)) return clientPath(route, target, reference);
   const parts = partsOfReference(reference.startsWith("//") ? `${site.scheme}:${reference}` : reference);
   if (parts === undefined || !hosts.has(parts.host)) return reference;
-  // An origin's `https` is a demand unless it only repeats how that origin is reached.
-  const demandsTls = parts.scheme === "https" && (parts.host === site.host || /^http:/i.test(origin.url));
-  return `${demandsTls ? "https" : site.scheme}://${site.host}${clientPath(route, target, parts.rest)}`;
+  // An origin's `https` is a requirement unless it only repeats how that origin is reached.
+  const requiresTls = parts.scheme === "https" && (parts.host === site.host || /^http:/i.test(origin.url));
+  return `${requiresTls ? "https" : site.scheme}://${site.host}${clientPath(route, target, parts.rest)}`;
 }
 
 /**

@@ -52,7 +52,7 @@ import { type CopyPorts, confirmation, grantCopy, recallIfReplaced } from "./ans
 import type { Releaser } from "./answer/releaser.ts";
 import { withShare } from "./answer/share-grant.ts";
 import { COMPARED_FILE_BYTES } from "./fetch/compared-bodies.ts";
-import { recallFirstVisit } from "./fetch/first-visits.ts";
+import { restoreFirstVisit } from "./fetch/first-visits.ts";
 import { type FetchResult, type Flight, isCurrent, type Kept, type Unkept, withWholeBody } from "./fetch/flight.ts";
 import { type Flights, type JoinedFlight, joinFailure } from "./fetch/flights.ts";
 import { applyHead } from "./fetch/freshen-by-head.ts";
@@ -210,7 +210,7 @@ export class CachedRequest {
     const { ports, judge } = this.#parts;
     const stored = judge.look(shardRequest);
     // Only the first lookup reads notes of earlier visits. A later one could find this request's own.
-    if (stored.kind === "miss" && rounds === NO_ROUNDS) recallFirstVisit(ports, shardRequest);
+    if (stored.kind === "miss" && rounds === NO_ROUNDS) restoreFirstVisit(ports, shardRequest);
     const { found, sharing, vary, standby } = judge.plan(shardRequest, stored);
     const round: Round = {
       ...rounds,
@@ -278,7 +278,7 @@ export class CachedRequest {
   }
 
   get #known(): Known {
-    return this.#parts.judge.recall(this.#request).known;
+    return this.#parts.judge.knownOf(this.#request).known;
   }
 
   get #isPending(): boolean {

@@ -5,7 +5,7 @@ import type { LearnedTraits, StoredVariant } from "../../config/runtime/explanat
 import { toSeconds } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { matchingPurges } from "../../control-plane/purge/matching-purges.ts";
-import type { CopyPermits } from "../changes/copy-permits.ts";
+import type { CopyList } from "../changes/copy-list.ts";
 import { tagsOf } from "../http/tags.ts";
 import { ageAt, ttlOf } from "../http/terms.ts";
 import { variantKey } from "../http/vary.ts";
@@ -14,7 +14,7 @@ import { lastReason } from "../sharing/hit-for-pass.ts";
 import type { Entry } from "../store/entry.ts";
 import { fitsEdge } from "./answer/copy-grant.ts";
 import { siblingOf } from "./coding/siblings.ts";
-import { recallFirstVisit } from "./fetch/first-visits.ts";
+import { restoreFirstVisit } from "./fetch/first-visits.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
 import type { Trust } from "./purges/cut-off.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
@@ -22,7 +22,7 @@ import type { HeldVariant } from "./store/shard-store.ts";
 
 /**
  * The result of a lookup. `fresh`, `stale`: answers at once; `expired`, `soft-purged`, `unproven` (without a lease),
- * `insisted` (the request or the response demands it): must be confirmed first; `purged`: unusable; `other-variant`:
+ * `insisted` (the request or the response requires it): must be confirmed first; `purged`: unusable; `other-variant`:
  * stored for other request fields only; `unshared`: the request is private; `absent`: nothing is stored.
  */
 export type Lookup =
@@ -54,7 +54,7 @@ export interface Inspection {
 }
 
 export function inspect(
-  ports: JudgePorts & { readonly canonicalUrls: (url: string) => readonly string[]; readonly permits: CopyPermits },
+  ports: JudgePorts & { readonly canonicalUrls: (url: string) => readonly string[]; readonly copyList: CopyList },
   judge: Judge,
   shardRequest: ShardRequest,
 ): Inspection {
@@ -79,7 +79,7 @@ export function inspect(
     };
   });
   const own = candidates.find(matches);
-  if (own === undefined && shardRequest.request.method === "GET") recallFirstVisit(ports, shardRequest);
+  if (own === undefined && shardRequest.request.method === "GET") restoreFirstVisit(ports, shardRequest);
   const whole = whyWhole(ports, judge, shardRequest, own?.entry);
   const lookup = whole?.isPrivate ? "unshared" : own && lookupOf(judge, shardRequest, own.entry);
   const isLarge = own !== undefined && lookup === "fresh" && !fitsEdge(own.entry);
@@ -90,9 +90,9 @@ export function inspect(
     stored: stored.sort((a, b) => Number(b.matches) - Number(a.matches)),
     lookup: lookup ?? (stored.length > 0 ? "other-variant" : "absent"),
     wholeBy: whole?.cause,
-    learned: learnedFrom(judge.recall(shardRequest).known.comparisons, now()),
+    learned: learnedFrom(judge.knownOf(shardRequest).known.comparisons, now()),
     isInAnyCoding: siblingOf(ports, { ...shardRequest, coding: undefined }) !== undefined,
-    notCopied: isLarge ? "large" : ports.permits.isJustChanged(shardRequest.url, now()) ? "changed" : undefined,
+    notCopied: isLarge ? "large" : ports.copyList.isJustChanged(shardRequest.url, now()) ? "changed" : undefined,
   };
 }
 
@@ -110,7 +110,7 @@ function whyWhole(
     return { cause: "vary-withheld", isPrivate: true };
   if (sharing.kind !== "scout" && sharing.kind !== "compare") return undefined;
   // One private response does not end the scouts, but the next one is likely to be private for the same reason.
-  const last = lastReason(judge.recall(shardRequest).known.markers, shardRequest.visitor, ports.now());
+  const last = lastReason(judge.knownOf(shardRequest).known.markers, shardRequest.visitor, ports.now());
   return { cause: last ?? (sharing.kind === "compare" ? sharing.cause : "scout"), isPrivate: false };
 }
 

@@ -9,7 +9,7 @@ import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { flightMemory } from "../body/flight-memory.ts";
-import { CopyPermits } from "../changes/copy-permits.ts";
+import { CopyList } from "../changes/copy-list.ts";
 import { shardTally } from "../observe/tally.worker.ts";
 import { EARLY_FILLS_OF_SHARD, FillAllowance } from "../sharing/fill-allowance.ts";
 import { Predictor } from "../sharing/predictor.ts";
@@ -28,7 +28,7 @@ interface InIsolate {
   readonly versions: KnownVersions;
   /** The shards that have lived here: their names by index. */
   readonly shards: Map<number, string>;
-  readonly permits: CopyPermits;
+  readonly copyList: CopyList;
   readonly observed: Observed;
   /** How many folds of the purge set have been counted. */
   folds: PurgeSet["folds"] | undefined;
@@ -71,7 +71,7 @@ export function inIsolate(region: RegionId, compiled: Config): InIsolate {
       knowledge: new IsolateKnowledge(purges),
       versions,
       shards: new Map(),
-      permits: new CopyPermits(),
+      copyList: new CopyList(),
       observed: new Observed(),
       folds: undefined,
     };
@@ -101,7 +101,7 @@ export function dropIfMoved(name: string, stored: Pick<SyncKvStorage, "get" | "p
   const last = stored.get<string>(LAST_ISOLATE);
   if (last === isolateName()) return;
   stored.put(LAST_ISOLATE, isolateName());
-  if (last !== undefined) isolate.permits.assumeCopies();
+  if (last !== undefined) isolate.copyList.assumeCopies();
   if (![...isolate.shards.values()].includes(name)) return;
   entries?.deleteWhere(name, () => true);
   predictor.clear();

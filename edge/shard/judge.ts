@@ -88,19 +88,19 @@ export class Judge {
     if (request.context.tier !== "shard" || sharing.kind === "fill") return false;
     if (sharing.kind === "private" && sharing.reason !== "fill-fails") return false;
     if (!suits(response, visitor, policy) || needsOtherVariant(shardRequest, vary, store.varyOf(key))) return false;
-    return mayStandBy(this.recall(shardRequest).known, visitor, response, now());
+    return mayStandBy(this.knownOf(shardRequest).known, visitor, response, now());
   }
 
   /** What is known of a request's URL, and the fields that are expected to select its variants. */
-  recall(shardRequest: ShardRequest): { readonly known: Known; readonly vary: readonly string[] } {
-    const { known, vary: named } = this.#ports.predictor.recall(shardRequest, presentOf(this.#ports));
+  knownOf(shardRequest: ShardRequest): { readonly known: Known; readonly vary: readonly string[] } {
+    const { known, vary: named } = this.#ports.predictor.knownOf(shardRequest, presentOf(this.#ports));
     return { known, vary: selectingNames(shardRequest.route, { known: [], named, sent: [], isCoded: false }) };
   }
 
   /** The plan for a request whose lookup has found `entry`. `explain` calls it without a lookup. */
   planWith(shardRequest: ShardRequest, entry: Entry | undefined): Pick<LookupPlan, "sharing" | "vary"> {
     const { store, now } = this.#ports;
-    const { known, vary } = this.recall(shardRequest);
+    const { known, vary } = this.knownOf(shardRequest);
     const isUsable = entry !== undefined && !needsOtherVariant(shardRequest, vary, store.varyOf(shardRequest.key));
     const stored = isUsable ? { response: entry.response, needsFill: this.#needsFill(shardRequest, entry) } : undefined;
     return { sharing: decide(known, shardRequest, stored, now()), vary };
@@ -116,7 +116,7 @@ export class Judge {
   /** What a request may share, given the `entry` that a fill has just brought, if any. */
   decide(shardRequest: ShardRequest, entry: Entry | undefined): SharingDecision {
     const stored = entry && { response: entry.response, needsFill: false };
-    return decide(this.recall(shardRequest).known, shardRequest, stored, this.#ports.now());
+    return decide(this.knownOf(shardRequest).known, shardRequest, stored, this.#ports.now());
   }
 
   /** Looks up what is stored for a request, and how it may be used. */

@@ -32,7 +32,7 @@ export const VERSION_LATE_MILLIS = 10_000;
 /** Longer residency rules are stored as a hash, so that those of all versions fit a row. */
 const EXCLUSION_CHARACTERS = 32 * KiB;
 
-/** What the versions in use permit for a URL. */
+/** What the versions in use allow for a URL. */
 export interface VersionRules {
   /** Whether its response may be stored under this version. */
   readonly mayStore: (url: string) => boolean;
@@ -123,7 +123,7 @@ export class ShardVersions<Parts> {
     const { knowledge } = this.#context;
     await knowledge.consult(vector, ANY_LEASE);
     // Otherwise a shard that restarts while its hub is down would take its edges back to the compiled version.
-    await knowledge.recallVersions(async () => (await this.#stored())?.active);
+    await knowledge.restoreVersions(async () => (await this.#stored())?.active);
   }
 
   async #stored(): Promise<TakenOver | undefined> {

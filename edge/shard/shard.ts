@@ -1,5 +1,5 @@
 // The core of a shard: the cache for a part of a region's keys. A shield is the same code, called by other regions'
-// shards. It first gets the purges that a request demands. Then it serves a segment, runs a cached request
+// shards. It first gets the purges that a request requires. Then it serves a segment, runs a cached request
 // (cached-request.ts), or forwards the request uncached. Clock, timers, hub and next tier are passed in, so the
 // simulator runs it too.
 

@@ -28,7 +28,7 @@ import { Connections } from "../../origin/connections.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import type { TurnAsked } from "../action/turns.ts";
 import { TurnsShell } from "../action/turns.worker.ts";
-import type { CopyPermits } from "../changes/copy-permits.ts";
+import type { CopyList } from "../changes/copy-list.ts";
 import { CopyRecall } from "../changes/copy-recall.ts";
 import { forgetInRegion, type Notified, type RegionShards } from "../changes/forget-in-region.ts";
 import { type ChangeReply, type Forget, forgetOf } from "../changes/invalidation.ts";
@@ -106,7 +106,7 @@ export class Shard extends NodeObject {
     if (ownRegion(env) === undefined) allowEarlyFills(ctx.storage.kv, config);
     dropIfMoved(this.#name, ctx.storage.kv, this.#isolate);
     this.#isolate.shards.set(index, this.#name);
-    const { knowledge, permits, versions: known } = this.#isolate;
+    const { knowledge, copyList, versions: known } = this.#isolate;
     const after = this.after;
     this.#knowledge = new Knowledge(
       (...asked) => askHub({ env, region, shard: index, after, appliesIn: this.#knowledge.appliesIn }, ...asked),
@@ -114,7 +114,7 @@ export class Shard extends NodeObject {
       knowledge,
     );
     this.#recall = new CopyRecall({
-      permits,
+      copyList,
       now,
       after,
       tellHub: (message) => tellHub(this.#sender, "/changed", message),
@@ -131,7 +131,7 @@ export class Shard extends NodeObject {
       index,
       store,
       knowledge: this.#knowledge,
-      permits,
+      copyList,
       ring,
       after,
       hold,
@@ -402,7 +402,7 @@ function applyPurges({ name, entries, knowledge, isolate }: ApplyingShard, news:
 interface CommonParts extends Omit<ShardParts, "config" | "tally" | "isReported"> {
   readonly env: Environment;
   readonly region: RegionId;
-  readonly permits: CopyPermits;
+  readonly copyList: CopyList;
   readonly ring: OwnRing;
   readonly ask: OtherShards["ask"];
   readonly tell: OtherShards["tell"];
@@ -418,12 +418,12 @@ interface VersionHandler {
 }
 
 function partsFor(common: CommonParts, config: Config, rules: VersionRules): VersionHandler {
-  const { env, region, ring, after, ask, tell, notify, store, knowledge, permits, hold, touchStorage } = common;
+  const { env, region, ring, after, ask, tell, notify, store, knowledge, copyList, hold, touchStorage } = common;
   const upstream = new UpstreamShell(env, region, { ...common, ...rules, config, tally: shardTally(region) });
   const core = new ShardCore({
     store,
     knowledge,
-    permits,
+    copyList,
     hold,
     touchStorage,
     config,

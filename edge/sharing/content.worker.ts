@@ -127,7 +127,7 @@ function* decodedFrames(encoded: Uint8Array): Generator<Uint8Array> {
   let count = 0;
   let room: number = EDGE_LIMITS.entryBytes;
   for (const frame of frames.cut(encoded)) {
-    // If the content fills workerd's buffer exactly, the decoder demands another frame.
+    // If the content fills workerd's buffer exactly, the decoder requires another frame.
     const part = zstdDecompressSync(concat(frame, EMPTY_FRAME), { maxOutputLength: room + 1 });
     count += 1;
     room -= part.length;

@@ -158,7 +158,7 @@ function comparisonFor(known: Known, visit: Visit, shared: Head, now: EpochMilli
   const reason = privateBy(known.markers, visitor, waits.length > 0, now);
   if (reason !== undefined) return own(reason);
   const differences = Math.max(...traits.map((trait) => trait.differences));
-  // A cookie that keeps changing the page is unlikely to be cleared, so each difference removes one permitted wait.
+  // A cookie that keeps changing the page is unlikely to be cleared, so each difference removes one allowed wait.
   const waited = waits.filter((wait) => wait === "comparison").length;
   const cause = traits.some(({ hasDiffered }) => hasDiffered) ? differsBy(visitor) : "compared";
   return { kind: "compare", traits, mayWait: waited + differences < MOST_WAITS.comparison, cause };

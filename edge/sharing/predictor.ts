@@ -94,7 +94,7 @@ export class Predictor {
   }
 
   /** What is known of a request's variant, and the fields that the last response for its key varied by. */
-  recall(request: Predicted, present: Present): { readonly known: Known; readonly vary: readonly string[] } {
+  knownOf(request: Predicted, present: Present): { readonly known: Known; readonly vary: readonly string[] } {
     const item = this.#items.get(idOf(request, present));
     if (item !== undefined) return { known: this.#knownIn(item, request, present), vary: item.vary };
     return { known: guessFrom(this.#pathOf(request, present), request.url, present.now), vary: [] };
@@ -107,7 +107,7 @@ export class Predictor {
     const earlier = this.#items.get(id);
     const item = withVary(earlier, request.route, evidence?.vary);
     // A marker that was only guessed from the path is not recorded, so a URL that does repeat gets a scout.
-    const guess = earlier === undefined && { ...this.recall(request, present).known, markers: [] };
+    const guess = earlier === undefined && { ...this.knownOf(request, present).known, markers: [] };
     const before = guess || this.#knownIn(item, request, present);
     const known = learn(before, observation, now);
     const variant = variantOf(item, request);

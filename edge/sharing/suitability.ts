@@ -1,11 +1,11 @@
 // Whether a response may be shared with a visitor, according to its headers and the route's settings. For example, a
-// request with Authorization gets only a page that the origin permits for it, as with `public`. Shards and edges use
+// request with Authorization gets only a page that the origin allows for it, as with `public`. Shards and edges use
 // the same rules. decide.ts combines them with the results of comparisons (traits.ts).
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { Fields } from "../http/fields.ts";
 import { hasRenderedTag } from "../http/freshness.ts";
-import { decideStore, isListedError, isOriginError, permitsOthers, type StoreResponse } from "../http/store.ts";
+import { allowsOthers, decideStore, isListedError, isOriginError, type StoreResponse } from "../http/store.ts";
 import { selectDirectives } from "../http/targeted.ts";
 import type { Policy, StoredResponse } from "../http/terms.ts";
 import { varyOf } from "../http/vary.ts";
@@ -147,7 +147,7 @@ function isMeantForCaches({ fields, terms }: StoredResponse, policy: Policy): bo
 
 /** RFC 9111 section 3.5, or the route overrides the origin. */
 const isPublic = ({ fields }: StoredResponse, policy: Policy): boolean =>
-  policy.edgeSeconds !== undefined || permitsOthers(selectDirectives(fields, policy.targets));
+  policy.edgeSeconds !== undefined || allowsOthers(selectDirectives(fields, policy.targets));
 
 const isFileFor = ({ wants }: VisitorFacts, response: Head): boolean =>
   (wants === "asset" || wants === "download") && holdsFile(response);

@@ -24,7 +24,7 @@ const PIECE_BYTES = 40;
 /** One dot of a vector; the names of hubs are shared. */
 const DOT_BYTES = 32;
 
-/** Bytes that an item takes under these names. Never less than 1, as `lru-cache` demands. */
+/** Bytes that an item takes under these names. Never less than 1, as `lru-cache` requires. */
 export function bytesHeld(
   item: Entry & Pick<CopyGrant, "cleared">,
   { key, url, vary }: { readonly key: string; readonly url: string; readonly vary: readonly string[] },

@@ -146,7 +146,7 @@ export interface RequestContext {
    * Version of the ring with which the sender chose the owner. If the receiver has another one, its answer brings that.
    */
   readonly ring: string;
-  /** The purges that the sender knows, joined with those that the client demanded. */
+  /** The purges that the sender knows, joined with those that the client requires. */
   readonly vector: Vector;
   /** The client's address and country, for forwarding fields and keys. */
   readonly client: {
@@ -233,7 +233,7 @@ export interface LeaseAsked {
   readonly known?: CopyStamp | undefined;
 }
 
-/** Permits an edge to answer from its copies of a region's responses. */
+/** Allows an edge to answer from its copies of a region's responses. */
 export interface LeaseGrant {
   /** For how long, counted from before its request. */
   readonly validFor: Millis;
@@ -257,7 +257,7 @@ export interface Clearance {
   readonly tokens: string;
 }
 
-/** Permits the edge to copy a response, with what the edge must know for that. */
+/** Allows the edge to copy a response, with what the edge must know for that. */
 export interface CopyGrant {
   /** Request fields that select variants of its key, sorted. */
   readonly vary: readonly string[];
@@ -269,7 +269,7 @@ export interface CopyGrant {
   readonly cleared?: Clearance;
 }
 
-/** Permits the edge to give a response to other requests with the same question (coalescing/likeness.ts). */
+/** Allows the edge to give a response to other requests with the same question (coalescing/likeness.ts). */
 export interface ShareGrant {
   /** Request fields that selected it, sorted. */
   readonly vary: readonly string[];
@@ -391,7 +391,7 @@ export interface EdgesBefore {
   readonly isRead?: true;
   /** Repeats that of the change. A shard of an earlier release omits it, and would fetch through the shields. */
   readonly isUnshielded?: true | undefined;
-  /** Whether this isolate may have permitted copies of what changed. */
+  /** Whether this isolate may have granted copies of what changed. */
   readonly copied: boolean;
   /** How long edges may still use them. */
   readonly leasedFor: Millis;

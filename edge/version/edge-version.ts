@@ -129,7 +129,7 @@ export class EdgeVersion {
       return this.#differsFrom(before, ports);
     }
     this.#isAlone = true;
-    await this.#recall(before, ports);
+    await this.#adoptStored(before, ports);
     // While no region answers, only one request in a while waits for that.
     this.#confirm(this.#now());
     return this.#differsFrom(before, ports);
@@ -152,7 +152,7 @@ export class EdgeVersion {
   }
 
   /** No region answers. The edge takes over its data centre's version if that is newer. */
-  async #recall(before: EdgeConfig, ports: VersionPorts): Promise<void> {
+  async #adoptStored(before: EdgeConfig, ports: VersionPorts): Promise<void> {
     const store = ports.versionStore();
     // mutant: data-centres-version-ignored, with undefined
     const record = store && (await readRecord(store));

@@ -49,7 +49,7 @@ export const MECHANISMS: readonly Mechanism[] = [
     },
   },
   {
-    name: "copy permits",
+    name: "the list of copies",
     mutant: "every-change-is-recalled",
     situation: "a visitor reads a cached page, and posts to a URL that nobody has read",
     counts: "the POST's wait",

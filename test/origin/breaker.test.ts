@@ -3,20 +3,20 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { epochMillis, millis } from "../../config/runtime/units.ts";
-import { BREAKER_RUN_MILLIS, Breaker, isFailureStatus, type Permit, partOf } from "../../origin/breaker.ts";
+import { type Approval, BREAKER_RUN_MILLIS, Breaker, isFailureStatus, partOf } from "../../origin/breaker.ts";
 
 const at = (time: number) => epochMillis(time);
 const breakerOf = (failures: number) => new Breaker({ failures, openFor: millis(1000) });
 
-function permit(breaker: Breaker, time: number): Permit {
+function approval(breaker: Breaker, time: number): Approval {
   const answer = breaker.ask(at(time));
-  if (answer.kind === "open") throw new Error("expected a permit");
+  if (answer.kind === "open") throw new Error("expected an approval");
   return answer;
 }
-const fail = (breaker: Breaker, time: number) => breaker.settle(permit(breaker, time), "failure", at(time));
+const fail = (breaker: Breaker, time: number) => breaker.settle(approval(breaker, time), "failure", at(time));
 
 const failAt = (breaker: Breaker, time: number, part: string) =>
-  breaker.settle(permit(breaker, time), "failure", at(time), part);
+  breaker.settle(approval(breaker, time), "failure", at(time), part);
 
 describe("one failing page", () => {
   test("never opens the breaker, however often it is requested", () => {
@@ -35,7 +35,7 @@ describe("one failing page", () => {
   test("is forgotten after the success of any other", () => {
     const breaker = breakerOf(3);
     for (const part of ["a", "b", "a", "b"]) failAt(breaker, 0, part);
-    breaker.settle(permit(breaker, 0), "success", at(0));
+    breaker.settle(approval(breaker, 0), "success", at(0));
     expect(failAt(breaker, 0, "c")).toBe("unchanged");
   });
 
@@ -78,7 +78,7 @@ describe("a breaker", () => {
   test("starts counting again after a success", () => {
     const breaker = breakerOf(2);
     fail(breaker, 0);
-    breaker.settle(permit(breaker, 0), "success", at(0));
+    breaker.settle(approval(breaker, 0), "success", at(0));
     expect(fail(breaker, 0)).toBe("unchanged");
     expect(fail(breaker, 0)).toBe("opened");
   });
@@ -86,7 +86,7 @@ describe("a breaker", () => {
   test("counts a cancelled request neither as a failure nor as a success", () => {
     const breaker = breakerOf(2);
     fail(breaker, 0);
-    breaker.settle(permit(breaker, 0), "abandoned", at(0));
+    breaker.settle(approval(breaker, 0), "abandoned", at(0));
     expect(fail(breaker, 0)).toBe("opened");
   });
 
@@ -94,17 +94,17 @@ describe("a breaker", () => {
     const breaker = breakerOf(1);
     fail(breaker, 0);
     expect(breaker.ask(at(999)).kind).toBe("open");
-    expect(breaker.ask(at(1000)).kind).toBe("permit");
+    expect(breaker.ask(at(1000)).kind).toBe("approval");
     expect(breaker.ask(at(1000))).toEqual({ kind: "open", retryIn: 0 });
-    expect([2999, 3000, 3000].map((time) => breaker.ask(at(time)).kind)).toEqual(["open", "permit", "open"]);
+    expect([2999, 3000, 3000].map((time) => breaker.ask(at(time)).kind)).toEqual(["open", "approval", "open"]);
   });
 
   test("closes when the probe succeeds and stays open for the whole time again when it fails", () => {
     const breaker = breakerOf(1);
     fail(breaker, 0);
-    expect(breaker.settle(permit(breaker, 1000), "failure", at(1200))).toBe("opened");
+    expect(breaker.settle(approval(breaker, 1000), "failure", at(1200))).toBe("opened");
     expect(breaker.ask(at(2199)).kind).toBe("open");
-    breaker.settle(permit(breaker, 2200), "success", at(2300));
+    breaker.settle(approval(breaker, 2200), "success", at(2300));
     expect(breaker.state).toBe("closed");
   });
 
@@ -112,7 +112,7 @@ describe("a breaker", () => {
     const breaker = breakerOf(3);
     for (const part of ["a", "b"]) {
       failAt(breaker, 0, part);
-      breaker.settle(permit(breaker, 0), "checked", at(0));
+      breaker.settle(approval(breaker, 0), "checked", at(0));
     }
     expect(failAt(breaker, 0, "c")).toBe("opened");
   });
@@ -120,38 +120,38 @@ describe("a breaker", () => {
   test("opens at the next failure if only a check has closed it, and as usual after a success", () => {
     const breaker = breakerOf(3);
     for (const part of ["a", "b", "c"]) failAt(breaker, 0, part);
-    expect(breaker.settle(permit(breaker, 1000), "checked", at(1000))).toBe("closed");
+    expect(breaker.settle(approval(breaker, 1000), "checked", at(1000))).toBe("closed");
     expect(failAt(breaker, 1000, "a")).toBe("opened");
-    breaker.settle(permit(breaker, 2000), "checked", at(2000));
-    breaker.settle(permit(breaker, 2000), "success", at(2000));
+    breaker.settle(approval(breaker, 2000), "checked", at(2000));
+    breaker.settle(approval(breaker, 2000), "success", at(2000));
     expect(failAt(breaker, 2000, "a")).toBe("unchanged");
   });
 
   test("starts counting again after a check if the connection had failed", () => {
     const breaker = breakerOf(2);
     fail(breaker, 0);
-    breaker.settle(permit(breaker, 0), "checked", at(0));
+    breaker.settle(approval(breaker, 0), "checked", at(0));
     expect(fail(breaker, 0)).toBe("unchanged");
     expect(fail(breaker, 0)).toBe("opened");
-    breaker.settle(permit(breaker, 1000), "checked", at(1000));
+    breaker.settle(approval(breaker, 1000), "checked", at(1000));
     expect(fail(breaker, 1000)).toBe("unchanged");
   });
 
   test("lets the next request probe at once when a probe is cancelled", () => {
     const breaker = breakerOf(1);
     fail(breaker, 0);
-    breaker.settle(permit(breaker, 1000), "abandoned", at(1001));
-    expect(breaker.ask(at(1001)).kind).toBe("permit");
+    breaker.settle(approval(breaker, 1000), "abandoned", at(1001));
+    expect(breaker.ask(at(1001)).kind).toBe("approval");
   });
 
   test("ignores the late result of a request from before it opened", () => {
     const breaker = breakerOf(1);
-    const slow = permit(breaker, 0);
-    const slower = permit(breaker, 0);
+    const slow = approval(breaker, 0);
+    const slower = approval(breaker, 0);
     fail(breaker, 0);
     expect(breaker.settle(slow, "success", at(10))).toBe("unchanged");
     expect(breaker.state).toBe("open");
-    const probe = permit(breaker, 1000);
+    const probe = approval(breaker, 1000);
     breaker.settle(slower, "failure", at(1001));
     expect(breaker.state).toBe("half-open");
     breaker.settle(probe, "success", at(1002));
@@ -173,7 +173,7 @@ describe("a breaker", () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 3 }), fc.array(action, { maxLength: 100 }), (failures, history) => {
         const breaker = breakerOf(failures);
-        const permits: Permit[] = [];
+        const approvals: Approval[] = [];
         let probes = 0;
         let now = 0;
         for (const { kind, pass, result } of history) {
@@ -181,21 +181,21 @@ describe("a breaker", () => {
           if (kind === "ask") {
             const before = breaker.state;
             const answer = breaker.ask(at(now));
-            if (answer.kind !== "permit") continue;
+            if (answer.kind !== "approval") continue;
             if (before !== "closed") probes += 1;
             expect(probes).toBeLessThanOrEqual(1);
-            permits.push(answer);
+            approvals.push(answer);
           } else {
-            const settled = permits.shift();
+            const settled = approvals.shift();
             if (settled === undefined) continue;
             const before = breaker.state;
             breaker.settle(settled, result, at(now));
             if (before === "half-open" && breaker.state !== "half-open") probes = 0;
           }
         }
-        for (const left of permits) breaker.settle(left, "abandoned", at(now));
+        for (const left of approvals) breaker.settle(left, "abandoned", at(now));
         // The origin works again: a request passes within one open period, and its success closes the breaker.
-        breaker.settle(permit(breaker, now + 1000), "success", at(now + 1000));
+        breaker.settle(approval(breaker, now + 1000), "success", at(now + 1000));
         expect(breaker.state).toBe("closed");
       }),
     );

@@ -5,7 +5,7 @@ import type { Environment } from "../../config/node/environment.worker.ts";
 import { after } from "../../config/runtime/timers.worker.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { originSender } from "../../origin/fetch.worker.ts";
-import { UNDEMANDING_FIELDS } from "../../origin/resolve-origin.ts";
+import { NEUTRAL_FIELDS } from "../../origin/resolve-origin.ts";
 
 const ORIGIN = originSchema.parse({
   url: "http://origin.test",
@@ -36,7 +36,7 @@ test("only Meridian's own value arrives, in a single spelling", async () => {
   const forged = ["x-origin-secret", "x_origin_secret", "X_Origin-Secret", "x.origin.secret"];
   const fields = [...forged.map((name) => [name, "guess"] as const), ["x-origin-secrets", "other"] as const];
   expect(await sent(fields)).toEqual({
-    ...Object.fromEntries(UNDEMANDING_FIELDS),
+    ...Object.fromEntries(NEUTRAL_FIELDS),
     "x-origin-secret": "right",
     "x-origin-secrets": "other",
   });

@@ -309,7 +309,7 @@ export class EdgeNode {
     if (error === undefined) this.#answered(isolate, journey, answer.fields);
     else if (client.outcome !== "left") answers.refused(journey, error);
     const delivered = (bytes: Uint8Array): void => {
-      releases.delivered(visit, answer, releasedAt, bytes, admitted.demanded);
+      releases.delivered(visit, answer, releasedAt, bytes, admitted.requiredPurges);
       copies.delivered(id, answer);
       const longLease = answer.facts?.answered.by === "edge" ? longLeaseOf(admitted.route) : undefined;
       changes.delivered({ dataCentre, region, isNewIsolate }, askedAt, bytes, longLease);

@@ -86,7 +86,7 @@ class SimulatedHub {
     this.region = `h${index}` as RegionId;
     this.hub = `h${index}.aaaaaa`;
     const log = {
-      recall: (name: string) => this.#notes.get(name),
+      remembered: (name: string) => this.#notes.get(name),
       remember: (name: string, text: string) => this.#notes.set(name, text),
     };
     this.alarm = new RepairAlarm({ ...ports, log, setAlarm: (at: number) => ring(this, at) } as unknown as HubPorts);

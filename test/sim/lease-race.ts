@@ -12,7 +12,7 @@ import type { HubPorts, Timer } from "../../control-plane/hub/ports.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import type { ExchangeRequest } from "../../control-plane/purge/wire.ts";
 import type { Body } from "../../edge/body/source.ts";
-import { CopyPermits } from "../../edge/changes/copy-permits.ts";
+import { CopyList } from "../../edge/changes/copy-list.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import { SHARD_LIMITS } from "../../edge/limits.ts";
 import { canonicalUrls } from "../../edge/request/cache-key.ts";
@@ -111,7 +111,7 @@ class LeaseRace implements Case {
       config: CONFIG,
       store: new ShardStore("shard:enam:0", this.#entries, knowledge),
       knowledge,
-      permits: new CopyPermits(),
+      copyList: new CopyList(),
       upstream: () => this.#askOrigin(),
       now: this.#now,
       after: (delay, act) => this.#time.at(delay, act),

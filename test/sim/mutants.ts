@@ -750,8 +750,8 @@ export const MUTANTS: readonly Mutant[] = [
     family: "changed-copies",
   },
   {
-    name: "only-own-permits",
-    breaks: "a shard in a new isolate does not recall the copies that it permitted in the last one",
+    name: "only-own-grants",
+    breaks: "a shard in a new isolate does not recall the copies that it granted in the last one",
     check: "old-after-change",
     change: { part: "value" },
     caughtWithin: 400,
@@ -782,8 +782,8 @@ export const MUTANTS: readonly Mutant[] = [
     family: "late-leases",
   },
   {
-    name: "edges-ignore-demands",
-    breaks: "an edge answers from a copy although it lacks the purge that its client demands",
+    name: "edges-ignore-min-purge",
+    breaks: "an edge answers from a copy although it lacks the purge that its client requires",
     check: "older-than-demanded",
     change: { part: "condition", to: "$1 || $3" },
     caughtWithin: 400,

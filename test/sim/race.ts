@@ -10,7 +10,7 @@ import type { Scope, Severity } from "../../control-plane/purge/event.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { covers, type Dot, join, type Vector } from "../../control-plane/purge/vector.ts";
 import type { Body } from "../../edge/body/source.ts";
-import { CopyPermits } from "../../edge/changes/copy-permits.ts";
+import { CopyList } from "../../edge/changes/copy-list.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import { canonicalUrls } from "../../edge/request/cache-key.ts";
 import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
@@ -324,7 +324,7 @@ class Tier {
       config: CONFIG,
       store: new ShardStore(`shard:${region}:0`, this.#entries, this.knowledge),
       knowledge: this.knowledge,
-      permits: new CopyPermits(),
+      copyList: new CopyList(),
       upstream: async (request) =>
         this.#first ?? (name === "shard" ? world.asks(request.vector, () => asker.ask(request)) : asker.ask(request)),
       now,

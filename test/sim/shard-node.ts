@@ -26,7 +26,7 @@ import type {
 } from "../../control-plane/purge/wire.ts";
 import { ObjectMemory } from "../../edge/body/flight-memory.ts";
 import type { Body } from "../../edge/body/source.ts";
-import { CopyPermits } from "../../edge/changes/copy-permits.ts";
+import { CopyList } from "../../edge/changes/copy-list.ts";
 import { CopyRecall } from "../../edge/changes/copy-recall.ts";
 import { forgetInRegion, type Notified } from "../../edge/changes/forget-in-region.ts";
 import type { ChangeReply, ChangeReport } from "../../edge/changes/invalidation.ts";
@@ -82,7 +82,7 @@ export interface Isolate {
   readonly allowance: FillAllowance;
   /** Names it to the hub. */
   readonly name: string;
-  readonly permits: CopyPermits;
+  readonly copyList: CopyList;
   knowledge: IsolateKnowledge | undefined;
   /** The vector of `knowledge` at the end of the last event. */
   knewBefore: Vector;
@@ -103,7 +103,7 @@ export const newIsolate = (capacity: number, lists: ListsPlan = {}): Isolate => 
     predictor: new Predictor(),
     allowance,
     name,
-    permits: new CopyPermits(lists),
+    copyList: new CopyList(lists),
     knowledge: undefined,
     knewBefore: {},
     versions: undefined,
@@ -162,7 +162,7 @@ export class ShardNode {
     const isolate = this.#around.isolate(this.site.region, this.index);
     // Like `dropIfMoved` in `edge/shard/isolate.worker.ts`.
     if (this.#isolate !== undefined && this.#isolate !== isolate) {
-      isolate.permits.assumeCopies();
+      isolate.copyList.assumeCopies();
       isolate.entries.deleteWhere(`shard:${this.site.region}:${this.index}`, () => true);
     }
     this.#isolate = isolate;
@@ -330,7 +330,7 @@ export class Instance {
       isolate.knowledge,
     );
     this.#recall = new CopyRecall({
-      permits: isolate.permits,
+      copyList: isolate.copyList,
       now,
       after,
       tellHub: (request) =>
@@ -370,7 +370,7 @@ export class Instance {
     const around = this.#around;
     const { region } = this.#site;
     const { now, after } = this.#clock;
-    const { entries, permits } = this.#isolate;
+    const { entries, copyList } = this.#isolate;
     const store = new ShardStore(this.life.name, entries, this.knowledge, this.shelf);
     const isReported = (url: string): boolean => {
       if (rules.isReported(url)) return true;
@@ -414,7 +414,7 @@ export class Instance {
       allowance: this.#isolate.allowance,
       touchStorage: () => void this.#disk.storage,
       store,
-      permits,
+      copyList,
       hold: this.memory.hold,
       mayStore: rules.mayStore,
       isReported,

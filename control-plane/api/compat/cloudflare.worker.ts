@@ -16,7 +16,7 @@ const ZONE = "/client/v4/zones/:zone";
 /** Mounts both calls and the look-up of a zone, and answers in Cloudflare's format for every other path under /client/v4. */
 export function mountCloudflare(on: Mount): void {
   on.app.on("GET", ["/client/v4/zones", "/client/v4/zones/"], (context) => findZone(on, context));
-  // Cloudflare's own WordPress plugin sends DELETE, as the API once demanded.
+  // Cloudflare's own WordPress plugin sends DELETE, as the API once required.
   on.app.on(["POST", "DELETE"], `${ZONE}/purge_cache`, (context) => purge(on, context, "hard"));
   on.app.post(`${ZONE}/invalidate_cache`, (context) => purge(on, context, "soft"));
   on.app.all(`${ZONE}/:call{purge_cache|invalidate_cache}`, () =>

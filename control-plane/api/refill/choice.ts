@@ -34,7 +34,7 @@ export interface MatchingUrl {
   readonly visits: RefillVisit[];
 }
 
-/** The matching URLs, the most requested first. Each visit demands the last purge that matches it. */
+/** The matching URLs, the most requested first. Each visit requires the last purge that matches it. */
 export function matchingUrls(
   regions: readonly { readonly region: RegionId; readonly popular: readonly PopularUrl[] }[],
   { purges, purgedUrls }: RefillChoice,

@@ -1,5 +1,5 @@
 // Refills after a purge: asks the regions' meters what is popular, and has each region's warmers fetch its part. Every
-// visit demands its purge, so no tier answers it with an older response, whatever the purge's state.
+// visit requires its purge, so no tier answers it with an older response, whatever the purge's state.
 // Invariant: a refill never fails its purge. Each region and each visit that is not warm afterwards is in the result.
 // Popular URLs are visitors' data: a token gets only those within its limits, and their queries only with `read`.
 

@@ -1,6 +1,6 @@
 // Beside the site on the first view: whether all is well, and if not, what is wrong, since when and what to do. A new
 // sentence is announced politely; the details change too often for that. The panel's height is fixed for the usual
-// texts, so that an alert moves nothing; further alerts open on demand.
+// texts, so that an alert moves nothing; further alerts open on request.
 
 import type { JSX } from "preact";
 import type { EpochMillis } from "../../../config/runtime/units.ts";

@@ -1,5 +1,5 @@
 // The headers that a URL's visitors send and its refused fills lack, for the doctor's own requests. The CDN keeps only
-// their names, so the values are guesses. That finds a header whose presence the origin demands, as against forgery.
+// their names, so the values are guesses. That finds a header whose presence the origin requires, as against forgery.
 
 import type { Advice } from "../../../config/runtime/advice.ts";
 

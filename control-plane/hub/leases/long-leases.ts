@@ -43,7 +43,7 @@ export class LongLeases {
   constructor(context: LongLeasesContext) {
     this.#context = context;
     const { log, memory, now } = context.ports;
-    const noted = log.recall("longLeases");
+    const noted = log.remembered("longLeases");
     const known = memory.longLeases?.noted === noted ? memory.longLeases : undefined;
     this.#notedUntil = known?.notedUntil ?? 0;
     // mutant: long-leases-are-forgotten
@@ -110,7 +110,7 @@ export class LongLeases {
   /** Writes ahead of time, so that a busy hub without purges writes one row in `leasesNotedMillis`. */
   #keep(permits: readonly LongLeasePermits[], state: "noted" | "new"): void {
     const { log, memory } = this.#context.ports;
-    let noted = log.recall("longLeases");
+    let noted = log.remembered("longLeases");
     const last = permits.at(-1) as LongLeasePermits;
     if (state === "new" || noted === undefined) {
       const until = addMillis(last.until, millis(HUB_LIMITS.leasesNotedMillis));

@@ -135,6 +135,6 @@ export interface EventLog {
    * at its next access to storage.
    */
   touch(): void;
-  recall(name: Remembered): string | undefined;
+  remembered(name: Remembered): string | undefined;
   remember(name: Remembered, value: string): void;
 }

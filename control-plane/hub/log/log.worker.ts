@@ -274,7 +274,7 @@ export class SqlLog implements EventLog {
     this.#sql.exec("SELECT value FROM facts WHERE name = 'identity'").toArray();
   }
 
-  recall(name: Remembered): string | undefined {
+  remembered(name: Remembered): string | undefined {
     return this.#facts.get(name);
   }
 

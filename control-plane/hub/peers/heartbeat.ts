@@ -42,7 +42,7 @@ export class Heartbeat {
     this.#ports = ports;
     this.#hearings = hearings;
     this.#lastsFor = allWaitForServing && hubsPerBeat(regions.length) > 0 ? heartbeatFor : millis(0);
-    this.#visitedAt = epochMillis(Number(ports.log.recall("visited") ?? Number.NEGATIVE_INFINITY));
+    this.#visitedAt = epochMillis(Number(ports.log.remembered("visited") ?? Number.NEGATIVE_INFINITY));
   }
 
   /** A shard requests a lease. */

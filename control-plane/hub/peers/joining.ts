@@ -52,7 +52,7 @@ export class Joining {
 
   /** Whether this hub has joined. That stays true until its log is lost or abandoned, or its regions change. */
   get isDone(): boolean {
-    return this.#log.recall("joined") === this.#regions;
+    return this.#log.remembered("joined") === this.#regions;
   }
 
   /** Whether this hub still has to join. One whose region was removed never does. */
@@ -62,12 +62,12 @@ export class Joining {
 
   /** Until when leases may be valid that hubs granted by the majority of an earlier set of regions. */
   get earlierLeasesUntil(): EpochMillis {
-    return epochMillis(Number(this.#log.recall("earlierLeasesUntil") ?? 0));
+    return epochMillis(Number(this.#log.remembered("earlierLeasesUntil") ?? 0));
   }
 
   /** What other hubs need to know about it. */
   report(): Pick<ExchangeResponse, "joining" | "earlierLeasesFor"> {
-    if (!this.isDone) return { joining: this.#log.recall("joined") === undefined ? "new-log" : "new-regions" };
+    if (!this.isDone) return { joining: this.#log.remembered("joined") === undefined ? "new-log" : "new-regions" };
     const left = this.earlierLeasesUntil - this.#now();
     return left > 0 ? { earlierLeasesFor: millis(left) } : {};
   }
@@ -91,7 +91,7 @@ export class Joining {
 
   #decide(): void {
     if (!this.isPending) return;
-    const before = this.#log.recall("joined");
+    const before = this.#log.remembered("joined");
     const decision = before === undefined ? this.#withNewLog() : this.#withNewRegions(regionsIn(before));
     if (decision === "waits") return;
     if (decision === "purges-lost") this.#ledger.appendJoin("everything");

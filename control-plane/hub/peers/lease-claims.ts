@@ -49,7 +49,7 @@ export class LeaseClaims {
     const { hub } = this.#parts.ledger;
     const counter = claims[hub] ?? 0;
     if (isOpen(counter) !== this.#parts.own.isInUse) this.#store({ ...claims, [hub]: counter + 1 });
-    return this.#parts.ports.log.recall("claims") === undefined ? undefined : this.#stored;
+    return this.#parts.ports.log.remembered("claims") === undefined ? undefined : this.#stored;
   }
 
   /** Stores the claims of a message. Must precede its events, which may count as applied at once. */
@@ -69,7 +69,7 @@ export class LeaseClaims {
   answered({ region, hub, claims = {} }: ExchangeResponse): void {
     const { log } = this.#parts.ports;
     this.#returned.set(region, { hub, claims });
-    if (claims[this.#parts.ledger.hub] === undefined && log.recall("claimed")) log.remember("claimed", "");
+    if (claims[this.#parts.ledger.hub] === undefined && log.remembered("claimed")) log.remember("claimed", "");
   }
 
   /** Whether every other hub has stored this hub's open claim. */
@@ -77,7 +77,7 @@ export class LeaseClaims {
     const { log } = this.#parts.ports;
     const counter = this.report()?.[this.#parts.ledger.hub] ?? 0;
     const claim = `${counter} ${regionSet(this.#parts.setup.regions)}`;
-    if (log.recall("claimed") === claim) return true;
+    if (log.remembered("claimed") === claim) return true;
     // mutant: long-leases-unannounced
     const isKnown = this.#lacking().length === 0;
     if (!isOpen(counter) || !isKnown) return false;
@@ -115,7 +115,7 @@ export class LeaseClaims {
   }
 
   get #stored(): Vector {
-    const text = this.#parts.ports.log.recall("claims");
+    const text = this.#parts.ports.log.remembered("claims");
     return text === undefined ? {} : (JSON.parse(text) as Vector);
   }
 

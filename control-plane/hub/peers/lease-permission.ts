@@ -27,7 +27,7 @@ export interface PeerExchange {
 const HEARING = millis(LIMITS.hearingMillis);
 const PROVISIONAL_HEARING = millis(LIMITS.hearingMillis + LIMITS.cutOffServeMillis);
 
-type Facts = Pick<EventLog, "recall" | "remember">;
+type Facts = Pick<EventLog, "remembered" | "remember">;
 
 export class LeasePermission {
   readonly #joining: Joining;
@@ -245,7 +245,7 @@ class LoggedHearing {
   constructor(log: Facts, regions: RegionSet) {
     this.#log = log;
     this.#regions = regions;
-    const logged = JSON.parse(log.recall("heard") ?? "{}") as { regions?: RegionSet; at: EpochMillis };
+    const logged = JSON.parse(log.remembered("heard") ?? "{}") as { regions?: RegionSet; at: EpochMillis };
     // Enough hubs of other regions may be too few of these.
     if (logged.regions !== regions) return;
     this.at = logged.at;

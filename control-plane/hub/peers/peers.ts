@@ -415,6 +415,6 @@ export class RepairAlarm {
   }
 
   #failures(): number {
-    return Number(this.#ports.log.recall("repairs") ?? 0);
+    return Number(this.#ports.log.remembered("repairs") ?? 0);
   }
 }

@@ -55,7 +55,7 @@ export interface HeldLease {
 
 /** The parts of the hub that `LeaseHolders` uses. */
 export interface LeaseHoldersContext {
-  readonly log: Pick<EventLog, "recall" | "remember">;
+  readonly log: Pick<EventLog, "remembered" | "remember">;
   readonly memory: HubMemory;
   readonly shards: ShardPort;
   /** How many shards of the region may have stored responses. */
@@ -210,7 +210,7 @@ export class LeaseHolders {
     const { log, memory, now } = this.#context;
     const startedAt = now();
     const latestEnd = addMillis(startedAt, LEASES_EXPIRE_AFTER);
-    const logged = log.recall("leasesUntil");
+    const logged = log.remembered("leasesUntil");
     if (logged === undefined) log.remember("leasesUntil", `${latestEnd}`);
     if (memory.leases !== undefined && memory.leases.noted === logged) {
       return epochMillis(Math.min(latestEnd, Math.max(startedAt, memory.leases.until)));
@@ -228,7 +228,7 @@ export class LeaseHolders {
   #noteLeases(syncedAt: EpochMillis): void {
     const { log, memory } = this.#context;
     const until = addMillis(syncedAt, LEASES_EXPIRE_AFTER);
-    let noted = log.recall("leasesUntil") ?? "0";
+    let noted = log.remembered("leasesUntil") ?? "0";
     if (noted !== memory.leases?.noted || until > Number(noted)) {
       noted = `${Math.max(until + HUB_LIMITS.leasesNotedMillis, Number(noted) + 1)}`;
       log.remember("leasesUntil", noted);

@@ -52,7 +52,7 @@ export function decidedVersions(
 
 interface OwnVersionContext {
   readonly setup: { readonly region: RegionId; readonly usable?: Usable | undefined };
-  readonly ports: { readonly log: Pick<EventLog, "recall" | "remember">; now(): EpochMillis };
+  readonly ports: { readonly log: Pick<EventLog, "remembered" | "remember">; now(): EpochMillis };
   readonly longLeases: Pick<LongLeases, "until">;
 }
 
@@ -81,7 +81,7 @@ export class OwnVersionKeeper {
   state(decided: ActiveVersions, membership: MembershipState): OwnVersion {
     const { setup, ports } = this.#context;
     const wanted = versionIn(decided, setup.region);
-    const stored = ports.log.recall("version");
+    const stored = ports.log.remembered("version");
     const present = stored === undefined ? COMPILED_ONLY : (JSON.parse(stored) as UsedVersion);
     const problem = wanted === present.version ? undefined : this.#faultOf(wanted, membership);
     const isChanged = wanted !== present.version && problem === undefined;

@@ -298,7 +298,7 @@ class TrialWatch {
     // Without its own counts a region proves nothing.
     if (counted[region] === undefined) return undefined;
     const activation = formatDot(dot);
-    const stored = log.recall("trial");
+    const stored = log.remembered("trial");
     const beginning = stored === undefined ? undefined : (JSON.parse(stored) as TrialBeginning);
     if (beginning?.activation !== activation) {
       log.remember("trial", JSON.stringify({ activation, at: now(), counts: counted } satisfies TrialBeginning));

@@ -53,7 +53,7 @@ async function listenOn(port: number): Promise<Server | undefined> {
     await once(server, "listening");
     return server;
   } catch {
-    // In use, or not permitted.
+    // In use, or not allowed.
     return undefined;
   }
 }

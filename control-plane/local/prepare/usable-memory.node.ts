@@ -1,4 +1,4 @@
-// The memory that a local run may count on. macOS fills unused memory with caches, which it gives up on demand. Node
+// The memory that a local run may count on. macOS fills unused memory with caches, which it gives up when needed. Node
 // before 24.16 counts those as taken, so a laptop with 16 GiB would seem to have room for one region.
 
 import { totalmem } from "node:os";

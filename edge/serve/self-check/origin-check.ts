@@ -64,7 +64,7 @@ export const isComparable = (
   versionOf(fields) !== undefined;
 
 /**
- * The same request, with a demand that the origin confirms the response. It has none of the client's credentials: with
+ * The same request, but the origin must confirm the response. It has none of the client's credentials: with
  * them, the origin would send that client's own response, and might renew a session whose new cookie nobody gets.
  */
 export function confirming(serving: AdmittedRequest): AdmittedRequest {

@@ -1,4 +1,4 @@
-// Permits an edge to keep a copy of a fresh hit. The copy is stamped with the purges and changes that it has survived
+// Allows an edge to keep a copy of a fresh hit. The copy is stamped with the purges and changes that it has survived
 // here, so the edge only checks later ones (copies/edge-lease.ts). An edge that already has the entry gets the new
 // stamp without the body. **Decided: fills are not copied**, because many objects are requested only once.
 
@@ -6,7 +6,7 @@ import { shortHash } from "../../../config/runtime/hash.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { join } from "../../../control-plane/purge/vector.ts";
 import { NO_BODY } from "../../body/source.ts";
-import type { CopyPermits } from "../../changes/copy-permits.ts";
+import type { CopyList } from "../../changes/copy-list.ts";
 import { Fields } from "../../http/fields.ts";
 import { isOriginError } from "../../http/store.ts";
 import { versionOf } from "../../http/validate.ts";
@@ -23,7 +23,7 @@ import { isFromEdge } from "./lease-grant.ts";
 export interface CopyPorts {
   readonly store: ShardStore;
   readonly knowledge: Knowledge;
-  readonly permits: CopyPermits;
+  readonly copyList: CopyList;
   readonly now: () => EpochMillis;
 }
 
@@ -34,14 +34,14 @@ export const fitsEdge = (entry: Entry): boolean =>
 
 /** What the request's edge must know to keep a fresh entry; undefined if it may not. */
 export function grantCopy(
-  { store, knowledge, permits, now }: CopyPorts,
+  { store, knowledge, copyList, now }: CopyPorts,
   { request, leaseState, key }: ShardRequest,
   entry: Entry,
   cleared: Clearance | undefined,
 ): CopyGrant | undefined {
   const { changes, vector } = knowledge.isolate;
   if (!isFromEdge(request.context) || leaseState.kind !== "leased" || changes === undefined) return undefined;
-  if (!fitsEdge(entry) || !permits.permit(entry, now())) return undefined;
+  if (!fitsEdge(entry) || !copyList.grant(entry, now())) return undefined;
   // No purge that is known here invalidates the entry, so the copy may carry all of them (stamp.ts).
   const stamp = { vector: join(entry.seen, vector), changes: { hub: changes.hub, count: changes.count } };
   return { vary: store.varyOf(key) ?? [], terms: entry.response.terms, id: idOf(entry), stamp, cleared };
@@ -52,14 +52,14 @@ export function grantCopy(
  * so edges would otherwise keep serving the old version. The recall starts with the shard's next response.
  */
 export function recallIfReplaced(
-  { permits, now }: Pick<CopyPorts, "permits" | "now">,
+  { copyList, now }: Pick<CopyPorts, "copyList" | "now">,
   { response, target }: Entry,
   present: Pick<TierResponse, "status" | "fields">,
 ): void {
   if (isOriginError(present.status)) return;
   const isSame =
     wholeStatus(present.status) === response.status && versionOf(present.fields) === versionOf(response.fields);
-  if (!isSame) permits.change({ urls: [target.url], groups: [] }, now());
+  if (!isSame) copyList.change({ urls: [target.url], groups: [] }, now());
 }
 
 /** Replaces a response by a 204, which confirms that the edge's copy is current. */

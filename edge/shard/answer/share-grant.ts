@@ -1,4 +1,4 @@
-// Permits an edge to pass a response on to the equal requests that wait there (coalescing/likeness.ts). If 1,000 guests
+// Allows an edge to pass a response on to the equal requests that wait there (coalescing/likeness.ts). If 1,000 guests
 // request /news at one edge, the shard sees one request, and marks its hit or shared fill as good for all. The edge
 // still checks each visitor's cookies. A client's own response never gets this permission.
 

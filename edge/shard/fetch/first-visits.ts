@@ -44,7 +44,7 @@ export function noteHead(ports: Ports, asked: ShardRequest, result: FetchResult)
 }
 
 /** Restores the result of an earlier scout or HEAD, if the predictor knows nothing of the URL. */
-export function recallFirstVisit(ports: Ports, asked: ShardRequest): void {
+export function restoreFirstVisit(ports: Ports, asked: ShardRequest): void {
   const { predictor, store } = ports;
   const present = presentOf(ports);
   if (predictor.knows(asked, present)) return;

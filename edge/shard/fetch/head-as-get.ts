@@ -36,7 +36,7 @@ export function fillsAsGet(ports: JudgePorts, asked: ShardRequest, found: Found)
   if (asked.request.method !== "HEAD") return false;
   if (found.kind === "entry") return isSmallEntry(found.entry);
   const present = presentOf(ports);
-  return ports.predictor.knows(asked, present) && isExpectedSmall(ports.predictor.recall(asked, present).known);
+  return ports.predictor.knows(asked, present) && isExpectedSmall(ports.predictor.knownOf(asked, present).known);
 }
 
 function isExpectedSmall(known: Known): boolean {

@@ -29,10 +29,10 @@ export interface HowToFetch {
 const PLAIN_RANGE = /^bytes=\d{0,15}-\d{0,15}(, ?\d{0,15}-\d{0,15})*$/;
 
 /** Whether a request is for a range of a file whose other bytes would be fetched in vain (sharing/ranges.ts). */
-export function wantsOnlyItsRange({ request, visitor }: ShardRequest, found: Found, recall: () => Known): boolean {
+export function wantsOnlyItsRange({ request, visitor }: ShardRequest, found: Found, known: () => Known): boolean {
   if (visitor.isFill || request.method !== "GET" || !request.fields.has("range")) return false;
   if (found.kind === "entry") return !isReusable(found.entry.response);
-  const expected = expectedOf(recall());
+  const expected = expectedOf(known());
   return expected !== undefined && isTooLarge(expected);
 }
 

@@ -16,7 +16,7 @@ import type { LeaseState } from "./purge-knowledge.ts";
  */
 export type Trust = "full" | "serve" | "ask" | "refuse";
 
-/** How far the known purges can be trusted at `now`. Requests that demand newer knowledge have been refused before. */
+/** How far the known purges can be trusted at `now`. Requests that require newer knowledge have been refused before. */
 export function trustOf(leaseState: LeaseState, route: Pick<Route, "whenCutOff">, tier: Tier, now: EpochMillis): Trust {
   if (leaseState.kind === "leased" || leaseState.kind === "pending") return "full";
   if (route.whenCutOff === "refuse" || leaseState.kind === "behind") return "refuse";

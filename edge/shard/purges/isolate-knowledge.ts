@@ -29,7 +29,7 @@ export class IsolateKnowledge {
   /** Among which shards the region's keys are divided, by the hub's last answer. The same object until that changes. */
   ring: RegionRing | undefined;
   #versions: ActiveVersions = {};
-  /** False until the hub has named the versions, or a shard has recalled them. */
+  /** False until the hub has named the versions, or a shard has restored them. */
   knowsVersions = false;
   /** The latest changes by hub id, and the id in the hub's last answer. */
   readonly #changes = new Map<HubId, RegionChanges>();

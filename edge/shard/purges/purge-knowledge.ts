@@ -1,6 +1,6 @@
 // Keeps a shard's purges up to date. The region's hub sends all purges that it knows together with a *lease*:
 // permission to serve for two seconds, counted from the shard's request. A shard that misses a purge thus notices
-// within that time. It requests a lease on demand, and renews it in the background at half its life. Pushed purges do
+// within that time. It requests a lease when needed, and renews it in the background at half its life. Pushed purges do
 // not extend it. A shard that gets none is cut off (cut-off.ts). Shards in one isolate share both
 // (isolate-knowledge.ts).
 //
@@ -31,11 +31,11 @@ const WANTED_HUBS = 64;
 
 /** Under which conditions a request may be answered. */
 export type LeaseState =
-  /** The lease is live, and the shard has all purges that the request demands. */
+  /** The lease is live, and the shard has all purges that the request requires. */
   | { readonly kind: "leased" }
   /** The hub is contacting other hubs before it grants a lease. A fetch may start, but nothing may be served yet. */
   | { readonly kind: "pending" }
-  /** The shard gets no lease, but has the purges that the request demands. `since`: the end of its last lease, if any. */
+  /** The shard gets no lease, but has the purges that the request requires. `since`: the end of its last lease, if any. */
   | { readonly kind: "cut-off"; readonly since: EpochMillis | undefined }
   /** The request knows of purges that neither the shard nor its hub could get. */
   | { readonly kind: "behind" };
@@ -81,7 +81,7 @@ export class Knowledge {
   }
 
   /** Until the hub answers for the first time, the versions that a shard has stored count. */
-  async recallVersions(stored: () => Promise<ActiveVersions | undefined>): Promise<void> {
+  async restoreVersions(stored: () => Promise<ActiveVersions | undefined>): Promise<void> {
     const versions = this.isolate.knowsVersions ? undefined : await stored();
     if (versions !== undefined && !this.isolate.knowsVersions) this.isolate.useVersions(versions);
   }
@@ -222,7 +222,7 @@ export class Knowledge {
 
   /**
    * Sends one request to the hub for all callers. Those that need further purges share the next one. Any client can
-   * demand purges that do not exist, and a request for each would keep the others waiting.
+   * require purges that do not exist, and a request for each would keep the others waiting.
    */
   async #renew(want: Vector | undefined): Promise<void> {
     if (this.#isHubOverloaded || (want === undefined && this.#pending !== undefined)) return;

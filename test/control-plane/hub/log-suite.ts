@@ -112,7 +112,7 @@ export const LOG_SUITE: readonly LogCase[] = [
       equal(ids(again.read("oc.aaaa", 1, 1)), ["oc.aaaa.2"], "read one");
       equal(ids(again.read("oc.aaaa", 1, 9)), ["oc.aaaa.2", "oc.aaaa.3"], "read on");
       equal(ids(again.read("oc.aaaa", 3, 9)), [], "read the end");
-      equal([again.recall("joined"), again.recall("repairs")], ["oc.aaaa", undefined], "facts");
+      equal([again.remembered("joined"), again.remembered("repairs")], ["oc.aaaa", undefined], "facts");
       equal(again.peers(), [{ ...peer, vector: { "oc.aaaa": 3 } }], "peers");
     },
   },
@@ -138,7 +138,7 @@ export const LOG_SUITE: readonly LogCase[] = [
       log.begin("oc.cccc");
       for (const now of [log, reopen()]) {
         equal([now.identity(), now.length(), now.vector(), now.peers()], ["oc.cccc", 0, {}, []], "content");
-        equal([now.recall("joined"), now.findByKey("test", "k")], [undefined, undefined], "facts and keys");
+        equal([now.remembered("joined"), now.findByKey("test", "k")], [undefined, undefined], "facts and keys");
       }
       log.append([joinEvent("oc.cccc")]);
     },

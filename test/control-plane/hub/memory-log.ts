@@ -181,7 +181,7 @@ export class MemoryLog implements EventLog {
     // This log is never replaced.
   }
 
-  recall(name: Remembered): string | undefined {
+  remembered(name: Remembered): string | undefined {
     return this.#content.facts.get(name);
   }
 

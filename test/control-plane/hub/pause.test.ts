@@ -92,11 +92,11 @@ describe("hearings are written", () => {
   /** How often the logged hearing changes in a minute in which `act` runs every half second. */
   async function writes(act: (network: Network) => Promise<unknown>): Promise<number> {
     const network = await paused(SETTLING);
-    const logged = new Set([network.site("weur").log.recall("heard")]);
+    const logged = new Set([network.site("weur").log.remembered("heard")]);
     for (let count = 0; count < 120; count++) {
       await act(network);
       await network.run(500);
-      logged.add(network.site("weur").log.recall("heard"));
+      logged.add(network.site("weur").log.remembered("heard"));
     }
     return logged.size - 1;
   }

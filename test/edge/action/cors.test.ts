@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { actionsSchema } from "../../../config/schema/action-schema.ts";
-import { addVary, type CorsRules, isPreflight, permit, preflightFields } from "../../../edge/action/cors.ts";
+import { addCorsFields, addVary, type CorsRules, isPreflight, preflightFields } from "../../../edge/action/cors.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 
 const rules = (cors: object): CorsRules => {
@@ -40,7 +40,7 @@ describe("a site may read", () => {
     ["", false],
   ])("%s: %s", (origin, expected) => {
     const answer = new Fields();
-    permit(SOME, request(origin), answer);
+    addCorsFields(SOME, request(origin), answer);
     expect(named(answer)).toEqual({
       vary: "Origin",
       ...(expected && {
@@ -53,14 +53,14 @@ describe("a site may read", () => {
 
   test("any site, with one response for all that needs no Vary", () => {
     const answer = new Fields();
-    permit(ANY, request("https://app.example"), answer);
+    addCorsFields(ANY, request("https://app.example"), answer);
     expect(named(answer)).toEqual({ "access-control-allow-origin": "*" });
   });
 });
 
 test("with a list, the response to a request without Origin varies by it too", () => {
   const answer = Fields.from([["vary", "Accept-Language"]]);
-  permit(SOME, request(), answer);
+  addCorsFields(SOME, request(), answer);
   expect(named(answer)).toEqual({ vary: "Accept-Language, Origin" });
 });
 
@@ -70,7 +70,7 @@ test("the origin's own CORS fields for the request that filled the cache are rem
     ["access-control-allow-credentials", "true"],
     ["content-type", "text/plain"],
   ]);
-  permit(SOME, request("https://evil.example"), answer);
+  addCorsFields(SOME, request("https://evil.example"), answer);
   expect(named(answer)).toEqual({ "content-type": "text/plain", vary: "Origin" });
 });
 

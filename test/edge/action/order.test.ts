@@ -53,7 +53,7 @@ function world(actions: object) {
       route,
       client: { address: "192.0.2.1", scheme: "https" },
       place: { coordinates: { latitude: 0, longitude: 0 }, country, source: "database" },
-      demanded: {},
+      requiredPurges: {},
       handling: "lookup",
     };
     const before = await actBefore(

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { LISTED_CHANGES } from "../../../control-plane/purge/changes.ts";
-import { NAMED_RECALLS } from "../../../edge/changes/copy-permits.ts";
+import { NAMED_RECALLS } from "../../../edge/changes/copy-list.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { EdgeWorld, FRESH } from "../../fixtures/edge-world.ts";
 
@@ -126,9 +126,9 @@ describe("a change by an unsafe method", () => {
     expect(await world.fetched()).toBe("origin 200 new");
   });
 
-  test("recalls only what it names, and that once, if another isolate may have permitted copies", async () => {
+  test("recalls only what it names, and that once, if another isolate may have granted copies", async () => {
     const world = await withCopy();
-    world.permits.assumeCopies();
+    world.copyList.assumeCopies();
     expect(await world.change(OTHER)).toMatchObject({ copied: true });
     await elsewhere(world);
     expect(await world.visit()).toBe("edge 200 old");
@@ -140,7 +140,7 @@ describe("a change by an unsafe method", () => {
 
   test("has all copies confirmed, once, after many such changes", async () => {
     const world = await withCopy();
-    world.permits.assumeCopies();
+    world.copyList.assumeCopies();
     for (let index = 0; index <= NAMED_RECALLS; index += 1) {
       expect(await world.change({ urls: [`http://site.test/form/${index}`] })).toMatchObject({ copied: true });
     }

@@ -1,5 +1,5 @@
 // The deployed script with paths that fill what requests cannot fill within seconds: rates of many clients, and the
-// edge's copies with the permits for them.
+// edge's copies with the list of their URLs.
 
 import { LIMITS } from "../../../config/limits.ts";
 import type { Environment } from "../../../config/node/environment.worker.ts";
@@ -7,7 +7,7 @@ import { bytes, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
-import { CopyPermits } from "../../../edge/changes/copy-permits.ts";
+import { CopyList } from "../../../edge/changes/copy-list.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
 import { edgeOf } from "../../../edge/serve/isolate.worker.ts";
@@ -25,7 +25,7 @@ Object.assign(HUB_LIMITS, { applyTimeoutMillis: 600_000 });
 
 const copies = new EntryStore(bytes(EDGE_LIMITS.copiesBytes));
 
-const permits = new CopyPermits();
+const copyList = new CopyList();
 
 function fillCopies(): void {
   for (let number = 0; number < SHARD_LIMITS.copiedUrls; number += 1) {
@@ -48,7 +48,7 @@ function fillCopies(): void {
       checkedVersion: -1,
       uses: 0,
     };
-    permits.permit(entry, epochMillis(0));
+    copyList.grant(entry, epochMillis(0));
     copies.put({ shard: "weur", key: url, url, vary: [], variant: "" }, entry);
   }
 }

@@ -233,7 +233,7 @@ describe("a hub permits long leases", () => {
     expect(await permitted(network, "apac")).toBeUndefined();
     await untilComplete(network);
     const { log } = network.site("apac");
-    expect([log.recall("claims"), log.recall("longLeases")]).toEqual([undefined, undefined]);
+    expect([log.remembered("claims"), log.remembered("longLeases")]).toEqual([undefined, undefined]);
   });
 
   test("only once every other hub knows that, and then also while one is down", async () => {
@@ -273,7 +273,7 @@ describe("a hub permits long leases", () => {
     cut(["enam", "sam", "oc"]);
     await network.sync("apac", 0);
     await network.run(100);
-    expect(network.site("weur").log.recall("claims")).toBeDefined();
+    expect(network.site("weur").log.remembered("claims")).toBeDefined();
     network.kill("weur");
     network.site("weur").log.wipe();
     network.isolate("apac");
@@ -299,7 +299,7 @@ describe("a hub permits long leases", () => {
       await network.purge("apac");
       await network.sync("apac", 0);
       await network.run(200);
-      notes.add(network.site("apac").log.recall("longLeases") ?? "");
+      notes.add(network.site("apac").log.remembered("longLeases") ?? "");
     }
     expect(notes.size).toBeLessThanOrEqual(2 / LONG_LEASE_SHARE + 2);
     expect(JSON.parse([...notes].at(-1) ?? "").permits.length).toBeLessThanOrEqual(25);

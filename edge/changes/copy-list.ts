@@ -1,4 +1,4 @@
-// Of which URLs and groups edges may have copies, as far as the region's shards in this isolate have permitted them.
+// Lists the URLs and groups that the region's shards in this isolate have allowed edges to copy.
 // Only a change to one of these has to be recalled from the edges (copy-recall.ts), so most unsafe requests wait for
 // nothing. An isolate may be unable to know, because a shard has come from another one or the list was too long. It
 // then recalls by name whatever changes, each URL once. A quiet shard's isolate ends after a few changes. A busy one
@@ -28,17 +28,17 @@ export interface Recall {
 /** Stands for the copies that are not listed. No scope has this hash. */
 const UNLISTED = -1;
 
-interface PermitLimits {
+interface ListLimits {
   readonly copiedUrls: number;
   readonly changedUrls: number;
 }
 
-export class CopyPermits {
-  readonly #limits: PermitLimits;
-  /** Counts permits and changes, to tell which came first. */
+export class CopyList {
+  readonly #limits: ListLimits;
+  /** Counts grants and changes, to tell which came first. */
   #moment = 0;
-  /** By the hash of a URL or group, the moment of its latest permit. */
-  readonly #permitted = new Map<number, number>();
+  /** By the hash of a URL or group, the moment of its latest grant. */
+  readonly #granted = new Map<number, number>();
   /** The same for changes whose copies have not been recalled yet. */
   readonly #owed = new Map<number, number>();
   /** While copies are unlisted: the URLs and groups that have changed since. Their copies are listed. */
@@ -53,27 +53,27 @@ export class CopyPermits {
   }
 
   /** `limits`: lower than usual in tests. */
-  constructor(limits: Partial<PermitLimits> = {}) {
+  constructor(limits: Partial<ListLimits> = {}) {
     const { copiedUrls = SHARD_LIMITS.copiedUrls, changedUrls = CHANGED_URLS } = limits;
     this.#limits = { copiedUrls, changedUrls };
   }
 
   /** Whether edges may copy an entry. */
-  permit({ target, response }: Entry, now: EpochMillis): boolean {
+  grant({ target, response }: Entry, now: EpochMillis): boolean {
     if (this.isJustChanged(target.url, now)) return false;
-    if (this.#permitted.size >= this.#limits.copiedUrls) this.assumeCopies();
+    if (this.#granted.size >= this.#limits.copiedUrls) this.assumeCopies();
     this.#moment += 1;
     const groups = groupsIn(response.fields.get("cache-groups"));
-    for (const scope of scopesOf({ urls: [target.url], groups })) this.#permitted.set(scope, this.#moment);
+    for (const scope of scopesOf({ urls: [target.url], groups })) this.#granted.set(scope, this.#moment);
     return true;
   }
 
   /** Edges may have copies of anything. */
   assumeCopies(): void {
     this.#moment += 1;
-    this.#permitted.clear();
+    this.#granted.clear();
     this.#named.clear();
-    this.#permitted.set(UNLISTED, this.#moment);
+    this.#granted.set(UNLISTED, this.#moment);
   }
 
   /** A change by an unsafe method. Returns whether edges may have copies of what it invalidates. */
@@ -88,15 +88,15 @@ export class CopyPermits {
 
   /** What must be recalled if these change. */
   #copiedOf(scopes: readonly number[]): readonly number[] {
-    // mutant: only-own-permits, with false
-    const isUnlisted = this.#permitted.has(UNLISTED);
+    // mutant: only-own-grants, with false
+    const isUnlisted = this.#granted.has(UNLISTED);
     const unknown = isUnlisted ? scopes.filter((scope) => !this.#named.has(scope)) : [];
     if (this.#named.size + unknown.length > NAMED_RECALLS) return [UNLISTED];
     for (const scope of unknown) {
       this.#named.add(scope);
-      this.#permitted.set(scope, this.#moment);
+      this.#granted.set(scope, this.#moment);
     }
-    return scopes.filter((scope) => this.#permitted.has(scope));
+    return scopes.filter((scope) => this.#granted.has(scope));
   }
 
   /** What the hub has yet to hear of; undefined if nothing. */
@@ -112,7 +112,7 @@ export class CopyPermits {
 
   /** No edge uses a copy from before these changes any more. */
   recalled(recall: Recall): void {
-    dropUpTo(this.#permitted, recall);
+    dropUpTo(this.#granted, recall);
   }
 }
 
