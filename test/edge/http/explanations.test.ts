@@ -69,6 +69,7 @@ describe("RFC 9457 and RFC 9209: our own errors", () => {
     expect(Object.fromEntries(fields)).toEqual({
       "content-type": "application/problem+json",
       "cache-control": "no-store",
+      "meridian-error": "origin-timeout",
       "proxy-status": "meridian;error=http_response_timeout",
     });
     expect(JSON.parse(body)).toEqual({
