@@ -1,18 +1,20 @@
-// What a deployed script knows of wrangler.toml. wrangler does not tell the build command its environment, so the
-// script contains all of them, and finds its own at run time. That also works after `wrangler versions upload`, which
-// sets none of the variables that `meridian deploy` adds. It relies on environments having no host in common.
+// Tells a deployed Worker which environment of wrangler.toml it runs as, such as staging, so that it knows its own
+// routes and bindings. wrangler does not name the environment to the build command. So the build contains all of them,
+// and the Worker picks one at run time, by the host of its control API and the host of a request. That also works after
+// `wrangler versions upload`, which sets none of the variables that `meridian deploy` adds. No two environments may
+// have a host in common.
 
 import { coversHost, hostPattern, type PublicRoute } from "./public-routes.ts";
 
 /**
- * `server`: at its `url`. `certificate`: the same, with a client certificate. `vpc-network`: at its `url` in a private
- * network. `worker`, `bucket` and `vpc-service`: wherever the binding leads, so `url` is only a name.
+ * How an origin is reached. A `server` is reached at its `url`, a `certificate` there with a client certificate, and a
+ * `vpc-network` there in a private network. The other kinds are reached through a binding, so `url` is only a name.
  */
 export type OriginKind = "server" | "certificate" | "vpc-network" | "worker" | "bucket" | "vpc-service";
 
 /** An environment of wrangler.toml. */
 export interface BuiltEnvironment {
-  /** The value of its `CONTROL_HOST_VARIABLE`. */
+  /** The host of its control API, as set in the variable that `CONTROL_HOST_VARIABLE` names. */
   readonly ownControlHost?: string | undefined;
   readonly routes: readonly PublicRoute[];
   /** The bindings that can be origins, by name. */
@@ -20,8 +22,9 @@ export interface BuiltEnvironment {
 }
 
 /**
- * The environment of a script that has this `CONTROL_HOST_VARIABLE` and a request for `host`. The main one is the first
- * of `all`. If several remain and none has the host, only one without routes is chosen: it claims no other's hosts.
+ * Picks the environment of a Worker whose control API is at `ownControlHost`, and which has a request for `host`. `all`
+ * begins with the main environment. If several have that control host and none has a route for `host`, only one without
+ * routes can be picked, so that the Worker never takes another environment's hosts for its own.
  */
 export function ownEnvironment(
   all: readonly BuiltEnvironment[],

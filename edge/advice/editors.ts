@@ -1,6 +1,10 @@
-// Advises `invalidation: "site"` for the back office, which is the first folder in which members write. If they write at
-// the top level, as in a wiki, it is the whole site. A new route matches only writes, so it changes nothing about what
-// is cached. A site that purges by itself gets none. New pages are promised only for hosts that a save purges.
+// Advises a site's owner how to get new pages after an editor saves: set `invalidation: "site"` on the back office, so
+// that each save there purges the site's pages. The back office is found from observed writes (saves.ts). It is the
+// first folder of the paths to which logged-in users write, such as `/admin/`. If they write at the top level, as in a
+// wiki, it is the whole site.
+//
+// A route that the advice adds matches only writes, so it does not change what is cached. A site that sends its own
+// purges gets no such advice. The advice promises new pages only for the hosts that a save purges.
 
 import type { Advice, AdviceStep } from "../../config/runtime/advice.ts";
 import { memoizedFor } from "../../config/runtime/memoized.ts";
@@ -21,7 +25,7 @@ const WRITE_METHODS = ["POST", "PUT", "PATCH", "DELETE"];
 /** The most hosts that advice names. */
 const MOST_HOSTS = 16;
 
-/** The part of the evidence (evidence.ts) that concerns editors. */
+/** The part of the observed routes and traffic (evidence.ts) that this advice needs. */
 interface Evidence {
   readonly routes: readonly Route[];
   readonly misses: readonly Pick<RoutedMiss, "miss">[];
@@ -30,7 +34,7 @@ interface Evidence {
   readonly traffic?: { readonly saves?: readonly Save[] };
 }
 
-/** A write on its present route. */
+/** An observed write, with the route that matches it now. */
 interface RoutedWrite extends Save {
   readonly route: Route;
   readonly path: string;
@@ -45,14 +49,14 @@ function writesOf({ routes, traffic }: Evidence, ...kinds: Save["kind"][]): Rout
   });
 }
 
-/** The misses that show what guests read: those without a cookie, of paths that are not named like a login. */
+/** The misses that show what anonymous visitors (guests) read: they have no cookie, and no path like a login's. */
 const guestsMisses = memoizedFor(({ misses }: Evidence) =>
   misses
     .map(({ miss }) => ({ miss, ...partsOfUrl(miss.url) }))
     .filter((one) => one.miss.status === 200 && one.miss.cookies.length === 0 && !unsharedByLook(one)),
 );
 
-/** The saves that purge the site's pages, at the latest once the advice is followed. */
+/** The editors' saves that purge the site's pages already, or will once the advice is followed. */
 export const editorsSaves = memoizedFor((evidence: Evidence): readonly RoutedWrite[] => {
   const ofGuests = new Set(writesOf(evidence, "public", "no-save").map(({ url }) => url));
   const outside = writesOf(evidence, "outside");
@@ -61,7 +65,8 @@ export const editorsSaves = memoizedFor((evidence: Evidence): readonly RoutedWri
     if (ofGuests.has(url) || near.some((other) => ofGuests.has(other.url))) return true;
     const pages = guestsMisses(evidence).filter(({ host, miss }) => host === partsOfUrl(url).host && isHtml(miss));
     if (2 * pages.filter(({ miss }) => miss.setCookies.some(mayBeSession)).length <= pages.length) return false;
-    // Every guest gets a session, so a cookie shows no member. Only a folder apart from the guests' pages counts.
+    // This site gives most guests a session, so a cookie does not prove a login. A write then counts as an editor's
+    // only in a folder apart from the guests' pages.
     return near.length > 0 || ["", ...pages.map((one) => firstFolderOf(one.path))].includes(firstFolderOf(path));
   }
   const mayPurge = ({ invalidation, safePost }: Route): boolean =>
@@ -69,10 +74,13 @@ export const editorsSaves = memoizedFor((evidence: Evidence): readonly RoutedWri
   return writesOf(evidence, "save", "item-save").filter((one) => !isPublic(one) && mayPurge(one.route));
 });
 
-/** A URL's host, unless it could mean something to a shell. */
+/** A URL's host. It goes into commands that users paste, so a host with a shell's special characters is left out. */
 const hostOf = (url: string): string[] => /(?<=^\w+:\/\/)[\w-]+(?:\.[\w-]+)*(?=[:/])/.exec(url) ?? [];
 
-/** The hosts on which guests have read pages or data: those of `route`, or all if it has none, like a CMS's own. */
+/**
+ * The hosts on which guests have read pages or data. Only those that `route` matches are returned, unless it matches
+ * none, as when a CMS has a host of its own.
+ */
 function pageHostsOf(route: Route, evidence: Evidence): string[] {
   const missed = guestsMisses(evidence).flatMap(({ miss }) => (isRendered(miss) ? miss.url : []));
   const all = [...new Set([...missed, ...evidence.hitUrls.filter((url) => !namesFile(url))].flatMap(hostOf))].sort();
@@ -80,7 +88,7 @@ function pageHostsOf(route: Route, evidence: Evidence): string[] {
   return (own.length > 0 ? own : all).slice(0, MOST_HOSTS);
 }
 
-/** A piece of advice for each route on which editors save without a purge. `names`: the route names that are taken. */
+/** Returns advice for each route on which editors save without a purge. `names` has the route names in use. */
 export function editorsAdvice(evidence: Evidence, names: Set<string>): Advice[] {
   const unpurged = editorsSaves(evidence).filter(({ route }) => route.invalidation !== "site");
   return [...Map.groupBy(unpurged, ({ route }) => route)].flatMap(([route, saves]): Advice[] => {
@@ -97,7 +105,8 @@ export function editorsAdvice(evidence: Evidence, names: Set<string>): Advice[] 
     };
     const patterns = [...new Set(saves.flatMap(backOfficeOf))];
     const isWhole = (route.match.paths ?? ["/*"]).every(matcherOf(patterns));
-    // Only on a route for the whole site does the edge know logins and carts by their names.
+    // Writes by the public must not purge, so they get a route of their own. Logins and carts need none if the route is
+    // for the whole site, because only there does Meridian recognize them by their names.
     const exceptions = writesOf(evidence, "public")
       .filter((one) => one.route === route && matcherOf(patterns)(one.path))
       .filter(({ url }) => !(patterns.includes("/*") && namesNoEdit(url)));
@@ -122,7 +131,7 @@ export function editorsAdvice(evidence: Evidence, names: Set<string>): Advice[] 
   });
 }
 
-/** `/admin/*` for `/admin/posts/7`, and `/*` for a wiki's `/Tea`, as far as the route reaches. */
+/** The paths of a write's back office, within its route: `/admin/*` for `/admin/posts/7`, `/*` for a wiki's `/Tea`. */
 function backOfficeOf({ path, route }: RoutedWrite): string[] {
   const folder = `${firstFolderOf(path)}/*`;
   if (isWithin(folder, route)) return [folder];
@@ -130,14 +139,14 @@ function backOfficeOf({ path, route }: RoutedWrite): string[] {
   return matcherOf(own)(path) ? own : [path];
 }
 
-/** `/api/cart/*` for `/api/cart/7`. Any other path stands for itself. */
+/** The pattern that exempts a public write from purging: `/api/cart/*` for `/api/cart/7`, or else the path itself. */
 function exceptionOf({ url, path, route }: RoutedWrite): string {
   const folders = [...path.matchAll(/(?<=.)\//g)].map(({ index }) => path.slice(0, index + 1));
   const named = folders.find((folder) => namesNoSave(withTarget(url, `${folder}1`)) && isWithin(`${folder}*`, route));
   return named === undefined ? path : `${named}*`;
 }
 
-/** The sentences that say how the responses of this miss's route become new. */
+/** The sentences that tell the owner how to renew the cached pages or files of this miss's route. */
 export function renewalOf({ route, miss }: RoutedMiss, what: "pages" | "files", evidence: Evidence): string {
   const purge = (hosts: readonly string[]): string => `\`npx meridian purge --host ${hosts.join(" ") || "HOST"}\``;
   if (what === "files") return `After you replace one, run ${purge(hostOf(miss.url))}.`;

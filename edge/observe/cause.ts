@@ -1,13 +1,14 @@
-// Why a region's store did not answer a request, as one word. Reasons for not storing a response are the words that
-// `Cache-Status` has as `detail`. The control API explains each word and says what to do
-// (config/runtime/causes.ts).
+// Names in one word why a request was not a cache hit in its region, so that misses can be counted by cause, as in
+// `meridian top`. The word is derived from the response's `Cache-Status` header, in which each cache on the way has one
+// member. If a response could not be stored, the word is that member's `detail`. config/runtime/causes.ts has the
+// explanation and the advice that the control API gives users for each word.
 
 import { HIT_OUTCOMES } from "../../config/runtime/metrics/metric-catalogue.ts";
 import { isCollapsedAtEdge } from "../http/cache-status.ts";
 
 /**
- * Undefined if the store has answered. `members`: of `Cache-Status`, the region's own last. `hasQuery`: whether the URL
- * in the cache key has a query. `isTooLarge`: whether the response is too large to be stored.
+ * Returns the cause, or undefined for a hit. `members` are those of `Cache-Status`, with the region's own last.
+ * `hasQuery` says whether the cache key's URL has a query, and `isTooLarge` whether the body is too large to store.
  */
 export function causeOf(
   { outcome, by }: { readonly outcome: string; readonly by: string },
@@ -17,12 +18,13 @@ export function causeOf(
   if (HIT_OUTCOMES.has(outcome)) return undefined;
   if (isCollapsedAtEdge(members)) return causeOf({ outcome, by }, members.slice(0, -1), { hasQuery, isTooLarge });
   const own = members.at(-1) ?? "";
-  // The shield got no response either, and its own member says why.
+  // If the origin shield got no response either, the shield's member says why.
   const member = (detailOf(own) === "shield-error" && members.at(-2)) || own;
   const detail = detailOf(member);
-  // Whatever such a response says of its storage, the origin's error is what to look at.
+  // After a 5xx, the user should look at the origin's error, whatever the response says about caching.
   if ((detail !== undefined || outcome === "bypass") && /;fwd-status=5\d\d/.test(member)) return "origin-error";
-  // A scout is how a new URL is fetched. If there are many, the remedy is that for new URLs or queries.
+  // The first request for a URL is a scout: it goes to the origin as the visitor sent it, to see whether the response
+  // is cacheable. It counts as `new` or `query`, because the advice for those causes applies.
   const isNew = detail === "scout" && member.includes(";fwd=uri-miss");
   if (detail !== undefined && !isNew) return detail;
   if (outcome === "bypass" || outcome === "error") return outcome;

@@ -1,6 +1,6 @@
 // The first decisions about a client's request, before any node is contacted: whether it is answered, by which route,
-// from which place and with which required purges. Later code uses only what is admitted here. Pure: the platform's facts about
-// the client are arguments, and a refusal is returned as a problem document.
+// from which place, and which purges it requires. Later code uses only what is admitted here. Pure: the platform's
+// facts about the client are arguments, and a refusal is returned as a problem document.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { FallbackCause } from "../../config/runtime/causes.ts";

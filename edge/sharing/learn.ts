@@ -1,8 +1,13 @@
-// Updates what is known of a URL after each observation (known.ts has the diagram). It errs towards the origin: only
-// equal content clears a cookie, and one difference overrides earlier matches. But one odd response never ends caching.
+// Learns from each response whether a URL can be cached, and for which visitors. `learn` updates the URL's record
+// (known.ts has its states), by which decide.ts sends a visitor to the cache or to the origin. It compares two kinds of
+// requests. A scout is a visitor's own request, with all its cookies and headers. A fill is made from the cache key
+// alone, so that its response can be stored. A trait is a cookie, credential or the like that a fill lacks, and a guest
+// is a visitor without traits. A trait is cleared, so that its visitors get the cached page, once the origin has sent
+// the same content with it.
 //
-// A cookie is cleared only until the page's content changes: `currency=EUR` makes no difference while a product is sold
-// out, but it does once the product has a price.
+// In doubt, visitors go to the origin: only equal content clears a trait, and one difference overrides earlier matches.
+// But one odd response never ends caching. A trait stays cleared only until the page's content changes: `currency=EUR`
+// makes no difference while a product is sold out, but it does once the product has a price.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { isOriginError } from "../http/store.ts";
@@ -18,11 +23,11 @@ import { headOf } from "./suitability.ts";
 import { isCookie } from "./traits.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
-/** Samples that wait for a fill: as many as it takes to clear a name after a difference. */
+/** The most visitors' responses that wait to be compared with a fill. So many clear a trait after a difference. */
 const MOST_SAMPLES = 10;
 
 export type Observation =
-  /** The header of a visitor's own response shows that it is cacheable. */
+  /** The headers of a visitor's own response show that it is cacheable. */
   | { readonly kind: "cacheable"; readonly visitor: VisitorFacts; readonly outline: ResponseOutline }
   /** The body of that response has ended. The sample has its digest, if one could be computed. */
   | { readonly kind: "content"; readonly sample: Sample }
@@ -38,17 +43,17 @@ export type Observation =
   | { readonly kind: "error" }
   /** A visitor was sent to the origin as private. */
   | { readonly kind: "referred"; readonly visitor: VisitorFacts }
-  /** The next tier has cleared these traits. */
+  /** The cache that this one asks, such as the origin shield, has cleared these traits. */
   | { readonly kind: "cleared"; readonly traits: readonly HashedTrait[] }
   /** A request with a new credential is forwarded for comparison. */
   | { readonly kind: "sampling" }
   /** A stored response has answered. */
   | { readonly kind: "hit" }
-  /** A fill is sent in the background. */
+  /** A spare fill is sent: one in the background, for which no visitor waits. */
   | { readonly kind: "spare-fill" }
   /**
-   * A response is shared. This is observed with its header (`isArriving`), and again with its body. `isWanted`: a
-   * visitor has waited for its fill.
+   * A response can be shared with all visitors. This is observed when its headers arrive (`isArriving`), and again with
+   * its body. `isWanted` says that a visitor has waited for the fill.
    */
   | {
       readonly kind: "shared";
@@ -60,7 +65,7 @@ export type Observation =
   /** A fill's response is unlike what visitors got. Without `outline`, it is private. */
   | { readonly kind: "fill-differs"; readonly outline?: ResponseOutline | undefined }
   | { readonly kind: "fill-fails" }
-  /** The next tier has refused this URL's fills. */
+  /** The cache that this one asks has stopped sending fills for this URL. */
   | { readonly kind: "refused"; readonly reason: Disagreement }
   | { readonly kind: "purged" };
 
@@ -74,7 +79,7 @@ export function learn(known: Known, observation: Observation, now: EpochMillis):
     case "private":
       return afterPrivate(known, observation, now);
     case "error":
-      // Visitors get errors too, so the origin was down, and has not refused the fills.
+      // Visitors get errors too, so the fills failed because the origin was down, not because it rejects fills.
       return fills.kind === "refused" && fills.reason === "fill-fails" ? withFills(known, UNKNOWN) : known;
     case "referred":
       return { ...known, markers: used(markers, observation.visitor, now) };
@@ -104,7 +109,7 @@ type Observed<Kind extends Observation["kind"]> = Extract<Observation, { readonl
 const UNKNOWN: Fills = { kind: "unknown" };
 const refused = (scout: ResponseOutline, reason: Disagreement): Fills => ({ kind: "refused", scout, reason });
 
-/** A spare fill is due whenever the state becomes `scouted`. */
+/** Changes the state of the fills. A background fill is due when it becomes `scouted`, if the URL has one left. */
 const withFills = (known: Known, fills: Fills): Known =>
   fills === known.fills ? known : { ...known, fills, isFillDue: fills.kind === "scouted" && known.spareFills > 0 };
 
@@ -187,7 +192,10 @@ function afterContent(before: Known, sample: Sample, now: EpochMillis): Known {
   return hasContent(sample.outline) || isNew ? withSample(due, sample, now) : due;
 }
 
-/** Queues a sample. If that drops one with other content, its traits become suspect, since it will never be compared. */
+/**
+ * Queues a visitor's response for comparison with the next fill. A full queue drops its oldest, which is then never
+ * compared. So if its content differs from the newest, its traits count as having changed the page.
+ */
 function withSample(known: Known, sample: Sample, now: EpochMillis): Known {
   const all = [...known.samples, sample];
   const [oldest = sample, ...samples] = all;
@@ -221,7 +229,7 @@ function afterShared(known: Known, observed: Observed<"shared">, now: EpochMilli
     passed: 0,
     retryAfter: isWanted ? RETRY_VISITORS : known.retryAfter,
   };
-  // An error is no evidence against the cookies that its visitor shares with others.
+  // A visitor's error does not show that their cookies change the page, and other visitors have the same cookies.
   const samples = known.samples.filter(
     (sample) => isOriginError(outline.status) || !isOriginError(sample.outline.status),
   );
@@ -267,7 +275,9 @@ function afterFailedFill(fills: Fills): Fills {
   return { ...fills, hasFailed: true };
 }
 
-/** The expected status and type survive a purge, so the page needs no new scout. Suspect cookies stay suspect. */
+/**
+ * A purge keeps the expected status and type, so no new scout is needed. Cookies that made a difference stay suspect.
+ */
 function afterPurge(known: Known): Known {
   const { fills, page } = known;
   const isShared = fills.kind === "shared" || fills.kind === "failing";

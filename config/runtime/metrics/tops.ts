@@ -1,33 +1,34 @@
-// The most frequent names among many, in bounded memory: URLs, tags and routes, with the causes of their misses. A full
-// list replaces its rarest name, and the new one takes over its count as `before`, so that a frequent name is never
-// kept out (Space-Saving, Metwally and others 2005). What was counted is at least `requests`, and at most
-// `requests + before`. Lists are plain data, because they travel with counts from edges through shards to meters
-// (tally.ts), and each of them adds them up in the same way.
-// The lists of paths show their counts, so no name there takes over another's. They grow to a limit, and then lose their
-// rarer half (lossy counting, Manku and Motwani 2002). A count is too low by at most the requests over half that limit.
-// Invariant: a URL enters a list without its secrets, unless its response was shared. That holds for what earlier
-// releases have sent or stored too, because it is read by adding it to a list.
+// Counts the most requested URLs, tags and routes, and the causes of their misses, for `meridian top` and the
+// dashboard. The lists are plain data, because they travel from the edge Workers through the caches to the object that
+// adds up a region's metrics, its meter (tally.ts). Each adds them up alike. Memory is bounded in two ways:
+// - Most lists replace their rarest name when they are full. The new name inherits the old count as `before`, so a
+//   frequent name is never kept out. The true count lies between `requests` and `requests + before` (Space-Saving,
+//   Metwally and others 2005).
+// - Users see the counts of `paths` and `failures`, so those inherit nothing, and drop their rarer half at a limit. A
+//   count is too low by at most all requests over half that limit (lossy counting, Manku and Motwani 2002).
+// Invariant: the secrets in a URL are masked as it enters a list, unless its response was for all visitors. Lists that
+// earlier releases have sent or stored are masked too, because they are read by adding them to a new list.
 
 import type { EpochMillis } from "../units.ts";
 import { MASK, maskedUrl } from "./masked-url.ts";
 import type { Content } from "./metric-catalogue.ts";
 import { joinMisses, type Miss } from "./miss.ts";
 
-/** Characters of a name; longer ones count as one if they begin alike. */
+/** Names are cut to this length, so longer ones count as one if they begin alike. */
 export const TOP_NAME_CHARACTERS = 192;
-/** The same in the lists of paths, whose names are opened and purged. A Cyrillic letter takes six characters. */
+/** Paths may be longer, because users open and purge them. An encoded Cyrillic letter takes six characters. */
 export const PATH_CHARACTERS = 512;
-/** Names in those lists in memory: at an edge, at a shard, and in a quarter of an hour at a meter. */
+/** The most paths that a list keeps in memory: at an edge, at a shard, and for each quarter of an hour at a meter. */
 export const PATH_LISTS = { paths: 4_000, failures: 256 } as const;
-/** Characters of JSON for each path that a message may have. Three usual paths fit into that. */
+/** A message has this many characters of JSON for each path that it may carry. Three usual paths fit into that. */
 const PATH_ROOM = 550;
-/** Causes that are counted for one name; a new one replaces the rarest. */
+/** The most causes that are counted for one name. A new cause replaces the rarest. */
 export const TOP_CAUSES = 8;
 
 /** What was counted under one name. */
 export interface TopCounts {
   readonly requests: number;
-  /** Requests that the region did not answer from its store, by cause. */
+  /** The requests that the region did not answer from its cache, by cause. */
   readonly causes: Readonly<Record<string, number>>;
   /** The count of the name that this one has replaced. */
   readonly before: number;
@@ -44,14 +45,18 @@ export interface TopCounts {
 }
 
 /**
- * `urls`: the most requested ones, as they are in cache keys. `missed`: URLs without their queries, only their misses.
- * `tags` and `routes`: by name. `outdated`: URLs of responses that self-checks found to be older than the origin's, or
- * than a purge. `refused`: the method and the URL of purges that were sent to the site's address. `cookies`:
- * cookies that sent requests to the origin, with a `CookieCount` for each cause. `setCookies`: cookies that responses
- * have set. Both are named by `cookieEntry`. `misses`: what the advisor needs of misses, named by a hash, with the
- * verdicts on their bodies as causes. `writes` and `refusals`: URLs, with the kinds of hazard.ts as causes. `saves`:
- * URLs of writes, with the kinds of edge/advice/saves.ts. `paths`: URLs without their queries, all requests. `failures`:
- * the same, only those with a 5xx. Meters keep the last two for a day, and do not halve them.
+ * What each list counts:
+ * - `urls`: requests by URL, as it is in the cache key. `tags` and `routes`: requests by tag and by route.
+ * - `missed`: misses by URL without its query.
+ * - `outdated`: URLs whose cached response a self-check found to be older than the origin's, or than a purge.
+ * - `refused`: purges that were sent to the site's own address, by method and URL.
+ * - `cookies`: cookies that sent requests to the origin, with a `CookieCount` for each cause. `setCookies`: cookies
+ *   that responses have set. `cookieEntry` makes the names in both lists.
+ * - `misses`: samples of misses for the caching advice, named by a hash. The causes are the verdicts on their bodies.
+ * - `writes` and `refusals`: URLs, with the kinds of hazard.ts as causes. `saves`: URLs of writes, with the kinds of
+ *   edge/advice/saves.ts.
+ * - `paths`: all requests by URL without its query. `failures`: those with a 5xx. Meters keep these two for a day, and
+ *   do not halve their counts.
  */
 const TOP_LISTS = [
   "urls",
@@ -75,8 +80,9 @@ export type Tops = Readonly<Partial<Record<TopList, Readonly<Record<string, TopC
 type GrowingTops = Partial<Record<TopList, Record<string, TopCounts>>>;
 
 /**
- * What is counted for a cookie: the verdicts of comparisons, the two causes of misses without one, and `login-name` for
- * comparisons of a cookie with a login's name, such as an emptied session.
+ * What is counted for a cookie. The first three say how the page with the cookie compared to the page without it. The
+ * next two are causes of misses without a comparison. `login-name` counts comparisons of a cookie that is named like a
+ * login, such as an emptied session.
  */
 export type CookieCount = "same" | "different" | "unknown" | "cookie" | "bypass-cookie" | "login-name";
 
@@ -120,7 +126,7 @@ const URL_LISTS: ReadonlySet<TopList> = new Set([
 ]);
 const UNPRINTABLE = new RegExp(`[^ -~${MASK}]`, "g");
 
-/** Earlier releases do not say that a response was shared, but a hit shows it. */
+/** Whether a URL may be shown unmasked. Earlier releases do not send `isShared`, but a hit shows the same. */
 const isPublic = (list: TopList, counts: TopCounts): boolean =>
   counts.isShared === true || ((list === "urls" || list === "paths") && hitsOf(counts) > 0.1);
 
@@ -130,8 +136,8 @@ const later = <Event extends { readonly at: EpochMillis }>(
 ): Event | undefined => ((a?.at ?? -1) > (b?.at ?? -1) ? a : b);
 
 /**
- * Adds `counts` to a name, in place. The name is masked and shortened, and other characters than ASCII are replaced,
- * because it travels in a header field. The lists of paths have no `most`: call `trimPaths` after adding to them.
+ * Adds `counts` to a name, in place. The name is masked, shortened and reduced to ASCII, because it travels in a
+ * header. `most` limits the list's names, except in the lists of paths: call `trimPaths` after adding to those.
  */
 export function addTop(tops: GrowingTops, list: TopList, name: string, counts: TopCounts, most = Infinity): void {
   const names = tops[list] ?? {};
@@ -184,7 +190,7 @@ export function rankedPaths(
   return ranked.sort((a, b) => b.rank - a.rank).map(({ entry }) => entry);
 }
 
-/** The first of these paths that fit into the room of `most`, and at least one. */
+/** The first paths of `ranked` that fit into a message with room for `most`. At least one is returned. */
 export function fittingPaths(ranked: readonly [string, TopCounts][], most: number): [string, TopCounts][] {
   let room = most * PATH_ROOM;
   const over = ranked.findIndex((entry) => {
@@ -207,7 +213,7 @@ function rarestOf(names: Readonly<Record<string, TopCounts>>): { readonly name: 
   for (const name in names) {
     const weight = weightOf(names[name] as TopCounts);
     if (weight < rarest.weight) rarest = { name, weight };
-    // None can be rarer, and looking at all takes most of the time.
+    // No name can be rarer, and looking at all names would take most of the time.
     if (weight <= 1) break;
   }
   return rarest;
@@ -235,7 +241,10 @@ export function mergeTops(tops: GrowingTops, more: Tops, most: number): void {
   if (Number.isFinite(most)) trimPaths(tops);
 }
 
-/** Removes the most frequent names, at most `most` of each list or as many paths as fit into their room, and returns them. Undefined if there are none. */
+/**
+ * Moves the most frequent names out of `tops` for one message, and returns them; undefined if there are none. Each list
+ * gives at most `most` names, or as many paths as fit into the room for that many.
+ */
 export function takeTops(tops: GrowingTops, most: number): Tops | undefined {
   const taken: GrowingTops = {};
   for (const list of TOP_LISTS) {
@@ -256,7 +265,7 @@ export const mostFrequent = (names: Readonly<Record<string, TopCounts>>): [strin
 export const mainCauseOf = (counts: TopCounts | undefined): string | undefined =>
   Object.entries(counts?.causes ?? {}).sort(([, a], [, b]) => b - a)[0]?.[0];
 
-/** Lists whose names stay with less than one request. Logins and writes are rare, so those stay until replaced. */
+/** The count below which halving drops a name, if not 1. Logins and writes are rare, so they stay until replaced. */
 const LEAST_REQUESTS: Readonly<Partial<Record<TopList, number>>> = {
   cookies: FADED_COOKIE_COUNT,
   setCookies: 0,

@@ -1,6 +1,8 @@
-// Finds the site of a running CDN and walks it. Routes and origins come from the control API, because the file may
-// differ from what runs. A secret from this environment goes only to an origin for which the file or the local run
-// names it, so a control API cannot direct one elsewhere. The same holds for a logged-in user's cookie.
+// Collects the facts that `meridian doctor` checks about a site: it finds the site's address, and requests some pages
+// both through the running CDN and directly from the origin (walk.ts). Routes and origins come from the control API,
+// because the configuration file may differ from what runs. But a remote API must not be able to direct secrets
+// elsewhere. So a secret from an environment variable goes only to an origin for which the file or `meridian up` names
+// it, and a logged-in user's cookie only to an origin that one of them names.
 
 import * as z from "zod";
 import { originKind } from "../../../config/deployment/platform-settings.ts";
@@ -30,20 +32,20 @@ import { type WalkPorts, walkAsGuests, walkAsUser } from "./walk.ts";
 export interface SiteSources {
   readonly client: ApiClient;
   readonly configuration: ConfigurationFacts;
-  /** The local run, if `client` is connected to it. */
+  /** The CDN that `meridian up` runs on this machine, if `client` is connected to it. */
   readonly run: RunRecord | undefined;
-  /** The first page: an absolute URL, or a path. By default, that of the last route's origin. */
+  /** The first page to request, as an absolute URL or a path. The default is a page of the last route's origin. */
   readonly page: string | undefined;
-  /** The `name=value` pairs of a logged-in user. */
+  /** The cookies of a logged-in user, as `name=value` pairs. */
   readonly cookies?: readonly string[] | undefined;
   readonly environment: Readonly<NodeJS.ProcessEnv>;
-  /** What the CDN has seen of visitors. */
+  /** The CDN's statistics of real traffic, which `meridian top` shows. */
   readonly tops?: TopsAnswer | undefined;
 }
 
 type RunningSettings = Pick<Config, "origins" | "routes">;
 
-/** What two visitors see of the site, or why it cannot be visited. */
+/** Requests the site as two visitors would. Returns what they got, or why the site cannot be visited. */
 export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
   const notCompared = (reason: string, advice = "Name a page of the site: --url URL"): SiteFacts => ({
     kind: "not-compared",
@@ -84,7 +86,7 @@ export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
   return { kind: "observed", urls, login, routes, differingCookies, lastPurgeAt, forms, traffic: sources.tops };
 }
 
-/** `isKnown`: whether something on this machine names an origin, not only a remote control API. */
+/** Requests the pages again as a logged-in user. `isKnown` says whether an origin is named on this machine too. */
 async function loginFacts(
   cookies: readonly string[],
   ofGuests: readonly [ObservedUrl, ...ObservedUrl[]],
@@ -105,7 +107,7 @@ async function loginFacts(
   return { kind: "observed", names, urls: await walkAsUser(cookies, ofGuests, { ...ports, plan }) };
 }
 
-/** Why a login must not be sent to the origin of a URL; undefined if it may. */
+/** Why a user's login cookie must not be sent to the origin of a URL; undefined if it may be sent. */
 export function whyNoCookie(
   url: URL,
   { route, origin, notDirect }: UrlPlan,
@@ -141,26 +143,27 @@ const runningSchema = z.object({
   actions: actionsSchema.optional(),
 });
 
-/** The front door of a CDN on this machine. */
+/** The address at which visitors reach a CDN on this machine, its front door; undefined for any other CDN. */
 async function localDoor({ client, run }: SiteSources): Promise<string | undefined> {
   if (run !== undefined) return run.frontDoor;
   const { hostname, port } = new URL(client.api);
   if (hostname === "control.localhost") return `http://localhost:${port}`;
   if (!isLoopback(hostname)) return undefined;
-  // A run with another state folder has its front door at the next port. Its aliases confirm that the port is its own.
+  // A CDN that was started with another state folder has its front door at the port after the API's. The port is really
+  // its own if the CDN treats `localhost` and `127.0.0.1` there as the same site.
   const door = `http://127.0.0.1:${Number(port) + 1}`;
   const answer = await client.ask(ROUTES.explain, { query: { url: door.replace("127.0.0.1", "localhost") } });
   return answer.kind === "answer" && answer.value.url === `${door}/` ? door : undefined;
 }
 
-/** The door itself, unless every route is for certain hosts. */
+/** The site's address on this machine: the front door, or a route's host at that port if all routes name hosts. */
 function localSite(door: string, { routes }: RunningSettings): string {
   if (routes.some(({ match }) => match.hosts === undefined)) return door;
   const host = routes.flatMap(({ match }) => match.hosts ?? []).find((name) => !name.startsWith("*"));
   return host === undefined ? door : `http://${host}:${new URL(door).port}`;
 }
 
-/** The first other host in wrangler.toml, if that file describes the deployment of this control API. */
+/** The first host in wrangler.toml besides the control API's, provided that the file also has the API's host. */
 function deployedSite({ client, configuration }: SiteSources): string | undefined {
   const routes = configuration.kind === "loaded" ? (configuration.settings.routes ?? []) : [];
   const patterns = routes.map((route) => (typeof route === "string" ? route : route.pattern));
@@ -203,7 +206,7 @@ async function planOf(
   return notDirect(`the origin ${name} expects a secret`, advice);
 }
 
-/** The constant fields that a route adds, and the scheme for an origin that leaves TLS to the CDN. */
+/** The constant headers that a route adds, and `X-Forwarded-Proto` for an origin that leaves TLS to the CDN. */
 function fieldsOfRoute({ actions }: Route, { protocol }: URL): UrlPlan["originFields"] {
   const added = Object.entries({ ...actions?.request?.add, ...actions?.request?.set });
   const constant = added.flatMap(([name, value]) => (typeof value === "string" ? [[name.toLowerCase(), value]] : []));

@@ -1,9 +1,14 @@
-// Decides whether this hub may grant leases: only if it has joined, and has recently heard so many hubs, itself
-// included, that one of them belongs to every majority (membership/majority.ts). A purge is complete only once a
-// majority has it, so this hub has it too, or its leases from before have expired. Hearings are renewed in the
-// background after half their time, by traffic.
-// After a pause, older hearings still permit provisional leases, for routes that serve while cut off: receipts wait
-// `cutOffServeMillis` longer for such routes anyway (leases/lease-times.ts). heartbeat.ts keeps them that recent.
+// Decides whether a hub, which keeps a region's log of purges, may grant leases. A lease lets the region's caches serve
+// for a short time, so a hub that may have missed a complete purge must not grant one.
+//
+// The hub must have joined the others (joining.ts). It must also have recent answers, called hearings, from so many
+// hubs that they and itself overlap every majority (membership/majority.ts). A purge is complete only once a majority
+// has it. So this hub has the purge too, or its earlier leases have expired. Traffic renews a hearing in the background
+// once half its time has passed.
+//
+// After a pause in traffic, older hearings still allow provisional leases. Those count only for routes that serve while
+// their region is cut off, for which a purge's completion waits `cutOffServeMillis` longer anyway
+// (leases/lease-times.ts). heartbeat.ts keeps the hearings recent enough for that.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { between, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
@@ -37,7 +42,7 @@ export class LeasePermission {
   readonly #hearing = new Hearing();
   readonly #logged: LoggedHearing;
   readonly #allWaitForServing: boolean;
-  /** Regions whose hubs are being queried. */
+  /** The regions whose hubs have a query in progress. */
   readonly #queried = new Set<RegionId>();
 
   constructor(joining: Joining, log: Facts, setup: HubSetup, exchange: PeerExchange) {
@@ -60,7 +65,7 @@ export class LeasePermission {
     // mutant: hearing-from-the-answer, with this.#hearing.heard(response.region, this.#exchange.now());
     this.#hearing.heard(response.region, askedAt);
     const since = this.#hearing.since(this.#needed);
-    // Until enough answers to this round of queries have arrived, the instant is that of an earlier round.
+    // Until enough answers to this round of queries have arrived, `since` belongs to an earlier round.
     if (since !== undefined && askedAt - since < HEARING / 2) this.#logged.note(since);
   }
 
@@ -86,8 +91,8 @@ export class LeasePermission {
   }
 
   /**
-   * Whether this hub may grant leases now. If too few hubs were heard recently, it queries all and waits with `until`,
-   * which bounds the wait, for the nearest ones.
+   * Whether this hub may grant leases now. If too few hubs were heard recently, it queries all of them and waits for
+   * the nearest ones. `until` does the waiting, and limits it.
    */
   async mayLease(until: (holds: () => boolean) => Promise<unknown>): Promise<boolean> {
     this.#renew();
@@ -96,8 +101,9 @@ export class LeasePermission {
   }
 
   /**
-   * What a shard gets that does not want to wait for other hubs, which are queried meanwhile. `decided`: `mayLease`
-   * need not wait, or this hub has not joined, so its purges are of no use yet.
+   * The answer for a cache that does not want to wait while other hubs are queried. `provisional`: it gets a
+   * provisional lease. `hearing`: it gets none yet. `decided`: the caller should use `mayLease`, either because that
+   * need not wait, or because this hub has not joined, so its purges are of no use yet.
    */
   atOnce(): "decided" | "provisional" | "hearing" {
     this.#renew();
@@ -121,12 +127,12 @@ export class LeasePermission {
     return isMajority();
   }
 
-  /** When this hub last heard enough others, by its log. */
+  /** When this hub last heard enough other hubs, according to its log. */
   get loggedAt(): EpochMillis | undefined {
     return this.#logged.at;
   }
 
-  /** Renews the logged hearing with the fewest queries: the first of `regions`, and the next for each that fails. */
+  /** Renews the logged hearing with the fewest queries. It asks `regions` in order, one more for each that fails. */
   async hearFrom(regions: readonly RegionId[]): Promise<void> {
     const askedAt = this.#exchange.now();
     const isHeard = (region: RegionId): boolean => this.#isHeard(region, between(askedAt, this.#exchange.now()));
@@ -150,7 +156,7 @@ export class LeasePermission {
     }
   }
 
-  /** A lease is requested: renews hearings that are in their second half. */
+  /** Called for each request for a lease. Renews the hearings once half their time has passed. */
   #renew(): void {
     this.#logged.want();
     if (!this.#joining.isDone || !this.#hasHeardEnough(millis(HEARING / 2))) this.query();
@@ -178,7 +184,7 @@ export class LeasePermission {
     return quorumOf(this.#others.length + 1) - 1;
   }
 
-  /** Whether this hub and those others of which `counts` is true belong to every majority. */
+  /** Whether this hub and the others for which `counts` is true overlap every majority. */
   #isQuorum(counts: (region: RegionId) => boolean): boolean {
     const count = 1 + this.#others.filter(counts).length;
     // mutant: one-too-few-heard
@@ -194,9 +200,10 @@ export class LeasePermission {
   }
 }
 
-// Which hubs this hub has heard, and when (docs/reference/consistency.md, rule 4). A hub is heard if it has joined and answered a
-// query, and this hub has stored all events that the answer named. A hearing counts from before the query. So a purge
-// that the other hub had at that time is known here. An incoming message alone proves nothing, since it may be old.
+// Records which hubs this hub has heard, and when (docs/reference/consistency.md, rule 4). Another hub is heard if it
+// has joined and answered a query, and this hub has stored all events that the answer named. The hearing is dated to
+// the sending of the query, so every purge that the other hub had by then is known here. An incoming message alone
+// proves nothing, since it may be old.
 
 class Hearing {
   readonly #askedAt = new Map<RegionId, EpochMillis>();
@@ -229,31 +236,31 @@ function isWithin(askedAt: EpochMillis | undefined, now: EpochMillis, within: Mi
   return askedAt !== undefined && now >= askedAt && now - askedAt <= within;
 }
 
-// The platform evicts a hub after ten idle seconds, so the log keeps when enough hubs were last heard. A hearing is a
-// statement about the log: it is written after the events that it stands for, and is lost with them. So it holds for
-// every later instance, in any isolate. It costs a row in half a hearing at most, and only while leases are requested,
-// or for a heartbeat.
+// Records in the log when enough hubs were last heard, because Cloudflare evicts a hub from memory after ten idle
+// seconds. The record is written after the events that the answers named, and can only be lost together with them. So
+// every later instance of the hub can rely on it, in any isolate. At most one row is written in half a hearing's time,
+// and only while leases are requested, or for a heartbeat.
 
 class LoggedHearing {
   readonly #log: Facts;
   readonly #regions: RegionSet;
   #isWanted = false;
   at: EpochMillis | undefined;
-  /** When an earlier instance heard enough hubs, at the earliest: it may have had another clock. */
+  /** When an earlier instance of this hub heard enough hubs, minus a margin, because its clock may have differed. */
   earlierAt: EpochMillis | undefined;
 
   constructor(log: Facts, regions: RegionSet) {
     this.#log = log;
     this.#regions = regions;
     const logged = JSON.parse(log.remembered("heard") ?? "{}") as { regions?: RegionSet; at: EpochMillis };
-    // Enough hubs of other regions may be too few of these.
+    // The record is void if the set of regions has changed, because the same hubs may be too few now.
     if (logged.regions !== regions) return;
     this.at = logged.at;
     // mutant: logged-hearing-is-new, with epochMillis(logged.at + HEARING)
     this.earlierAt = epochMillis(logged.at - HUB_LIMITS.restartSkewMillis);
   }
 
-  /** The next hearing is worth a row. */
+  /** Asks for the next hearing to be written to the log. */
   want(): void {
     this.#isWanted = true;
   }

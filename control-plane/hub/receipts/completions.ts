@@ -1,5 +1,6 @@
-// Records purges that are complete in every region. Completion is permanent, regardless of later losses, so every hub
-// stores it. Otherwise a purge would be `partial` again once a region is lost that had reported its part.
+// Remembers which purges are complete in every region, so that the state which a user is shown never goes back. Every
+// region's hub stores this in its log of purges. Otherwise a complete purge would be `partial` again as soon as a
+// region that had confirmed it is lost. A purge's id is its dot: a hub's name and a counter, like `weur.7`.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
@@ -10,24 +11,21 @@ import type { EventLog } from "../log/log.ts";
 
 export class Completions {
   readonly #log: EventLog;
-  /** The log's entries for recently queried purges, the latest query last. */
+  /** A cache of the log's answers for recently queried purges. The latest query comes last. */
   readonly #known = new Map<string, EpochMillis | undefined>();
 
   constructor(log: EventLog) {
     this.#log = log;
   }
 
-  /**
-   * When the purge at `dot` was complete, by the clock of the hub that noticed it first; undefined if it is not known
-   * to be.
-   */
+  /** When a purge became complete, by the clock of the hub that noticed it first; undefined if that is not known. */
   at(dot: Dot): EpochMillis | undefined {
     const key = formatDot(dot);
     if (!this.#known.has(key)) this.#remember(key, this.#log.completeAt(dot));
     return this.#known.get(key);
   }
 
-  /** Those of these purges that are known to be complete. */
+  /** The purges among `dots` that are known to be complete, each with its time. */
   among(dots: readonly Dot[]): readonly Completion[] {
     return dots.flatMap((dot) => {
       const since = this.at(dot);
@@ -39,12 +37,12 @@ export class Completions {
   note(dot: Dot, at: EpochMillis): boolean {
     if (this.at(dot) !== undefined) return false;
     this.#log.markComplete(dot, at);
-    // The log ignores it if it has dropped the purge; waiting requests still need the answer.
+    // The log records nothing for a purge that it has already dropped, but waiting requests still need the answer.
     this.#remember(formatDot(dot), this.#log.completeAt(dot) ?? at);
     return true;
   }
 
-  /** The log was abandoned. */
+  /** Empties the cache. Called when the hub has abandoned its log for a new one. */
   clear(): void {
     this.#known.clear();
   }

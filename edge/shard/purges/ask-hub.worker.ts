@@ -1,4 +1,6 @@
-// A shard's messages to its hub: it asks for the purges that it lacks and for a lease, and reports changes.
+// Sends the messages of a shard, which is one of a region's caches, to the hub, which keeps the region's log of purges.
+// `askHub` fetches the purges that the shard lacks, and a lease: the brief permission to serve without asking again.
+// `tellHub` reports the URLs that a POST, PUT or DELETE has changed, so that their old responses are no longer served.
 
 import { askNode } from "../../../config/node/ask-node.worker.ts";
 import type { Environment } from "../../../config/node/environment.worker.ts";
@@ -30,14 +32,14 @@ interface AskingOfHub {
   readonly appliesIn: Millis;
 }
 
-/** The messages about changes by unsafe methods, and their answers, by path. */
+/** The messages about URLs that a POST, PUT or DELETE has changed, and the hub's answers, by path. */
 interface ChangeCalls {
   "/changed": [ChangedRequest, ChangedResponse];
   "/unshield": [UnshieldRequest, UnshieldResponse];
   "/reshield": [ReshieldRequest, ReshieldResponse];
 }
 
-/** Rejects if the hub does not answer in time. */
+/** Sends one of the `ChangeCalls`. Rejects if the hub does not answer in time. */
 export const tellHub = <Path extends keyof ChangeCalls>(
   { env, region, after }: Pick<AskingOfHub, "env" | "region" | "after">,
   path: Path,
@@ -45,7 +47,7 @@ export const tellHub = <Path extends keyof ChangeCalls>(
 ): Promise<ChangeCalls[Path][1]> =>
   askNode(nodesOf(env).hub(region), { path, message, timeoutMillis: SHARD_LIMITS.forgetTimeoutMillis, after });
 
-/** Rejects if the hub does not answer in time. */
+/** `vector` names the purges that the shard has, and `want` those that it needs. Rejects if the hub is too slow. */
 export async function askHub(
   { env, region, shard, after, appliesIn }: AskingOfHub,
   vector: Vector,
