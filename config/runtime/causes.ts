@@ -21,7 +21,7 @@ export const ASK_THE_ADVISOR = "npx meridian top says which setting or header wo
 export const UNUSABLE_CAUSES: CauseTexts = {
   new: {
     text: "a first visit, or the first since a purge or an eviction",
-    advice: "Nothing: later visits are hits. npx meridian prefetch loads URLs before their visitors come.",
+    advice: "Later visits are hits. npx meridian prefetch loads URLs before their visitors come.",
   },
   scout: { text: "a first visit, sent with the visitor's headers to find out whether its response may be shared" },
   compared: {

@@ -59,7 +59,11 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
     // The crawler's pages bypass the cache, which takes a fraction of the time.
     const archive = { name: "archive", match: { paths: ["/archive/*"] }, origin: "site", mode: "bypass" };
-    const input = { regions: { weur: {} }, origins: { site: { url } }, routes: [archive, { name: "all", origin: "site" }] };
+    const input = {
+      regions: { weur: {} },
+      origins: { site: { url } },
+      routes: [archive, { name: "all", origin: "site" }],
+    };
     [cdn, browser] = await Promise.all([startCdn({ input, regions: ["weur"] }), startBrowser(executable ?? "")]);
     await visit("/site.css", 300);
     await visit("/", 12);
