@@ -54,9 +54,7 @@ const CAUSE_SECTIONS: Readonly<Record<string, CauseTexts>> = {
 
 const INTRODUCTION = `Look up the \`code\` of an [error](#errors), or the cause of a [miss](#causes-of-misses). To start from a symptom, see
 [Troubleshooting](../guide/troubleshooting.md). The control API has [errors of its own](api.md#errors).
-
-A request passes up to three caches: the *edge* in the visitor's data centre, a *shard* (one of a region's cache
-servers), and the *shield* (the region that sends the origin requests of all others).`;
+[How caching works](../guide/how-caching-works.md) explains *edge*, *shard* and *shield*.`;
 
 const ERRORS = `Meridian's own errors have \`Content-Type: application/problem+json\`, a stable \`code\` in the body, and a
 \`Proxy-Status\` header. They are never cached. An error without these is your origin's own. A route's
