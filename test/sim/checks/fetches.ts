@@ -87,6 +87,8 @@ export class FetchChecks {
         if (isUnshared) this.unshared(instance, fetch.object);
         // An error or another cache's hit is only for those that wait already (docs/reference/caching-rules.md#origin-requests).
         if (isUnshared || fetch.recipients === "those-waiting") others.delete(own);
+        // The next round of reloads begins after this one's header, so that it does not wait for a long body.
+        if (request.fields.has("cache-control")) others.delete(own);
       },
       ended: () => void others.delete(own),
     };
