@@ -125,7 +125,7 @@ function hostText({ url, host }: Advice["origin"]): string {
 }
 
 /** A label and its reason. */
-type Treatment = `${"Cached" | "Checked" | "Not cached" | "Unknown"}: ${string}`;
+type Treatment = `${"Cached" | "Rechecked" | "Not cached" | "Unknown"}: ${string}`;
 
 function treatmentRow(treatment: Treatment, group: readonly Seen[]): string {
   const colon = treatment.indexOf(":");
@@ -156,7 +156,7 @@ function treatmentOf(one: Seen, survey: SiteSurvey, routes: readonly Route[]): T
     return "Cached: for as long as the site says, but Cloudflare may have raised that";
   if (cause === undefined)
     return isUsedUp
-      ? "Checked: with the site for each request, because their Age exceeds their lifetime"
+      ? "Rechecked: the site is asked each time whether they have changed, because their Age exceeds their lifetime"
       : BY_SOURCE[source];
   if (isPrivate(one)) return "Not cached: the site forbids it";
   if (
@@ -168,7 +168,7 @@ function treatmentOf(one: Seen, survey: SiteSurvey, routes: readonly Route[]): T
   if (!["stale", "no-freshness", "never-usable"].includes(cause)) return `Not cached: ${explainCause(cause).text}`;
   const seconds = ownSeconds(one);
   if (seconds === undefined) return BY_SOURCE.silent;
-  return `Checked: with the site for each request${seconds > 0 ? ", because it never purges" : ""}`;
+  return `Rechecked: the site is asked each time whether they have changed${seconds > 0 ? ", because it never purges" : ""}`;
 }
 
 const BROWSER = Object.fromEntries(NAVIGATION_LINES.map((line) => line.split(": ") as [string, string]));

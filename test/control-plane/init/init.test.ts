@@ -270,7 +270,7 @@ test("the summary names the programs, the host, and what is cached", async () =>
     "Not cached: /me (the site forbids it)",
     "Not cached: /new (the site gives no lifetime)",
     "Cached:     /a.png (for five minutes, because the site gives no lifetime)",
-    "Checked:    /b.css (with the site for each request)",
+    "Rechecked:  /b.css (the site is asked each time whether they have changed)",
   ]);
 });
 
@@ -280,9 +280,9 @@ test.each<[string, Site, RegExp]>([
   ["starts a session", settingOnce(lasting({ "set-cookie": "PHPSESSID=1" })), /^Not cached: (?!.*returning).*cookie/i],
   ["sets a cookie each time", () => lasting({ "set-cookie": "ab=1" }), /^Not cached: (?!.*returning).*cookie/i],
   ["sets a cookie once", settingOnce(lasting({ "set-cookie": "ab=1" })), /^Not cached: .*new visitors.*returning/],
-  ["is older than its lifetime", () => lasting({ age: "600" }), /^Checked: .*Age/],
+  ["is older than its lifetime", () => lasting({ age: "600" }), /^Rechecked: .*Age/],
   ["is younger", () => lasting({ age: "599" }), /^Cached/],
-  ["has an invalid lifetime", () => lasting({ "cache-control": "max-age=600s" }), /^Checked/],
+  ["has an invalid lifetime", () => lasting({ "cache-control": "max-age=600s" }), /^Rechecked/],
   ["has an invalid Vary", () => lasting({ vary: "Accept Cookie" }), /^Not cached/],
   ["has no lifetime in Surrogate-Control", () => lasting({ "surrogate-control": 'content="ESI/1.0"' }), /^Cached/],
   [
