@@ -363,7 +363,12 @@ describe("operations", () => {
     expect(json).toMatchObject({
       url: expect.stringMatching(/\/products\/15$/),
       responses: [
-        { region: "apac", tier: "shard", outcome: "miss", cause: "a first visit, or the first since a purge or an eviction" },
+        {
+          region: "apac",
+          tier: "shard",
+          outcome: "miss",
+          cause: "a first visit, or the first since a purge or an eviction",
+        },
         { region: "enam", tier: "shield", outcome: "miss" },
       ],
     });
