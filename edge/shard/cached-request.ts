@@ -53,7 +53,15 @@ import type { Releaser } from "./answer/releaser.ts";
 import { withShare } from "./answer/share-grant.ts";
 import { COMPARED_FILE_BYTES } from "./fetch/compared-bodies.ts";
 import { restoreFirstVisit } from "./fetch/first-visits.ts";
-import { type FetchResult, type Flight, isCurrent, type Kept, type Unkept, withWholeBody } from "./fetch/flight.ts";
+import {
+  type FetchResult,
+  type Flight,
+  isCurrent,
+  type Kept,
+  SUPERSEDED,
+  type Unkept,
+  withWholeBody,
+} from "./fetch/flight.ts";
 import { type Flights, type JoinedFlight, joinFailure } from "./fetch/flights.ts";
 import { applyHead } from "./fetch/freshen-by-head.ts";
 import { asGet, fillsAsGet, isSmallEntry } from "./fetch/head-as-get.ts";
@@ -448,6 +456,7 @@ export class CachedRequest {
     }
     if (this.#signal?.aborted) return this.#failAfter(phase, FAILURES.clientGone);
     if (judge.trust(this.#request) === "refuse") return this.#failAfter(phase, FAILURES.cutOff);
+    if (result === SUPERSEDED) return this.#repeat(phase);
     if (result?.kind === "kept") return this.#kept(phase, result);
     const isAnswer = result?.kind === "unkept" && !isOriginError(result.answer.status);
     return isAnswer ? this.#unstored(phase, result) : this.#error(phase, result);

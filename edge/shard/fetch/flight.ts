@@ -9,11 +9,15 @@ import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { BodyBuffer } from "../../body/body-buffer.ts";
 import type { Unstored } from "../../sharing/after-fetch.ts";
 import type { Entry } from "../../store/entry.ts";
+import { FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import type { Change, Handover } from "../../tier/wire.ts";
 
 /** The result of a fetch, known as soon as the response's header has arrived. */
 export type FetchResult = Kept | Unkept | { readonly kind: "failed"; readonly failure: UpstreamFailure };
+
+/** A purge has overtaken a 304, and a newer flight fetches the response already. Waiting requests look up again. */
+export const SUPERSEDED: FetchResult = { kind: "failed", failure: FAILURES.alwaysPurged };
 
 /** A response that is being stored. All waiting requests may use it, even if one of the three flags prevents storing. */
 export interface Kept {
@@ -53,8 +57,8 @@ export interface Unkept extends Unstored, Pick<Kept, "withheld"> {
 export interface Flight {
   /** The canonical URL, by which unsafe methods invalidate. */
   readonly url: string;
-  /** The purges that were known when it began. They become its response's `seen`. */
-  readonly vector: Vector;
+  /** The purges that were known when it began, or was repeated. They become its response's `seen`. */
+  vector: Vector;
   readonly head: Promise<FetchResult>;
   /** How many requests wait for the response's header. */
   waiting: number;

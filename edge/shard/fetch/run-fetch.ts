@@ -16,7 +16,7 @@ import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import { staysCurrent } from "../shelf/row.ts";
 import { digested, disagreementOf, onceComparable } from "./compared-bodies.ts";
 import { fromDroppedFile, isDropped, wouldEvictFile } from "./dropped-file.ts";
-import type { FetchResult } from "./flight.ts";
+import { type FetchResult, SUPERSEDED } from "./flight.ts";
 import { onceRead } from "./form-pages.ts";
 import { type Fetch, type Fetched, type FetchPorts, keep, listing, passOn } from "./keep.ts";
 import { shareabilityOfAnswer } from "./observations.ts";
@@ -160,6 +160,7 @@ async function mergeConfirmation(
   const answers = answersFor(confirm.response, answer.fields, fetch.policy.notModified);
   if (isPurged || answer.facts?.overtaken !== undefined) {
     const vector = knowledge.joined(fetch.vector);
+    if (ports.mayRepeat?.(vector) === false) return SUPERSEDED;
     return runFetch(ports, { ...fetch, vector, confirm: undefined, isRepetition: true });
   }
   if (!answers) return runFetch(ports, { ...fetch, confirm: undefined });

@@ -233,6 +233,25 @@ describe("purges", () => {
     }
   });
 
+  test.each(["before", "after"])("a request that comes %s an overtaken 304 shares one new fetch", async (when) => {
+    const world = new ShardWorld();
+    const first = world.send("/a");
+    (await world.only()).answer(200, { "cache-control": "max-age=1", etag: '"1"' }, "old");
+    await first;
+    await world.pass(400_000);
+    const waiting = [world.send("/a")];
+    const revalidation = await world.only();
+    world.purge(URL_A);
+    world.push();
+    const steps = [() => waiting.push(world.send("/a")), () => revalidation.answer(304, { etag: '"1"' })];
+    for (const step of when === "before" ? steps : steps.toReversed()) {
+      step();
+      await world.settle();
+    }
+    (await world.only()).answer(200, FRESH, "new");
+    expect(await Promise.all(waiting.map(async (answer) => textOf(await answer)))).toEqual(["new", "new"]);
+  });
+
   test("a 304 does not revive a body that a purge has invalidated in the meantime", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
