@@ -119,7 +119,7 @@ test.each([
   [`<url><loc>${H}/b</loc></url>`, "--sitemap"],
   [`'${H}/caf\\xe9'`, "escapes"],
   ["https://user:secret@h.test/", "user name"],
-  ["/b", "for a deployment, write the whole URL"],
+  ["/b", "otherwise write the whole URL"],
   [`\x1b[01;31m${H}/b\x1b[m`, "--color=never"],
 ])("%j refuses the list with its line", (line, why) => {
   const { detail } = readList(`# today\n\n${H}/a\n${line}\n`) as { detail: string };
