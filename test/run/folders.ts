@@ -72,6 +72,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "docs/reference/migration.md": ["scenario/guides", "sites/mediawiki"],
   "docs/reference/own-code.md": ["package/examples", "package/libraries"],
   "docs/reference/recipes.md": ["scenario/guides", ...sites("api deployments graphql images nginx")],
+  "docs/guide/": ["package/tasks"],
   "docs/guide/tutorial.md": ["package/tutorial"],
 
   "edge/": [...scenarios("overload memory"), ...platform("scenarios objects clock")],

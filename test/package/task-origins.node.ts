@@ -1,0 +1,82 @@
+// Stand-ins for the origins that the guide's configurations name. Each answers as the guide says that such an origin
+// does, and refuses a request without the secret or signature that its configuration promises.
+
+import { once } from "node:events";
+import { createServer, type IncomingMessage } from "node:http";
+import type { AddressInfo } from "node:net";
+import type { Origin } from "../../config/schema/schema.ts";
+
+type Answer = readonly [status: number, fields: Readonly<Record<string, string>>, body: string];
+
+/** The values of the secrets that the guide's configurations name. */
+export const SECRETS = { ORIGIN_KEY: "a-long-random-text", S3_KEY_ID: "the-id", S3_SECRET: "the-secret" } as const;
+
+/** The headers with which the guide lets an origin set a page's TTL. */
+export const OWN_TTL = { "cache-control": "no-cache", "meridian-cdn-cache-control": "max-age=86400" } as const;
+/** The header with which the guide lets an origin tag a page. */
+export const TAGS = { "surrogate-key": "product-7 category-2" } as const;
+
+const PAGE = { "content-type": "text/html", "cache-control": "public, max-age=0" };
+/** What Vercel and Netlify send with a file that has been in their own cache for a day. */
+const HOSTED = { "cache-control": "public, max-age=0, must-revalidate", age: "86400" };
+
+/** A site that gives nothing a TTL, except one page that has the guide's headers. */
+function siteAnswer({ method, url = "", headers }: IncomingMessage): Answer {
+  const [path = ""] = url.split("?");
+  if (method === "POST") return [303, { location: "/" }, ""];
+  if (path.startsWith("/api/")) return [200, { "content-type": "application/json" }, '{"id":7}'];
+  if (path.startsWith("/assets/")) return [200, { "content-type": "text/javascript" }, "start();"];
+  switch (path) {
+    case "/":
+      return [200, PAGE, '<a href="/blog/tea">Tea</a> <a href="/offers">Offers</a>'];
+    case "/offers":
+      return [200, { ...PAGE, "cache-control": "private" }, "Your offers"];
+    case "/news":
+      return [200, { ...PAGE, ...OWN_TTL }, "News"];
+    case "/prices":
+      return [200, PAGE, `Tea costs 3 ${/currency=(\w+)/.exec(headers.cookie ?? "")?.[1]}`];
+    case "/shipping":
+      return [200, PAGE, `We ship to ${headers["meridian-country"]}`];
+    case "/products/7":
+      return [200, { ...PAGE, ...TAGS }, "Green tea"];
+    case "/missing":
+      return [404, PAGE, "Not found"];
+    case "/broken":
+      return [500, PAGE, "Broken"];
+    default:
+      return [200, PAGE, `The page ${path}`];
+  }
+}
+
+function answerOf({ url, s3, secretHeader }: Origin, request: IncomingMessage): Answer {
+  const { headers } = request;
+  if (secretHeader && headers[secretHeader.name.toLowerCase()] !== SECRETS.ORIGIN_KEY) return [403, {}, ""];
+  if (s3) {
+    const isSigned = headers.authorization?.includes(`Credential=${SECRETS.S3_KEY_ID}/`);
+    return isSigned ? [200, { "content-type": "application/pdf", etag: '"1"' }, "The menu"] : [403, {}, ""];
+  }
+  if (url.includes("registry")) {
+    const layer = { "content-type": "application/octet-stream", "cache-control": "max-age=31536000", etag: '"1"' };
+    return [200, layer, "A layer"];
+  }
+  const [status, fields, body] = siteAnswer(request);
+  return [status, { ...fields, ...(/(?:vercel|netlify)\.app$/.test(url) && HOSTED) }, body];
+}
+
+/** A running server that takes the place of the origin at the address `configured`. */
+export interface StandIn {
+  readonly configured: string;
+  readonly url: string;
+  close(): void;
+}
+
+/** Starts the stand-in for an origin on a free port. The caller closes it. */
+export async function startStandIn(origin: Origin): Promise<StandIn> {
+  const server = createServer((request, response) => {
+    const [status, fields, body] = answerOf(origin, request);
+    response.writeHead(status, fields).end(body);
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return { configured: origin.url, url, close: () => void server.close() };
+}
