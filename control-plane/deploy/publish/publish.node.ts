@@ -55,7 +55,7 @@ import { type UploadResult, upload } from "./upload.node.ts";
 
 /** For a first deployment. Cloudflare goes on accepting the site's purges. */
 const MOVE_PURGES =
-  "Purges that are sent to Cloudflare now succeed and remove nothing. Send them to Meridian: docs/reference/deploying.md";
+  "Purges of these hosts that are sent to Cloudflare now succeed and remove nothing. Send them to Meridian: docs/reference/deploying.md";
 
 /** What is to be deployed. */
 export interface Publication extends Hooked {

@@ -153,7 +153,7 @@ describe("meridian audit", () => {
 
 it.each([".", ".."])("no token gets the name %s, and one that has it is rotated and revoked", async (name) => {
   const refused = await token("create", "--name", name, "--scopes", "read");
-  expect(refused).toMatchObject({ exit: 1, err: expect.stringContaining("must not be . or ..") });
+  expect(refused).toMatchObject({ exit: 2, err: expect.stringContaining("must not be . or ..") });
   const sha256 = createHash("sha256").update("stored").digest("hex");
   const command = { v: 1, by: "admin", name, sha256, scopes: ["read"], expiresAt: NO_EXPIRY } as const;
   await world.registry.answer("/tokens", command);
@@ -185,9 +185,9 @@ it.each([
   ["--expires 59s", 2, "Must be a time from 1m to 366d"],
   ["--expires 366d", 0, "It is valid until"],
   ["--expires 60s", 0, "It is valid until"],
-  ["--scopes read,purges", 1, 'error: --scopes "purges": must be one of "'],
-  ["--scopes ,", 1, "error: --scopes: must be a list of 1 or more"],
-  ["--name a/b", 1, "error: --name: must be 1 to 64 letters"],
+  ["--scopes read,purges", 2, 'error: --scopes "purges": must be one of "'],
+  ["--scopes ,", 2, "error: --scopes: must be a list of 1 or more"],
+  ["--name a/b", 2, "error: --name: must be 1 to 64 letters"],
 ])("token create %s exits with %i and says: %s", async (words, exit, message) => {
   const run = await token("create", "--name", "ci", "--scopes", "read", ...words.split(" "));
   expect(run).toMatchObject({ exit, err: expect.stringContaining(message) });
