@@ -1,7 +1,7 @@
 // An idle node costs nothing on the real platform: after traffic and purges in three regions no object of the deployed
-// script has an alarm, a pending timer or a request in progress, so nothing can happen by itself. A hub with a needless
-// alarm and a shard with a needless timer show that the check can fail. The route needs no heartbeat, which would last
-// a day (test/sim/idle.test.ts).
+// script has a pending timer or a request in progress, and the only alarms are those by which meters delete their history
+// after a day. A hub with a needless alarm and a shard with a needless timer show that the check can fail. The route
+// needs no heartbeat, which would last a day (test/sim/idle.test.ts).
 
 import type { Miniflare } from "miniflare";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
@@ -75,7 +75,7 @@ async function purge(region: string): Promise<void> {
   expect(await answer.json()).toMatchObject({ state: "complete" });
 }
 
-test("after traffic and purges nothing is scheduled, and nothing has happened at a later check", async () => {
+test("after traffic and purges only the history's deletion is scheduled, and nothing has happened at a later check", async () => {
   await visitEverywhere();
   await Promise.all(REGIONS.map(purge));
   // The later rounds use copies, and renew leases.
@@ -83,6 +83,8 @@ test("after traffic and purges nothing is scheduled, and nothing has happened at
   const atRest = await rest();
   for (const region of REGIONS) expect(atRest.requests[`hub:${region}`], region).toBeGreaterThan(0);
   expect(Object.keys(atRest.requests).filter((name) => name.startsWith("shard")).length).toBeGreaterThanOrEqual(2);
+  const meters = Object.keys(atRest.requests).filter((name) => name.startsWith("meter"));
+  expect(atRest.expiring.toSorted()).toEqual(meters.toSorted());
   expect(atRest.storage).toBeGreaterThan(0);
   expect(atRest.rung).toBeGreaterThan(0);
   for (let count = 0; count < 5; count++) expect(await look()).toEqual(atRest);

@@ -128,11 +128,14 @@ function objectNamed(env: Environment, name: string): DurableObjectStub {
 
 async function counts(env: Environment): Promise<Counts> {
   const alarms: string[] = [];
+  const expiring: string[] = [];
   for (const name of alarmOf.keys()) {
-    const at = await (await objectNamed(env, name).fetch("https://node/alarm-set")).json();
-    if (at !== null) alarms.push(name);
+    const at = await (await objectNamed(env, name).fetch("https://node/alarm-set")).json<number | null>();
+    if (at === null) continue;
+    const isExpiry = name.startsWith("meter") && Math.abs(at - Date.now() - 24 * 3_600_000) < 3_600_000;
+    (isExpiry ? expiring : alarms).push(name);
   }
-  return { requests: { ...requests }, rung, storage, timers: timers.size, alarms, underWay };
+  return { requests: { ...requests }, rung, storage, timers: timers.size, alarms, expiring, underWay };
 }
 
 export default {

@@ -9,8 +9,10 @@ export interface Counts {
   readonly storage: number;
   /** Pending timers. */
   readonly timers: number;
-  /** Objects that have an alarm set. */
+  /** Objects that have an alarm set, apart from `expiring`. */
   readonly alarms: readonly string[];
+  /** Meters whose alarm rings in about a day, when their history must be deleted. */
+  readonly expiring: readonly string[];
   /** Requests without a response so far. */
   readonly underWay: number;
 }
