@@ -190,6 +190,11 @@ class Race implements Case {
     }
   }
 
+  /** A shield passes an overtaken response to its shard, which releases one only if a second purge overtakes its repetition. */
+  mayBeOvertaken({ context }: TierRequest): boolean {
+    return context.tier === "shield" || this.#purges.filter(({ severity }) => severity === "hard").length > 1;
+  }
+
   /** A tier releases `version` from the origin's response number `ask`, while it knows `known`. */
   released(tier: string, known: Vector, version: number, ask: number): void {
     for (const purge of this.#purges) {
@@ -339,6 +344,7 @@ class Tier {
   async handle(request: TierRequest): Promise<TierResponse | BehindResponse> {
     const answer = await this.core.handle(request);
     if (!("status" in answer) || answer.body.kind === "none") return answer;
+    if (answer.facts.overtaken !== undefined && this.#world.mayBeOvertaken(request)) return answer;
     const known = join(this.knowledge.vector, request.context.vector);
     const check = (piece: Uint8Array): void => {
       const [version, ask] = new TextDecoder().decode(piece).split(" ").map(Number);
