@@ -24,6 +24,16 @@ afterEach(() => isolate?.stop());
 const numbered = (kind: string, count: number): string[] =>
   Array.from({ length: count }, (_, number) => `/${kind}/${number}`);
 
+/**
+ * A sample includes the garbage that moving bodies leave between the collection and the reading: megabytes on a busy
+ * machine. Garbage only adds, so the least of several samples is nearest to what the isolate holds.
+ */
+async function heldBytes(sampled: Isolate): Promise<number> {
+  const samples: number[] = [];
+  while (samples.length < 5) samples.push(await sampled.liveBytes());
+  return Math.min(...samples);
+}
+
 /** 5,000 URLs, so five such purges are more than a purge set keeps apart. */
 const purgeOf = (shop: number) => ({
   v: 1,
@@ -45,7 +55,7 @@ test.each([4, 12])(
     // The budget does not include the code, most of which V8 compiles for the first requests.
     const first = numbered("object", 20);
     expect(await isolate.get(first)).toBe(first.length);
-    const empty = await isolate.liveBytes();
+    const empty = await heldBytes(isolate);
     expect(await isolate.get(["/fill"])).toBe(1);
     for (let shop = 0; shop < 5; shop += 1) expect(await isolate.post("/hub/purges", purgeOf(shop))).toBe(200);
     const objects = numbered("object", 1_500);
@@ -59,7 +69,8 @@ test.each([4, 12])(
     await isolate.leaveOpen(numbered("text", 16), "Accept-Encoding: br\r\n");
     await isolate.leaveOpen(numbered("body", 100));
     // The encoders' memory is outside the heap.
-    const all = (await isolate.liveBytes()) + SHARES.encoders;
+    const all = (await heldBytes(isolate)) + SHARES.encoders;
+    expect(await isolate.flightBytes()).toBeGreaterThan(0.9 * (SHARES.flights + SHARES.entries));
     expect(all - empty, `${all} bytes, and ${empty} when empty`).toBeLessThan(BUDGET);
     expect(all).toBeLessThan(PLATFORM_BYTES);
 
