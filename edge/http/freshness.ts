@@ -2,6 +2,8 @@
 // responses; the origin's s-maxage, max-age or Expires; the route's default; a guess. Only a static file gets a guess,
 // because an application's page may change with any request. Lifetimes count from the response's birth, so all tiers
 // compute the same result.
+// **Decided: another cache's `Age` does not use up a lifetime that the route gives.** Hosts such as Vercel and Netlify
+// keep a page for weeks, so it would never be fresh. The origin's own lifetime is for all caches together.
 // **Decided: a stream's playlists and segments get a second in place of the guess** (stream-parts.ts), so a video on
 // demand needs a lifetime from its origin or route. A playlist also gets it in place of a default for other responses.
 
@@ -22,7 +24,7 @@ import { parseHttpDate } from "./http-date.ts";
 import { hasNonce } from "./nonce.ts";
 import { type StreamPart, streamPartOf } from "./stream-parts.ts";
 import { type Selected, selectDirectives } from "./targeted.ts";
-import type { Policy } from "./terms.ts";
+import { ageField, type Policy } from "./terms.ts";
 import { hasUnsharedName, hasUnsharedQuery } from "./unshared-paths.ts";
 
 /** The longest guess from `Last-Modified`. A file's age does not say when it is replaced, as by a maintenance page. */
@@ -76,6 +78,14 @@ export function lifetimeOf(
   policy: Policy,
   url: string | undefined,
 ): Lifetime {
+  const lifetime = givenLifetime(response, selected, policy, url);
+  const { freshFor, source } = lifetime;
+  if (freshFor === 0 || (source !== "route" && source !== "page")) return lifetime;
+  return { freshFor: millis(freshFor + toMillis(ageField(response.fields))), source };
+}
+
+/** The lifetime as its source states it. */
+function givenLifetime(response: DatedResponse, selected: Selected, policy: Policy, url: string | undefined): Lifetime {
   const { status, fields } = response;
   const explicit = explicitLifetime(response, selected);
   const keepable = isHeuristicallyCacheable(status, selected);

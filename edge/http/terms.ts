@@ -136,7 +136,7 @@ export const ttlOf = ({ bornAt: born, freshFor }: Terms, now: EpochMillis): Mill
 export const ageAt = (now: EpochMillis, born: EpochMillis): Millis => millis(Math.max(0, between(born, now)));
 
 /** The `Age` field: the first of several values counts, and an invalid one is ignored (RFC 9111 section 5.1). */
-function ageField(fields: Fields): Seconds {
+export function ageField(fields: Fields): Seconds {
   const [first] = (fields.get("age") ?? "").split(",");
   return deltaSeconds((first ?? "").trim()) ?? seconds(0);
 }

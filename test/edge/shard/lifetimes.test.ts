@@ -57,6 +57,56 @@ describe.each([
   });
 });
 
+describe("behind a host that has had a response in its own cache for a day", () => {
+  const PAGE = { "content-type": "text/html", "cache-control": "public, max-age=0, must-revalidate" };
+  /** The origin's requests so far after each pause and visit. */
+  async function costsAfter(world: TwoTiers, pauses: readonly number[]): Promise<number[]> {
+    const costs: number[] = [];
+    for (const pause of pauses) {
+      await world.pass(pause);
+      await world.get("/a", navigationFields(3));
+      costs.push(world.seen.length);
+    }
+    return costs;
+  }
+  function hosted(ttl: object, fields: Record<string, string>): TwoTiers {
+    const world: TwoTiers = new TwoTiers({ ttl }, (seen) => {
+      const age = `${86_400 + Math.floor((world.shield.now - start) / 1_000)}`;
+      return { status: seen.fields.has("if-none-match") ? 304 : 200, fields: { ...fields, etag: '"a"', age } };
+    });
+    const start = world.shield.now;
+    return world;
+  }
+
+  test.each([
+    ["pageSeconds", PAGE],
+    ["edgeSeconds", PAGE],
+    ["defaultSeconds", { "content-type": "application/json" }],
+    ["fileSeconds", { "content-type": "text/css" }],
+  ])("%s counts from each fetch and each 304", async (setting, fields) => {
+    const world = hosted({ [setting]: 60 }, fields);
+    await warm(world);
+    expect(await costsAfter(world, [59_000, 1_000, 59_000, 1_000])).toEqual([0, 1, 1, 2]);
+  });
+
+  test("a region that fills from the shield gets only the rest of the lifetime", async () => {
+    const world = hosted({ pageSeconds: 60 }, PAGE);
+    await warm(world);
+    await world.pass(40_000);
+    world.moveToColdRegion();
+    expect(await costsAfter(world, [0, 19_000, 1_000])).toEqual([0, 0, 1]);
+  });
+
+  test.each([
+    ["the origin's own lifetime", { pageSeconds: 60 }, { ...PAGE, "cache-control": "max-age=600" }],
+    ["a route's lifetime of zero", { edgeSeconds: 0 }, PAGE],
+  ])("%s is used up", async (_, ttl, fields) => {
+    const world = hosted(ttl, fields);
+    await warm(world);
+    expect(await costsAfter(world, [0, 0])).toEqual([1, 2]);
+  });
+});
+
 test("stale-while-revalidate without a value serves stale after each lifetime, although a 304 would drop it", async () => {
   const world = new TwoTiers({}, ({ fields }) =>
     fields.has("if-none-match")
