@@ -1,6 +1,8 @@
 // The deployed script: the edge, the Durable Objects and, on its own hostname, the control API. In production all nodes
 // are objects of this script. Requests from peers arrive over `Internal`, which only the local run binds to a port;
 // they must be signed. A team's own Worker imports this module as "meridian/worker".
+// **Decided: the edge has no script of its own**, which could be deployed without resetting objects. Both scripts need
+// the routes, so most deployments would change both, possibly in the wrong order.
 
 import { WorkerEntrypoint } from "cloudflare:workers";
 import configuration from "meridian:configuration";

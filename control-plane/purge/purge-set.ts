@@ -1,5 +1,5 @@
 // The purges that a node knows: a vector, and per scope and severity the greatest dot per hub. An entry is invalid if
-// the dot of a matching purge is missing from its `seen` (docs/reference/consistency.md, rule 1). Merging takes maxima, so it commutes,
+// the dot of a matching purge is missing from its `seen` (control-plane/purge/README.md, rule 1). Merging takes maxima, so it commutes,
 // associates and is idempotent. If the set grows too large, older scopes are folded into the hosts that cover them
 // (fold.ts), and those that no host covers into a purge of everything before. A fold may purge more than was requested,
 // never less.
@@ -189,7 +189,7 @@ export class PurgeSet {
   }
 
   /**
-   * Whether purges have invalidated a response (docs/reference/consistency.md, rule 1). `seen`: the vector that was known when its origin
+   * Whether purges have invalidated a response (control-plane/purge/README.md, rule 1). `seen`: the vector that was known when its origin
    * fetch began. Costs a look-up for each tag, prefix and host.
    */
   verdict(target: PurgeTarget, seen: Vector): Verdict {

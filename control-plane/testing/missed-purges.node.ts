@@ -1,5 +1,5 @@
 // Purges while a test has taken a region away. Their receipts stay `partial` for over a minute, because no other region
-// knows whether the lost one still serves (docs/reference/consistency.md, rule 4). A test need not wait for that: it waits for the
+// knows whether the lost one still serves (control-plane/purge/README.md, rule 4). A test need not wait for that: it waits for the
 // remaining regions, and at the outage's end for the one that returns. No receipt is changed.
 
 import { randomUUID } from "node:crypto";

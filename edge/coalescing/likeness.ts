@@ -64,7 +64,7 @@ export const arrivedInTime = ({ answer, grant }: SharedAnswer, arrivedAt: EpochM
   arrivedAt - answer.requestAt < Math.floor(grant.joinableFor * SLOWEST_CLOCK) - 1;
 
 /**
- * Until when the response may be released: rule 2 in docs/reference/consistency.md. One that needs no lease is not kept for
+ * Until when the response may be released: rule 2 in control-plane/purge/README.md. One that needs no lease is not kept for
  * longer than others.
  */
 export const releasableUntil = ({

@@ -1,6 +1,8 @@
 // Copies as records of the data centre's store, from which all its isolates answer. A record has the copy's stamp, so it
 // is judged like a copy in memory, and nothing depends on a deletion. The store cannot list a key's variants. So a
 // request first reads the record for its coding, which is the copy or names the other fields that select one.
+// **Decided: purged copies are not deleted.** Nobody knows which data centres have one, and a deletion promises
+// nothing.
 
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
 import { COMPILED } from "../../config/runtime/version.ts";

@@ -683,7 +683,7 @@ export class EdgeRequest {
 
 type Accepted = RegionsReply & { readonly kind: "response" | "referral" };
 
-/** A response may be released only under the lease of the shard that sent it: rule 2 in docs/reference/consistency.md. */
+/** A response may be released only under the lease of the shard that sent it: rule 2 in control-plane/purge/README.md. */
 function isOutlived({ isOwn, answer: { facts, requestAt } }: Content | Referral, now: number): boolean {
   if (facts?.validFor === undefined || isOwn) return false;
   // No purge concerns an error of Meridian's own. As a late reply, it would lead round a full gate or an open breaker.

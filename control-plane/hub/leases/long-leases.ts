@@ -4,6 +4,8 @@
 // before the shard does. Without such a route nothing is written, and nothing waits.
 // An edge counts from before its request, and uses the shorter of the permitted length and its route's. So long leases under a
 // permit have expired after `leaseMillis`, its margin, the length and 3 % of it, whatever the configuration is by then.
+// **Decided: every purge waits**, not only those of routes with long leases. A tag may match any route, and purges
+// match more spellings of a URL than routes do.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";

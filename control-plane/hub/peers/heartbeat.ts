@@ -2,6 +2,8 @@
 // after a pause would wait for hubs on other continents. While the region has had a visitor in the last day, the alarm
 // renews the hearing a minute after the last one, from the nearest hubs that suffice.
 // No guarantee depends on it: after a late or lost beat, the next visitor waits for the other hubs.
+// **Decided: it permits no full leases.** That would need five times as many beats, only for routes that do not serve
+// while cut off.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";

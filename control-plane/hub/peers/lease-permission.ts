@@ -9,6 +9,12 @@
 // After a pause in traffic, older hearings still allow provisional leases. Those count only for routes that serve while
 // their region is cut off, for which a purge's completion waits `cutOffServeMillis` longer anyway
 // (leases/lease-times.ts). heartbeat.ts keeps the hearings recent enough for that.
+// The minute in which such a route serves without a lease follows only a full lease, so the two minutes do not add up.
+//
+// **Decided: a hub need not hear every hub.** Otherwise one lost region would stop all leases, and the first request
+// after a pause would wait for the farthest region. A hub cannot rely on pushed purges, because silence looks like a
+// cut. Longer hearings would prolong both old responses in a minority and the wait for a lost region. Hearings are in
+// the log, because an idle isolate may be dropped, and its memory outlives writes that never became durable.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { between, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
@@ -200,7 +206,7 @@ export class LeasePermission {
   }
 }
 
-// Records which hubs this hub has heard, and when (docs/reference/consistency.md, rule 4). Another hub is heard if it
+// Records which hubs this hub has heard, and when (control-plane/purge/README.md, rule 4). Another hub is heard if it
 // has joined and answered a query, and this hub has stored all events that the answer named. The hearing is dated to
 // the sending of the query, so every purge that the other hub had by then is known here. An incoming message alone
 // proves nothing, since it may be old.

@@ -6,6 +6,8 @@
 // - Another cache has answered for the origin, such as its host's CDN, which purges do not reach. **Decided: this
 //   distrust ends** when `Age` shows a fetch after the purge, or after `PURGE_LIMITS.otherCacheMillis`. Such a cache
 //   may keep an unchanged file for months, and one purge must not stop caching for so long (docs/reference/consistency.md).
+// `Age` must show a fetch at least five seconds after the purge. The purge's date comes from the hub's log, so a
+// restart does not prolong or shorten the distrust.
 
 import { signOfCache } from "../../../config/runtime/sign-of-cache.ts";
 import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
