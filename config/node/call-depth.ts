@@ -1,10 +1,12 @@
 // Bounds the depth of one Durable Object's calls. The platform ends a chain of calls at 16 invocations, and counts an
 // object's call as caused by its newest request, whatever caused it (workerd, `IoContext_IncomingRequest`). Hubs,
-// shards and meters call each other in cycles (docs/internals/architecture.md), so under traffic their depth would add up.
+// shards and meters call each other in cycles, so under traffic their depth would add up.
 // Invariant: an object whose newest request is too deep sends nothing until a shallower one arrives. It sets an alarm
 // for that, which begins a new chain. A call only waits, and none is dropped.
 //
 //   edge 1 -> hub A 2 -> hub B 3 -> hub A 4 ... hub A 8: holds its calls; alarm: hub A 1 -> hub B 2
+//
+// **Decided: the cycles stay.** Without them, pushes would become polls, which keep idle objects billed.
 
 import { LIMITS } from "../limits.ts";
 import { isTooDeep } from "../runtime/object-fault.ts";

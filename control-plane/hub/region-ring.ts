@@ -13,6 +13,9 @@
 // the old response.
 // 3. The earlier owner hears of the change. The second message deletes that response, and by then no shard can pass it
 //    on again.
+//
+// A shard forwards requests for keys that it does not own, so edges may have an old ring. Removed shards keep their disks
+// for `maxRetentionSeconds`, and still get changes by unsafe methods.
 
 import { type EpochMillis, type Millis, millis, seconds, toMillis } from "../../config/runtime/units.ts";
 import { weightsOf } from "../../config/schema/places.ts";

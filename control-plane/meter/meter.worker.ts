@@ -5,6 +5,7 @@
 // timers. Counts are written then, and reported only after they are written: so a scraped counter never decreases, and
 // a crash loses only counts that were never reported. An idle meter wakes only to delete the quarters of its history
 // that are a day old, and not at all once they are gone.
+// **Decided: the meter is apart from the hub**, so that writing statistics never delays a lease.
 
 import { LIMITS } from "../../config/limits.ts";
 import { collectMillis } from "../../config/node/count-pace.worker.ts";

@@ -1,6 +1,7 @@
 // Detects hot keys, such as a viral article that gets half of its shard's requests, and computes how many other shards
 // should serve them too. Only a sample of requests is counted. A shard does not know how busy the others are, so it
 // assumes that each has as many requests as it has for its other keys.
+// By Cloudflare's documentation, one Durable Object answers about a thousand requests a second.
 
 import { hash32 } from "../../../config/runtime/hash.ts";
 import { addMillis, between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
