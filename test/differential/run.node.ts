@@ -3,6 +3,7 @@
 // It describes the sites at which that cache has failed, and then exits with 1.
 // Visitors connect from 127.0.0.11 to 127.0.0.18, which macOS needs as aliases. A seed determines the requests, but not
 // the order in which a crowd arrives. Whole downloads of large objects and `Vary: User-Agent` are not generated.
+// `--sites 1 --seed 75 --only meridian` plays one site, and `--sites 0 --robots 32` only crawlers, monitors and ranges.
 
 import { randomInt } from "node:crypto";
 import { parseArgs } from "node:util";

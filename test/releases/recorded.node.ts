@@ -1,4 +1,6 @@
 // The recorded releases, one file for each.
+// Where two releases share a version, all their records are named by commit: `5392365` and `35d78f91` are 0.1.0, and
+// `9ca3a38d` is the second 0.7.0.
 
 import { readdirSync, readFileSync } from "node:fs";
 import type { RecordedFormats } from "./compare.ts";

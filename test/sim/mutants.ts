@@ -2,6 +2,16 @@
 // mechanism (tags.node.ts). This file has the change to that statement, without names from the code, what it breaks,
 // the check that is there for that mechanism, and the number of seeds within which that check catches it.
 // The mutants for speed and load are at the end.
+//
+// To add a mutant:
+// 1. Write its tag above the mechanism's statement.
+// 2. Add its change and its check here, and run `npm run simulate -- --mutant NAME`.
+// 3. If no seed catches it soon, write a family. If nothing can, remove the mechanism or give it a unit test.
+// 4. Run `--mutants`, which records a catching seed for each. Do that also when the mutants' test becomes slow.
+//
+// A mechanism for speed or load has its mutant in `SPEED_MUTANTS`, and a situation in test/cost/mechanisms.node.ts. For
+// example, eight HEADs cost the origin two requests, and eight with the mutant `head-as-head`. Remove a mechanism that
+// makes no difference in any situation.
 
 import type { Family } from "./families.ts";
 import type { Check } from "./findings.ts";
