@@ -1,6 +1,7 @@
 // An origin that loses some of its eight workers under a stream of new URLs, behind the deployed script on virtual time.
 // Its workers share their time among all requests, and lose some with each request beyond their number.
 
+import type { MeterTotals } from "../../config/runtime/metrics/tally.ts";
 import { Chance } from "../sim/chance.ts";
 import type { StartIsolate } from "./isolate.node.ts";
 import { SlowSite, type Visited } from "./slow-site.node.ts";
@@ -30,6 +31,8 @@ export interface Overload {
   readonly answersPerSecond: number;
   readonly requests: number;
   readonly visits: readonly Visited[];
+  /** What the meter of the shield's region knows a second before the visitors stop coming. */
+  readonly metered: MeterTotals;
 }
 
 /** Plays the overload with arrivals at random by `seed`, until every visitor has an answer. `origin`: its settings. */
@@ -58,7 +61,9 @@ export async function overload(
   void Promise.all(visiting).then((all) => {
     visits = all;
   });
-  for (let at = 0; visits === undefined; at += TICK_MILLIS) {
+  let metered: Promise<unknown> | undefined;
+  for (let at = 0; visits === undefined || metered === undefined; at += TICK_MILLIS) {
+    if (at === ENDS_AT - 1_000) metered = site.platform.beginLook("meter:enam", "/totals");
     await site.pass(TICK_MILLIS);
     const workers = at < LOST_AT ? 8 : workersLeft;
     const counted = at >= ENDS_AT - COUNTED_MILLIS && at < ENDS_AT ? 1 / COUNTED_MILLIS : 0;
@@ -72,7 +77,7 @@ export async function overload(
       job.done(new Response("tea", { headers: HEADERS }));
     }
   }
-  return { ...seen, visits };
+  return { ...seen, visits, metered: (await metered) as MeterTotals };
 }
 
 const HEADERS = { "cache-control": "max-age=3600", "content-type": "text/html", "content-length": "3" };

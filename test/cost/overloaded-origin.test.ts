@@ -1,16 +1,20 @@
 // An overloaded origin gets fewer requests at a time from the deployed script, whenever its visitors happen to come.
 
 import { expect, test } from "vitest";
+import { findingsOf } from "../../control-plane/api/observe/findings.ts";
+import { breakersOf } from "../../control-plane/meter/summary.ts";
 import { scriptOf } from "./isolate.node.ts";
 import { COLLAPSE, overload } from "./overloaded-origin.node.ts";
 
 const start = await scriptOf();
 
-test.each([1, 2])("with 32 slots and seed %i, it has few requests at a time, and no page twice", async (seed) => {
-  const { atOnce, requests, visits } = await overload(start, COLLAPSE, seed, { maxConcurrent: 32 });
+test.each([1, 2])("with 32 slots and seed %i, it has few requests at a time, and status names it", async (seed) => {
+  const { atOnce, requests, visits, metered } = await overload(start, COLLAPSE, seed, { maxConcurrent: 32 });
   expect(visits.filter(({ status }) => status !== 200)).toEqual([]);
   expect(atOnce).toBeLessThan(10);
   expect(requests).toBeLessThan(1.02 * visits.length);
+  const reports = [{ region: "enam", breakers: breakersOf(metered.totals) }];
+  expect(findingsOf({ reports })).toMatchObject([{ kind: "slow", origin: "site" }]);
 });
 
 test("with the default slots of one shard, it works off its backlog, and every visitor gets the page", async () => {

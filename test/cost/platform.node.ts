@@ -189,9 +189,14 @@ export class Platform {
 
   /** An answer of an object to somebody who is not counted. */
   async look(name: string, path: string): Promise<unknown> {
-    const answer = this.#object(name).handle(new Request(`https://node${path}`));
+    const answer = this.beginLook(name, path);
     await this.parts.time.run(this.parts.time.now + 1_000);
-    return (await answer).json();
+    return answer;
+  }
+
+  /** The same, but the caller lets time pass. */
+  async beginLook(name: string, path: string): Promise<unknown> {
+    return (await this.#object(name).handle(new Request(`https://node${path}`))).json();
   }
 
   /** The keys and values that an object has stored, as JSON. */
