@@ -2,7 +2,7 @@
 
 import type { Chance } from "./chance.ts";
 import type { Plan, Step } from "./plan.ts";
-import { asks, BEGINS, FAR, inOrder, NEAR, several } from "./steps.ts";
+import { asks, BEGINS, FAR, inOrder, NEAR, purges, several } from "./steps.ts";
 
 /** Both regions have the page by `BEGINS`, however slow it is. */
 const FIRST_VISITS: readonly Step[] = [1_500, 1_600, 4_000].flatMap((at) => [asks(at, NEAR), asks(at, FAR)]);
@@ -33,7 +33,10 @@ export function frequentEdits(chance: Chance): Partial<Plan> {
   };
 }
 
-/** The family `webhooks`: the origin has a change only after the call, and the hub that got the call may restart. */
+/**
+ * The family `webhooks`: the origin has a change only after the call, and the hub that got the call may restart. An
+ * impatient editor purges by hand meanwhile.
+ */
 export function webhooks(chance: Chance): Partial<Plan> {
   const region = chance.pick([NEAR, FAR]);
   const calls = Array.from(
@@ -49,6 +52,9 @@ export function webhooks(chance: Chance): Partial<Plan> {
       ...calls,
       ...(chance.is(0.5) ? [restart] : []),
       ...[NEAR, FAR].flatMap((one) => several(4, chance, BEGINS, BEGINS + 13_000, one)),
+      ...Array.from({ length: chance.between(0, 4) }, () =>
+        purges(BEGINS + chance.between(500, 4_500), region, chance),
+      ),
     ]),
   };
 }

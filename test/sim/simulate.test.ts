@@ -17,7 +17,7 @@ test(`${SEEDS} seeds from ${FIRST} find no broken guarantee`, async () => {
   expect(described(failed)).toBeUndefined();
   expect(runs).toBe(SEEDS);
   // The runs must contain the relevant events.
-  expect(purges).toBeGreaterThan(2.75 * SEEDS);
+  expect(purges).toBeGreaterThan(3 * SEEDS);
   expect(requests).toBeGreaterThan(30 * SEEDS);
   for (const [how, responses] of Object.entries(edge)) expect(responses, how).toBeGreaterThan(SEEDS / 20);
 });

@@ -241,7 +241,7 @@ export class ReleaseChecks {
 
   /**
    * Hits of another cache are stored again a minute after a purge. That minute begins later while a hub or the shard lacks
-   * a purge (docs/reference/caching-rules.md#origin-requests). So the last change of any log counts.
+   * a purge (edge/shard/purges/settling.ts). So the last change of any log counts.
    */
   #checkDistrust({ answer, instance, at }: Release): void {
     if (!answer.facts.cacheStatus.at(-1)?.includes("other-cache")) return;
