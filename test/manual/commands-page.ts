@@ -1,6 +1,6 @@
 // The page of all commands, docs/reference/commands.md: arguments, options, defaults and exit codes come from the command line's
-// own definitions, as `--help` prints them. Examples and notes are left to `--help` and to the pages on each topic. The page describes
-// the installed package, so it has none of the paths that `--help` prints in a clone.
+// own definitions, as `--help` prints them. Examples and notes are left to `--help` and to the pages on each topic. Options that
+// serve one purpose share a line, which links to the page that explains them. The page describes the installed package.
 
 import { Command, Help, type Option } from "commander";
 import { addCommonOptions } from "../../control-plane/cli/common-options.node.ts";
@@ -11,17 +11,56 @@ import { code, sentence, table } from "./markdown.ts";
 /** The page that lists all commands. */
 export const COMMANDS_PAGE = "docs/reference/commands.md";
 
-const EXIT_CODES: Readonly<Record<keyof typeof EXIT, string>> = {
-  done: "Done.",
-  failed: "Failed.",
-  usage: "Bad usage, such as an unknown option. Nothing was done.",
-  partial: "Done in part, such as a purge that not every region has applied yet.",
-  slower: "`latency`: slower than `--fail-if` allows.",
-  unreachable: "`latency`: nothing answers at the address.",
-  tls: "`latency`: TLS fails.",
-  certificate: "`latency`: the certificate is not valid.",
-  redirects: "`latency`: the address only redirects.",
-};
+const EXIT_CODES = [
+  [`${EXIT.done}`, "Done."],
+  [`${EXIT.failed}`, "Failed."],
+  [`${EXIT.usage}`, "Bad usage, such as an unknown option. Nothing was done."],
+  [`${EXIT.partial}`, "Done in part, such as a purge that not every region has applied yet."],
+  [`${EXIT.slower} to ${EXIT.redirects}`, "Only [`latency`](#latency) has these."],
+];
+
+/** Options of one command that serve one purpose. */
+export interface OptionGroup {
+  readonly command: string;
+  readonly flags: readonly string[];
+  /** If it has a link, that page must name each of the flags. */
+  readonly purpose: string;
+}
+
+const group = (command: string, flags: string, purpose: string): OptionGroup => ({
+  command,
+  flags: flags.split(" "),
+  purpose,
+});
+
+export const OPTION_GROUPS: readonly OptionGroup[] = [
+  group(
+    "init",
+    "--cache-pages --editors --place",
+    "answer [the questions](../guide/your-site.md#write-a-first-configuration) that it asks in a terminal",
+  ),
+  group(
+    "up",
+    "--watch --no-watch",
+    "whether your files are applied when you save them, as they are by default in a terminal",
+  ),
+  group("purge", "--url --prefix --tag --host --everything", "[what to purge](purging.md#what-a-purge-matches)"),
+  group("purge", "--file", "[a list](purging.md#purging-a-list-of-urls-from-a-file) of these; `-` is standard input"),
+  group("purge", "--keep-immutable", "spare [the files that open tabs still need](purging.md#keeping-immutable-files)"),
+  group("purge", "--refill", "then [fetch the most requested URLs](purging.md#refilling) again"),
+  group(
+    "purge",
+    "--settle --not-etag --modified-since",
+    "keep old pages out of the cache while [the origin lags](purging.md#origins-that-lag)",
+  ),
+  group("tail", "--status --method --host --region", "only requests with these values, such as `--status 5xx`"),
+  group(
+    "latency",
+    "--save --compare --fail-if",
+    "check [whether it has become slower](latency.md#has-it-become-slower)",
+  ),
+  group("token create", "--hosts --prefixes --tags", "limit [what it may purge and see](api.md#tokens)"),
+];
 
 const VARIABLES: Readonly<Record<string, string>> = {
   MERIDIAN_API: "The control API's URL, if `--api` is not given. An empty value is an error.",
@@ -58,16 +97,15 @@ export function unlistedVariables(files: readonly SourceFile[]): string[] {
 const help = new Help();
 const COMMON = addCommonOptions(new Command()).options;
 
-const INTRODUCTION = `Run each command as \`npx meridian COMMAND\`; \`--help\` adds examples and notes, and \`npx meridian --version\` prints the
+const INTRODUCTION = `Run each command as \`npx meridian COMMAND\`; \`--help\` has all defaults, examples and notes, and \`npx meridian --version\` prints the
 version. Results go to standard output and messages to standard error.
 
 A repeated list adds up: \`--places JP --places DE\`. If an option takes one value and gets two, the last one counts, with
 a warning. An option that subcommands share is explained at the first of them.`;
 
 /** The page for a program with all its commands. */
-export function commandsPage(program: Command): string {
+export function commandsPage(program: Command, groups: readonly OptionGroup[] = OPTION_GROUPS): string {
   const overview = program.commands.map((each) => `[${code(each.name())}](#${each.name()})`);
-  const exitCodes = Object.entries(EXIT_CODES).map(([name, text]) => [`${EXIT[name as keyof typeof EXIT]}`, text]);
   const variables = Object.entries(VARIABLES).map(([name, text]) => [code(name), text]);
   const parts = [
     "# Commands",
@@ -77,50 +115,70 @@ export function commandsPage(program: Command): string {
     "## Common options",
     "Commands that call the control API have these options. With a local run you need none of them.",
     list(COMMON.map(optionRow)),
+    `These commands take no token: ${without(program, "--token")}. Only these have no \`--json\`: ${without(program, "--json")}.`,
     "## Exit codes",
-    table(["code", "meaning"], exitCodes),
+    table(["code", "meaning"], EXIT_CODES),
     'With `--json`, a command that fails without a result prints `{"error":{"code":"usage","detail":"..."}}`. The `code` is ' +
       "[the API's](api.md#errors) or the command's own, such as `unreachable`. Otherwise it is `usage` with exit code 2, and `failed` with others.",
     "## Environment variables",
     table(["variable", "meaning"], variables),
     "The local run also takes the secrets that your configuration names from variables of the same names.",
-    ...program.commands.flatMap((command) => sectionsOf(command, [], new Set())),
+    ...program.commands.flatMap((command) => sectionsOf(command, [], { groups, described: new Set() })),
   ];
-  return `${asInstalled(parts.join("\n\n"))}\n`;
+  return `${parts.join("\n\n").replaceAll("config/meridian.config.ts", "meridian.config.ts")}\n`;
+}
+
+/** The names of the commands that lack an option. A command that only holds others does not count. */
+function without(program: Command, flag: string): string {
+  const lacking = (command: Command, above: readonly string[]): string[] => {
+    const names = [...above, command.name()];
+    if (command.commands.length > 0) return command.commands.flatMap((below) => lacking(below, names));
+    return command.options.some(({ long }) => long === flag) ? [] : [code(names.join(" "))];
+  };
+  return program.commands.flatMap((command) => lacking(command, [])).join(", ");
 }
 
 /** The paragraphs about a command and the commands below it. `above`: the names of the commands above it. */
-function sectionsOf(command: Command, above: readonly string[], described: Described): string[] {
+function sectionsOf(command: Command, above: readonly string[], section: Section): string[] {
   const names = [...above, command.name()];
-  const options = command.options.filter(({ hidden }) => !hidden);
-  const own = options.filter((option) => !isCommon(option));
-  const isNew = (row: readonly string[]): boolean => !described.has(row.join());
-  const rows = [
+  const own = command.options.filter((option) => !option.hidden && !isCommon(option));
+  const groups = section.groups.filter((one) => one.command === names.join(" "));
+  const rowOf = (option: Option): string[] => {
+    const shared = groups.find(({ flags }) => flags.includes(option.long ?? ""));
+    if (shared === undefined) return optionRow(option);
+    return [shared.flags.length > 1 ? shared.flags.map(code).join(", ") : code(option.flags), shared.purpose];
+  };
+  const { described } = section;
+  const repeated = own.filter((option) => described.has(rowOf(option).join()));
+  const all = [
     ...command.registeredArguments
       .filter(({ description }) => description !== "")
       .map((argument) => [code(argument.name()), prose(help.argumentDescription(argument))]),
-    ...own.map(optionRow),
-  ].filter(isNew);
-  const repeated = options.filter((option) => isCommon(option) || !isNew(optionRow(option)));
-  for (const row of rows) described.add(row.join());
-  const flags = [
-    ...(repeated.length < options.length ? ["[options]"] : []),
-    ...repeated.map(({ long }) => `[${long}]`),
+    ...own.map(rowOf),
   ];
-  const usage = [...names, command.usage().replace("[options]", flags.join(" ")).trim()];
+  const rows = [...new Map(all.map((row) => [row.join(), row])).values()].filter((row) => !described.has(row.join()));
+  for (const row of rows) described.add(row.join());
+  const rest = [
+    ...repeated.map(({ long }) => `[${long}]`),
+    ...(command.usage().match(/[<[](?!options|command)\S+/g) ?? []),
+  ];
   const aliases = command.aliases().map((alias) => `Also called ${code(alias)}.`);
   return [
     `${"#".repeat(names.length + 1)} ${names.join(" ")}`,
-    code(usage.join(" ").trim()),
+    ...(rest.length > 0 ? [code([...names, ...rest].join(" "))] : []),
     [sentence(prose(command.description())), ...aliases].join(" "),
     ...(rows.length > 0 ? [list(rows)] : []),
     ...notesOf(command),
-    ...command.commands.flatMap((below) => sectionsOf(below, names, described)),
+    ...command.commands.flatMap((below) => sectionsOf(below, names, section)),
   ];
 }
 
-/** The arguments and options that a command's section has explained so far. Its subcommands do not repeat them. */
-type Described = Set<string>;
+/** What a command and its subcommands share. */
+interface Section {
+  readonly groups: readonly OptionGroup[];
+  /** The arguments and options that the section has explained so far. Subcommands do not repeat them. */
+  readonly described: Set<string>;
+}
 
 /** Most commands have only a few options, so a table's head would be as long as its rows. */
 const list = (rows: readonly (readonly string[])[]): string => rows.map((row) => `- ${row.join(": ")}`).join("\n");
@@ -133,7 +191,7 @@ const optionRow = (option: Option): string[] => [
   `${prose(help.optionDescription(option))}${option.mandatory ? " (required)" : ""}`,
 ];
 
-/** Of what `--help` prints after the options: lists of values, and the exit codes that the page's table does not explain. */
+/** Of what `--help` prints after the options: a list of values under a title of one word, and the exit codes that the page's table does not explain. */
 function notesOf(command: Command): string[] {
   let notes = "";
   command.configureHelp({ formatHelp: () => "" });
@@ -143,18 +201,13 @@ function notesOf(command: Command): string[] {
     },
   });
   command.outputHelp();
-  const lists = notes.match(/^(?!.*Examples?:$).+\n(?: {2}\S.* {2}.*\n)+/gm) ?? [];
+  const lists = notes.match(/^(?!Example)\w+:\n(?: {2}\S.* {2}.*\n)+/gm) ?? [];
   const exitCodes = notes.match(/^Exit codes?\b.*(?:\n.+)*/gm) ?? [];
   return [
-    ...lists.filter((one) => !one.startsWith(" ")).map((one) => `\`\`\`text\n${one}\`\`\``),
+    ...lists.map((one) => `\`\`\`text\n${one}\`\`\``),
     ...exitCodes.map((one) => prose(one.replaceAll(/\b(?:0 done|1 failed|2 bad usage), /g, ""))),
   ];
 }
 
 /** Plain text as Markdown that shows the same. */
 const prose = (text: string): string => text.replaceAll(/[*<]/g, "\\$&").replaceAll(/\s*\n\s*/g, " ");
-
-const asInstalled = (text: string): string =>
-  text
-    .replaceAll("config/meridian.config.ts", "meridian.config.ts")
-    .replaceAll(/\bnode .*\/(control-plane\/cli\/meridian\.mjs)'?/g, "node /path/to/node_modules/meridian/$1");
