@@ -19,7 +19,7 @@ import {
   SEGMENT_ERRORS,
 } from "../../config/runtime/errors.ts";
 import { STALE_AFTER_MILLIS } from "../../edge/shard/cached-request.ts";
-import { code, sentence, table } from "./markdown.ts";
+import { code, linked, sentence, table } from "./markdown.ts";
 
 /** The page that lists errors and causes. */
 export const ERRORS_PAGE = "docs/reference/errors.md";
@@ -84,7 +84,7 @@ const CODE_IN_TEXT =
 function marked(text: string): string {
   const [before = "", heading, page] = text.split(/See "(.+)" in docs\/(\w+\/[\w-]+\.md)\.$/);
   const link = heading && `See [${heading}](../${page}#${heading.toLowerCase().replaceAll(" ", "-")}).`;
-  return before.replaceAll(CODE_IN_TEXT, code) + (link ?? "");
+  return linked(before.replaceAll(CODE_IN_TEXT, code)) + (link ?? "");
 }
 
 /** A sentence of advice that so many rows of a table have is printed once, above it. */
@@ -100,7 +100,7 @@ function section(heading: string, head: readonly string[], rows: readonly [strin
   );
   const cells = rows.map(([first, meaning, advice], index) => {
     const sentences = sentencesOf(advice).filter((one) => !general.includes(one));
-    const own = sentences.length > 0 && advice === rows[index - 1]?.[2] ? ["As above."] : sentences;
+    const own = advice !== "" && sentences.length > 0 && advice === rows[index - 1]?.[2] ? ["As above."] : sentences;
     return [...first, marked([sentence(meaning), ...own].join(" ").trim())];
   });
   return [`### ${heading}`, ...general.map(marked), table([...head, "meaning and remedy"], cells)];

@@ -3,9 +3,9 @@
 /** Text as code. */
 export const code = (text: string): string => `\`${text}\``;
 
-/** A phrase as a sentence: with a capital and a full stop. */
+/** A phrase as a sentence: with a full stop, and with a capital unless it begins with a name such as `fetchOrigin`. */
 export const sentence = (text: string): string =>
-  `${text.charAt(0).toUpperCase()}${text.slice(1).replace(/\.?$/, ".")}`;
+  text.replace(/^[a-z](?![a-z]*[A-Z])/, (first) => first.toUpperCase()).replace(/\.?$/, ".");
 
 /** A table. A `|` in a cell is escaped. */
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
@@ -13,3 +13,6 @@ export function table(head: readonly string[], rows: readonly (readonly string[]
     `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
   return [line(head), `|${"---|".repeat(head.length)}`, ...rows.map(line)].join("\n");
 }
+
+/** A text for a page of the reference, in which the paths of the other pages there become links. */
+export const linked = (text: string): string => text.replaceAll(/docs\/reference\/([\w-]+\.md)/g, "[$1]($1)");

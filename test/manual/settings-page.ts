@@ -16,6 +16,7 @@ import {
   tracesSchema,
 } from "../../config/schema/telemetry-schema.ts";
 import type { SourceFile } from "../tidy/source-tree.ts";
+import { linked } from "./markdown.ts";
 
 /** The page that lists all settings. */
 export const SETTINGS_PAGE = "docs/reference/settings.md";
@@ -165,7 +166,7 @@ function rowsOf(object: z.ZodType, path: string, source: Source): string[] {
     const inner = withoutDefault(type);
     const isSection = source.sections.some(({ schema }) => schema === inner);
     const setting = at.slice(at.indexOf(".") + 1);
-    const cells = [`\`${setting}\``, valuesOf(type, source), defaultOf(type), source.comments.get(at) ?? ""];
+    const cells = [`\`${setting}\``, valuesOf(type, source), defaultOf(type), linked(source.comments.get(at) ?? "")];
     return [`| ${cells.map(cell).join(" | ")} |`, ...(isSection ? [] : rowsOf(inner, at, source))];
   });
 }
