@@ -12,7 +12,15 @@
 //                                             │                                                       │
 //                                             └── any other cacheable scout leads back to scouted ────┘
 //
-// Invariant: apart from `spareFills`, a fill is sent only in place of the request of a visitor who can use it.
+// Invariant: apart from `spareFills`, a fill is sent only in place of the request of a visitor who can use it. So the
+// origin gets no more requests than without a CDN, except in these cases:
+// - A new URL has spare fills. It is new in each variant, after a purge if its content has changed or it had hits, and
+//   when predictor.ts has forgotten it.
+// - A URL whose fills were refused gets one after `RETRY_VISITORS`. Otherwise one bad moment would keep it out of the
+//   cache until its next purge.
+// - After an error or a response that cannot be shared, each coding of a crowd asks by itself.
+// - A HEAD or a range that finds nothing stored brings no whole body. So it may cost a request of its own, and so may
+//   each request that has waited for such a range.
 
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { ResponseOutline } from "../tier/wire.ts";

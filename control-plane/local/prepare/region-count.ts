@@ -5,7 +5,10 @@ import { LIMITS } from "../../../config/limits.ts";
 import { type Bytes, MiB } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 
-/** A region's process once its cache is full, with the default `memoryMiB`. docs/reference/local.md says what holds it. */
+/**
+ * A region's process once its cache is full, with the default `memoryMiB`. The rest is the runtime's: isolates, SQLite's
+ * pages and uncollected garbage.
+ */
 export const REGION_BYTES = 280 * MiB;
 /** Needed once: the launcher, the example origin, and the runtime's program, which the regions share. */
 const LAUNCHER_BYTES = 450 * MiB;

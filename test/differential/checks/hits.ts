@@ -24,7 +24,7 @@ import { CLEARING_VALUES, needsField } from "./limits.ts";
 
 /** A fill that is repeated may need a new scout too (docs/reference/caching-rules.md, "Sharing", rule 3). */
 const REQUESTS_PER_REPETITION = 2;
-/** A longer field that selects a variant bypasses the cache (docs/reference/caching-rules.md, "Variants"). */
+/** A longer field that selects a variant bypasses the cache (docs/reference/limits.md, "Requests"). */
 const SELECTING_CHARACTERS = 1_024;
 
 /** Whether a site's content is cacheable and the same for everybody. */
@@ -138,7 +138,7 @@ const issuesLogin = ({ fields }: Response): boolean =>
 
 /**
  * The requests for a head or a range that may have found nothing stored, and those that came with a range before any
- * whole GET and may have waited for it (docs/reference/caching-rules.md, "Sharing"). A fill in the background takes any time, so
+ * whole GET and may have waited for it (edge/sharing/known.ts). A fill in the background takes any time, so
  * only a whole GET that was spared shows that its coding is stored.
  */
 function coldPartsIn(site: Site, variant: readonly Exchange[]): Exchange[] {

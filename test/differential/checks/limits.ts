@@ -10,7 +10,7 @@ import { anonymousResponse, bringsBody, differByStrongTags, isSameKind, rightRes
  * - `asset`: scripts, styles and images are shared whatever the cookies and credentials (docs/reference/caching.md, "Cookies").
  * - `three-values`: the first three values of a cookie or credential got the guests' response (docs/reference/caching.md,
  *   "Cookies"; docs/reference/caching-rules.md, "Cookies and credentials").
- * - `needed-field`: a field changes only the body, and no strong tag shows that (docs/reference/caching-rules.md, "Sharing").
+ * - `needed-field`: a field changes only the body, and no strong tag shows that (docs/reference/caching.md, "Who shares a response").
  */
 export type Limit = "asset" | "three-values" | "needed-field";
 

@@ -86,7 +86,7 @@ function fillsFor(site: Site, visits: readonly Exchange[], received: readonly Ar
 
 /**
  * After an error or a response that cannot be shared, each coding of a crowd asks by itself, and so does a HEAD
- * (docs/reference/caching-rules.md, "Sharing"). This counts the fills of each such crowd beyond its first, once for each coding.
+ * (edge/sharing/known.ts). This counts the fills of each such crowd beyond its first, once for each coding.
  */
 function fillsOfCodingsIn(site: Site, visits: readonly Exchange[], received: readonly Arrival[]): number {
   const crowds = [...Map.groupBy(visits, ({ step }) => step).values()].filter(({ length }) => length > 1);
