@@ -159,6 +159,8 @@ export class Site implements Machine {
       // The reply may have arrived, and still wait for its node's clock.
       void call.reply.then((reply) => reply.kind === "answer" && dropped(reply.value));
     };
+    // The platform cancels a body whose reader is gone, also if the reader had not yet taken the reply.
+    offs.push(life.onEnd(giveUp));
     const probeAfter = Math.min(LIMITS.aliveProbeAfterMillis, budget);
     const first = await Promise.race([answer, later(probeAfter)]);
     if (first !== "time") return over(first);
