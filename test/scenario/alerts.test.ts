@@ -148,14 +148,15 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
   test("a purge that most regions cannot store causes MeridianPurgeUnapplied", async () => {
     const each = (action: string) =>
       Promise.all(["enam", "apac"].map((region) => admin(`/regions/${region}/${action}`)));
-    let id: string | undefined;
     const begin = async () => {
       await each("stop");
-      ({ id } = (await cdn.api("/v1/purges", { tags: ["product-1"], wait: "accepted" })).json as { id: string });
+      await cdn.api("/v1/purges", { tags: ["product-1"], wait: "accepted" });
     };
     await expectAlerts(["MeridianPurgeUnapplied", "MeridianRegionDown"], begin, () => each("start"));
     // A late scrape ends an alert too. The purge must not still be under way when the next fault stops a region.
-    await expect.poll(async () => (await cdn.api(`/v1/purges/${id}`)).json, WAIT).toMatchObject({ state: "complete" });
+    await expect
+      .poll(async () => (await cdn.api("/v1/purges")).json, WAIT)
+      .toMatchObject({ purges: [{ state: "complete" }] });
   });
 
   // The origins fail last. A breaker that has opened causes one more failover when its isolate is next asked, however late.
