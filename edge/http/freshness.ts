@@ -71,7 +71,10 @@ interface DatedResponse {
   readonly bornAt: EpochMillis;
 }
 
-/** The freshness lifetime of a storable response to a request for `url`; never negative. */
+/**
+ * The freshness lifetime of a storable response to a request for `url`; never negative. It counts from the response's
+ * birth, so a route's lifetime includes the `Age` with which the response arrived. A lifetime of zero stays zero.
+ */
 export function lifetimeOf(
   response: DatedResponse,
   selected: Selected,

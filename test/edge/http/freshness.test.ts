@@ -141,3 +141,12 @@ describe("a stream may be live", () => {
     expect(termsAt("/a.png", "image/png", route).staleWhileRevalidateFor).toBe(600_000);
   });
 });
+
+test.each<[string, object, Sent, number]>([
+  ["prolongs a route's lifetime", { edgeSeconds: 60 }, { age: "500" }, 560],
+  ["gives no lifetime where the route sets zero", { edgeSeconds: 0 }, { age: "500" }, 0],
+  ["is ignored if it is no number", { edgeSeconds: 60 }, { age: "-500" }, 60],
+  ["does not prolong the origin's lifetime", { defaultSeconds: 60 }, { age: "500", "cache-control": "max-age=9" }, 9],
+])("another cache's Age %s", (_, ttl, fields, seconds) => {
+  expect(freshSeconds({ ...HTML, ...fields }, ttl)).toBe(seconds);
+});
