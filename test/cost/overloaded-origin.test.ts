@@ -8,7 +8,7 @@ import { COLLAPSE, overload } from "./overloaded-origin.node.ts";
 
 const start = await scriptOf();
 
-test.each([1, 2])("with 32 slots and seed %i, it has few requests at a time, and status names it", async (seed) => {
+test.each([1, 2])("with 32 slots and seed %i, it gets few requests, none twice, and is called slow", async (seed) => {
   const { atOnce, requests, visits, metered } = await overload(start, COLLAPSE, seed, { maxConcurrent: 32 });
   expect(visits.filter(({ status }) => status !== 200)).toEqual([]);
   expect(atOnce).toBeLessThan(10);
