@@ -14,7 +14,7 @@
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { isIdempotent } from "../http/invalidate.ts";
-import type { RegionReply } from "../tier/tier.ts";
+import type { CallResult } from "../tier/tier.ts";
 import type { RegionHealth } from "./region-health.ts";
 
 /**
@@ -52,7 +52,7 @@ export interface RegionQuestion<Answer> {
   /** Whether it must not arrive twice. */
   readonly once: boolean;
   readonly isAlive: (region: RegionId) => Promise<boolean>;
-  readonly ask: (region: RegionId) => Promise<RegionReply<Answer>>;
+  readonly ask: (region: RegionId) => Promise<CallResult<Answer>>;
 }
 
 /**
@@ -106,7 +106,7 @@ export class RegionOrder {
   }
 
   /** Ends a region's turn. Undefined if the next region should be asked. */
-  end<Answer>({ region, sentAt }: Attempt, reply: RegionReply<Answer>): InOrder<Answer> | undefined {
+  end<Answer>({ region, sentAt }: Attempt, reply: CallResult<Answer>): InOrder<Answer> | undefined {
     const { health, now } = this.#observer;
     if (reply.kind === "lost") health.failed(region, now());
     else if (reply.kind !== "late" && !("unsent" in reply)) {

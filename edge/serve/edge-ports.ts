@@ -15,7 +15,7 @@ import type { Admitted, AdmittedRequest, Arrival, RefusedRequest, SettledRequest
 import type { ShardId } from "../ring/known-rings.ts";
 import type { JoinPorts } from "../segments/join.ts";
 import type {
-  RegionReply,
+  CallResult,
   SharingReport,
   TierRequest,
   UpstreamAnswer,
@@ -48,7 +48,7 @@ export interface EdgePorts extends VersionPorts, CrowdPorts, ReportPorts, JoinPo
   /** Reads the request's content if the cache needs it, or takes it as an upload. */
   settle(admitted: Admitted, fields: Fields): Promise<SettledRequest | RefusedRequest>;
   /** The request's context limits the time until the response's header. */
-  askShard(to: ShardId, request: TierRequest, call: ShardCall): Promise<RegionReply<UpstreamAnswer>>;
+  askShard(to: ShardId, request: TierRequest, call: ShardCall): Promise<CallResult<UpstreamAnswer>>;
   /** Whether a shard answers a probe in time. */
   isAlive(to: ShardId): Promise<boolean>;
   /** Undefined if there is no response in time. */

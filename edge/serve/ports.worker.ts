@@ -29,7 +29,7 @@ import { segmentPorts } from "../segments/owners.worker.ts";
 import { dataCentreStore, type StoreOutcome } from "../store/cache-api-store.worker.ts";
 import type { DataCentreStore } from "../store/data-centre-store.ts";
 import type {
-  RegionReply,
+  CallResult,
   SharingReport,
   TierRequest,
   UpstreamAnswer,
@@ -98,7 +98,7 @@ export class WorkerPorts implements EdgePorts {
     this.#content?.release();
   }
 
-  async askShard(to: ShardId, request: TierRequest, call: ShardCall): Promise<RegionReply<UpstreamAnswer>> {
+  async askShard(to: ShardId, request: TierRequest, call: ShardCall): Promise<CallResult<UpstreamAnswer>> {
     const reply = await askShard(this.#env, to, request, { tally: edgeTally(to.region), after, ...call });
     if (reply.kind === "answer") learnWatch(to.region, reply.answer.facts?.watch);
     // Only shields say so.

@@ -6,11 +6,11 @@ import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { discard } from "../body/source.ts";
 import type { RegionsReply } from "../regions/region-failures.ts";
 import { type Content, type Referral, replyOf } from "../tier/reply.ts";
-import type { RegionReply, UpstreamAnswer } from "../tier/tier.ts";
+import type { CallResult, UpstreamAnswer } from "../tier/tier.ts";
 import { isHeldBack } from "../upstream/only-once.ts";
 
 /** Learns from a shard's answer, and decodes it. */
-type Take = (answer: UpstreamAnswer) => Promise<RegionReply<Content | Referral>>;
+type Take = (answer: UpstreamAnswer) => Promise<CallResult<Content | Referral>>;
 
 /** Whether another region's reply answers the client without a further request to the origin. */
 export const isFromCache = (reply: RegionsReply): boolean =>
@@ -19,10 +19,10 @@ export const isFromCache = (reply: RegionsReply): boolean =>
 /** One such call. Its owner calls either `ownReply` or `drop`. */
 export class SilentCall {
   readonly #region: RegionId;
-  readonly #reply: Promise<RegionReply<UpstreamAnswer>>;
+  readonly #reply: Promise<CallResult<UpstreamAnswer>>;
   readonly #take: Take;
 
-  constructor(region: RegionId, reply: Promise<RegionReply<UpstreamAnswer>>, take: Take) {
+  constructor(region: RegionId, reply: Promise<CallResult<UpstreamAnswer>>, take: Take) {
     this.#region = region;
     this.#reply = reply;
     this.#take = take;

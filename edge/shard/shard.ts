@@ -34,7 +34,7 @@ import { normaliseAnswers } from "../upstream/origin-answer.ts";
 import { pass } from "../upstream/passed-request.ts";
 import type { CopyPorts } from "./answer/copy-grant.ts";
 import { grantLease, isFromEdge } from "./answer/lease-grant.ts";
-import { type ArrivedRequest, Releaser } from "./answer/releaser.ts";
+import { Releaser, type ShardArrival } from "./answer/releaser.ts";
 import { CachedRequest } from "./cached-request.ts";
 import { Flights } from "./fetch/flights.ts";
 import type { FetchPorts } from "./fetch/keep.ts";
@@ -137,7 +137,7 @@ export class ShardCore {
     }
   }
 
-  async #handle(arrival: ArrivedRequest, signal: CancelSignal | undefined): Promise<TierResponse | BehindResponse> {
+  async #handle(arrival: ShardArrival, signal: CancelSignal | undefined): Promise<TierResponse | BehindResponse> {
     const { request } = arrival;
     const { context } = request;
     const { config, knowledge, now, others } = this.#ports;

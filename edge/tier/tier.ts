@@ -122,8 +122,8 @@ export interface UpstreamFailure {
 
 export type UpstreamResult = UpstreamAnswer | UpstreamFailure;
 
-/** The reply of one region. `onTheWay`: see `timeOnTheWay`. An `unsent` answer is the sender's own. */
-export type RegionReply<Answer> =
+/** How a call to one region ended. `onTheWay`: see `timeOnTheWay`. An `unsent` answer is the sender's own. */
+export type CallResult<Answer> =
   | { readonly kind: "answer"; readonly answer: Answer; readonly onTheWay?: Millis | undefined; readonly unsent?: true }
   /** It did not answer within the request's time, or the client disconnected before. */
   | { readonly kind: "late" }
@@ -144,7 +144,7 @@ export type RegionReply<Answer> =
 
 /** The reply of a shard that was asked from a distance. */
 export type ShardReply =
-  | RegionReply<UpstreamAnswer>
+  | CallResult<UpstreamAnswer>
   /** Only from a shield: it knows fewer purges than the request, and could not catch up. */
   | { readonly kind: "behind"; readonly vector: Vector };
 

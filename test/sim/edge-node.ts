@@ -19,13 +19,7 @@ import type { ShardId } from "../../edge/ring/known-rings.ts";
 import { shieldRegions } from "../../edge/route/shields.ts";
 import { EdgeIsolate } from "../../edge/serve/edge-isolate.ts";
 import type { EdgePorts } from "../../edge/serve/edge-ports.ts";
-import type {
-  RegionReply,
-  TierRequest,
-  UpstreamAnswer,
-  UpstreamRequest,
-  UpstreamResult,
-} from "../../edge/tier/tier.ts";
+import type { CallResult, TierRequest, UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
 import type { ResponseFacts } from "../../edge/tier/wire.ts";
 import type { Patience } from "../../edge/upstream/only-once.ts";
 import { edgePorts, serveAt } from "../fixtures/edge-ports.ts";
@@ -495,7 +489,7 @@ export class EdgeNode {
     to: ShardId,
     asked: TierRequest,
     patience: Patience,
-  ): Promise<RegionReply<UpstreamAnswer>> {
+  ): Promise<CallResult<UpstreamAnswer>> {
     const { region, shard } = to;
     const isSpread = this.#chance.is(this.#around.spread ?? 0);
     // Plans that spread requests have two shards.

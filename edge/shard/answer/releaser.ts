@@ -99,19 +99,19 @@ export class Releaser {
   }
 
   /** Tells the edge to forward the request itself, because it is private or the shard has no free connection. */
-  referral(arrival: ArrivedRequest, reason: string, handover?: Handover): TierResponse {
+  referral(arrival: ShardArrival, reason: string, handover?: Handover): TierResponse {
     const outcome = { kind: "forwarded", reason: "bypass", stored: false, detail: reason } as const;
     const facts = factsOf(arrival.request.context.tier, this.releasing(arrival, outcome));
     return { status: 204, fields: new Fields(), body: NO_BODY, facts: { ...facts, referred: reason, handover } };
   }
 
   /** An error of this shard or of the next tier. */
-  failed(arrival: ArrivedRequest, failure: UpstreamFailure): TierResponse {
+  failed(arrival: ShardArrival, failure: UpstreamFailure): TierResponse {
     return releaseFailure(arrival.request, failure, this.releasing(arrival, { kind: "failed", detail: failure.code }));
   }
 
   /** What every response reports about the shard at the moment of release. */
-  releasing({ request, arrivedAt, route }: ArrivedRequest, outcome: Outcome, from?: From): ReleaseFacts {
+  releasing({ request, arrivedAt, route }: ShardArrival, outcome: Outcome, from?: From): ReleaseFacts {
     const { knowledge, now, others } = this.#ports;
     const took = millis(Math.max(0, between(arrivedAt, now())));
     const below = lastOf(from?.answer.timings ?? {}, took);
@@ -148,7 +148,7 @@ export class Releaser {
   }
 }
 
-export interface ArrivedRequest {
+export interface ShardArrival {
   readonly request: TierRequest;
   readonly arrivedAt: EpochMillis;
   /** Absent only for errors. */

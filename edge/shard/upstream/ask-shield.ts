@@ -17,7 +17,7 @@ import { shieldsByHealth, shieldsToTry } from "../../route/shields.ts";
 import { ownedKey } from "../../segments/segments.ts";
 import { FAILURES, lacksConnection, NO_FREE_CONNECTION, SHIELD_FAILURES } from "../../tier/failures.ts";
 import {
-  type RegionReply,
+  type CallResult,
   type ShardReply,
   timeOnTheWay,
   type UpstreamRequest,
@@ -111,7 +111,7 @@ export class ShieldAsker {
    * Asks a shield once a connection is free. If none is, the edge is sent to the shield's region and not to the origin,
    * because the connections may all be waiting for the origin's `maxConcurrent`.
    */
-  async #connect(to: ShardId, request: UpstreamRequest): Promise<RegionReply<UpstreamResult>> {
+  async #connect(to: ShardId, request: UpstreamRequest): Promise<CallResult<UpstreamResult>> {
     const { connections, now } = this.#ports;
     if (connections === undefined) return this.#askShield(to, request);
     const { signal, context, urgency } = request;
@@ -128,7 +128,7 @@ export class ShieldAsker {
     return this.#rings.ownerOf(this.#ports.config, shield, ownedKey(keyed.key, context.segment));
   }
 
-  async #askShield(to: ShardId, request: UpstreamRequest): Promise<RegionReply<UpstreamResult>> {
+  async #askShield(to: ShardId, request: UpstreamRequest): Promise<CallResult<UpstreamResult>> {
     const { config, region, now } = this.#ports;
     // mutant: no-vector-to-the-shield
     const { vector } = request;

@@ -9,7 +9,7 @@ import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { type Admitted, type AdmittedRequest, type Arrival, admit } from "../../../edge/request/admit.ts";
 import { TRIP_MEASURED_MILLIS } from "../../../edge/route/round-trips.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
-import type { RegionReply, UpstreamAnswer } from "../../../edge/tier/tier.ts";
+import type { CallResult, UpstreamAnswer } from "../../../edge/tier/tier.ts";
 import { askRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 
@@ -62,7 +62,7 @@ describe("round trips in production", () => {
   ): Promise<RegionId | undefined> {
     let now = epochMillis(0);
     const edge = new EdgeIsolate(() => now);
-    const request = async (): Promise<RegionReply<UpstreamAnswer>> => {
+    const request = async (): Promise<CallResult<UpstreamAnswer>> => {
       const requestAt = now;
       now = epochMillis(now + took);
       const answered = { outcome: "hit", by: "shard" } as const;

@@ -17,7 +17,7 @@ import { RegionHealth } from "../../../edge/route/region-health.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import type { EdgePorts } from "../../../edge/serve/edge-ports.ts";
 import { ShieldAsker } from "../../../edge/shard/upstream/ask-shield.ts";
-import type { RegionReply, UpstreamAnswer } from "../../../edge/tier/tier.ts";
+import type { CallResult, UpstreamAnswer } from "../../../edge/tier/tier.ts";
 import { edgePorts, serveAt } from "../../fixtures/edge-ports.ts";
 
 const STATES = ["live", "slow", "lost", "full-disk", "overloaded", "breaks-off", "other-release"] as const;
@@ -64,7 +64,7 @@ test("a request reaches no region outside its route's residency, and gets a 503 
       for (const { states, drained, from, method, later } of steps) {
         now = epochMillis(now + later);
         const stateOf = (region: RegionId): State => states[REGION_IDS.indexOf(region)] ?? expect.unreachable();
-        const ask = async ({ region }: { readonly region: RegionId }): Promise<RegionReply<UpstreamAnswer>> => {
+        const ask = async ({ region }: { readonly region: RegionId }): Promise<CallResult<UpstreamAnswer>> => {
           reached.add(region);
           const requestAt = now;
           now = epochMillis(now + (stateOf(region) === "slow" ? 2_000 : 20));
@@ -115,7 +115,7 @@ test("a request reaches no region outside its route's residency, and gets a 503 
   );
 });
 
-function replyOf(state: State, times: Pick<UpstreamAnswer, "requestAt" | "responseAt">): RegionReply<UpstreamAnswer> {
+function replyOf(state: State, times: Pick<UpstreamAnswer, "requestAt" | "responseAt">): CallResult<UpstreamAnswer> {
   switch (state) {
     case "live":
     case "slow": {

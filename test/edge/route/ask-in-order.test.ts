@@ -5,9 +5,9 @@ import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts"
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { askInOrder, mustArriveOnce } from "../../../edge/route/ask-in-order.ts";
 import { RegionHealth } from "../../../edge/route/region-health.ts";
-import type { RegionReply } from "../../../edge/tier/tier.ts";
+import type { CallResult } from "../../../edge/tier/tier.ts";
 
-type Reply = RegionReply<string>;
+type Reply = CallResult<string>;
 const REGIONS: readonly RegionId[] = ["weur", "enam", "apac"];
 const now = (): EpochMillis => epochMillis(1_000);
 const answer: Reply = { kind: "answer", answer: "hello" };

@@ -9,7 +9,7 @@ import { Fields } from "../../../edge/http/fields.ts";
 import { admit } from "../../../edge/request/admit.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import { ShieldAsker } from "../../../edge/shard/upstream/ask-shield.ts";
-import type { RegionReply, ShardReply, UpstreamAnswer, UpstreamRequest } from "../../../edge/tier/tier.ts";
+import type { CallResult, ShardReply, UpstreamAnswer, UpstreamRequest } from "../../../edge/tier/tier.ts";
 import { isAlive, reach } from "../../../edge/upstream/reach.worker.ts";
 import { askRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG } from "../../fixtures/shard-world.ts";
@@ -183,7 +183,7 @@ describe("the edge", () => {
     countryOf: () => undefined,
     config,
   });
-  const serve = async (edge: EdgeIsolate, ...first: readonly RegionReply<UpstreamAnswer>[]) => {
+  const serve = async (edge: EdgeIsolate, ...first: readonly CallResult<UpstreamAnswer>[]) => {
     const replies = [...first];
     const admitted = admit(arrival(new Fields()));
     if (admitted.kind === "refused") throw new Error(admitted.detail);
