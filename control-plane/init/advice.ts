@@ -36,13 +36,8 @@ export const routesInUse = ({ routes }: Advice): Route[] =>
 const SHORT_LIFE_SECONDS = 300;
 /** A path does not prove a file: `/chart.js` may be JSON. The cache applies this lifetime by each response. */
 const FOR_FILES = { fileSeconds: SHORT_LIFE_SECONDS } as const;
-/** A program that never expected a cache has not said which cookies change its pages, and a login may have any name. */
-const FOR_PAGES = {
-  ttl: { pageSeconds: SHORT_LIFE_SECONDS, pageStaleSeconds: 3600 },
-  unknownCookies: "origin",
-} as const;
-/** WordPress has not agreed to sharing its pages, so it has not said which cookies change them. */
-const FOR_WORDPRESS = { ttl: { defaultSeconds: SHORT_LIFE_SECONDS }, unknownCookies: "origin" } as const;
+const FOR_PAGES = { ttl: { pageSeconds: SHORT_LIFE_SECONDS, pageStaleSeconds: 3600 } } as const;
+const FOR_WORDPRESS = { ttl: { defaultSeconds: SHORT_LIFE_SECONDS } } as const;
 /** Where its plugins answer for one visitor or one moment. No first page needs to link there. */
 const UNSHARED_IN_WORDPRESS: readonly string[] = [
   ...["*.php", "/wp-admin/*", "/.well-known/*", "/api/*"],
@@ -201,19 +196,16 @@ function routesFor(
     );
   }
   add(
-    { name: "all", ...pages, ...(isSilentWordPress && FOR_WORDPRESS), ...(cachePages && { ...FOR_PAGES, ...cookies }) },
+    { name: "all", ...pages, ...(isSilentWordPress && FOR_WORDPRESS), ...(cachePages && FOR_PAGES) },
     cachePages === true &&
       `Guests share HTML pages to which the site gives no lifetime. ${PRICE_OF_PAGES.join(" ")} If pages differ by country, set key.country.`,
-    cachePages === true &&
-      !hasOnlyFiles &&
-      "Visitors with an unknown cookie get their pages from the site, because it may be a login: npx meridian top names such cookies for ignoreCookies.",
     mobileTheme !== undefined &&
       `Telephones get other pages: ${mobileTheme === "by-device" ? "key.device keeps them apart" : "variantHeaders stores one for each browser. For more hits, let the site read Meridian-Device, and set key.device instead"}.`,
     "Visitors with a common session cookie get their own pages. If your login cookie has an unusual name, add it to bypassCookies.",
     hasOnlyFiles &&
       "Every response was a file, and a file server reads no cookies: with unknownCookies, visitors who have some get cached pages at once. Remove it if a program answers other paths of this site.",
     isSilentWordPress &&
-      "WordPress gives its pages no lifetime, so guests see a change after at most five minutes. With the plugin in docs/reference/recipes.md they see it at once, and pages are stored for longer. Visitors with an unknown cookie get their pages from WordPress: npx meridian top names such cookies for ignoreCookies.",
+      "WordPress gives its pages no lifetime, so guests see a change after at most five minutes. With the plugin in docs/reference/recipes.md they see it at once, and pages are stored for longer.",
     framework === "next" &&
       "Next.js lets caches store static pages until they are purged. Install the cache handler (control-plane/client/README.md), or purge after each build and revalidation.",
     translated.length > 0 &&

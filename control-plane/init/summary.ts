@@ -65,7 +65,6 @@ export function summaryOf(survey: SiteSurvey, advice: Advice): readonly string[]
       ? [row("Telephones", "they get other pages, which are cached apart")]
       : []),
     ...(hasOnlyFiles ? [row("Cookies", "unknown ones are ignored, because the site serves only files")] : []),
-    ...(last?.unknownCookies === "origin" ? [row("Cookies", "visitors with unknown ones get their own pages")] : []),
     ...editorsRows(inUse),
   ];
 }

@@ -78,10 +78,11 @@ async function init(of: Site, flags: string, answers?: readonly string[], start 
 }
 
 describe("the first answer", () => {
-  test("gives the route for everything a lifetime for pages, which visitors with unknown cookies do not share", async () => {
+  test("gives the route for everything a lifetime for pages, and leaves unknown cookies to comparisons", async () => {
     const { routes, last, err } = await init(BLOG, "--cache-pages");
     expect(routes.map(({ name }) => name)).toEqual(["files", "all"]);
-    expect(last).toMatchObject({ ttl: { pageSeconds: 300, pageStaleSeconds: 3600 }, unknownCookies: "origin" });
+    expect(last).toMatchObject({ ttl: { pageSeconds: 300, pageStaleSeconds: 3600 } });
+    expect(last.unknownCookies).toBeUndefined();
     expect(err).toMatch(/^Cached: +\/, \/tea \(for five minutes.*Nothing purges the pages/ms);
   });
 

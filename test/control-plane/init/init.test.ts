@@ -386,8 +386,8 @@ describe("a lifetime", () => {
     expect(await secondsFor(site, path, seen("<p>", {}))).toBe(seconds);
   });
 
-  test("for WordPress's pages is not for unknown cookies, and not given if the first page has a token", async () => {
-    expect((await routesOf(() => wordPress(DOOR))).at(-1)?.unknownCookies).toBe("origin");
+  test("for WordPress's pages leaves unknown cookies to comparisons, and is not given if the first page has a token", async () => {
+    expect((await routesOf(() => wordPress(DOOR))).at(-1)).not.toHaveProperty("unknownCookies");
     expect(await withLifetime(() => ({ ...wordPress(DOOR), body: FORM }))).toEqual(["files"]);
   });
 
