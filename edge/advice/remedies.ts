@@ -231,20 +231,28 @@ const ORIGIN_LIFETIME: OriginRemedy = {
   price: (misses) => lifetimePrice(misses),
 };
 
-/** Accompanies a new lifetime. An origin that never expected caching had no reason to send `Vary: Cookie`. */
-const BAR_UNKNOWN_COOKIES: SettingRemedy = {
+/** The cookies that the origin gives every guest, that no list knows, and that may be sessions. */
+const unknownSessionsOf = (misses: readonly RoutedMiss[]): string[] =>
+  distinct(
+    misses.flatMap(({ fillCookies, route }) =>
+      fillCookies.filter((name) => mayBeSession(name) && isListable(name) && isUnknown(name, route)),
+    ),
+  );
+
+/** Accompanies a new lifetime. A session may become a cart or a login under the same value, which no comparison sees. */
+const BYPASS_SESSIONS: SettingRemedy = {
   kind: "setting",
-  extent: "paths",
-  fits: ({ miss, route }) => isRendered(miss) && route.unknownCookies === undefined,
-  settings: () => ({ unknownCookies: "origin" }),
+  extent: "route",
+  fits: (one) => isRendered(one.miss) && one.route.unknownCookies === undefined && unknownSessionsOf([one]).length > 0,
+  settings: ({ bypassCookies }, misses) => ({ bypassCookies: [...bypassCookies, ...unknownSessionsOf(misses)] }),
   finding: () => undefined,
-  price: () => "Visitors with unknown cookies get no hits.",
+  price: (misses) => `Visitors with ${theCookies(unknownSessionsOf(misses))} get no hits.`,
 };
 
 /** The remedies, with the setting that makes a new lifetime safe if they need it. */
 export function guarded(remedies: readonly Remedy[], one: RoutedMiss, evidence: Evidence): Remedy[] {
-  const isNeeded = remedies.some(({ shares }) => shares) && BAR_UNKNOWN_COOKIES.fits(one, evidence);
-  return REMEDIES.filter((remedy) => (remedy === BAR_UNKNOWN_COOKIES ? isNeeded : remedies.includes(remedy)));
+  const isNeeded = remedies.some(({ shares }) => shares) && BYPASS_SESSIONS.fits(one, evidence);
+  return REMEDIES.filter((remedy) => (remedy === BYPASS_SESSIONS ? isNeeded : remedies.includes(remedy)));
 }
 
 const STRONG_TAG: OriginRemedy = {
@@ -337,13 +345,11 @@ const IGNORE_COOKIES: SettingRemedy = {
   },
 };
 
+const isUnknown = (name: string, route: Route): boolean => roleOf({ name, value: "1" }, route) === "unknown";
+
 /** The names of the misses' cookies that no list knows. */
 export const unknownCookiesOf = (misses: readonly RoutedMiss[]): string[] =>
-  distinct(
-    misses.flatMap(({ miss, route }) =>
-      miss.cookies.filter((name) => roleOf({ name, value: "1" }, route) === "unknown"),
-    ),
-  );
+  distinct(misses.flatMap(({ miss, route }) => miss.cookies.filter((name) => isUnknown(name, route))));
 
 /** Whether a route's lists accept this cookie name (RFC 6265 section 4.1.1). Clients can send any. */
 export const isListable = (name: string): boolean => /^[!#$%&'+.^_`|~0-9A-Za-z-]+$/.test(name);
@@ -445,7 +451,7 @@ export const REMEDIES: readonly Remedy[] = [
   lifetime("defaultSeconds"),
   lifetime("fileSeconds"),
   PAGE_LIFETIME,
-  BAR_UNKNOWN_COOKIES,
+  BYPASS_SESSIONS,
   VARIANT_HEADERS,
   CONFIRM_COOKIES,
   IGNORE_COOKIES,

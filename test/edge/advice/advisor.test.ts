@@ -47,9 +47,8 @@ describe("a lifetime", () => {
         "/, /blog/a, /blog/b (route all): the origin sends no lifetime.",
         "  Set on the route all:",
         "    ttl: { pageSeconds: 300, pageStaleSeconds: 3600 },",
-        '    unknownCookies: "origin",',
         "  Gain: about 75 % of the observed requests become hits.",
-        "  Risk: Pages can be five minutes old, or an hour more if rarely visited. All countries and devices get the same page. Visitors with unknown cookies get no hits. After a deploy, run `npx meridian purge --host site.test`. A CMS can call a webhook: `npx meridian token create --name cms --scopes webhook --hosts site.test`.",
+        "  Risk: Pages can be five minutes old, or an hour more if rarely visited. All countries and devices get the same page. After a deploy, run `npx meridian purge --host site.test`. A CMS can call a webhook: `npx meridian token create --name cms --scopes webhook --hosts site.test`.",
       ].join("\n"),
     );
     expect(printed(probed({ "/": {} }, { isPurged: true }))).toContain("The site's purges renew them");
@@ -225,7 +224,7 @@ describe("a new route", () => {
 
   test("is not needed if the present one is as narrow", () => {
     const advice = probed({ "/a": FEED, "/b": FEED }, { route: { match: { paths: ["/a", "/b"] } } });
-    const lines = ["ttl: { defaultSeconds: 300 },", 'unknownCookies: "origin",'];
+    const lines = ["ttl: { defaultSeconds: 300 },"];
     expect(advice[0].steps).toEqual([{ text: "Set on the route all:", lines }]);
   });
 
@@ -372,7 +371,8 @@ test.each(["shopid", "OCSESSID"])("a shop that gives every guest %s is first poi
   const advice = adviceOn(cdn);
   expect(advice.map(({ paths }) => paths)).toEqual([["/", "/index.php"], ["/logo.png"]]);
   expect(printed(advice)).toMatch(/^[^:]*: No setting helps, .*\n.*own-code.md#cache-a-program-that-you-cannot-edit/);
-  expect(followed([ALL], printed(advice.slice(0, 1)))).toEqual([{ ...ALL, unknownCookies: "origin" }]);
+  const listed = name === "shopid" && { bypassCookies: [name] };
+  expect(followed([ALL], printed(advice.slice(0, 1)))).toEqual([{ ...ALL, ...listed }]);
   expect(printed(advice)).not.toContain("ignoreCookies");
 });
 

@@ -145,7 +145,8 @@ async function surprise(
   }
   const path = advised.find((one) => browsers.hits.includes(one));
   if (path === undefined) return;
-  for (const [index, gruppe] of ["a", "b", "c", "d", "late"].entries())
+  // A difference is found among the first three values. A later one is a limit that docs/reference/caching.md states.
+  for (const [index, gruppe] of ["a", "b", "late", "c", "late"].entries())
     await browsers.visit({ visitor: { id: 50 + index, cookies: { gruppe } }, path });
 
   const guest = { visitor: { id: 60 }, path };

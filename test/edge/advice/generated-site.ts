@@ -64,7 +64,7 @@ export class GeneratedSite {
   bodyOf(path: string, fields): string {
     const { vary, control } = this.pages.get(path) ?? {};
     const part = vary === "HX-Request" && fields.has("hx-request") ? "fragment" : "page";
-    // One id among many gets another page. Comparisons cannot find that, so only pages without a lifetime do it.
+    // One id among many gets another page. Comparisons may miss that, so only pages without a lifetime do it.
     const design = UNCACHED.includes(control) && cookieOf(fields, "gruppe") === "late" ? "new" : "old";
     return `${path} ${part} ${this.version} ${design} for ${this.#memberOf(fields) ?? "guests"}`;
   }
