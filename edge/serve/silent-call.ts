@@ -13,10 +13,10 @@ import { isHeldBack } from "../upstream/only-once.ts";
 type Take = (answer: UpstreamAnswer) => Promise<CallResult<Content | Referral>>;
 
 /** Whether another region's reply answers the client without a further request to the origin. */
-export const isFromCache = (reply: RegionsReply): boolean =>
+const isFromCache = (reply: RegionsReply): boolean =>
   (reply.kind === "response" || reply.kind === "manifest") && reply.answer.facts?.answered.by !== "none";
 
-/** One such call. Its owner calls either `ownReply` or `drop`. */
+/** One such call. Its owner must call `choose`. */
 export class SilentCall {
   readonly #region: RegionId;
   readonly #reply: Promise<CallResult<UpstreamAnswer>>;
@@ -28,17 +28,25 @@ export class SilentCall {
     this.#take = take;
   }
 
+  /**
+   * The client's own response from this call, or else the `other` regions' reply. Unless a cache has answered, the
+   * request goes on only once the silent region has shown that it has not forwarded it.
+   */
+  async choose(other: RegionsReply): Promise<RegionsReply> {
+    // mutant: silent-shard-not-awaited
+    const mustWait = !isFromCache(other);
+    if (!mustWait) void this.#reply.then((late) => late.kind === "answer" && discard(late.answer.body));
+    const own = mustWait ? await this.#ownReply() : undefined;
+    if (own !== undefined && other.kind !== "refused") discard(other.answer.body);
+    return own ?? other;
+  }
+
   /** Waits for the end of the call. Undefined if it brings nothing that is the client's own. */
-  async ownReply(): Promise<RegionsReply | undefined> {
+  async #ownReply(): Promise<RegionsReply | undefined> {
     const late = await this.#reply;
     if (late.kind !== "answer") return undefined;
     if (!replyOf(late.answer).isOwn || isHeldBack(late.answer)) return void discard(late.answer.body);
     const taken = await this.#take(late.answer);
     return taken.kind === "answer" ? { ...taken.answer, region: this.#region } : undefined;
-  }
-
-  /** Cancels the body of its answer, if one still comes. */
-  drop(): void {
-    void this.#reply.then((late) => late.kind === "answer" && discard(late.answer.body));
   }
 }

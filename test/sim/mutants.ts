@@ -1528,7 +1528,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: "silent-shard-not-awaited",
     breaks: "an edge sends a private request again while a slow region's response is on its way",
     check: "sent-twice",
-    change: { part: "value" },
+    change: { part: "value", to: "false" },
     caughtWithin: 100,
     family: "slow-objects",
   },
