@@ -104,9 +104,10 @@ describe.each(SENDERS)(
           : context.fill;
         const shown = { ...context, fill, tier: "shard", vector: {}, budgetMillis: millis(1_000) } as const;
         const answer = world.shard.handle({ method: "GET", fields: new Fields(), context: shown });
-        const asked = await world.only();
-        for (const facts of sent("/request answer") as ResponseFacts[])
-          asked.hand({ status: 200, fields: new Fields(), body: { kind: "none" }, facts });
+        const [facts] = sent("/request answer") as ResponseFacts[];
+        // The shard repeats a fetch that a purge has overtaken.
+        for (const told of facts.overtaken === undefined ? [facts] : [facts, { ...facts, overtaken: undefined }])
+          (await world.only()).hand({ status: 200, fields: new Fields(), body: { kind: "none" }, facts: told });
         expect(await answer).toMatchObject({ status: 200 });
       }
     });
