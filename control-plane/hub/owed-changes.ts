@@ -14,9 +14,9 @@ import type { PurgeEvent, Scope } from "../purge/event.ts";
 import { bytesOf, isWide, widened } from "../purge/widen.ts";
 import type { OwedChange, OwedResponse } from "../purge/wire.ts";
 import type { AcceptanceParts } from "./acceptance.ts";
+import { afterChange, nextDueAt, type Series, takeDue } from "./follow-ups.ts";
 import { HUB_LIMITS } from "./limits.ts";
 import { awaitPeers } from "./peers/peer-wait.ts";
-import { called, nextDueAt, type Repeats, takeDue } from "./webhook-repeats.ts";
 
 /** Purges of changes that a hub logs at once, and a second in the long run. Further changes share a later one. */
 export const OWED_BURST = 10;
@@ -54,7 +54,8 @@ interface Owed {
   readonly away: readonly RegionId[];
   /** When the latest change arrived. */
   readonly changedAt?: EpochMillis;
-  readonly repeats?: readonly Repeats[] | undefined;
+  /** Webhooks' calls and editors' saves that a purge may have to follow. */
+  readonly repeats?: readonly Series[] | undefined;
 }
 
 type QueueName = "prompt" | "held";
@@ -80,19 +81,19 @@ export class OwedChanges {
   }
 
   /** Takes a change, which is on this hub's disk afterwards. Rejects if the disk fails. */
-  async take({ scopes, by, extent, missed, isAnnounced, isRepeated }: OwedChange): Promise<OwedResponse> {
+  async take(change: OwedChange): Promise<OwedResponse> {
+    const { by, extent, missed, isAnnounced } = change;
     const { ports, peers } = this.#parts;
     const before = this.#owed;
     const others = missed.filter((region) => peers.others.includes(region));
     const name = extent === "region" && others.length > 0 && others.length === missed.length ? "held" : "prompt";
     const changedAt = ports.now();
     const held = before.away.length === 0 ? { ...before.held, wideAt: changedAt } : before.held;
-    // mutant: webhook-not-repeated, with before.repeats
-    const repeats = isRepeated ? called(before.repeats ?? [], by, scopes, changedAt) : before.repeats;
+    const { list: repeats, immediate: scopes } = afterChange(before.repeats ?? [], change, changedAt);
     const owed = { ...before, held, repeats, away: [...new Set([...before.away, ...others])], changedAt };
     this.#save({ ...owed, [name]: merged(owed[name], { scopes, by, isAnnounced }) });
     const event = this.#release(name);
-    const isLogged = this.#owed[name].scopes.length === 0;
+    const isLogged = this.#owed[name].scopes.length === 0 && scopes.length === change.scopes.length;
     for (const region of others) if (!before.away.includes(region)) void this.#probe(region);
     this.#plan();
     if (event === undefined || !isLogged) return { v: 1, state: "deferred" };
@@ -117,7 +118,7 @@ export class OwedChanges {
   /** The hub's alarm has fired: logs what is due, and asks the regions that are away whether they are back. */
   async alarm(): Promise<void> {
     this.#despiteDisk(() => {
-      this.#queueRepeats();
+      this.#queueFollowUps();
       this.#release("prompt");
       this.#release("held");
     });
@@ -130,9 +131,9 @@ export class OwedChanges {
     if (this.#owed.changedAt !== undefined) this.#save(this.#owed);
   }
 
-  #queueRepeats(): void {
+  #queueFollowUps(): void {
     const { prompt, repeats = [] } = this.#owed;
-    if (repeats.length === 0) return;
+    if (nextDueAt(repeats) === undefined) return;
     const { due, rest } = takeDue(repeats, this.#parts.ports.now());
     const queue = due.reduce((so, { scopes, by }) => merged(so, { scopes, by, isAnnounced: true }), prompt);
     this.#save({ ...this.#owed, prompt: queue, repeats: rest });
@@ -176,7 +177,7 @@ export class OwedChanges {
     const { ports, peers } = this.#parts;
     const { prompt, away, changedAt = 0, repeats = [] } = this.#owed;
     const [now, repeatAt] = [ports.now(), nextDueAt(repeats)];
-    // A repeat stays due while the disk is full.
+    // A follow-up stays due while the disk is full.
     if (repeatAt !== undefined)
       peers.wakeBy(repeatAt > now ? repeatAt : addMillis(now, millis(1000 / OWED_PER_SECOND)));
     if (prompt.scopes.length === 0 && away.length === 0) return;

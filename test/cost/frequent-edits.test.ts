@@ -1,5 +1,5 @@
-// Saves purge a site's pages faster than its origin renders one, as during an import or with a forged cookie. The
-// deployed script runs on virtual time, with a shield in Virginia.
+// Saves purge a page faster than its origin renders it, as during an import. The origin announces these purges, so they
+// keep coming after the tenth. The deployed script runs on virtual time, with a shield in Virginia.
 
 import { describe, expect, test } from "vitest";
 import { navigationFields } from "../fixtures/browser-fields.ts";
@@ -12,7 +12,8 @@ const TRIPS_MILLIS = 600;
 const many = (count, visit) => Promise.all(Array.from({ length: count }, (_, index) => visit(index)));
 
 async function editedSite(takes, route = {}) {
-  const pageAt = (path) => (path === "/news" ? { takes } : { cacheControl: "no-store" });
+  const saved = { cacheControl: "no-store", headers: { "x-cache-invalidate": "/news" } };
+  const pageAt = (path) => (path === "/news" ? { takes } : saved);
   const site = await SlowSite.start(start, { route: { invalidation: "site", ...route }, pageAt });
   for (const _ of ["scout", "fill"])
     await site.until(many(3, (index) => site.visit("/news", { from: DATA_CENTRES[index] })));

@@ -1,5 +1,5 @@
 // POST /v1/webhooks/{secret}: purges a webhook's fixed scope, whatever the body says. The purge joins a hub's queue of
-// changes (hub/owed-changes.ts), which merges a burst, and repeats the purge after its last call (hub/webhook-repeats.ts).
+// changes (hub/owed-changes.ts), which merges a burst, and repeats the purge after its last call (hub/follow-ups.ts).
 
 import { LIMITS } from "../../../config/limits.ts";
 import { millis } from "../../../config/runtime/units.ts";

@@ -3,10 +3,10 @@
 
 import { expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { PACED_HOSTS, REPEATED_WEBHOOKS } from "../../../control-plane/hub/follow-ups.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import { AWAY_PROBE_MILLIS, OWED_BURST, OWED_PURGE_BYTES } from "../../../control-plane/hub/owed-changes.ts";
-import { REPEATED_WEBHOOKS } from "../../../control-plane/hub/webhook-repeats.ts";
-import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import { pagesTag, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { OWED_BYTES, OWED_SCOPES } from "../../../control-plane/purge/widen.ts";
 import type { OwedChange } from "../../../control-plane/purge/wire.ts";
 import { met, shard, THREE } from "./hub-world.ts";
@@ -203,4 +203,67 @@ test("more webhooks than have times of their own are all repeated", async () => 
   await network.run(2 * MINUTE);
   const repeated = purges(network).slice(0, -before);
   expect(new Set(repeated.flatMap(({ scopes }) => scopes.map(({ url }) => url))).size).toBe(paths.length);
+});
+
+const pagesOf = (host: string) => [{ kind: "tag", tag: pagesTag(host) }] as const;
+const save = (network: Network, host = "site.test"): Promise<string> =>
+  take(network, [], { ...EVERYWHERE, by: `route:${host}`, isAnnounced: true, scopes: pagesOf(host) });
+
+/** Hubs two seconds after the last of these saves, which came two seconds apart. */
+async function afterTyping(saves: number): Promise<Network> {
+  const network = await met(THREE);
+  network.delay = () => 1;
+  for (let count = 0; count < saves; count++) {
+    await save(network);
+    await network.run(2_000);
+  }
+  return network;
+}
+
+test.each([
+  [10, []],
+  [11, [25]],
+  [50, [48, 78, 103]],
+])("of %i saves, ten purge at once, and the others at %j seconds, also across a restart", async (saves, later) => {
+  const network = await afterTyping(saves);
+  network.kill("weur");
+  network.start("weur");
+  await network.run(SETTLING);
+  expect(secondsOf(network, "route:site.test")).toEqual([0, 2, 4, 6, 8, 10, 12, 14, 16, 18, ...later]);
+  expect(network.isIdle).toBe(true);
+});
+
+test("while saves wait, other changes, webhooks and other hosts' saves do not", async () => {
+  const network = await afterTyping(11);
+  expect([
+    await save(network),
+    await take(network, ["/a"], EVERYWHERE),
+    await take(network, [], { ...WEBHOOK, scopes: pagesOf("site.test") }),
+    await save(network, "other.test"),
+    await save(network),
+  ]).toEqual(["deferred", "accepted", "accepted", "accepted", "deferred"]);
+  expect(secondsOf(network, "route:site.test")).toHaveLength(10);
+});
+
+test.each([
+  [10_000, 0],
+  [40_000, 1],
+  [6 * MINUTE, 10],
+])("after a rest of %i ms, %i saves purge at once again", async (rest, count) => {
+  const network = await afterTyping(11);
+  await network.run(rest);
+  for (let index = 0; index < count; index++) expect(await save(network)).toBe("accepted");
+  expect(await save(network)).toBe("deferred");
+});
+
+test("the saves of more hosts than are counted all purge, and the hub forgets the hosts", async () => {
+  const network = await met(THREE);
+  const hosts = many(PACED_HOSTS + 5, "host");
+  const counted = () => JSON.parse(network.site("weur").log.remembered("owed")).repeats.length;
+  for (const host of hosts) await save(network, host);
+  expect(counted()).toBe(PACED_HOSTS);
+  await network.run(MINUTE);
+  expect(purges(network).flatMap(({ scopes }) => scopes)).toHaveLength(hosts.length);
+  await save(network);
+  expect(counted()).toBe(1);
 });
