@@ -4,13 +4,14 @@
 
 import { sitesOfHost } from "../../config/runtime/spelling/host-aliases.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import type { Route } from "../../config/schema/schema.ts";
 import { hostsOf, pagesTag } from "../../control-plane/purge/purge-target.ts";
 import { announcedPurge } from "../http/announced-purge.ts";
 import { cacheStatusMember } from "../http/cache-status.ts";
 import type { KnownRegions } from "../regions/known-regions.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
+import { purgingRouteOf } from "../request/back-office.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
-import { isEdit } from "../request/edits.ts";
 import type { ShardId } from "../ring/known-rings.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import type { Change } from "../tier/wire.ts";
@@ -69,14 +70,17 @@ export async function purgeAnnounced<Ports extends ReportPorts>(
   if (extentOf(method, route) === undefined) return undefined;
   const purge = announcedPurge(method, url, answer);
   const answered = { method, url, route, request, status: answer.status, response: answer.fields, at: edge.now() };
-  const groups = route.invalidation === "site" && isEdit(answered) ? editedHosts(serving.admitted).map(pagesTag) : [];
+  const purging = purgingRouteOf(answered, serving.admitted);
+  const groups = purging === undefined ? [] : editedHosts(serving.admitted, purging).map(pagesTag);
   if (purge === undefined && groups.length === 0) return undefined;
-  const made = { site: `${new URL(url).origin}/`, groups, config, route };
+  // Announced URLs are bound by the residency of the request's own route.
+  const requester = purge === undefined && purging !== undefined ? purging : route;
+  const made = { site: `${new URL(url).origin}/`, groups, config, route: requester };
   return reportAnnounced(purge ?? { urls: [], prefixes: [] }, made, reportingEdge(serving, edge, ports));
 }
 
 /** The hosts whose pages an edit purges: its own, and those that its route names. */
-function editedHosts({ url, route, config }: Admitted): string[] {
+function editedHosts({ url, config }: Admitted, route: Route): string[] {
   const named = (route.invalidationHosts ?? []).flatMap((host) => sitesOfHost(config.aliases, host));
   return [...new Set([...hostsOf(url).slice(0, 1), ...named])];
 }

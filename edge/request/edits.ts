@@ -1,9 +1,9 @@
 // Tells an editor's save from other writes, for routes with `invalidation: "site"` and for the advice that names them.
-// If the owner has named the editors' paths, every write there is a save. Only on a route for the whole site must names
-// and cookies tell saves from logins and carts. In doubt a write is an edit: a needless purge costs a fetch, and a
-// missing one leaves old pages. Anybody can send a cookie, so the hubs pace these purges (control-plane/hub/owed-changes.ts).
+// If the owner has named the editors' paths, every write there is a save, except a login. Only on a route for the whole
+// site must names and cookies tell saves from carts and searches. In doubt a write is an edit: a needless purge costs a
+// fetch, and a missing one leaves old pages. Anybody can send a cookie, so the hubs pace these purges
+// (control-plane/hub/follow-ups.ts).
 
-import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { isCredential } from "../http/credentials.ts";
@@ -22,35 +22,39 @@ export interface AnsweredRequest {
   readonly at: EpochMillis;
 }
 
-const LOGIN = /\/(?:_|wp-)?(?:log|sign)[-_]?in(?:\.\w+|\/)?$/;
-
 /** Whether the origin has carried out a POST, PUT or the like. Not so for a beacon, a 307, or a redirect to a login. */
-export function isWrite({ method, url, request, status, response }: AnsweredRequest): boolean {
+export function isWrite({ method, request, status, response }: AnsweredRequest): boolean {
   if (isSafe(method) || status > 303 || request.get("sec-fetch-mode") === "no-cors") return false;
-  const [target = ""] = (response.get("location") ?? "").split("?", 1);
-  // A saved page may be named "login". Its form then leads back to its own path.
-  return status < 300 || !LOGIN.test(target) || target.replace(/^\w+:\/\/[^/]*/, "") === partsOfUrl(url).path;
+  return status < 300 || !namesLogin(response.get("location") ?? "");
 }
+
+/** The path of an absolute or relative URL. */
+const pathOf = (url: string): string => url.replace(/^\w+:\/\/[^/?#]*|[?#].*/g, "");
 
 /** Tests whether a URL's path ends in one of `names`, or its action is one. A wiki's page `Search` is not `search`. */
 function actionTest(names: string): (url: string) => boolean {
-  const inPath = new RegExp(`/_?(?:${names})(?:\\.\\w+|/)?$`);
+  const inPath = new RegExp(`(?:^|/)_?(?:${names})(?:\\.\\w+|/)?$`);
   const inQuery = new RegExp(`[?&](?:action|do)=(?:${names})(?:&|$)`);
-  return (url) => inPath.test(partsOfUrl(url).path) || inQuery.test(url);
+  return (url) => inPath.test(pathOf(url)) || inQuery.test(url);
 }
 
 const namesHeartbeat = actionTest("heartbeat|ping|keep-?alive");
-const namesOtherAction = actionTest(
-  "(?:wp-)?log-?(?:in|out)|sign[-_]?(?:in|out|up)|register|sessions?|token|search|preview",
-);
+/** Whether an absolute or relative URL is named like a login or a logout. */
+export const namesLogin = actionTest("(?:wp-)?(?:log|sign)[-_]?(?:in|out)");
+const namesOtherAction = actionTest("sign[-_]?up|register|sessions?|token|search|preview");
 const CART = /\/(?:carts?|baskets?|checkouts?)(?:[/.]|$)/;
 
 /** Whether a URL is named like a login, a cart, a search or a heartbeat. */
 export const namesNoEdit = (url: string): boolean =>
-  namesHeartbeat(url) || namesOtherAction(url) || CART.test(partsOfUrl(url).path);
+  namesHeartbeat(url) || namesLogin(url) || namesOtherAction(url) || CART.test(pathOf(url));
+
+/** Whether a form or link is sent to a login or from one. A PUT or PATCH there saves a page of that name. */
+export const isLoggingIn = ({ method, url, request }: AnsweredRequest): boolean =>
+  (method === "POST" || method === "GET") &&
+  [url, request.get("referer") ?? ""].some((one) => namesLogin(one.toLowerCase()));
 
 /** Whether the owner has declared the paths of this route as those where editors save. */
-const isBackOffice = ({ invalidation, match: { paths } }: Route): boolean =>
+export const isBackOffice = ({ invalidation, match: { paths } }: Route): boolean =>
   invalidation === "site" && paths !== undefined && !paths.some((path) => path === "/*" || path === "*");
 
 /** Who has sent a request. `maybe-member`: it has a cookie that no list knows, which may be a login. */
@@ -61,16 +65,22 @@ export function senderKindOf({ request, route }: AnsweredRequest): "member" | "m
   return cookies.some(({ name, role }) => role === "unknown" && !isNoLogin(name)) ? "maybe-member" : "guest";
 }
 
-/** Whether a request may have changed the site's pages. */
+/** Whether a write may have changed the site's pages. */
 export function isEdit(answered: AnsweredRequest): boolean {
-  const { url, route, request, response, at } = answered;
+  const { url, route, request, status, response, at } = answered;
   if (!isWrite(answered)) return false;
   const sender = senderKindOf(answered);
-  if (isBackOffice(route)) return (sender !== "guest" || request.has("cookie")) && !namesHeartbeat(url);
-  if (sender === "guest" || namesNoEdit(url)) return false;
   const isLogin = ({ name }: Cookie): boolean => roleOf({ name, value: "1" }, route) === "session";
   const set = response.all("set-cookie").map((line) => cookieSetBy(line, at));
-  if (sender !== "member") return !set.some((cookie) => isLogin(cookie) && !cookie.isDeleted);
+  const logsIn = set.some((cookie) => isLogin(cookie) && !cookie.isDeleted);
+  if (isBackOffice(route)) {
+    if (namesHeartbeat(url) || isLoggingIn(answered)) return false;
+    // An editor's cookie may be named like a guest's. But a guest who gets a session, or the form again, is logging in.
+    const isFormAgain = status === 200 && pathOf(request.get("referer") ?? "") === pathOf(url);
+    return sender !== "guest" || (request.has("cookie") && !logsIn && !isFormAgain);
+  }
+  if (sender === "guest" || namesNoEdit(url)) return false;
+  if (sender !== "member") return !logsIn;
   const logins = cookiesOf(request, route).filter(isLogin);
   const ends = ({ name }: Cookie): boolean => set.findLast((cookie) => cookie.name === name)?.isDeleted === true;
   return logins.length === 0 || !logins.every(ends);

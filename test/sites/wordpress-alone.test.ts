@@ -52,6 +52,13 @@ async function read(path: string): Promise<{ readonly isHit: boolean; readonly t
 
 const cached = (path: string) => expect.poll(async () => (await read(path)).isHit, { timeout: 30_000 }).toBe(true);
 
+const purgeIds = async (): Promise<string[]> => [
+  ...new Set((await cdn.command("purge", "list", "--json")).match(/\bweur\.\w+\.\d+/g)),
+];
+
+const follow = (selector: string) =>
+  Promise.all([ada.waitForEvent("load"), ada.locator(selector).dispatchEvent("click")]);
+
 /** The page is a hit before `save`, and has `text` long before its five minutes have passed. */
 async function expectNewAfter(path: string, text: string, save: () => Promise<unknown>): Promise<void> {
   await cached(path);
@@ -84,7 +91,7 @@ test("the heartbeat, an autosave and guests' writes purge nothing", async () => 
   // Purges are paced, so one that the editor's start has caused may still be due.
   await cdn.command("purge", "--everything", "--wait", "complete");
   await cached("/sample-page/");
-  const before = await cdn.command("purge", "list", "--json");
+  const before = await purgeIds();
   const statusOf = async (url: RegExp, page: Page, script: string): Promise<number> => {
     const answered = page.waitForResponse((one) => url.test(one.url()) && one.request().method() === "POST");
     await page.evaluate(script);
@@ -98,9 +105,28 @@ test("the heartbeat, an autosave and guests' writes purge nothing", async () => 
     await statusOf(/shop/, guest, add("/wp-json/shop/add")),
     await statusOf(/shop/, guest, add("/index.php?rest_route=/shop/add")),
   ]).toEqual([200, 200, 200, 200, 200]);
-  const idsIn = (list: string): string[] => [...new Set(list.match(/\bweur\.\w+\.\d+/g))];
-  expect(idsIn(await cdn.command("purge", "list", "--json"))).toEqual(idsIn(before));
+  expect(await purgeIds()).toEqual(before);
   expect((await read("/sample-page/")).isHit).toBe(true);
+});
+
+test("browsing five screens purges nothing", async () => {
+  await ada.goto("/wp-admin/tools.php");
+  const before = await purgeIds();
+  for (const menu of ["posts", "pages", "comments", "users", "settings"]) await follow(`#menu-${menu} > a`);
+  expect(ada.url()).toContain("options-general.php");
+  expect(await purgeIds()).toEqual(before);
+});
+
+test("Trash withdraws a post, and a bulk action brings it back", async () => {
+  const republish = "<?php add_filter('wp_untrash_post_status', fn() => 'publish');";
+  await site.deploy({ "wp-content/mu-plugins/republish.php": republish });
+  await ada.goto("/wp-admin/edit.php");
+  await cached("/");
+  await expectNewAfter("/hello-world/", "could not be found", () => follow("#post-1 .submitdelete"));
+  await follow(".subsubsub .trash a");
+  await ada.check("#cb-select-1");
+  await ada.selectOption("#bulk-action-selector-top", "untrash");
+  await expectNewAfter("/", "Hello world!", () => follow("#doaction"));
 });
 
 test.each([

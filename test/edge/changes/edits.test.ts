@@ -1,6 +1,7 @@
 // `invalidation: "site"`: which writes are edits, and what their purge removes.
 
 import { expect, test } from "vitest";
+import { wordPressRoutes } from "../../../control-plane/init/wordpress.ts";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";
 
 const MEMBER = { cookie: "sessionid=ann" };
@@ -36,6 +37,8 @@ test.each([
   expect(cdn.purgedTags).toEqual(purges ? ["meridian-pages:site.test"] : []);
 });
 
+const from = (path: string) => ({ referer: `http://site.test${path}` });
+const STRANGER = { cookie: "_ga=1; csrftoken=2" };
 const redirect = (status: number, location: string) => ({ status, fields: { location } });
 
 test.each([
@@ -44,7 +47,18 @@ test.each([
   ["POST /admin/sessions", MEMBER, {}, true],
   ["POST /admin/categories/baskets/12", MEMBER, {}, true],
   ["POST /admin/index.php?action=preview", MEMBER, {}, true],
-  ["POST /admin/pages/login", MEMBER, redirect(303, "http://site.test/admin/pages/login?saved"), true],
+  ["POST /admin/login/?next=/admin/", MEMBER, {}, false],
+  ["POST /admin/login", MEMBER, redirect(303, "/admin/login?failed"), false],
+  ["POST /admin/Account/SignIn", MEMBER, setting("sessionid=ann"), false],
+  ["POST /admin/index.php?action=login", MEMBER, {}, false],
+  ["POST /admin/logout", MEMBER, redirect(303, "/"), false],
+  ["POST /admin/check", { ...MEMBER, ...from("/admin/login") }, redirect(303, "/admin/"), false],
+  ["POST /admin/index.php", { ...STRANGER, ...from("/admin/index.php") }, {}, false],
+  ["POST /admin/index.php", STRANGER, setting("sessionid=ann"), false],
+  ["POST /admin/index.php", { ...MEMBER, ...from("/admin/index.php") }, {}, true],
+  ["POST /admin/tea", MEMBER, redirect(302, "login.php"), false],
+  ["PATCH /admin/pages/login", MEMBER, {}, true],
+  ["POST /admin/pages/login/edit", MEMBER, {}, true],
   ["POST /admin/tea", { cookie: "consent_manager_editor=ann" }, {}, true],
   ["POST /admin/tea", { cookie: "editor=ann" }, setting("sessionid=renewed"), true],
   ["PUT /admin/tea", { authorization: "Bearer 1" }, {}, true],
@@ -59,6 +73,72 @@ test.each([
   const cdn = new TwoTiers({ match: { paths: ["/admin/*"] }, mode: "bypass", invalidation: "site" }, () => said);
   await cdn.get(target, fields, method);
   expect(cdn.purgedTags).toEqual(purges ? ["meridian-pages:site.test"] : []);
+});
+
+/** The hosts whose pages a request purges, with a route for everything after these. */
+async function purgedHosts(routes: readonly object[], line: string, fields: object, said: object): Promise<string[]> {
+  const [method, target] = line.split(" ");
+  const all = [...routes, { name: "all" }].map((route) => ({ ...route, origin: "shop" }));
+  const cdn = new TwoTiers(all, () => said);
+  await cdn.get(target, fields, method);
+  return cdn.purgedTags.map((tag) => tag.replace("meridian-pages:", ""));
+}
+
+const PURGING = { invalidation: "site", invalidationHosts: ["de.test"] };
+const OFFICES = [
+  { name: "app", match: { when: { fields: { "X-App": ["1"] } } }, mode: "bypass" },
+  { name: "api", match: { paths: ["/api/*"] }, mode: "bypass" },
+  { name: "drafts", match: { paths: ["/admin/drafts"] }, mode: "bypass" },
+  { name: "editors", match: { paths: ["/admin", "/admin/*"] }, mode: "bypass", ...PURGING },
+  { name: "wiki", match: { paths: ["/wiki/*"] }, ...PURGING },
+  { name: "counter", match: { paths: ["/count"] }, invalidation: "never" },
+];
+const EDITOR = { cookie: "CMS-KEY=1", ...from("/admin/posts?page=2") };
+const DONE = redirect(302, "/admin/posts?done#top");
+
+test.each([
+  ["PATCH /api/pages/tea", EDITOR, {}, true],
+  ["POST /upload", { ...EDITOR, ...from("/admin") }, {}, true],
+  ["POST /upload", from("/admin"), {}, false],
+  ["POST /upload", EDITOR, { status: 403 }, false],
+  ["POST /upload", { ...EDITOR, ...from("/administration?from=/admin/") }, {}, false],
+  ["POST /upload", { ...EDITOR, referer: "http://other.test/admin/" }, {}, false],
+  ["POST /upload", { ...EDITOR, referer: "http://[" }, {}, false],
+  ["POST /api/auth/login", EDITOR, {}, false],
+  ["POST /api/auth/ping", EDITOR, {}, false],
+  ["POST /admin/drafts", EDITOR, {}, false],
+  ["POST /admin/tea", { ...EDITOR, "x-app": "1" }, {}, true],
+  ["POST /count", EDITOR, {}, false],
+  ["POST /api/likes", { cookie: "banner=1", ...from("/wiki/Tea") }, {}, false],
+  ["POST /api/pages", { ...MEMBER, ...from("/wiki/Tea") }, {}, true],
+  ["GET /admin/posts?trash=7", { ...EDITOR, "sec-fetch-dest": "document", accept: "text/html" }, DONE, true],
+  ["GET /admin/theme/dark", EDITOR, redirect(301, "../themes"), true],
+  ["GET /api/trash/7", EDITOR, DONE, true],
+  ["GET /admin/posts", EDITOR, {}, false],
+  ["GET /admin/posts", EDITOR, { status: 304 }, false],
+  ["GET /admin/posts?a", EDITOR, redirect(301, "/admin/posts/?a"), false],
+  ["GET /admin/posts", EDITOR, redirect(302, "/Account/Login?next=/admin"), false],
+  ["GET /admin/posts", EDITOR, redirect(302, "https://sso.test/"), false],
+  ["GET /admin/logout", EDITOR, redirect(302, "/"), false],
+  ["GET /admin/avatar", { ...EDITOR, "sec-fetch-dest": "image", accept: "image/*" }, DONE, false],
+  ["GET /admin", { ...EDITOR, ...STRANGER }, DONE, false],
+  ["GET /admin", { ...MEMBER, ...from("/tea") }, DONE, false],
+  ["GET /admin", { ...MEMBER, ...from("/admin/login") }, DONE, false],
+  ["GET /admin", MEMBER, DONE, false],
+])("by the page that sends it, %s with %j, answered with %j, purges: %s", async (line, fields, said, purges) => {
+  expect(await purgedHosts(OFFICES, line, fields, said)).toEqual(purges ? ["site.test", "de.test"] : []);
+});
+
+test.each([
+  ["GET /wp-admin/post.php?action=trash", "/wp-admin/edit.php", redirect(302, "edit.php"), 1],
+  ["GET /wp-admin/admin-post.php?action=copy", "/wp-admin/edit.php", redirect(302, "edit.php"), 1],
+  ["POST /wp-admin/admin-ajax.php", "/wp-admin/edit.php", {}, 0],
+  ["POST /wp-json/wp/v2/posts/1/autosaves", "/wp-admin/post.php", {}, 0],
+  ["POST /?wc-ajax=add", "/index.php?p=1", {}, 0],
+])("with the routes for WordPress, %s from %s, answered with %j, purges %i times", async (line, page, said, times) => {
+  const routes = wordPressRoutes([""]).map(({ route }) => route);
+  const fields = { ...MEMBER, ...from(page), accept: line.startsWith("GET") ? "text/html" : "application/json" };
+  expect(await purgedHosts(routes, line, fields, said)).toHaveLength(times);
 });
 
 test("a route for /* covers the whole site, so a cart's write purges nothing there", async () => {

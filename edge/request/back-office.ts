@@ -1,0 +1,63 @@
+// Finds the route whose `invalidation: "site"` applies to a request. Owners know where editors work, but not where those
+// pages send their saves. So a write from a page of the back office counts on other routes too, and so does a link that
+// acts and then redirects, such as WordPress's Trash. A forged `Referer` can only cause a purge, as a forged cookie can.
+
+import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
+import { normaliseUrl, partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import type { Config, Route } from "../../config/schema/schema.ts";
+import { comparable, compiled, hostOf } from "../route/match-route.ts";
+import type { Admitted } from "./admit.ts";
+import { meets } from "./conditions.ts";
+import { type AnsweredRequest, isBackOffice, isEdit, isLoggingIn, isWrite, namesLogin, senderKindOf } from "./edits.ts";
+
+/** The back offices whose hosts and paths cover a normalized URL, whichever route takes its requests. */
+export function backOfficesAt(routes: readonly Route[], url: string): Route[] {
+  const { host, path } = partsOfUrl(url);
+  return compiled(routes)
+    .filter(({ route, hosts, paths }) => isBackOffice(route) && hosts(hostOf(host)) && paths(comparable(path)))
+    .map(({ route }) => route);
+}
+
+/** Whether the owner has put `route` before a back office to exempt this URL's writes, as for WordPress's heartbeat. */
+export function isExempted(routes: readonly Route[], route: Route, url: string): boolean {
+  if (route.invalidation === "site" || route.match.paths === undefined) return false;
+  const position = routes.findIndex(({ name }) => name === route.name);
+  return backOfficesAt(routes, url).some((one) => routes.indexOf(one) > position);
+}
+
+/** The route on whose behalf a request purges the site's pages; undefined if the request is no edit. */
+export function purgingRouteOf(answered: AnsweredRequest, { config, place }: Admitted): Route | undefined {
+  const { url, route, request } = answered;
+  if (route.invalidation === "site" && isEdit(answered)) return route;
+  const isLink = isActingLink(answered, config);
+  if (!isLink && (!isWrite(answered) || isExempted(config.routes, route, url))) return undefined;
+  const page = urlOnSite(request.get("referer"), url, config);
+  if (page === undefined || isLoggingIn(answered)) return undefined;
+  return backOfficesAt(config.routes, page).find((office) => {
+    const { mode, match } = office;
+    if (match.when && !meets(match.when, { fields: request, country: place.country })) return false;
+    const inOffice = { ...answered, route: office };
+    const sender = senderKindOf(inOffice);
+    // Guests may read the pages of a route that caches, such as `/wiki/*`.
+    if (mode === "cache" && sender !== "member") return false;
+    return isLink ? sender !== "guest" : isEdit(inOffice);
+  });
+}
+
+/** Whether a link was redirected within the site, other than for a login or to correct its final slash or scheme. */
+function isActingLink({ method, url, request, status, response }: AnsweredRequest, config: Config): boolean {
+  if (method !== "GET" || status < 301 || status > 303) return false;
+  // Images and scripts' calls are no links. A script that follows one for the browser asks for HTML.
+  if (request.has("sec-fetch-dest") && !request.get("accept")?.includes("text/html")) return false;
+  const next = urlOnSite(response.get("location"), url, config);
+  const plain = (one: string): string => one.replace(/^https?|\/(?=\?|$)/g, "");
+  return next !== undefined && plain(next) !== plain(url) && !namesLogin(next.toLowerCase());
+}
+
+/** The normalized URL that a header names; undefined unless it has the host of `url`, or an alias of it. */
+function urlOnSite(reference: string | undefined, url: string, { aliases }: Config): string | undefined {
+  if (!reference || !URL.canParse(reference, url)) return undefined;
+  const normal = normaliseUrl(new URL(reference, url).href.replace(/#.*/, ""));
+  const named = normal.kind === "url" ? withoutAlias(aliases, normal.url) : undefined;
+  return named !== undefined && partsOfUrl(named).host === partsOfUrl(url).host ? named : undefined;
+}
