@@ -11,6 +11,7 @@ import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { partsOfUrl, withTarget } from "../../config/runtime/spelling/normal-url.ts";
 import { ttlSchema } from "../../config/schema/route-parts.ts";
 import type { Route } from "../../config/schema/schema.ts";
+import { backOfficesAt, isExempted } from "../request/back-office.ts";
 import { namesNoEdit } from "../request/edits.ts";
 import { namesFile } from "../request/static-files.ts";
 import { anyOf, matchRoute } from "../route/match-route.ts";
@@ -34,17 +35,24 @@ interface Evidence {
   readonly traffic?: { readonly saves?: readonly Save[] };
 }
 
-/** An observed write, with the route that matches it now. */
-interface RoutedWrite extends Save {
+/** An observed write, with the route that would take it now, or purge for it. */
+interface RoutedWrite extends Omit<Save, "route"> {
   readonly route: Route;
   readonly path: string;
 }
+
+const writeMethodsOf = (route: Route | undefined): string[] =>
+  WRITE_METHODS.filter((method) => route?.match.methods?.includes(method) ?? true);
 
 function writesOf({ routes, traffic }: Evidence, ...kinds: Save["kind"][]): RoutedWrite[] {
   return (traffic?.saves ?? []).flatMap((write) => {
     const { host, path } = partsOfUrl(write.url);
     if (!kinds.includes(write.kind) || path.includes("*")) return [];
-    const route = WRITE_METHODS.map((method) => matchRoute(routes, { host, path, method })).find(Boolean);
+    // The routes may have changed since. The route that took the write shows its method and the conditions that it met.
+    const taken = routes.find(({ name }) => name === write.route);
+    const meets = (when: unknown): boolean => JSON.stringify(when) === JSON.stringify(taken?.match.when);
+    const matches = writeMethodsOf(taken).map((method) => matchRoute(routes, { host, path, method, meets }));
+    const route = taken && (taken.invalidation === "site" || matches.includes(taken)) ? taken : matches.find(Boolean);
     return route === undefined ? [] : [{ ...write, route, path }];
   });
 }
@@ -69,9 +77,17 @@ export const editorsSaves = memoizedFor((evidence: Evidence): readonly RoutedWri
     // only in a folder apart from the guests' pages.
     return near.length > 0 || ["", ...pages.map((one) => firstFolderOf(one.path))].includes(firstFolderOf(path));
   }
+  /** Whether the owner keeps a write from purging: by an earlier route, or by conditions that public pages do not meet. */
+  const isLeftOut = ({ url, route }: RoutedWrite): boolean =>
+    isExempted(evidence.routes, route, url) ||
+    (route.invalidation !== "site" &&
+      outside.some((other) => other.url === url) &&
+      backOfficesAt(evidence.routes, url).some(({ match }) => match.when !== undefined));
   const mayPurge = ({ invalidation, safePost }: Route): boolean =>
     invalidation === "site" || (!evidence.isPurged && invalidation !== "never" && safePost === "never");
-  return writesOf(evidence, "save", "item-save").filter((one) => !isPublic(one) && mayPurge(one.route));
+  return writesOf(evidence, "save", "item-save").filter(
+    (one) => !isPublic(one) && !isLeftOut(one) && mayPurge(one.route),
+  );
 });
 
 /** A URL's host. It goes into commands that users paste, so a host with a shell's special characters is left out. */
@@ -96,7 +112,7 @@ export function editorsAdvice(evidence: Evidence, names: Set<string>): Advice[] 
     const others = hosts.filter((host) => saves.some(({ url }) => hostOf(url)[0] !== host));
     const invalidationHosts = [...new Set([...(route.invalidationHosts ?? []), ...others])];
     const purging = { ...route, invalidation: "site" as const, ...(others.length > 0 && { invalidationHosts }) };
-    const methods = WRITE_METHODS.filter((method) => route.match.methods?.includes(method) ?? true);
+    const methods = writeMethodsOf(route);
     const added = (like: Route, base: string, paths: string[]): AdviceStep[] | undefined => {
       const name = freeName(base, names);
       names.add(name);

@@ -12,12 +12,25 @@ import { firstFolderOf } from "./patterns.ts";
  * page. `outside`: the write came from a page in another folder. `announced`: the origin purges. Release 0.15 reports
  * some saves as `item-save`, and both guests and members' scripts as `no-save`.
  */
-export const SAVE_KINDS = ["save", "item-save", "public", "no-save", "outside", "announced"] as const;
+const SAVE_KINDS = ["save", "item-save", "public", "no-save", "outside", "announced"] as const;
 
 export interface Save {
   readonly kind: (typeof SAVE_KINDS)[number];
   /** Without a query. */
   readonly url: string;
+  /** The name of the route that has taken a `save`, or has purged for it. Releases up to 0.16 do not report it. */
+  readonly route?: string;
+}
+
+/** In the list, a cause with this prefix names such a route. */
+export const SAVING_ROUTE = "@";
+
+/** The writes that the list has counted for a URL. */
+export function savesAt(url: string, causes: readonly string[]): Save[] {
+  const routes = causes.flatMap((cause) => (cause.startsWith(SAVING_ROUTE) ? cause.slice(SAVING_ROUTE.length) : []));
+  return SAVE_KINDS.filter((kind) => causes.includes(kind)).flatMap((kind): Save[] =>
+    kind === "save" && routes.length > 0 ? routes.map((route) => ({ kind, url, route })) : [{ kind, url }],
+  );
 }
 
 /** Where members change what only they see. */

@@ -9,10 +9,11 @@ import { PURGE_NOT_HERE, reportedMethod, SENT_METHOD_FIELD } from "../../config/
 import { toSeconds } from "../../config/runtime/units.ts";
 import { refusalsIn, writesIn } from "../advice/hazards.ts";
 import { missOf, nameOfMiss, withoutQuery } from "../advice/miss.ts";
-import { type Save, saveKindsOf } from "../advice/saves.ts";
+import { SAVING_ROUTE, type Save, saveKindsOf } from "../advice/saves.ts";
 import { isCollapsedAtEdge } from "../http/cache-status.ts";
 import { tagsOf } from "../http/tags.ts";
 import { EDGE_LIMITS } from "../limits.ts";
+import { purgingRouteOf } from "../request/back-office.ts";
 import { cookiesIn, cookiesOf } from "../request/cookies.ts";
 import type { Answered } from "../tier/wire.ts";
 import { addCookies } from "./comparison.ts";
@@ -191,11 +192,14 @@ function countHazards(tops: Tops, { request: { admitted, received }, response }:
     response: given.fields,
     at,
   };
-  const add = (list: TopList, { kind, url }: Hazard | Save): void =>
-    addTop(tops, list, url, { requests: 1, causes: { [kind]: 1 }, before: 0 }, EDGE_LIMITS.topNames);
+  const add = (list: TopList, { kind, url }: Hazard | Save, more: Readonly<Record<string, number>> = {}): void =>
+    addTop(tops, list, url, { requests: 1, causes: { [kind]: 1, ...more }, before: 0 }, EDGE_LIMITS.topNames);
   for (const write of writesIn(answered)) add("writes", write);
   for (const refusal of refusalsIn(answered)) add("refusals", refusal);
-  for (const kind of saveKindsOf(answered)) add("saves", { kind, url: withoutQuery(url) });
+  for (const kind of saveKindsOf(answered)) {
+    const saving = kind === "save" ? (purgingRouteOf(answered, admitted) ?? route) : undefined;
+    add("saves", { kind, url: withoutQuery(url) }, saving && { [SAVING_ROUTE + saving.name]: 1 });
+  }
 }
 
 /** Adds what the body of a miss has shown. The request itself is counted when its header is sent. */

@@ -14,7 +14,7 @@ import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import type { Evidence } from "../../../edge/advice/evidence.ts";
 import { isListable } from "../../../edge/advice/remedies.ts";
-import { SAVE_KINDS } from "../../../edge/advice/saves.ts";
+import { savesAt } from "../../../edge/advice/saves.ts";
 import { changingCookies, costlyCookies } from "./costly-cookies.ts";
 
 /** The most frequent misses of all regions that are tried. */
@@ -45,9 +45,7 @@ export function trafficEvidence(
     ({ verdict, name }) => verdict === "harmless" && isListable(name.replace(/\*$/, "")),
   );
   const requests = sum(Object.values(tops.routes ?? {}).map((counts) => counts.requests));
-  const saves = Object.entries(tops.saves ?? {}).flatMap(([url, { causes }]) =>
-    SAVE_KINDS.filter((kind) => kind in causes).map((kind) => ({ kind, url })),
-  );
+  const saves = Object.entries(tops.saves ?? {}).flatMap(([url, { causes }]) => savesAt(url, Object.keys(causes)));
   const setCookies = Object.keys(tops.setCookies ?? {}).map((entry) => parseCookieEntry(entry).name);
   const traffic = { now, harmlessCookies, changingCookies: changingCookies(tops, routes), setCookies, saves };
   const announces = saves.some(({ kind }) => kind === "announced");

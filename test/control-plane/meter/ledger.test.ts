@@ -30,7 +30,7 @@ import {
 import { METER_LIMITS } from "../../../control-plane/meter/limits.ts";
 import { decodePush } from "../../../control-plane/meter/push.ts";
 import { addTo, emptyTotals, METER_SERIES, mergeTotals } from "../../../control-plane/meter/totals.ts";
-import { SAVE_KINDS } from "../../../edge/advice/saves.ts";
+import { SAVING_ROUTE } from "../../../edge/advice/saves.ts";
 
 const T0 = epochMillis(1_800_000_000_000);
 const at = (millis: number): EpochMillis => epochMillis(T0 + millis);
@@ -220,7 +220,7 @@ test.each(
     misses,
     writes: hazards(["write", "create", "member-write", "editor"]),
     refusals: hazards(["denial", "redirect"]),
-    saves: hazards(SAVE_KINDS),
+    saves: hazards(Array.from({ length: TOP_CAUSES }, (_, index) => SAVING_ROUTE + `${index}`.padEnd(32, "r"))),
     paths: paths(PATH_LISTS.paths),
     failures: paths(PATH_LISTS.failures),
   };

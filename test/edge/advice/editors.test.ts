@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { validate } from "../../../config/schema/validate.ts";
+import { wordPressRoutes } from "../../../control-plane/init/wordpress.ts";
 import { CONFIG } from "../../fixtures/shard-world.ts";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";
 import { adviceOn, followed, printed, topsOf } from "./owner.ts";
@@ -100,6 +101,28 @@ test("the owner's route for the back office gets the setting, and no copy", asyn
   const routes = [{ name: "admin", match: { paths: ["/admin/*"] }, origin: "shop", mode: "bypass" }, ALL];
   const [advice] = adviceOn(await site([["POST /admin/posts/7", MEMBER, JSON_TYPE]], routes));
   expect(advice.steps).toEqual([{ text: "Set on the route admin:", lines: ['invalidation: "site",'] }]);
+});
+
+const WORDPRESS = wordPressRoutes([""]).map(({ route }) => route);
+const PANEL = { name: "panel", match: { paths: ["/panel/*"] }, mode: "bypass", invalidation: "site" };
+const IN_APP = { when: { fields: { "X-App": ["1"] } } };
+const APP = { ...PANEL, match: { paths: ["/api/*"], ...IN_APP } };
+
+test.each([
+  ["POST /wp-admin/admin-ajax.php", from("/wp-admin/edit.php"), [], WORDPRESS],
+  ["POST /wp-admin/admin-ajax.php", { accept: "application/json" }, [], WORDPRESS],
+  ["POST /wp-admin/admin-ajax.php", from("/tea"), [], WORDPRESS],
+  ["POST /wp-json/shop/add", from("/tea"), [], WORDPRESS],
+  ["POST /api/pages/tea", from("/panel/pages"), [], [PANEL]],
+  ["POST /api/pages/tea", {}, ["all"], [PANEL]],
+  ["POST /api/pages/tea", { "x-app": "1" }, [], [APP]],
+  ["POST /api/pages/tea", {}, ["all"], [APP]],
+  ["POST /api/pages/tea", { "x-app": "1" }, ["app"], [{ name: "app", match: IN_APP, mode: "bypass" }]],
+  ["PUT /panel/tea", {}, ["all"], [{ ...PANEL, match: { ...PANEL.match, methods: ["POST"] } }]],
+])("the route that took %s with %j decides that %j need a purge", async (line, fields, names, routes) => {
+  const all = [...routes.map((route) => ({ ...route, origin: "shop" })), ALL];
+  const cdn = await site([[line, { ...MEMBER, ...fields }, JSON_TYPE]], all);
+  expect(adviceOn(cdn).flatMap(({ renewsPages, route }) => (renewsPages ? route : []))).toEqual(names);
 });
 
 /** Lists with one request for each of these URLs. */
