@@ -20,13 +20,15 @@ export async function askForPlace(proposal: PlaceProposal, { say, ask }: Dialogu
   say("Where does the site's server run in production? Every miss goes through the region nearest to it.");
   for (const ids of [REGION_IDS.slice(0, 6), REGION_IDS.slice(6)]) say(`  ${ids.map(regionText).join(", ")}`);
   if (isProposed) say(`${placeText(proposal.place)} is a guess: ${proposal.basis}.`);
-  const prompt = `A region, latitude,longitude, or ? if you do not know [${isProposed ? placeText(proposal.place) : "?"}]: `;
+  const prompt = `A region, a city, latitude,longitude, or ? if you do not know [${isProposed ? placeText(proposal.place) : "?"}]: `;
   for (;;) {
     const answer = (await ask(prompt))?.trim();
     if (answer === "" && isProposed) return { kind: "given", place: proposal.place };
     if (!answer || DOES_NOT_KNOW.test(answer)) return { kind: "unknown", reason: "no place was given" };
     const place = parsePlace(answer);
     if (place !== undefined) return { kind: "given", place };
-    say(`"${answer}" is neither a region of the list, nor coordinates such as 50.1,8.7.`);
+    say(
+      `"${answer}" is neither a region nor a known city. Give the nearest of the list, or coordinates such as 50.1,8.7.`,
+    );
   }
 }

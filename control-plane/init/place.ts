@@ -1,15 +1,10 @@
 // The origin's `place` in a first configuration: how a person writes one, which regions it needs, and what `init` says
 // about it. Only a place that a person has given or confirmed is written without the word "guess".
 
+import { dataCentre } from "../../config/runtime/world/data-centres.ts";
 import { roundTrip } from "../../config/runtime/world/distance.ts";
 import { parseMeridianFrom } from "../../config/runtime/world/meridian-from.ts";
-import {
-  type Coordinates,
-  isRegionId,
-  REGION_IDS,
-  REGIONS,
-  type RegionId,
-} from "../../config/runtime/world/regions.ts";
+import { type Coordinates, REGION_IDS, REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
 import { CLEARLY_NEARER } from "../../config/schema/places.ts";
 import { inline } from "../../config/schema/written-route.ts";
 
@@ -28,11 +23,28 @@ const USUAL_REGIONS = ["wnam", "enam", "weur", "apac", "oc"] as const satisfies 
 /** The regions in which the platform runs objects. Any other would be a second copy in one of these. */
 const REAL_REGIONS: readonly RegionId[] = REGION_IDS.filter((id) => REGIONS[id].runsIn === undefined);
 
-/** Reads a region or `latitude,longitude`; undefined for all else. */
+/** Data centres in the cities after which hosting providers name their sites, besides the regions' own. */
+const CITIES = `ARN Stockholm, ATL Atlanta, BOM Mumbai, CDG Paris, CGK Jakarta, CPT Cape Town, DFW Dallas, DUB Dublin,
+  EWR New York, FRA Frankfurt, HEL Helsinki, HKG Hong Kong, KIX Osaka, LHR London, MAD Madrid, MEL Melbourne, MIA Miami,
+  MUC Munich, MXP Milan, ORD Chicago, SEA Seattle, SJC San Francisco, TXL Berlin, VIE Vienna, YUL Montreal, YYZ Toronto,
+  ZRH Zurich`.split(/,\s+/);
+
+/** A name without case and accents. */
+const plainName = (name: string): string =>
+  name
+    .trim()
+    .toLowerCase()
+    .normalize("NFD")
+    .replace(/\p{Mark}/gu, "");
+
+/** Reads a region, a city or `latitude,longitude`; undefined for all else. */
 export function parsePlace(text: string): OriginPlace | undefined {
-  const word = text.trim().toLowerCase();
-  if (isRegionId(word)) return word;
-  const parsed = parseMeridianFrom(word);
+  const isNamed = (name: string): boolean => plainName(name) === plainName(text);
+  const region = REGION_IDS.find((id) => [id, REGIONS[id].city, regionText(id)].some(isNamed));
+  if (region !== undefined) return region;
+  const city = CITIES.find((entry) => isNamed(entry.slice(4)));
+  if (city !== undefined) return dataCentre(city.slice(0, 3))?.place;
+  const parsed = parseMeridianFrom(text);
   return parsed.kind === "coordinates" ? parsed.coordinates : undefined;
 }
 
@@ -44,7 +56,7 @@ export const placeText = (place: OriginPlace): string =>
   typeof place === "string" ? regionText(place) : `${place.latitude},${place.longitude}`;
 
 /** What `parsePlace` accepts, as the object of a sentence. */
-export const PLACE_FORMS = `latitude,longitude such as 50.1,8.7, or a region: ${REGION_IDS.map(regionText).join(", ")}`;
+export const PLACE_FORMS = `latitude,longitude such as 50.1,8.7, or the nearest region or its city: ${REGION_IDS.map(regionText).join(", ")}`;
 
 /** A place as coordinates. */
 export const pointOf = (place: OriginPlace): Coordinates => (typeof place === "string" ? REGIONS[place].place : place);

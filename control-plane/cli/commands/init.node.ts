@@ -67,7 +67,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .option("--host <name>", "the site's name, if its server has several sites (default: found by trying)", parseHost)
     .option(
       "--place <place>",
-      "where the server runs: a region such as weur, or latitude,longitude (default: asked, or guessed from its address)",
+      "where the server runs: a region such as weur, a city, or latitude,longitude (default: asked, or guessed from its address)",
       placeOption,
     )
     .option(

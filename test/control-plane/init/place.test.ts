@@ -123,7 +123,12 @@ describe("a proposal", () => {
 test.each([
   ["DE", [""], "weur"],
   ["DE", [" APAC "], "apac"],
-  ["DE", ["Frankfurt", "91,0", "50.1, 8.7"], { latitude: 50.1, longitude: 8.7 }],
+  ["US", ["Amsterdam"], "weur"],
+  ["US", ["weur (Amsterdam)"], "weur"],
+  ["US", ["sao paulo"], "sam"],
+  ["US", ["Frankfurt"], { latitude: 50, longitude: 9 }],
+  ["US", ["Zürich"], { latitude: 47, longitude: 9 }],
+  ["DE", ["Atlantis", "91,0", "50.1, 8.7"], { latitude: 50.1, longitude: 8.7 }],
   ["DE", ["?"], undefined],
   ["DE", ["I don't know"], undefined],
   ["DE", [], undefined],
