@@ -73,6 +73,8 @@ export function mountObservation(on: Mount): void {
       return problemResponse(problem("malformed-query", `${explained.parameter}: ${explained.detail}`));
     }
     const { explanation } = explained;
+    // Advice comes from other visitors' misses, and says nothing about a request that reaches no cache.
+    if (explanation.edgeAnswer !== undefined) return Response.json(explanation);
     const [meters, { advice, tops }] = await Promise.all([
       askAll<MeterTotals>(ports, ports.meter, { path: "/totals" }),
       advisedTops(ports, token, explanation.url),

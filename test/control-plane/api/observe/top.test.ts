@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { explainCause } from "../../../../config/runtime/causes.ts";
 import { sha256 } from "../../../../config/runtime/digest.worker.ts";
 import type { TopCounts } from "../../../../config/runtime/metrics/tops.ts";
+import { EXAMPLES } from "../../../../control-plane/api/examples.ts";
 import type { TopsAnswer } from "../../../../control-plane/api/observe/top.ts";
 import { FAILURES } from "../../../../origin/failure.ts";
 import { Deployment, TOKENS } from "../deployment.ts";
@@ -105,7 +106,7 @@ test("the cookies of all regions are added up before they are judged, and a limi
   expect(answer).not.toHaveProperty("cookies");
 });
 
-test("the misses of all regions get advice, but not for a limited token", async () => {
+test("the misses of all regions get advice, but not for a limited token or a refused visitor", async () => {
   const measured = async (world: Deployment): Promise<TopsAnswer> => {
     const miss = {
       ...{ url: "https://shop.example/a", route: "all", cause: "no-store", wants: "page", status: 200 },
@@ -116,7 +117,17 @@ test("the misses of all regions get advice, but not for a limited token", async 
     for (const region of ["weur", "enam"] as const) world.measure(region, {}, lists);
     return tops(world);
   };
-  expect((await measured(await Deployment.start())).advice).toMatchObject([{ kind: "origin", share: 8 / 20 }]);
+  const world = await Deployment.start();
+  expect((await measured(world)).advice).toMatchObject([{ kind: "origin", share: 8 / 20 }]);
+  const explained = async (more: object): Promise<unknown> => {
+    const url = "https://shop.example/a";
+    world.explained = { kind: "explained", explanation: { ...EXAMPLES.explanation, url, ...more } } as never;
+    return (await world.request(`/v1/explain?url=${url}`, { as: "read" })).json();
+  };
+  expect(await explained({})).toHaveProperty("advice");
+  expect(await explained({ edgeAnswer: { status: 403, reason: "not-allowed", text: "" } })).not.toHaveProperty(
+    "advice",
+  );
   const limited = {
     name: "shop",
     sha256: await sha256(TOKENS.read),
