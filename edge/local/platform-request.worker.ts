@@ -8,7 +8,7 @@ import { parseJson } from "../../config/runtime/parse-json.ts";
 import { CF_FIELD } from "../../config/runtime/test-run.ts";
 import { now } from "../../config/runtime/timers.worker.ts";
 import { dataCentre, nearestDataCentre } from "../../config/runtime/world/data-centres.ts";
-import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
+import { localAddress } from "../request/client.ts";
 import { locate } from "../route/geo/locate.ts";
 import { vouchedFacts } from "../serve/serve.worker.ts";
 import { countriesFor } from "./addresses.worker.ts";
@@ -68,8 +68,7 @@ export async function asOnPlatform(sent: Request, env: Environment): Promise<Req
   const request = new Request(scheme === "https" ? new Request(sent.url.replace(/^http:/, "https:"), sent) : sent, {
     cf,
   });
-  const address = parseIpAddress(from ?? "") ?? parseIpAddress(assertedAddress ?? "");
-  request.headers.set("cf-connecting-ip", address?.text ?? "127.0.0.1");
+  request.headers.set("cf-connecting-ip", localAddress(from, assertedAddress) ?? "127.0.0.1");
   request.headers.set("cf-ipcountry", cf.country);
   request.headers.set("cf-ray", `${crypto.randomUUID().replaceAll("-", "").slice(-16)}-${cf.colo}`);
   request.headers.set("x-forwarded-proto", scheme);

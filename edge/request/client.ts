@@ -1,5 +1,5 @@
 // Which facts about a client are trusted. In production: the platform's address and `request.cf`. Locally: what the
-// front door signs, and the place that the client itself claims, which is a purpose of local mode. Fields that a client
+// front door signs, and the place or address that the client claims, which is a purpose of local mode. Fields that a client
 // could have sent are never trusted: locally the runtime invents `cf` and forwards `CF-Connecting-IP`, and in
 // production `Meridian-From` has no meaning. Untrusted facts do not leave this file.
 
@@ -33,13 +33,18 @@ export function clientOf(input: {
   readonly meridianFrom?: string | undefined;
   readonly local: boolean;
 }): TrustedClient {
-  const address = parseIpAddress((input.local ? input.assertion : input.cf?.connectingIp) ?? "")?.text;
   if (input.local) {
+    const address = localAddress(input.meridianFrom, input.assertion);
     // The front door and the regions' own ports use plain HTTP, whatever a client writes into X-Forwarded-Proto.
     return { address, scheme: input.assertedScheme ?? "http", from: input.meridianFrom };
   }
+  const address = parseIpAddress(input.cf?.connectingIp ?? "")?.text;
   const scheme = input.cf?.scheme ?? "https";
   if (input.cf === undefined) return { address, scheme };
   const { country, continent, latitude, longitude, colo } = input.cf;
   return { address, scheme, cf: { country, continent, latitude, longitude, colo } };
 }
+
+/** A local client's address, for rules, own code and the origin alike: the one in `Meridian-From`, or else its own. */
+export const localAddress = (from = "", asserted = ""): string | undefined =>
+  (parseIpAddress(from.trim()) ?? parseIpAddress(asserted))?.text;

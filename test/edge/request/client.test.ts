@@ -29,6 +29,12 @@ test("locally the front door and the client's claim are trusted, and the runtime
   });
 });
 
+test("an address in Meridian-From is the client's locally, and never in production", () => {
+  const claiming = { cf, assertion: "192.0.2.1", meridianFrom: " 203.0.113.9" };
+  expect(clientOf({ ...claiming, local: true }).address).toBe("203.0.113.9");
+  expect(clientOf({ ...claiming, local: false }).address).toBe("2001:db8::1");
+});
+
 test.each([
   ["nothing at all, in production", { local: false }, { scheme: "https" }],
   ["nothing at all, locally", { local: true }, { scheme: "http" }],
