@@ -69,8 +69,8 @@ const pathOrUrl = z
   .max(1024)
   .regex(
     // The host must be complete before the "*", or clients could choose it.
-    new RegExp(String.raw`^(?:https?://[A-Za-z0-9.:[\]_\-]+)?${PATH}$`, "u"),
-    'a path ("/b", "/b/*") or a URL with one ("https://other.example/b/*"), without query',
+    new RegExp(String.raw`^(?:https?://[A-Za-z0-9.:[\]_\-]+(?:${PATH})?|${PATH})(?:[?#][^*\s\p{Surrogate}]*)?$`, "u"),
+    'a path ("/b", "/b?c=1#d") or a URL ("https://other.example/b/*"), without spaces; a "*" can only end its path',
   );
 
 type FromTo = Readonly<Record<"from" | "to", string>>;
@@ -90,7 +90,7 @@ const namesRecipient = rule(
   "audience",
 );
 const leadsAway = rule(({ from, to }: FromTo) => {
-  const loops = from.endsWith("*") ? to.startsWith(from.slice(0, -1)) : to === from;
+  const loops = from.endsWith("*") ? to.startsWith(from.slice(0, -1)) : to.replace(/[?#].*/, "") === from;
   return loops ? `must lead away from ${from}, or the redirect would loop` : undefined;
 }, "to");
 
@@ -243,7 +243,7 @@ export const actionsSchema = z.strictObject({
       add: fields(whyNotSent, requestValue),
     })
     .optional(),
-  /** Headers of the response to the client, cached or not. Meridian's own responses are unchanged. */
+  /** Headers of the response to the client, cached or not, and of Meridian's own redirects and errors. */
   response: z
     .strictObject({
       remove: list(fieldNameUnless((name) => whyNotAnswered(name, "remove"))).optional(),

@@ -11,6 +11,9 @@ interface RedirectPath extends PathRule {
   readonly position: number;
   readonly status: Redirect["status"];
   readonly query: "keep" | "drop";
+  /** The target's own query with its "?", and its fragment with its "#". Each may be empty. */
+  readonly search: string;
+  readonly hash: string;
 }
 
 export interface RedirectRules {
@@ -32,10 +35,12 @@ export interface Redirect {
 export function redirectRules({ https, hosts, paths = [] }: NonNullable<Actions["redirect"]>): RedirectRules {
   const [exact, prefixes] = [new Map<string, RedirectPath>(), new Map<string, RedirectPath>()];
   for (const [position, written] of paths.entries()) {
-    const { from, to, suffix, open } = pathRule(written);
+    const [, site = "", path, rest = ""] = /^(https?:\/\/[^/?#]*)?([^?#]*)(.*)/.exec(written.to) ?? [];
+    const { from, to, suffix, open } = pathRule({ from: written.from, to: site + (path || "/") });
+    const { search, hash } = rest === "" ? { search: "", hash: "" } : new URL(rest, "https://any.invalid");
     const rules = open ? prefixes : exact;
     if (!rules.has(from))
-      rules.set(from, { from, to, suffix, open, position, status: written.status, query: written.query });
+      rules.set(from, { from, to, suffix, open, position, status: written.status, query: written.query, search, hash });
   }
   const prefixLengths = [...new Set([...prefixes.keys()].map(({ length }) => length))].sort((a, b) => a - b);
   return { https, hosts: hosts && { from: new Set(hosts.from), to: hosts.to }, exact, prefixes, prefixLengths };
@@ -76,7 +81,9 @@ export function redirectOf(
   const target = rule && targetOf(rule, pathname);
   if (rule !== undefined && target !== undefined) {
     const base = target.startsWith("/") ? `${scheme}//${site}${target}` : target;
-    return { status: rule.status, location: rule.query === "keep" ? base + written.replace(/^[^?]*/, "") : base };
+    const kept = rule.query === "keep" ? written.replace(/^[^?]*/, "") : "";
+    const query = rule.search !== "" && kept.length > 1 ? `${rule.search}&${kept.slice(1)}` : rule.search || kept;
+    return { status: rule.status, location: base + query + rule.hash };
   }
   if (scheme === protocol && site === host) return undefined;
   const status = request.method === "GET" || request.method === "HEAD" ? 301 : 308;

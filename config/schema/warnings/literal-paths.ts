@@ -44,8 +44,10 @@ function checkRules(rules: readonly Readonly<Record<"from" | "to", string>>[], r
     checkPattern(from, from, below(report, index, "from"));
     const [capture] = CAPTURE.exec(to) ?? [];
     if (capture === undefined) continue;
-    const right = inline(to.replace(CAPTURE, "*"));
-    report(`${inline(capture)} is not replaced; write ${right}, whose * is the text of the * in from`, index, "to");
+    const advice = /[?#]/.test(to.slice(0, to.search(CAPTURE)))
+      ? "a query or an anchor is sent as it is written"
+      : `write ${inline(to.replace(CAPTURE, "*"))}, whose * is the text of the * in from`;
+    report(`${inline(capture)} is not replaced; ${advice}`, index, "to");
   }
 }
 

@@ -84,6 +84,7 @@ test.each<[string, object, string]>([
   ["actions.request.set.IP", { actions: { request: { set: { IP: "$remote_addr" } } } }, '{ client: "address" }'],
   ["actions.rewrite[0].to", { actions: { rewrite: [{ from: "/a/*", to: "/b/$1" }] } }, '"/b/*"'],
   ["actions.redirect.paths[0].from", { actions: redirects("/a/:slug") }, '"/a/*"'],
+  ["actions.redirect.paths[0].to", { actions: { redirect: { paths: [{ from: "/a/*", to: "/b?c=$1" }] } } }, "a query"],
   ["actions.redirect.paths[1].from", { actions: redirects("/a/*", "/a/b") }, "this rule first"],
   ["actions.redirect.paths[0].from", { match: { paths: ["/a/*"] }, actions: redirects("/a") }, "match.paths"],
   [

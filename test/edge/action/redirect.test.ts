@@ -42,6 +42,28 @@ describe("paths", () => {
     expect(go(MOVED, `https://h.example${path}`)).toBe(expected);
   });
 
+  test.each([
+    ["/b?c=1", "/a/", "https://h.example/b?c=1"],
+    ["/b?c=1#d", "/a/?e=$&f=%23", "https://h.example/b?c=1&e=$&f=%23#d"],
+    ["/b/#d?e", "/a/?c=1", "https://h.example/b/?c=1#d?e"],
+    ["/b?", "/a/?c=1", "https://h.example/b?c=1"],
+    ["/b/*?c=1", "/a/x%3Fy%23%0D%0A", "https://h.example/b/x%3Fy%23%0D%0A?c=1"],
+    ["/b?q=<é>&s=%7e#茶", "/a/", "https://h.example/b?q=%3C%C3%A9%3E&s=%7e#%E8%8C%B6"],
+    ["https://shop.example", "/a/.evil.example?@b", "https://shop.example/?@b"],
+    ["https://shop.example:8443?next=/b#c", "/a/", "https://shop.example:8443/?next=/b#c"],
+  ])("the target %s leads from %s to %s", (to, path, location) => {
+    expect(go(paths({ from: "/a/*", to }), `https://h.example${path}`)).toBe(`302 ${location}`);
+  });
+
+  test("dropping the visitor's query keeps the target's", () => {
+    const rule = { from: "/a", to: "/b?c=1", query: "drop" };
+    expect(go(paths(rule), "https://h.example/a?d=2")).toBe("302 https://h.example/b?c=1");
+  });
+
+  test.each(["/a?b=1", "/a#b"])("a redirect from /a to %s is refused as a loop", (to) => {
+    expect(() => rules(paths({ from: "/a", to }))).toThrow("would loop");
+  });
+
   test("the first matching rule applies", () => {
     const two = paths({ from: "/a/*", to: "/b" }, { from: "/a/c", to: "/d" });
     expect(go(two, "https://h.example/a/c")).toBe("302 https://h.example/b");
