@@ -183,6 +183,8 @@ export interface Explanation {
   readonly originPath?: string;
   /** The names of the route's actions by where they are written, and of the site's that it switches off. Absent without any. */
   readonly actions?: Readonly<Record<"site" | "route" | "off", readonly string[]>>;
+  /** Routes whose guards apply too, because they match the path with or without a final slash. Absent without any. */
+  readonly guardedBy?: readonly string[];
   /** The handlers of meridian.worker.ts, which an explanation does not run; absent without any. */
   readonly ownCode?: readonly ("fetch" | "fetchOrigin")[];
   /** The others of its site, in the order in which they are asked if it fails; absent if there are none. */

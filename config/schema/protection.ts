@@ -23,9 +23,13 @@ const GUARDS: Readonly<Record<keyof Actions, boolean>> = {
 /** The actions that keep clients out. */
 export const GUARDING = (Object.keys(GUARDS) as (keyof Actions)[]).filter((action) => GUARDS[action]);
 
+/** Whether a route has one of those actions, not counting the site's. */
+export const hasOwnGuard = ({ actions, actionsFrom }: Route): boolean =>
+  GUARDING.some((action) => (actionsFrom?.route ?? actions)?.[action]);
+
 /** Whether a route has a protection of its own. The guards of the site are in `hasSiteGuardsOf`. */
-export const isProtected = ({ mode, residency, actions, actionsFrom }: Route): boolean =>
-  mode === "bypass" || residency !== undefined || GUARDING.some((action) => (actionsFrom?.route ?? actions)?.[action]);
+export const isProtected = (route: Route): boolean =>
+  route.mode === "bypass" || route.residency !== undefined || hasOwnGuard(route);
 
 /** Whether `route` has every guard that `other` has from the site. Only a switch can make that false. */
 export const hasSiteGuardsOf = (route: Route, { actionsFrom }: Route): boolean =>

@@ -1,12 +1,12 @@
 // A route's actions on a response on its way to the client, stored or not, in this fixed order: response fields, the
 // fields from before (rates), CORS, error pages. They apply here and not before storing, so that a changed
-// configuration takes effect at once. Meridian's own responses keep their fields: a route that sets `Cache-Control`
-// must not cause our errors to be cached. error-caching.ts does the same for the origin's errors.
+// configuration takes effect at once. Errors and Meridian's own responses get only some of the rules for fields
+// (error-caching.ts).
 
 import type { FieldLine, Fields } from "../http/fields.ts";
 import { toClient } from "../request/field-rules.ts";
 import { addCorsFields } from "./cors.ts";
-import { rulesForError } from "./error-caching.ts";
+import { rulesForError, rulesForOwn } from "./error-caching.ts";
 import { type ErrorPages, pageFor } from "./error-page.ts";
 import type { RouteActions } from "./route-actions.ts";
 
@@ -14,7 +14,7 @@ export interface Leaving {
   readonly status: number;
   /** As the client would get them; modified in place. */
   readonly fields: Fields;
-  /** Who made the response: the origin (through any cache) or Meridian. A preflight's response is already complete. */
+  /** Who made the response: the origin (through any cache) or Meridian. A preflight's response has its CORS fields already. */
   readonly from: "origin" | "meridian" | "preflight";
   /** The client's request. */
   readonly request: Fields;
@@ -27,8 +27,9 @@ export interface Leaving {
 /** Applies the actions. Returns the text of an error page that replaces the body, if there is one. */
 export function actAfterwards(actions: RouteActions, leaving: Leaving): string | undefined {
   const { fields, request, status, requestId } = leaving;
-  if (leaving.from === "origin" && actions.response !== undefined) {
-    toClient(fields, status < 400 ? actions.response : rulesForError(actions.response, fields));
+  if (actions.response !== undefined) {
+    if (leaving.from !== "origin") toClient(fields, rulesForOwn(actions.response, fields));
+    else toClient(fields, status < 400 ? actions.response : rulesForError(actions.response, fields));
   }
   for (const [name, value] of leaving.said) {
     if (name === "set-cookie") fields.append(name, value);

@@ -17,7 +17,7 @@ import { isPreflight, preflightFields } from "./cors.ts";
 import type { ErrorPages } from "./error-page.ts";
 import { type RateTable, rateFields, rateKey } from "./rate-limit.ts";
 import { redirectOf } from "./redirect.ts";
-import { type Counting, type RouteActions, SITE } from "./route-actions.ts";
+import { actionsOf, type Counting, type RouteActions, SITE } from "./route-actions.ts";
 import { checkSignature, mayBeSigned, takeSignature } from "./signed-url.ts";
 import {
   askAgain,
@@ -121,6 +121,27 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
       return { kind: "answered", what: "redirect", status, fields: Fields.from([["location", location]]), said };
     }
   }
+  for (const route of admitted.guardedBy ?? []) {
+    // These routes only check the request. Its own route must still see the token, or it would share the response.
+    const guards = actionsOf(route);
+    const checked =
+      guards && (await checkPasses(guards, { ...arriving, admitted: { ...admitted, route } }, ports, said));
+    if (checked?.kind === "refused") return checked;
+    said = checked?.said ?? said;
+  }
+  const entered = await checkPasses(actions, arriving, ports, said);
+  if (entered.kind === "refused" || actions.removed.length === 0) return entered;
+  return { ...entered, fields: withoutRemoved(entered.fields, actions.removed) };
+}
+
+/** The request once it has shown the signature, the token and the waiting rooms' passes that these actions demand. */
+async function checkPasses(
+  actions: RouteActions,
+  arriving: Arriving,
+  ports: BeforePorts,
+  said: readonly FieldLine[],
+): Promise<Before & { kind: "on" | "refused" }> {
+  const preflight = isPreflight(arriving.method, arriving.fields);
   const signed = await checkSigned(actions, arriving, ports, said);
   if (signed.kind === "refused") return signed;
   let entered = actions.jwt === undefined ? signed : await checkJwt(actions.jwt, arriving, signed, ports);
@@ -128,8 +149,7 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
     // A preflight cannot show the pass of its visitor.
     if (entered.kind === "on" && !preflight) entered = await enter(room, arriving, entered, ports);
   }
-  if (entered.kind === "refused" || actions.removed.length === 0) return entered;
-  return { ...entered, fields: withoutRemoved(entered.fields, actions.removed) };
+  return entered;
 }
 
 /** The request as its route receives it, once the visitor may enter. */

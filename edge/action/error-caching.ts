@@ -33,6 +33,19 @@ export function rulesForError({ remove = [], set = {}, add = {} }: Rules, error:
   };
 }
 
+/** Rules for these describe the origin's content, or are meant for visitors who have passed the route's guards. */
+const FOR_ORIGIN_ONLY = /^(?:content-(?:type|disposition|language)|location|set-cookie)$/i;
+
+/** The rules for Meridian's own redirect or error. Neither gets the TTL of the route's files, and `no-store` stays. */
+export function rulesForOwn(rules: Rules, own: Fields): Rules {
+  const { remove = [], set = {}, add = {} } = rulesForError(rules, own);
+  const applies = (name: string): boolean =>
+    !FOR_ORIGIN_ONLY.test(name) && !(FOR_BROWSERS.test(name) && own.has("cache-control"));
+  const applying = (values: typeof set): typeof set =>
+    Object.fromEntries(Object.entries(values).filter(([name]) => applies(name)));
+  return { remove: remove.filter(applies), set: applying(set), add: applying(add) };
+}
+
 /** Whether this value of a caching field makes every cache ask again before it uses the response. */
 function forbidsReuse(name: string, value: string, error: Fields): boolean {
   if (name.toLowerCase() === "expires") {

@@ -5,6 +5,7 @@ import { memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { layersOf } from "../../config/schema/site-actions.ts";
+import type { Admitted } from "../request/admit.ts";
 import { type AccessRules, accessRules } from "./access.ts";
 import type { CorsRules } from "./cors.ts";
 import { type ErrorPages, errorPages } from "./error-page.ts";
@@ -34,6 +35,21 @@ export interface RouteActions {
 
 /** The actions of a route; undefined if it has none. */
 export const actionsOf = (route: Route): RouteActions | undefined => route.actions && prepared(route);
+
+/**
+ * The actions for a request: its route's, with the access rules and rate limits of the other routes that guard it. If
+ * one of those demands a token, its `cors` answers preflights, which have none.
+ */
+export function actionsFor({ route, guardedBy }: Admitted): RouteActions | undefined {
+  if (guardedBy === undefined) return actionsOf(route);
+  const all = [route, ...guardedBy].map((one) => prepared(one));
+  return {
+    ...prepared(route),
+    access: all.flatMap(({ access }) => access),
+    rateLimits: [...new Map(all.flatMap(({ rateLimits }) => rateLimits))],
+    cors: prepared(route).cors ?? all.find(({ jwt }) => jwt)?.cors,
+  };
+}
 
 /** The site's redirects may be thousands, and all routes share them. */
 const sharedRedirects = memoizedFor(redirectRules);

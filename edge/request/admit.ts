@@ -18,7 +18,7 @@ import { loopOf } from "../http/forwardable.ts";
 import { locate } from "../route/geo/locate.ts";
 import type { Place } from "../route/geo/place.ts";
 import type { RouteSubject } from "../route/match-route.ts";
-import { allowsSpelling, chooseRoute } from "../route/protected-route.ts";
+import { allowsSpelling, chooseRoute, guardsBySlash } from "../route/protected-route.ts";
 import type { KeyedContent, RequestContext } from "../tier/wire.ts";
 import { routeForUrl } from "./cache-key.ts";
 import { type CfFacts, clientOf, type TrustedClient } from "./client.ts";
@@ -53,6 +53,8 @@ export interface Admitted {
   /** The host that the client asked for, if that is an alias of `host`. It may belong to another zone. */
   readonly alias?: string | undefined;
   readonly route: Route;
+  /** Other routes whose guards it must pass (`guardsBySlash`). */
+  readonly guardedBy?: readonly Route[] | undefined;
   readonly client: TrustedClient;
   readonly place: Place;
   /** Purges that the response must cover (Meridian-Min-Purge). */
@@ -211,6 +213,7 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
     host,
     alias,
     route,
+    guardedBy: config.strictPaths ? guardsBySlash(config.routes, choice.route, subject) : undefined,
     client,
     place,
     requiredPurges,

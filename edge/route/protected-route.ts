@@ -5,11 +5,12 @@
 // names that really contain `%2F`, `;` or capitals still work; at worst they are protected too. The request is refused
 // (400) only if two protected routes match and neither can replace the other. `strictPaths: false` turns this off, for
 // origins known to read paths in only one way. A guard of the whole site protects a route only against those that switch
-// it off.
+// it off. **Decided**: a final slash never changes the route, because `/products` may need another key and TTL than
+// `/products/*`. The request must pass the guards of both routes instead.
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { unescapedOnce } from "../../config/runtime/spelling/unescaping.ts";
-import { hasSiteGuardsOf, isProtected } from "../../config/schema/protection.ts";
+import { GUARDING, hasOwnGuard, hasSiteGuardsOf, isProtected } from "../../config/schema/protection.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { isPlain, readingsOf } from "./folded-path.ts";
 import {
@@ -102,6 +103,30 @@ export function allowsSpelling(
 }
 
 /**
+ * The routes whose guards a request on `route` must pass too, because they match its path with or without a final slash.
+ * Express and Rails read `/login/` as `/login`, and `/admin` as the first page of `/admin/*`. Undefined if there are none.
+ */
+export function guardsBySlash(routes: readonly Route[], route: Route, subject: RouteSubject): Route[] | undefined {
+  const folding = foldingOf(routes);
+  if (folding === "unprotected" || folding.guarded.length === 0) return undefined;
+  const found = new Set<Route>();
+  for (const reading of readingsOf(subject.path)) {
+    const path = smallLetters(reading);
+    const other = path.endsWith("/") ? path.slice(0, -1) : `${path}/`;
+    for (const { route: guard, small, exact } of folding.guarded) {
+      if (guard === route || !small(other) || small(path)) continue;
+      if (!hasOwnGuard(guard) && hasSiteGuardsOf(route, guard)) continue;
+      if (firstMatch(folding.routes, subject, (one) => one.small(other)) !== guard) continue;
+      const hasOwnRoute = folding.routes.some((one) => one.route === route && one.exact.has(path) && !one.small(other));
+      // The site's page `/downloads` is no part of a bucket's `/downloads/*`.
+      const isOfOrigin = (one: FoldedRoute): boolean => one.route.origin === guard.origin && one.small(path);
+      if (!hasOwnRoute && (exact.has(other) || firstMatch(folding.routes, subject, isOfOrigin))) found.add(guard);
+    }
+  }
+  return found.size > 0 ? [...found] : undefined;
+}
+
+/**
  * Lower case as an origin may compute it. The detour by capitals maps the dotless "\u0131" to "i"; the dot of "\u0130"
  * is removed.
  */
@@ -113,10 +138,14 @@ interface FoldedRoute extends CompiledRoute {
   /** For readings of a path, and for lower-case readings. */
   readonly folded: (reading: string) => boolean;
   readonly small: (reading: string) => boolean;
+  /** The lower-case readings of its paths that have no `*`. */
+  readonly exact: ReadonlySet<string>;
 }
 
 interface Folding {
   readonly routes: readonly FoldedRoute[];
+  /** Those that guard certain paths. */
+  readonly guarded: readonly FoldedRoute[];
   /** Whether a lower-case path without anything to normalise has only one reading. */
   readonly isSimple: boolean;
 }
@@ -154,11 +183,15 @@ const foldingOf = memoizedFor((routes: readonly Route[]) =>
 
 function fold(routes: readonly Route[]): Folding {
   const patterns = routes.flatMap(({ match }) => match.paths ?? []);
+  const folded = compiled(routes).map((candidate) => {
+    const readings = candidate.route.match.paths?.flatMap((pattern) => readingsOfPattern(pattern, candidate.route));
+    const small = readings?.map(smallLetters);
+    const exact = new Set(small?.filter((reading) => !reading.includes("*")));
+    return { ...candidate, folded: anyOf(readings), small: anyOf(small), exact };
+  });
   return {
-    routes: compiled(routes).map((candidate) => {
-      const readings = candidate.route.match.paths?.flatMap((pattern) => readingsOfPattern(pattern, candidate.route));
-      return { ...candidate, folded: anyOf(readings), small: anyOf(readings?.map(smallLetters)) };
-    }),
+    routes: folded,
+    guarded: folded.filter(({ route }) => route.match.paths && GUARDING.some((action) => route.actions?.[action])),
     isSimple: patterns.every((pattern) => isPlain(pattern) && !/[^!-@[-~]/.test(pattern)),
   };
 }

@@ -4,6 +4,7 @@
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { actAfterwards, type Leaving } from "../action/afterwards.ts";
+import { rulesForOwn } from "../action/error-caching.ts";
 import type { RouteActions } from "../action/route-actions.ts";
 import { lengthOf } from "../body/body-parts.ts";
 import { type Body, discard, NO_BODY } from "../body/source.ts";
@@ -11,6 +12,7 @@ import { Fields } from "../http/fields.ts";
 import { problem } from "../http/problem.ts";
 import type { RegionFailure } from "../regions/region-failures.ts";
 import { type Admitted, outcomeOf, type RefusedRequest, refused } from "../request/admit.ts";
+import { toClient } from "../request/field-rules.ts";
 import { nameForClient } from "../request/site-names.ts";
 import type { TierResponse } from "../tier/tier.ts";
 import type { Answered, ResponseFacts } from "../tier/wire.ts";
@@ -45,6 +47,8 @@ export type Outcome = ClientAnswer | OwnAnswer | RegionFailure | { readonly kind
 export interface Admission {
   readonly admitted: Admitted | RefusedRequest;
   readonly acting?: Pick<Leaving, "request" | "said" | "pages"> & { readonly actions: RouteActions };
+  /** The site's rules for response fields, if the request was refused before it had a route. */
+  readonly siteRules?: RouteActions["response"];
 }
 
 /** What the client gets. A body of text is Meridian's own. */
@@ -77,7 +81,7 @@ export const FINAL_RECIPIENT: Outcome = {
 
 export function deliver(
   { requestId, arrivedAt, received }: ArrivedRequest,
-  { admitted, acting }: Admission,
+  { admitted, acting, siteRules }: Admission,
   outcome: Outcome,
   { now }: { readonly now: () => EpochMillis },
   ports: Pick<EdgePorts, "ownRegion" | "record" | "watchPage">,
@@ -119,6 +123,7 @@ export function deliver(
   const own = outcome.kind === "refused" ? problemOf(outcome) : { ...outcome, ...NO_PROBLEM, code: outcome.what };
   const { code, region = ports.ownRegion } = own;
   const fields = answerFields(own.fields, { region, requestId, arrivedAt, now: answeredAt });
+  if (siteRules !== undefined) toClient(fields, rulesForOwn(siteRules, fields));
   const page = pageFor(fields, code === "preflight" ? "preflight" : "meridian");
   const [answered, cacheStatus] = [{ outcome: own.outcome, by: "none" } as const, fields.get("cache-status")];
   ports.record(request, { answeredAt, region, route, status, answered, bytes: 0, cacheStatus, code });

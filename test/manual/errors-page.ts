@@ -58,7 +58,7 @@ const INTRODUCTION = `Look up the \`code\` of an [error](#errors), or the cause 
 
 const ERRORS = `Meridian's own errors have \`Content-Type: application/problem+json\`, a stable \`code\` in the body, and a
 \`Proxy-Status\` header. They are never cached. An error without these is your origin's own. A route's
-[\`errorPages\`](routes.md#error-pages) replace the body. Without those, a person who opens a page in a browser gets a 5xx as a short page with its code.`;
+[\`errorPages\`](routes.md#error-pages) replace the body. Without those, a person who opens a page in a browser gets a 403, 429 or 5xx as a short page with its code.`;
 
 const CAUSES = `\`npx meridian top\` counts misses by these causes. In \`Cache-Status\`, a cause is the value of \`detail\`, or else of
 \`fwd\`; \`new\` and \`query\` are both \`fwd=uri-miss\`. A few, such as \`at-shield\` and \`origin-error\`, are only in \`top\`. The

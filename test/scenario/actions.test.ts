@@ -147,7 +147,9 @@ async function sign(path: string, ...args: string[]): Promise<string> {
   return out.replace(frontDoor, "");
 }
 
-const codeOf = (answer: Answer): unknown => (JSON.parse(answer.text) as { code?: unknown }).code;
+/** The code in a browser's page, or in a problem document. */
+const codeOf = ({ text }: Answer): unknown =>
+  /<code>(.*?)</.exec(text)?.[1] ?? (JSON.parse(text) as { code?: string }).code;
 
 describe("tokens of an identity provider", () => {
   test("are checked at the edge, and all who have a right one share a stored response", async () => {
@@ -409,6 +411,6 @@ describe("in the response", () => {
     expect(page.headers["cache-control"]).toBe("no-store");
     const problem = await cdn.visit("/fail?how=reset", "DE", { headers: { accept: "application/json" } });
     expect([problem.status, codeOf(problem)]).toEqual([502, expect.stringMatching(/^origin-/)]);
-    expect(problem.headers["x-content-type-options"]).toBeUndefined();
+    expect(problem.headers["x-content-type-options"]).toBe("nosniff");
   });
 });

@@ -13,11 +13,17 @@ import { type Cdn, startCdn } from "../../control-plane/testing/cdn.node.ts";
 import { type CommandRun, runCommand } from "../control-plane/cli/run-command.ts";
 
 const WWW = "https://www.tea.example";
+const guard = (name: string, path: string, actions: object) => ({
+  name,
+  match: { paths: [path] },
+  origin: "shop",
+  actions,
+});
 const config = defineConfig({
   origins: { shop: { url: projectConfig.origins.shop?.url ?? "" } },
   regions: { weur: {} },
   actions: {
-    access: { allow: { countries: ["DE", "FR"] } },
+    access: { allow: { countries: ["DE", "FR"], addresses: ["203.0.113.0/24"] } },
     redirect: { hosts: { from: ["tea.example"], to: "www.tea.example" } },
     response: { set: { "X-Frame-Options": "DENY" } },
   },
@@ -29,6 +35,10 @@ const config = defineConfig({
       actions: { access: { allow: { countries: ["FR", "US"] } } },
     },
     { name: "open", match: { paths: ["/products/2"] }, origin: "shop", actions: { access: false } },
+    guard("office", "/products/5/*", { access: { allow: { addresses: ["203.0.113.0/24"] } } }),
+    guard("rate", "/products/6", { rateLimit: { requests: 1, perSeconds: 86_400 } }),
+    guard("token", "/products/7/", { jwt: { issuer: "i", audience: "a", keys: "https://login.example/keys" } }),
+    guard("link", "/products/8", { signed: { keys: { k: "URL_KEY" } } }),
     { name: "all", match: { hosts: ["www.tea.example"] }, origin: "shop" },
   ],
 });
@@ -39,7 +49,7 @@ let cdn: Cdn;
 let origins: object;
 
 beforeAll(async () => {
-  cdn = await startCdn({ config });
+  cdn = await startCdn({ config, env: { URL_KEY: "a-secret-that-signs-the-links-of-this-test" } });
   const headers = { authorization: `Bearer ${cdn.control.token}` };
   ({ origins } = (await (await fetch(`${cdn.control.api}/v1/config/versions/0`, { headers })).json()) as {
     origins: object;
@@ -70,9 +80,24 @@ test("a visitor must pass the site's guard and the route's, unless the route swi
   expect(await statuses("/products/2")).toEqual([200, 200, 200]);
 });
 
+test("every kind of guard holds with and without a final slash, as an explanation predicts", async () => {
+  expect([await statusOf("/products/5", "203.0.113.9"), await statusOf("/products/5")]).toEqual([200, 403]);
+  expect([await statusOf("/products/6"), await statusOf("/products/6/")]).toEqual([200, 429]);
+  expect([await statusOf("/products/7"), await statusOf("/products/8/")]).toEqual([401, 403]);
+  const { out } = await run(registerExplain, "explain", `${WWW}/products/5`, "--from", "DE");
+  expect(out).toMatch(/answers with 403.*route +all\n.*guards +also those of the route office/s);
+});
+
 test("the bare host is redirected, although no route matches it", async () => {
   const { status, headers } = await cdn.fetch("https://tea.example/a?b", { from: "DE" });
   expect([status, headers.get("location")]).toEqual([301, `${WWW}/a?b`]);
+});
+
+test("the site's header is on Meridian's own redirects and errors, also without a route", async () => {
+  const urls = ["https://tea.example/", `${WWW}/products/1`, "https://other.example/"];
+  const responses = await Promise.all(urls.map((url) => cdn.fetch(url, { from: "DE" })));
+  const seen = responses.map(({ status, headers }) => `${status} ${headers.get("x-frame-options")}`);
+  expect(seen).toEqual(["301 DENY", "403 DENY", "404 DENY"]);
 });
 
 test("an explanation says where each action comes from", async () => {

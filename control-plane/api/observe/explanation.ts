@@ -146,6 +146,9 @@ export const explanationSchema = z
       })
       .optional()
       .meta({ description: "The names of the actions, by where they come from; absent without any" }),
+    guardedBy: z.array(z.string()).optional().meta({
+      description: "Routes whose guards apply too, because they match the path with or without a final slash",
+    }),
     ownCode: z
       .array(z.enum(["fetch", "fetchOrigin"]))
       .optional()

@@ -50,13 +50,14 @@ export function explanationText(
   ].join("\n");
 }
 
-function outlineOf({ route, origin, originPath, shard, client, actions }: ApiExplanation): Step[] {
+function outlineOf({ route, origin, originPath, shard, client, actions, guardedBy }: ApiExplanation): Step[] {
   const visitor = client.country === undefined ? "this visitor" : `a visitor in ${client.country}`;
   const region: Step[] = shard ? [["region", `${shard.region}, for ${visitor}`]] : [];
   const rewritten: Step[] = originPath === undefined ? [] : [["rewritten", originPath]];
   return [
     ["route", route],
     ...actionSteps(actions),
+    ...guardSteps(guardedBy),
     ...region,
     ["origin", `${origin.name}, ${origin.url}`],
     ...rewritten,
@@ -69,6 +70,9 @@ const actionSteps = (actions: ApiExplanation["actions"]): Step[] =>
   (["site", "route", "off"] as const).flatMap((source): Step[] =>
     actions?.[source].length ? [["actions", `${ACTION_SOURCES[source]}: ${actions[source].join(", ")}`]] : [],
   );
+
+const guardSteps = (routes: ApiExplanation["guardedBy"] = []): Step[] =>
+  routes.map((name) => ["guards", `also those of the route ${name}, whose path differs only by a final slash`]);
 
 function wayOf(explanation: ApiExplanation, now: number, { colours }: Terminal): Step[] {
   const { client, regions, shard, shield, origin, otherOrigins = [], cause } = explanation;
@@ -83,6 +87,7 @@ function wayOf(explanation: ApiExplanation, now: number, { colours }: Terminal):
       `${explanation.route}, ${explanation.mode === "cache" || cause !== undefined ? "which caches" : "which forwards everything and stores nothing"}`,
     ],
     ...actionSteps(explanation.actions),
+    ...guardSteps(explanation.guardedBy),
   ];
   // The control API leaves the shard out if no cache can answer.
   const isDirect = first !== undefined && shard === undefined;
@@ -146,7 +151,7 @@ function ruleText({ regions, shard, excluded = [], rules }: ApiExplanation, now:
 
 const OWN_CODE = {
   fetch: "your fetch in meridian.worker.ts runs first. All this holds only if it passes the request on unchanged",
-  fetchOrigin: "your fetchOrigin in meridian.worker.ts may change the origin's path, response, lifetime and tags",
+  fetchOrigin: "your fetchOrigin in meridian.worker.ts may change the origin's path, response, TTL and tags",
 } as const;
 
 const step =

@@ -11,7 +11,6 @@ import { targetOfUrl } from "../../../config/runtime/spelling/normal-url.ts";
 import { after, now } from "../../../config/runtime/timers.worker.ts";
 import { nearestDataCentre } from "../../../config/runtime/world/data-centres.ts";
 import { greatCircle } from "../../../config/runtime/world/distance.ts";
-import { parseIpAddress } from "../../../config/runtime/world/ip-address.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { originGroup } from "../../../config/schema/origin-group.ts";
 import { regionPlace, regionsOf } from "../../../config/schema/places.ts";
@@ -19,7 +18,7 @@ import { layersOf } from "../../../config/schema/site-actions.ts";
 import type { RegionRing } from "../../../control-plane/purge/wire.ts";
 import { ownHandlers } from "../../../origin/own-code.worker.ts";
 import { actBefore } from "../../action/before.ts";
-import { actionsOf } from "../../action/route-actions.ts";
+import { actionsFor } from "../../action/route-actions.ts";
 import { Fields } from "../../http/fields.ts";
 import { withoutInternal } from "../../http/forwardable.ts";
 import { type Admitted, admit } from "../../request/admit.ts";
@@ -133,6 +132,7 @@ export async function explain(
       origin,
       originPath: rewritten === path ? undefined : rewritten,
       actions: actionNames(admitted),
+      guardedBy: admitted.guardedBy?.map(({ name }) => name),
       ownCode: ownHandlers().length > 0 ? ownHandlers() : undefined,
       otherOrigins: otherOrigins.length > 0 ? otherOrigins : undefined,
       live: stored?.live,
@@ -148,12 +148,12 @@ export async function explain(
 }
 
 /** The request as the route's actions leave it, or what the edge answers to it. */
-async function act(ports: WorkerPorts, admitted: Admitted, { url, method, from }: ExplainQuery, fields: Fields) {
+async function act(ports: WorkerPorts, admitted: Admitted, { url, method }: ExplainQuery, fields: Fields) {
   const unchanged = { admitted, method, fields, edgeAnswer: undefined };
-  const actions = actionsOf(admitted.route);
+  const actions = actionsFor(admitted);
   if (actions === undefined) return unchanged;
   const scheme = url.startsWith("https:") ? "https" : "http";
-  const client = { ...admitted.client, scheme, address: parseIpAddress(from ?? "")?.text } as const;
+  const client = { ...admitted.client, scheme } as const;
   const local = ports.ownRegion !== undefined;
   const arriving = { admitted: { ...admitted, client }, method, fields, askedUrl: url, local, now: now() };
   const before = await actBefore(actions, arriving, countingNobody(ports.actions()));

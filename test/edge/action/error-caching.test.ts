@@ -1,4 +1,4 @@
-// What a route's rules for response headers do to the origin's errors.
+// What a route's rules for response headers do to errors, and to Meridian's own redirects.
 
 import { expect, test } from "vitest";
 import { actAfterwards } from "../../../edge/action/afterwards.ts";
@@ -11,10 +11,10 @@ const YEAR = "public, max-age=31536000, immutable";
 const NO_STORE = { "cache-control": "no-store" };
 
 /** The fields that a client gets, without the date. */
-function delivered(response: object, status: number, sent: Sent): Sent {
+function delivered(response: object, status: number, sent: Sent, from: "origin" | "meridian" = "origin"): Sent {
   const actions = actionsOf(routeOf({ actions: { response } })) as RouteActions;
   const fields = fieldsOf({ ...sent, date: dateIn(0) });
-  actAfterwards(actions, { status, fields, from: "origin", request: fieldsOf({}), said: [], requestId: "1" });
+  actAfterwards(actions, { status, fields, from, request: fieldsOf({}), said: [], requestId: "1" });
   fields.delete("date");
   return Object.fromEntries([...fields].map(([name]) => [name, fields.get(name) ?? ""]));
 }
@@ -59,4 +59,18 @@ test("rules for other headers apply to errors", () => {
   const rules = { remove: ["Server", "Surrogate-Control"], set: { "X-Frame-Options": "DENY" }, add: { Link: "</a>" } };
   const sent = { server: "nginx", "surrogate-control": "max-age=5" };
   expect(delivered(rules, 500, sent)).toEqual({ "x-frame-options": "DENY", link: "</a>" });
+});
+
+test.each([
+  [302, { location: "https://h.example/" }, YEAR],
+  [403, { ...NO_STORE, "content-type": "application/problem+json" }, YEAR],
+  [502, NO_STORE, "public, max-age=0"],
+])("Meridian's own %i gets a security header, and none that is meant for a download", (status, own, caching) => {
+  const download = { "Cache-Control": caching, "Content-Type": "application/pdf", "Content-Disposition": "attachment" };
+  const rules = {
+    set: { ...download, "X-Frame-Options": "DENY" },
+    add: { "Set-Cookie": "paid=1" },
+    remove: ["Location"],
+  };
+  expect(delivered(rules, status, own, "meridian")).toEqual({ ...own, "x-frame-options": "DENY" });
 });

@@ -38,7 +38,7 @@ interface Visit {
 }
 
 /** A route whose requests arrive one after the other, at the same instant. */
-function world(actions: object) {
+function world(actions: object, guardedBy?: readonly Route[]) {
   const route = routeOf(actions);
   const rates = new RateTable();
   return async ({ path = "/a", method = "GET", country = "DE", fields = [], host = "h.example" }: Visit = {}) => {
@@ -51,6 +51,7 @@ function world(actions: object) {
       written: writtenTarget(`https://h.example${path}`),
       host: "h.example",
       route,
+      guardedBy,
       client: { address: "192.0.2.1", scheme: "https" },
       place: { coordinates: { latitude: 0, longitude: 0 }, country, source: "database" },
       requiredPurges: {},
@@ -245,6 +246,15 @@ describe("on a request", () => {
   });
 });
 
+test("a token that only another route demands is checked, and stays in the request", async () => {
+  const jwt = { issuer: "i", audience: "a", keys: "https://login.example/keys" };
+  const visit = world({}, [routeOf({ jwt })]);
+  const fields: [string, string][] = [["authorization", "Bearer {}"]];
+  expect(await visit()).toMatchObject({ before: { refusal: { code: "token-missing" } } });
+  const { before } = await visit({ fields });
+  expect(before.kind === "on" && [...before.fields]).toEqual(fields);
+});
+
 describe("on a response", () => {
   const OUT = {
     cors: { origins: "any" },
@@ -290,11 +300,13 @@ describe("on a response", () => {
     expect(fields.all("link")).toEqual(["</a>", "</b>"]);
   });
 
-  test("an error of Meridian's own keeps its fields and gets the page", () => {
+  test("an error of Meridian's own gets the fields and the page, and stays uncacheable", () => {
     expect(leave(502, "meridian", [["cache-control", "no-store"]])).toEqual({
       page: "page",
       fields: {
         "cache-control": "no-store",
+        "x-a": "1",
+        link: "</b>",
         ratelimit: "r",
         "access-control-allow-origin": "*",
         vary: "Accept",

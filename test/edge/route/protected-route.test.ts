@@ -5,7 +5,8 @@ import { describe, expect, test } from "vitest";
 import { normaliseUrl } from "../../../config/runtime/spelling/normal-url.ts";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { readingsOf } from "../../../edge/route/folded-path.ts";
-import { chooseRoute } from "../../../edge/route/protected-route.ts";
+import { matchRoute } from "../../../edge/route/match-route.ts";
+import { chooseRoute, guardsBySlash } from "../../../edge/route/protected-route.ts";
 
 const route = (name: string, paths: readonly string[] | undefined, rules: object = {}): Route =>
   routeSchema.parse({ name, origin: "shop", match: paths === undefined ? {} : { paths }, ...rules });
@@ -168,4 +169,36 @@ test("the number of readings is limited for any path", () => {
       expect(readings.size).toBeLessThanOrEqual(1 + 4 * 12);
     }),
   );
+});
+
+describe("a final slash", () => {
+  const guard = (path: string, more: object = {}): Route =>
+    route("guard", [path], { actions: { access: { allow: { countries: ["DE"] } } }, ...more });
+  const isGuarded = (path: string, ...first: Route[]): boolean => {
+    const routes = [...first, route("rest", undefined, { mode: "bypass" })];
+    const subject = { host: "h.example", path: pathOf(path), method: "GET" };
+    return guardsBySlash(routes, matchRoute(routes, subject) as Route, subject)?.[0]?.name === "guard";
+  };
+
+  test.each([
+    ["/login", ["/login/", "/LOGIN/", "//login//", "/login%2F", "/login/;a"], ["/login/a", "/logins", "/login.js"]],
+    ["/Café/", ["/café", "/Caf%C3%A9"], ["/"]],
+    ["/admin/*", ["/admin", "/Admin;a"], ["/admins", "/"]],
+    ["*.pdf", ["/a.pdf/"], ["/a/"]],
+  ])("does not avoid the guard of %s", (pattern, covered, open) => {
+    expect([...covered, ...open].filter((path) => isGuarded(path, guard(pattern)))).toEqual(covered);
+  });
+
+  test.each([
+    ["has a route of its own", "/a", [guard("/a/*"), route("page", ["/a"])]],
+    ["is an exception to the guard", "/a/b/", [route("open", ["/a/b/*"]), guard("/a/*")]],
+    ["is open in its other spelling", "/a", [route("open", ["/a/"]), guard("/a/*")]],
+    ["is beside another origin's folder", "/a", [guard("/a/*", { origin: "bucket" })]],
+    ["is guarded for another method", "/a/", [guard("/a", { match: { paths: ["/a"], methods: ["POST"] } })]],
+  ])("leaves a page open that %s", (_, path, routes) => expect(isGuarded(path, ...routes)).toBe(false));
+
+  test.each([
+    ["a route for both spellings", route("editors", ["/a", "/a/*"])],
+    ["a canary's route", route("canary", undefined, { origin: "canary" })],
+  ])("opens no page through %s", (_, later) => expect(isGuarded("/a", guard("/a/*"), later)).toBe(true));
 });

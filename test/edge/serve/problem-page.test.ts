@@ -1,4 +1,4 @@
-// A person gets a page for Meridian's own 5xx, and every program keeps the problem document.
+// A person gets a page for Meridian's own 403, 429 and 5xx, and every program keeps the problem document.
 
 import { expect, test } from "vitest";
 import { problem } from "../../../edge/http/problem.ts";
@@ -38,4 +38,13 @@ test("the page keeps the status and headers, names the code and the request, and
 
 test("a body that a team's code has written stays", async () => {
   expect(await (await problemPage(new Response('{"own":1}', failure()))).text()).toBe('{"own":1}');
+});
+
+test.each([
+  [403, "Access denied"],
+  [429, "Too many requests"],
+])("a person's page for %i says %j, and a script keeps the JSON", async (status, title) => {
+  const refusal = failure({ status });
+  expect([asked(NAVIGATION, "POST"), asked({})].map((one) => needsProblemPage(one, refusal))).toEqual([true, false]);
+  expect(await (await problemPage(refusal)).text()).toContain(`<h1>${title}</h1>`);
 });
