@@ -61,6 +61,7 @@ export function afterChange(
     const host = scope.kind === "tag" ? hostOfPagesTag(scope.tag) : undefined;
     if (host !== undefined && (byHost.has(host) || byHost.size < PACED_HOSTS)) {
       const series = { by, scopes: [scope], calledAt: now, ...afterSave(byHost.get(host), host, now) };
+      // mutant: last-save-lost, with byHost.set(host, { ...series, made: 1 });
       byHost.set(host, series);
       if (series.made === 0) continue;
     }

@@ -58,3 +58,24 @@ export function webhooks(chance: Chance): Partial<Plan> {
     ]),
   };
 }
+
+/** The family `typing`: one hub gets more saves than purge at once, and may restart while the last ones wait. */
+export function typing(chance: Chance): Partial<Plan> {
+  const region = chance.pick([NEAR, FAR]);
+  const edits = Array.from(
+    { length: chance.between(11, 20) },
+    (_, index): Step => ({ at: BEGINS + 400 * index, kind: "edit", region, object: 0 }),
+  );
+  const ends = BEGINS + 400 * edits.length;
+  const restart: Step = { at: ends + chance.between(0, 5_000), kind: "crash-hub", region, for: 300 };
+  return {
+    objects: ["article"],
+    lasts: ends + 7_000,
+    steps: inOrder([
+      ...FIRST_VISITS,
+      ...edits,
+      ...(chance.is(0.5) ? [restart] : []),
+      ...[NEAR, FAR].flatMap((one) => several(8, chance, BEGINS, ends, one)),
+    ]),
+  };
+}

@@ -12,7 +12,7 @@ import { comparisons } from "./comparisons.ts";
 import { crowds, followers, outages } from "./crowds.ts";
 import { deployments } from "./deployments.ts";
 import { edgesOf, withPages } from "./edge-plans.ts";
-import { frequentEdits, webhooks } from "./edits.ts";
+import { frequentEdits, typing, webhooks } from "./edits.ts";
 import { evidence } from "./evidence.ts";
 import { expiredPages } from "./expired-pages.ts";
 import { closedPaths, lostRegions, overload, slowObjects } from "./fallbacks.ts";
@@ -87,6 +87,7 @@ export const FAMILIES = [
   "expired-pages",
   "frequent-edits",
   "webhooks",
+  "typing",
 ] as const;
 
 /**
@@ -130,6 +131,7 @@ export const FAMILIES = [
  * `scarce-connections`, `full-gates`, `scarce-mixed`: slow requests take a shard's connections (scarce-connections.ts).
  * `expired-pages`: shards and shields serve pages while they refresh them (expired-pages.ts).
  * `frequent-edits`, `webhooks`: purges overtake every fetch, or come before the origin has the change (edits.ts).
+ * `typing`: saves share a purge, and their hub may restart before it (edits.ts).
  */
 export type Family = (typeof FAMILIES)[number];
 
@@ -145,6 +147,7 @@ const AMONG_MIXED: Readonly<Record<number, Family>> = {
   24: "shared-leases",
   26: "webhooks",
   28: "overload",
+  30: "typing",
   32: "scarce-connections",
   36: "repeated-fills",
   42: "full-gates",
@@ -203,6 +206,7 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed" | "scarce-mixed">, Sit
   "expired-pages": expiredPages,
   "frequent-edits": frequentEdits,
   webhooks,
+  typing,
   crowds,
   outages,
   customers,

@@ -218,6 +218,14 @@ export const MUTANTS: readonly Mutant[] = [
     family: "webhooks",
   },
   {
+    name: "last-save-lost",
+    breaks: "the page keeps a draft from the middle of an editor's typing",
+    check: "old-after-change",
+    change: { part: "statement" },
+    caughtWithin: 100,
+    family: "typing",
+  },
+  {
     name: "ack-before-durable",
     breaks: "an acknowledged purge is lost with one disk",
     check: "accepted-before-durable",
