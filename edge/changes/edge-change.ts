@@ -79,6 +79,20 @@ export async function purgeAnnounced<Ports extends ReportPorts>(
   return reportAnnounced(purge ?? { urls: [], prefixes: [] }, made, reportingEdge(serving, edge, ports));
 }
 
+/**
+ * The same for a link that has passed a shard. A redirect from a cache has changed nothing. The response does not wait,
+ * because it may have to be released under a lease.
+ */
+export function purgeAfterLink<Ports extends ReportPorts>(
+  serving: AdmittedRequest,
+  answer: UpstreamAnswer,
+  edge: ChangingEdge<Ports>,
+  ports: Ports,
+): void {
+  if (answer.facts?.answered.by === "origin" && answer.fields.has("location"))
+    ports.waitUntil(purgeAnnounced(serving, answer, edge, ports));
+}
+
 /** The hosts whose pages an edit purges: its own, and those that its route names. */
 function editedHosts({ url, config }: Admitted, route: Route): string[] {
   const named = (route.invalidationHosts ?? []).flatMap((host) => sitesOfHost(config.aliases, host));

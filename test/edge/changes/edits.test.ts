@@ -113,6 +113,7 @@ test.each([
   ["POST /api/pages", { ...MEMBER, ...from("/wiki/Tea") }, {}, true],
   ["GET /admin/posts?trash=7", { ...EDITOR, "sec-fetch-dest": "document", accept: "text/html" }, DONE, true],
   ["GET /admin/theme/dark", EDITOR, redirect(301, "../themes"), true],
+  ["GET /trash/7", EDITOR, DONE, true],
   ["GET /api/trash/7", EDITOR, DONE, true],
   ["GET /admin/posts", EDITOR, {}, false],
   ["GET /admin/posts", EDITOR, { status: 304 }, false],
@@ -139,6 +140,22 @@ test.each([
   const routes = wordPressRoutes([""]).map(({ route }) => route);
   const fields = { ...MEMBER, ...from(page), accept: line.startsWith("GET") ? "text/html" : "application/json" };
   expect(await purgedHosts(routes, line, fields, said)).toHaveLength(times);
+});
+
+test("a link purges on a route with residency too", async () => {
+  const routes = OFFICES.map((route) => ({ ...route, residency: ["weur"] }));
+  expect(await purgedHosts(routes, "GET /admin/trash/7", EDITOR, DONE)).toContain("site.test");
+});
+
+test("a redirect from the cache purges nothing", async () => {
+  const routes = [...OFFICES, { name: "all", unknownCookies: "ignore" }].map((route) => ({ ...route, origin: "shop" }));
+  const cdn = new TwoTiers(routes, () => ({
+    status: 301,
+    fields: { location: "/en/", "cache-control": "max-age=60" },
+  }));
+  for (const _ of [1, 2, 3]) await cdn.get("/");
+  await cdn.get("/", EDITOR, "GET", { edge: cdn.newEdge() });
+  expect(cdn.purgedTags).toEqual([]);
 });
 
 test("a route for /* covers the whole site, so a cart's write purges nothing there", async () => {
