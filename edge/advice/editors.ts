@@ -11,6 +11,7 @@ import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { partsOfUrl, withTarget } from "../../config/runtime/spelling/normal-url.ts";
 import { ttlSchema } from "../../config/schema/route-parts.ts";
 import type { Route } from "../../config/schema/schema.ts";
+import { pagesTag } from "../../control-plane/purge/purge-target.ts";
 import { backOfficesAt, isExempted } from "../request/back-office.ts";
 import { namesNoEdit } from "../request/edits.ts";
 import { namesFile } from "../request/static-files.ts";
@@ -174,6 +175,7 @@ export function renewalOf({ route, miss }: RoutedMiss, what: "pages" | "files", 
   const [renewed, others] = [hosts.filter(anyOf(purged)), hosts.filter((host) => !anyOf(purged)(host))];
   const bySave = renewed.length > 0 ? `An editor's save renews those of ${renewed.join(", ")}. ` : "";
   if (bySave !== "" && others.length === 0) return bySave.trim();
-  const webhook = `npx meridian token create --name cms --scopes webhook --hosts ${others.join(",") || "HOST"}`;
+  const tags = (others.length > 0 ? others : ["HOST"]).map(pagesTag);
+  const webhook = `npx meridian token create --name cms --scopes webhook --tags ${tags.join(",")}`;
   return `${bySave}After a deploy, run ${purge(others)}. A CMS can call a webhook: \`${webhook}\`.`;
 }

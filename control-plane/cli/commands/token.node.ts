@@ -61,7 +61,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .addHelpText(
       "after",
       "\nIt may do no more than the token that creates it. Examples:\n  npx meridian token create --name ci --scopes purge,read --expires 30d\n" +
-        "  npx meridian token create --name cms --scopes webhook --hosts www.example.com   # prints an address, for a year\n" +
+        "  npx meridian token create --name cms --scopes webhook --tags meridian-pages:www.example.com   # prints an address\n" +
         "  npx meridian token create --name news --scopes purge --prefixes https://www.example.com/news --tags 'news-*'\n" +
         "  npx meridian token create --name ci --scopes purge --hosts shop.example --print-record",
     )

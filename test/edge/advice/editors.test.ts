@@ -158,6 +158,6 @@ test("saves on another host purge the hosts with pages, and nothing is promised 
   const [edits] = followed([ALL], await adviceUnder([ALL]));
   expect(edits.invalidationHosts).toEqual(["de.site.test", "site.test"]);
   expect(await adviceUnder([{ ...edits, invalidationHosts: ["site.test"] }, ALL])).toMatch(
-    /save renews those of site\.test\. .*purge --host de\.site\.test`.*--hosts de\.site\.test`/,
+    /save renews those of site\.test\. .*purge --host de\.site\.test`.*--tags meridian-pages:de\.site\.test`/,
   );
 });
