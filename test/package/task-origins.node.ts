@@ -59,6 +59,7 @@ function answerOf({ url, s3, secretHeader }: Origin, request: IncomingMessage): 
     const layer = { "content-type": "application/octet-stream", "cache-control": "max-age=31536000", etag: '"1"' };
     return [200, layer, "A layer"];
   }
+  if (request.url === "/build") return [200, PAGE, `<h1>${new URL(url).host}</h1>`];
   const [status, fields, body] = siteAnswer(request);
   return [status, { ...fields, ...(/(?:vercel|netlify)\.app$/.test(url) && HOSTED) }, body];
 }

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { runInNewContext } from "node:vm";
 import type { Command } from "commander";
+import { transformSync } from "esbuild";
 import { afterAll, beforeAll, describe, expect, inject, test, vi } from "vitest";
 import type { Config } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
@@ -80,9 +81,16 @@ async function newProject(name: string): Promise<Project> {
   return project;
 }
 
-function configOf(code: string): Config {
-  const literal = code.replace(/^import .*\n/m, "").replace("export default defineConfig", "");
-  const checked = validate(JSON.parse(JSON.stringify(runInNewContext(literal))));
+/** The default export of an example's file. */
+function exportOf(file: string, files: Example["files"]): unknown {
+  const { code } = transformSync(files[file] as string, { loader: "ts", format: "cjs" });
+  const require = (name: string) =>
+    name === "meridian" ? { defineConfig: (config: unknown) => config } : exportOf(`${name.slice(2)}.ts`, files);
+  return runInNewContext(`${code}; module.exports.default`, { module: {}, require });
+}
+
+function configOf(files: Example["files"]): Config {
+  const checked = validate(JSON.parse(JSON.stringify(exportOf(CONFIG, files))));
   if (checked.kind === "invalid") throw new Error(JSON.stringify(checked.errors));
   return checked.config;
 }
@@ -116,7 +124,7 @@ test("every command of a block or a sentence exists, with its options", async ()
 
 test("every configuration can be deployed, and has no setting without effect", () => {
   for (const { title, files } of examples) {
-    const config = configOf(files[CONFIG] as string);
+    const config = configOf(files);
     const faults = checkDeployment(config).filter(({ severity }) => severity !== "warning");
     expect([...faults, ...settingWarnings(config)], title).toEqual([]);
   }
@@ -218,7 +226,7 @@ function save(project: Project, files: Example["files"], standIns: readonly Stan
 
 async function follow(project: Project, { files, checks }: Example): Promise<void> {
   const uses = (command: string): boolean => checks.some(({ text }) => text.includes(`npx meridian ${command}`));
-  const standIns = await Promise.all(Object.values(configOf(files[CONFIG] as string).origins).map(startStandIn));
+  const standIns = await Promise.all(Object.values(configOf(files).origins).map(startStandIn));
   let cdn: MeridianTest.Cdn | undefined;
   try {
     // `init` begins without files, and `config apply` with the configuration before the edit.
