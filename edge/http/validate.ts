@@ -36,6 +36,9 @@ const isOfBytes = (fields: Fields, name: string): boolean => OF_THE_BYTES.has(na
  */
 export const HOOK_FIELDS = { original: "meridian-internal-original", added: "meridian-internal-added" } as const;
 
+/** The internal field that says since when the origin lacks a stored file (shard/fetch/dropped-file.ts). */
+export const DROPPED_AT_FIELD = "meridian-internal-dropped-at";
+
 /** Servers evaluate conditions only where they would otherwise answer 2xx (RFC 9110 section 13.2.1). */
 const isSuccess = (status: number): boolean => status >= 200 && status < 300;
 
@@ -68,7 +71,7 @@ export function conditionsOf(stored: Validated): Fields | undefined {
  */
 export function evaluateConditions(
   request: Fields,
-  stored: Validated,
+  stored: Validated & Partial<StoredResponse>,
 ): "proceed" | "not-modified" | "precondition-failed" {
   if (!isSuccess(stored.status)) return "proceed";
   const tag = stored.fields.get("etag");
@@ -143,7 +146,8 @@ export function headSays(stored: Validated, head: Validated): "same" | "changed"
  */
 export function mergeNotModified(stored: Pick<StoredResponse, "fields">, update: { readonly fields: Fields }): Fields {
   const news = withoutInternal(withoutHopByHop(update.fields));
-  const replaced = new Set(["age", "date"]);
+  const replaced = new Set(["age", "date", DROPPED_AT_FIELD]);
+  for (const at of update.fields.all(DROPPED_AT_FIELD)) news.set(DROPPED_AT_FIELD, at);
   const stays = (name: string): boolean => name === "etag" || isOfBytes(stored.fields, name) || isOfBytes(news, name);
   if (update.fields.has(HOOK_FIELDS.original)) {
     // The hook has run again. If it no longer adds a lifetime, because the page is now private, the old one must go.

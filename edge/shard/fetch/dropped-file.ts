@@ -1,19 +1,25 @@
-// Keeps serving an immutable file that the origin has deleted. A deployment removes /assets/app-3f9a.js, which open
+// Keeps serving a file that the origin has deleted. A deployment removes /assets/app-3f9a.js, which open
 // pages still need. Hits never notice that. But a reload, a scout or a request in another coding reaches the origin,
 // and gets a 404, a redirect or the start page. **Decided: while an immutable file is fresh and not purged, only
 // another file replaces it.** The stored file answers instead, and keeps its age and lifetime.
+// Under `pageSeconds` this cache itself serves pages that name the old files. So there any script or style sheet stays
+// for as long as such a page can. That counts from the first 404, because a page may be much newer than its stored files.
 
+import { partsOfUrl } from "../../../config/runtime/spelling/normal-url.ts";
+import { type EpochMillis, type Millis, seconds, toMillis } from "../../../config/runtime/units.ts";
 import { join } from "../../../control-plane/purge/vector.ts";
 import { once } from "../../body/body-parts.ts";
 import { discard, NO_BODY } from "../../body/source.ts";
 import { acceptedForm, CODINGS } from "../../http/accept-encoding.ts";
 import { decodedFields, plainFacts } from "../../http/compression.ts";
 import { isWeak } from "../../http/entity-tag.ts";
-import type { Fields } from "../../http/fields.ts";
+import { Fields } from "../../http/fields.ts";
 import { hasFile } from "../../http/immutable.ts";
 import { isOriginError } from "../../http/store.ts";
 import { ttlOf } from "../../http/terms.ts";
+import { DROPPED_AT_FIELD } from "../../http/validate.ts";
 import { fieldsOfVariant, ownNames, variantKey } from "../../http/vary.ts";
+import { compiled, hostOf } from "../../route/match-route.ts";
 import { suits } from "../../sharing/suitability.ts";
 import { type Entry, isManifest } from "../../store/entry.ts";
 import { FAILURES } from "../../tier/failures.ts";
@@ -29,10 +35,16 @@ const OF_THE_REQUEST: ReadonlySet<number> = new Set([304, 412, 416]);
 const lacksFile = (answer: UpstreamAnswer): boolean =>
   !hasFile(answer) && !OF_THE_REQUEST.has(answer.status) && !isOriginError(answer.status);
 
-/** Whether the next tier has answered without a file, although this shard has a fresh immutable one for the key. */
+const SCRIPT_OR_STYLE = /^\w+\/(?:(?:x-)?javascript|css)\b/i;
+
+/** How a server, a single-page application and a bucket say that they lack a file. Any other refusal is obeyed. */
+const isNotFound = ({ status, fields }: UpstreamAnswer): boolean =>
+  status === 404 || status === 200 || (status === 403 && fields.has("x-amz-request-id"));
+
+/** Whether the next tier has answered without a file, although this shard keeps one for the key. */
 export function isDropped(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): boolean {
   // mutant: dropped-file-goes
-  return lacksFile(answer) && freshFiles(ports, fetch).length > 0;
+  return lacksFile(answer) && keptFiles(ports, fetch, answer).length > 0;
 }
 
 /** Whether storing that 404 or redirect would evict the file: a response with another `Vary` replaces all variants. */
@@ -49,7 +61,7 @@ export async function fromDroppedFile(
   const { knowledge, store, now } = ports;
   const { key, url, policy, route, request } = fetch;
   if (knowledge.leaseLeftFor(route) === 0) await knowledge.ensure({}, route);
-  const files = freshFiles(ports, fetch);
+  const files = keptFiles(ports, fetch, missing);
   const fitting = files.filter((file) => fits(ports, fetch, file));
   const isOwnVariant = ({ vary, variant }: HeldVariant): boolean => variantKey(vary, request.fields) === variant;
   const chosen = fitting.find(isOwnVariant) ?? fitting.find(({ entry }) => isAccepted(fetch, entry)) ?? fitting[0];
@@ -62,7 +74,7 @@ export async function fromDroppedFile(
   const validFor = knowledge.leaseLeftFor(route);
   if (validFor === 0) return { kind: "failed", failure: FAILURES.cutOff };
 
-  const { entry } = found;
+  const entry = asDropped(found.entry, now());
   const { response, body } = entry;
   // No purge that is known here applies to it (purges/stamp.ts).
   const seen = join(entry.seen, knowledge.purges.vector);
@@ -88,12 +100,39 @@ export async function fromDroppedFile(
   return keep(ports, plain, { answer: decoded, seen }, { ...response, fields });
 }
 
-function freshFiles({ store, now }: FetchPorts, fetch: Fetch): HeldVariant[] {
+/** The stored variants that outlast `missing`. */
+function keptFiles(ports: FetchPorts, fetch: Fetch, missing: UpstreamAnswer): HeldVariant[] {
+  const { store, now } = ports;
   return store.variantsOf(fetch).filter(({ entry }) => {
-    const { terms } = entry.response;
-    if (!entry.target.isImmutable || entry.part !== undefined) return false;
-    return !terms.alwaysRevalidate && ttlOf(terms, now()) > 0 && store.verdictOf(entry) === "alive";
+    const { response } = entry;
+    if (!hasFile(response) || entry.part !== undefined || store.verdictOf(entry) !== "alive") return false;
+    if (isFreshImmutable(entry, now())) return true;
+    if (!isNotFound(missing) || !SCRIPT_OR_STYLE.test(response.fields.get("content-type") ?? "")) return false;
+    const at = now();
+    return at - Number(response.fields.get(DROPPED_AT_FIELD) ?? at) < pagesServedFor(ports, fetch);
   });
+}
+
+const isFreshImmutable = ({ target, response: { terms } }: Entry, now: EpochMillis): boolean =>
+  target.isImmutable === true && !terms.alwaysRevalidate && ttlOf(terms, now) > 0;
+
+/** How long `pageSeconds` can serve a page of a fetch's host, on any route. */
+function pagesServedFor({ config }: FetchPorts, { url }: Fetch): Millis {
+  const host = hostOf(partsOfUrl(url).host);
+  const durations = compiled(config.routes).map(({ hosts, route: { ttl } }) =>
+    ttl.pageSeconds !== undefined && hosts(host)
+      ? ttl.pageSeconds + (ttl.pageStaleSeconds || ttl.staleWhileRevalidateSeconds)
+      : 0,
+  );
+  return toMillis(seconds(Math.max(...durations)));
+}
+
+/** An entry with the time of the first 404. That is a field, so that it reaches the disk and the tier below. */
+function asDropped(entry: Entry, now: EpochMillis): Entry {
+  const { response } = entry;
+  if (isFreshImmutable(entry, now) || response.fields.has(DROPPED_AT_FIELD)) return entry;
+  const fields = Fields.from([...response.fields, [DROPPED_AT_FIELD, `${now}`]]);
+  return { ...entry, response: { ...response, fields }, isShelved: false };
 }
 
 /** Whether a stored variant can answer a fill. Only Accept-Encoding may differ, and Origin if CORS allows this one. */

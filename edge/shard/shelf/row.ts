@@ -12,6 +12,7 @@ import { Fields } from "../../http/fields.ts";
 import { isImmutable } from "../../http/immutable.ts";
 import { tagsOf } from "../../http/tags.ts";
 import type { Policy, StoredResponse, Terms } from "../../http/terms.ts";
+import { DROPPED_AT_FIELD } from "../../http/validate.ts";
 import type { ItemKey } from "../../store/entries.ts";
 import { type Entry, purgeTargetOf } from "../../store/entry.ts";
 import type { CacheKey } from "../../tier/tier.ts";
@@ -126,7 +127,7 @@ export function headOf(json: string, key: string): RowHead | undefined {
 
 /** Whether a row may stay after a 304: tags, `Vary`, lifetimes and immutability are unchanged. Its old age is safe. */
 export const staysCurrent = (before: StoredResponse, after: StoredResponse): boolean =>
-  rulesOf(before) === rulesOf(after);
+  rulesOf(before) === rulesOf(after) && before.fields.has(DROPPED_AT_FIELD) === after.fields.has(DROPPED_AT_FIELD);
 
 const rulesOf = ({ status, fields, terms }: StoredResponse): string =>
   JSON.stringify([{ ...terms, bornAt: 0 }, fields.get("vary"), tagsOf(fields), isImmutable({ status, fields })]);

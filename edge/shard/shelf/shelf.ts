@@ -11,6 +11,7 @@ import { join } from "../../../control-plane/purge/vector.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import type { Fields } from "../../http/fields.ts";
 import type { Policy } from "../../http/terms.ts";
+import { DROPPED_AT_FIELD } from "../../http/validate.ts";
 import { variantKey } from "../../http/vary.ts";
 import { SEGMENT_BYTES } from "../../segments/segments.ts";
 import type { ScoutNote } from "../../sharing/predictor.ts";
@@ -231,7 +232,7 @@ export class Shelf {
     // The shard below writes such a fill. A second row at the shield would double the billed writes of new pages.
     const isWrittenBelow = tier === "shield" && followsScout;
     const wasLacked = !isWrittenBelow && this.#ports.frequencies.of(keyHash(rowKey)) > 1;
-    const isOnlyCopy = isFromOrigin && entry.target.isImmutable;
+    const isOnlyCopy = (isFromOrigin && entry.target.isImmutable) || entry.response.fields.has(DROPPED_AT_FIELD);
     const isNeeded = wasLacked || isLarge(entry) || isOnlyCopy;
     if (isNeeded || this.#mayWriteFirst()) this.#offer(rowKey, entry, policy);
   }
@@ -367,7 +368,7 @@ function isWorthARow(entry: Entry, now: EpochMillis): boolean {
   return (
     part === undefined &&
     (body?.byteLength ?? 0) <= SHELF_BODY_BYTES &&
-    (isLarge(entry) || isUsable) &&
+    (isLarge(entry) || isUsable || fields.has(DROPPED_AT_FIELD)) &&
     !fields.has("cache-groups")
   );
 }
