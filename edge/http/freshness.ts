@@ -83,9 +83,12 @@ export function lifetimeOf(
 ): Lifetime {
   const lifetime = givenLifetime(response, selected, policy, url);
   const { freshFor, source } = lifetime;
-  if (freshFor === 0 || (source !== "route" && source !== "page")) return lifetime;
+  if (freshFor === 0 || !isFromRoute(lifetime)) return lifetime;
   return { freshFor: millis(freshFor + toMillis(ageField(response.fields))), source };
 }
+
+/** Whether a route's setting has given a lifetime. */
+export const isFromRoute = ({ source }: Lifetime): boolean => source === "route" || source === "page";
 
 /** The lifetime as its source states it. */
 function givenLifetime(response: DatedResponse, selected: Selected, policy: Policy, url: string | undefined): Lifetime {
@@ -187,6 +190,15 @@ export function isFreshWithoutRoute(response: DatedResponse, policy: Policy, url
   const unset = { edgeSeconds: undefined, defaultSeconds: undefined, fileSeconds: undefined, pageSeconds: undefined };
   const plain = { ...policy, ...unset, byStatus: {} };
   return lifetimeOf(response, selectDirectives(response.fields, policy.targets), plain, url).freshFor > 0;
+}
+
+/**
+ * Whether a cacheable response may be that of a link which does something or has a secret, such as a confirmation. A
+ * route's lifetime covers such links too, so it does not show that their URL is public. Only further visitors do.
+ */
+export function mayBeLink(response: DatedResponse, policy: Policy, url: string): boolean {
+  const isAnyPage = policy.pageSeconds !== undefined && isHtml(response.fields.get("content-type"));
+  return (isAnyPage || !isStaticFile(response.fields)) && !isFreshWithoutRoute(response, policy, url);
 }
 
 /** The origin's lifetime (RFC 9111 section 4.2.1); undefined if it specifies none. */

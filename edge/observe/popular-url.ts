@@ -1,6 +1,6 @@
 // Which requests count for a refill (config/runtime/metrics/popular-urls.ts). A refill fetches URLs without any visitor,
-// so a request counts only if its response was a page or a file that a cache may share. A link that works once, a
-// logout and a private page are therefore never fetched again. The count names the visitor's route and variant.
+// so a request counts only if it shows that its URL is public. A link that works once, a logout and a private page are
+// therefore never fetched again. The count names the visitor's route and variant.
 
 import {
   gone,
@@ -14,7 +14,9 @@ import { ownCopy } from "../../config/runtime/own-copy.ts";
 import { pathStart } from "../../config/runtime/spelling/normal-url.ts";
 import { isCollapsedAtEdge } from "../http/cache-status.ts";
 import type { Fields } from "../http/fields.ts";
+import { isStaticFile, mayBeLink } from "../http/freshness.ts";
 import { isImmutable } from "../http/immutable.ts";
+import { policyOf } from "../http/terms.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
 import { purgeTagsOf } from "../request/purge-tags.ts";
 import { repeatableVariant, selectingIn } from "../request/repeatable.ts";
@@ -35,12 +37,13 @@ const MEDIA_TYPE = /^[\w.+-]{1,32}\/[\w.+-]{1,80}(?=\s*(?:;|$))/;
  * What a request adds to the popular URLs, if it stands for this many; undefined if a refill must not or cannot repeat
  * it. Only a shared response shows that a page is gone: a visitor's own may depend on anything that the visitor sent.
  */
-export function popularUrlOf({ request, response }: RequestRecord, requests: number): PopularUrl | undefined {
+export function popularUrlOf(record: RequestRecord, requests: number): PopularUrl | undefined {
+  const { request, response } = record;
   const { admitted, received } = request;
   const { given, status } = response;
   if (admitted.kind === "refused" || admitted.handling !== "lookup" || admitted.content !== undefined) return undefined;
   const isGone = GONE.has(status) && isFromStoreOr(STORED, response);
-  const isPage = [200, 206, 304].includes(status) && isFromStoreOr(CACHEABLE, response);
+  const isPage = [200, 206, 304].includes(status) && isPublic(record);
   if (given === undefined || !(isPage || isGone)) return undefined;
   const { route, place } = admitted;
   const { fields } = given;
@@ -68,23 +71,33 @@ export function popularUrlOf({ request, response }: RequestRecord, requests: num
   };
 }
 
-/**
- * Whether a response was for all visitors, as a part of its counts. A first visit gets a response of its own, and a
- * route's lifetime for pages also covers links that work once. So a page must then have its lifetime from the origin.
- */
-export function sharingOf({ response }: RequestRecord): Pick<TopCounts, "isShared"> {
-  if (response.status >= 400 || !isFromStoreOr(CACHEABLE, response)) return {};
-  if (isFromStoreOr(STORED, response)) return SHARED;
-  const [status, fields] = [response.status, response.given?.fields];
-  return fields && (holdsFile({ status, fields }) || /max-?age=0*[1-9]/i.test(fields.get("cache-control") ?? ""))
-    ? SHARED
-    : {};
+/** Whether a request shows that its URL is public: the store has answered it, or it is cacheable and no link. */
+function isPublic({ request: { admitted }, response }: RequestRecord): boolean {
+  const { status, given, answeredAt: bornAt } = response;
+  if (status >= 400 || !isFromStoreOr(CACHEABLE, response)) return false;
+  if (isFromStore(response)) return true;
+  if (admitted.kind === "refused" || given === undefined) return false;
+  const policy = policyOf(admitted.route, admitted.config.maxRetentionSeconds);
+  return !mayBeLink({ status: wholeStatus(status), fields: given.fields, bornAt }, policy, admitted.url);
 }
 
+/**
+ * Whether a URL may be shown unmasked, as a part of its counts. A single-page application answers `/reset/SECRET` with
+ * its one file, so a page from a disk needs a hit too.
+ */
+export function sharingOf(record: RequestRecord): Pick<TopCounts, "isShared"> {
+  if (!isPublic(record)) return {};
+  const { status, given } = record.response;
+  if (isFromStore(record.response) || given === undefined) return SHARED;
+  return holdsFile({ status, fields: given.fields }) || !isStaticFile(given.fields) ? SHARED : {};
+}
+
+const isFromStore = ({ answered }: RecordedResponse): boolean => FROM_STORE.has(answered?.outcome ?? "");
+
 /** Whether the store has answered, or the region's member of `Cache-Status` matches. */
-function isFromStoreOr(member: RegExp, { answered, given }: RecordedResponse): boolean {
-  if (FROM_STORE.has(answered?.outcome ?? "")) return true;
-  const members = given?.facts?.cacheStatus ?? [];
+function isFromStoreOr(member: RegExp, response: RecordedResponse): boolean {
+  if (isFromStore(response)) return true;
+  const members = response.given?.facts?.cacheStatus ?? [];
   return member.test(members.at(isCollapsedAtEdge(members) ? -2 : -1) ?? "");
 }
 

@@ -15,8 +15,9 @@ import { Tally } from "../../../config/runtime/metrics/tally.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { MeterLedger } from "../../../control-plane/meter/ledger.ts";
 import { decodePush } from "../../../control-plane/meter/push.ts";
-import { popularUrlOf } from "../../../edge/observe/popular-url.ts";
+import { popularUrlOf, sharingOf } from "../../../edge/observe/popular-url.ts";
 import { fieldsToRepeat } from "../../../edge/request/repeatable.ts";
+import { TwoTiers } from "../../fixtures/two-tiers.ts";
 import { given, recorded, type SentRequest } from "./recorded.ts";
 
 const HIT = { answered: { outcome: "hit", by: "edge" } } as const;
@@ -156,4 +157,21 @@ test("every URL of an edge reaches the meter through small pushes, also the larg
   const ledger = new MeterLedger(undefined, now, "isolate");
   if (decoded.kind === "push") ledger.add(decoded.push, now);
   expect(new MeterLedger(ledger.stored(), now, "another").popular(now)).toHaveLength(301);
+});
+
+const ON_DISK = { "accept-ranges": "bytes", "last-modified": "Thu, 01 Jan 1970 00:00:00 GMT" };
+
+test.each([
+  [{ pageSeconds: 300 }, {}, 3, 3],
+  [{ pageSeconds: 300 }, { ...ON_DISK, "cache-control": "public, max-age=0" }, 3, 3],
+  [{ pageSeconds: 300 }, { "cdn-cache-control": "max-age=60" }, 1, 1],
+  [{ defaultSeconds: 300 }, { "content-type": "image/png" }, 1, 1],
+  [{ defaultSeconds: 300 }, ON_DISK, 1, 2],
+  [{ defaultSeconds: 300 }, {}, 2, 2],
+])("under %j, a page with %j is refilled from visit %i, and unmasked from visit %i", async (ttl, fields, ...visits) => {
+  const cdn = new TwoTiers({ ttl }, () => ({ fields: { ...PAGE, ...fields }, body: "<p>Confirmed" }));
+  for (const _ of [1, 2, 3]) await cdn.get("/confirm/7", { "user-agent": "Firefox" });
+  const refilled = cdn.records.findIndex((record) => popularUrlOf(record, 1));
+  const unmasked = cdn.records.findIndex((record) => sharingOf(record).isShared);
+  expect([refilled + 1, unmasked + 1]).toEqual(visits);
 });
