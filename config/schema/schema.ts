@@ -18,6 +18,7 @@ import {
   distinctFields,
   durationSeconds,
   fieldNameUnless,
+  isListable,
   name,
   regionId,
   rule,
@@ -53,7 +54,10 @@ const cookieNames = z
     z
       .string()
       .max(128)
-      .regex(/^[!#$%&'+.^_`|~0-9A-Za-z-]+\*?$/, 'a cookie\'s name (RFC 6265), or a prefix of names that ends in "*"'),
+      .refine(
+        (name) => isListable(name.replace(/\*$/, "")),
+        'must be a cookie\'s name, or a prefix of names that ends in "*"',
+      ),
   )
   .max(64);
 

@@ -7,6 +7,7 @@ import type { Advice, AdviceStep } from "../../config/runtime/advice.ts";
 import { FILL_AGENT } from "../../config/runtime/browser-fields.ts";
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
 import { MiB } from "../../config/runtime/units.ts";
+import { isListable } from "../../config/schema/rules.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { kindOfField } from "../http/credentials.ts";
 import { Fields } from "../http/fields.ts";
@@ -350,9 +351,6 @@ const isUnknown = (name: string, route: Route): boolean => roleOf({ name, value:
 /** The names of the misses' cookies that no list knows. */
 export const unknownCookiesOf = (misses: readonly RoutedMiss[]): string[] =>
   distinct(misses.flatMap(({ miss, route }) => miss.cookies.filter((name) => isUnknown(name, route))));
-
-/** Whether a route's lists accept this cookie name (RFC 6265 section 4.1.1). Clients can send any. */
-export const isListable = (name: string): boolean => /^[!#$%&'+.^_`|~0-9A-Za-z-]+$/.test(name);
 
 /** The cookies to ask the owner about: they cause misses, are never compared, and neither matter nor may be sessions. */
 export function cookiesToConfirm(misses: readonly RoutedMiss[], { traffic, misses: all }: Evidence): string[] {

@@ -40,9 +40,12 @@ const IGNORED = anyOf(
   "AMCV_* AMCVS_* s_cc s_sq s_fid s_vi utag_main* sbjs_* tk_ai tk_qs tk_or tk_lr tk_r3d _parsely_* _vwo_* _vis_opt_*",
   // Advertising.
   "_gcl_* _gac_* __gads __gpi __eoi _fbp _fbc _uet* _ttp _tt_* ttcsid* _pin_unauth _rdt_* _scid* li_fat_id __qca",
-  // Widgets for marketing, chat, payment and consent.
+  // Widgets for marketing, chat and payment.
   "__hstc __hssc __hssrc __hs_* hubspotutk _mkto_trk __kla_id intercom-* crisp-client* __zlcmid __stripe_*",
-  "Optanon* euconsent-v2 didomi_token",
+  // Consent banners.
+  "Optanon* euconsent-v2 eupubconsent-v2 usprivacy didomi_token CookieConsent cookieyes-consent cookieconsent_status*",
+  "cmplz_* __cmp* cc_cookie klaro _iub_cs-* CookieScriptConsent osano_consentmanager* axeptio_* tarteaucitron FCCDCF FCNEC",
+  "cookielawinfo-checkbox-* CookieLawInfoConsent viewed_cookie_policy borlabs-cookie",
   // The platform and load balancers.
   OF_PLATFORM,
   "meridian-visitor-* __cf* CF_AppSession AWSALB* AWSELB ARRAffinity* GCLB",

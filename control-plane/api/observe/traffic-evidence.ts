@@ -11,9 +11,9 @@ import {
   type Tops,
 } from "../../../config/runtime/metrics/tops.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
+import { isListable } from "../../../config/schema/rules.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import type { Evidence } from "../../../edge/advice/evidence.ts";
-import { isListable } from "../../../edge/advice/remedies.ts";
 import { savesAt } from "../../../edge/advice/saves.ts";
 import { changingCookies, costlyCookies } from "./costly-cookies.ts";
 

@@ -12,6 +12,7 @@ test.each([
   ["session", "__Secure-authjs.session-token.0 sb-abc-auth-token accessToken .AspNetCore.Cookies CF_Authorization"],
   ["session", "wordpress_logged_in_0a1b comment_author_0a1b __prerender_bypass __next_preview_data"],
   ["ignored", "_ga _ga_K7Q2 _fbp _hjSession_1 _uetsid __stripe_sid sbjs_session intercom-session-a __cf_bm AWSALB"],
+  ["ignored", "CookieConsent cookieyes-consent cookieconsent_status cmplz_marketing axeptio_authorized_vendors"],
   ["locale", "NEXT_LOCALE lang django_language pll_language"],
   ["unknown", "guest theme csrftoken XSRF-TOKEN authjs.csrf-token authjs.callback-url wordpress_test_cookie _gallery"],
 ])("these count as %s: %s", (role, names) => {
@@ -33,3 +34,10 @@ test.each([{ storePersonal: "explicit" }, { actions: { request: { remove: ["Cook
     expect(rolesOf("sid=1; own=1", { ...settings, bypassCookies: ["own"] })).toEqual(["unknown", "session"]);
   },
 );
+
+test("a route can list the names that programs use, but not a pair or a list in one text", () => {
+  for (const name of ["mybb[lastvisit]", "shop:cart", "@app/id", "My Shop"])
+    expect(rolesOf(`${name}=1`, { bypassCookies: [name] }), name).toEqual(["session"]);
+  for (const name of ["a=1", "a; b", "a,b", " a", "*", "a*b"])
+    expect(() => rolesOf("a=1", { bypassCookies: [name] }), name).toThrow("a cookie's name");
+});
