@@ -37,12 +37,13 @@ export class PageReader {
 
   /** The body to send. `report` gets the verdict, if the page is in the sample and its client reads it. */
   watch(record: RequestRecord, body: Body, report: (verdict: PageVerdict) => void): Body {
-    if (body.kind === "none" || !this.#takes(record)) return body;
+    const { admitted } = record.request;
+    if (body.kind === "none" || admitted.kind === "refused" || !this.#takes(record)) return body;
     const coding = record.response.given?.fields.get("content-encoding");
     const judge = (bytes: Uint8Array): void => {
       const text = this.#textOf(bytes, coding);
       if (text === undefined) return;
-      if (hasFormToken(text)) report("token");
+      if (hasFormToken(text, admitted.route)) report("token");
       // The rest of a longer page may have one.
       else if (bytes.length < PAGE_BYTES) report("plain");
     };

@@ -70,8 +70,9 @@ function openShop() {
       case "account":
         return response.writeHead(302, { Location: "/" }).end();
       case "order":
-        if (request.method === "GET") return page(`<form><input name="csrf_token" value="for-${session}"></form>`);
-        if (form.get("csrf_token") !== `for-${session}`) return response.writeHead(403).end();
+        if (request.method === "GET")
+          return page(`<form><input type="hidden" name="post_key" value="9f86d081884c7d65${session}"></form>`);
+        if (form.get("post_key") !== `9f86d081884c7d65${session}`) return response.writeHead(403).end();
         credited.push(cookies.get("tracking"));
         return page("Thank you");
       default:
@@ -139,8 +140,8 @@ test("every visitor gets the affiliate's cookie, and a token that the form accep
   for (const affiliate of affiliates) {
     const visitor = cdn.visitor();
     await read(visitor, affiliate ? `${product(1)}&tracking=${affiliate}` : product(1));
-    const [, csrf_token] = /value="(.*?)"/.exec(await read(visitor, "/index.php?route=order"));
-    assert.equal((await post(visitor, "order", { csrf_token })).status, 200);
+    const [, post_key] = /value="(.*?)"/.exec(await read(visitor, "/index.php?route=order"));
+    assert.equal((await post(visitor, "order", { post_key })).status, 200);
   }
   assert.deepEqual(shop.credited, affiliates);
 });

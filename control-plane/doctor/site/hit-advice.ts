@@ -30,7 +30,7 @@ function probesOf(observed: ObservedUrl, { differingCookies = [] }: KnownSite): 
   const { url, direct, through, plan } = observed;
   const isUnsteady = changesByItself(observed);
   const probe = (visit: SeenVisit, cause: string): Probe => ({
-    ...probeOf(url.href, visit.sent, visit),
+    ...probeOf(url.href, visit.sent, visit, plan.route),
     cause,
     isUnsteady,
     isDelivered: direct.some((visits) => visits.length === 0),
