@@ -8,6 +8,7 @@ import { whyReserved } from "../../config/schema/reserved-fields.ts";
 import type { ConfigInput } from "../../config/schema/schema.ts";
 import { type Route, routeSchema } from "../../config/schema/schema.ts";
 import { hasFormToken } from "../../edge/advice/form-token.ts";
+import { NO_INDEX, saysNoIndex } from "../site/page-facts.ts";
 import { FILE_ENDINGS, isFile } from "../site/page-links.ts";
 import { cookieNamesOf, htmlOf, pathOnly, variesBy } from "../site/response.ts";
 import { isFromZoneCache, ZONE_SIGNS } from "../site/zone-signs.ts";
@@ -17,6 +18,7 @@ import type { MobileTheme } from "./mobile-theme.ts";
 import { type OriginAdvice, originAdvice } from "./origin-advice.ts";
 import { type Recognized, recognize } from "./programs.ts";
 import { type Answers, PRICE_OF_PAGES } from "./questions.ts";
+import { recheckedPaths } from "./rechecked-files.ts";
 import { listed, type Seen } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
 import { type AdvisedRoute, wordPressFolderOf, wordPressFolders, wordPressRoutes } from "./wordpress.ts";
@@ -26,6 +28,8 @@ type RouteInput = ConfigInput["routes"][number];
 /** The origin `site` and its routes, for a site that is made with the programs in `names`. */
 export interface Advice extends OriginAdvice, Pick<Recognized, "names"> {
   readonly routes: readonly AdvisedRoute[];
+  /** The origin is a host's own name for the site, which that host keeps out of search engines. */
+  readonly removesNoIndex: boolean;
 }
 
 /** The routes as the cache will have them. */
@@ -70,14 +74,18 @@ export function adviceOn(survey: SiteSurvey, answers: Answers = {}, mobileTheme?
   const isWiki = others.some((path) => isAmongPages(path, survey));
   const offices = others.filter((path) => !isAmongPages(path, survey));
   const isRenewed = editors.length + folders.length > 0;
+  const isHidden = seen.slice(0, 1).some(saysNoIndex);
+  const removesNoIndex = isHidden && /\.(?:vercel|netlify)\.app(?::\d+)?$/.test(survey.host);
   return {
     ...origin,
+    removesNoIndex,
     routes: [...backOffice(offices), ...(isWiki ? routes.map(withSaves) : routes)],
     names: site.names,
     warnings: [
       ...origin.warnings,
       ...(isForge ? (cachePages ? [NO_PAGES_OF_FORGE] : []) : purgeWarnings(seen, site, isRenewed)),
       ...zoneWarnings(seen),
+      ...(isHidden && !removesNoIndex ? [`${listed(seen.slice(0, 1))}: ${NO_INDEX.finding}. ${NO_INDEX.advice}.`] : []),
     ],
   };
 }
@@ -136,7 +144,7 @@ function routesFor(
   { cachePages, mobileTheme, ofWordPress }: Choices,
 ): AdvisedRoute[] {
   const silent = seen.filter((one) => one.status === 200 && !saysHowLong(one));
-  const withToken = silent.filter((one) => hasFormToken(htmlOf(one)));
+  const withToken = silent.filter((one) => hasFormToken(htmlOf(one), { framework }));
   // A form on the first page is probably on every page.
   const isSilentWordPress =
     cachePages === undefined &&
@@ -171,6 +179,13 @@ function routesFor(
     add(
       { name: "programs", match: { paths: ["/wp-json/*", "/wp-cron.php"] }, origin: "site", mode: "bypass" },
       "The lifetime of pages does not suit these.",
+    );
+  }
+  const rechecked = cachePages ? recheckedPaths(seen) : [];
+  if (rechecked.length > 0) {
+    add(
+      { name: "assets", match: { paths: rechecked }, ...common, ...preset, ttl: { edgeSeconds: SHORT_LIFE_SECONDS } },
+      "The site sends these files with max-age=0. edgeSeconds caches everything here for five minutes, so keep pages out of these paths.",
     );
   }
   if (hasSilentFiles || translated.length > 0 || mobileTheme !== undefined) {

@@ -8,9 +8,14 @@ import { type PlaceChoice, placeNotes, regionsFor } from "./place.ts";
 
 const WIDTH = 120;
 
+const WITHOUT_NO_INDEX = `  // The host sends X-Robots-Tag: noindex for its own name, which would remove your site from search engines.
+  // This removes the header from all responses, so hide single pages with a robots meta tag.
+  actions: { response: { remove: ["X-Robots-Tag"] } },
+`;
+
 /** The text of the configuration, which imports `defineConfig` from `entry`, for so many `requests` a month. */
 export function configurationText(
-  { origin, originNotes, warnings, routes }: Advice,
+  { origin, originNotes, warnings, routes, removesNoIndex }: Advice,
   choice: PlaceChoice,
   entry = "meridian",
   requests = 0,
@@ -36,7 +41,7 @@ ${members.join("")}${placeLine}    },
   },
   regions: {
 ${regions.join("")}  },
-  // The first route that matches applies.
+${removesNoIndex ? WITHOUT_NO_INDEX : ""}  // The first route that matches applies.
   routes: [
 ${written.join("")}  ],
 });

@@ -30,6 +30,7 @@ export async function askOwner(given: Answers, survey: SiteSurvey, dialogue: Dia
 async function askForPages({ say, ask }: Dialogue): Promise<boolean | undefined> {
   say("\nMay guests share pages for five minutes? Logged-in visitors always get their own.");
   for (const line of PRICE_OF_PAGES) say(`  ${line}`);
+  say("  Static files with max-age=0 are cached for five minutes too.");
   for (;;) {
     const answer = (await ask("Cache pages? [Y/n]: "))?.trim();
     if (answer === undefined) return undefined;

@@ -15,6 +15,7 @@ import { routeForUrl } from "../../edge/request/cache-key.ts";
 import { withoutPlatformCookies } from "../../edge/request/cookies.ts";
 import { cookiesSetBy } from "../../edge/sharing/guest-cookies.ts";
 import { detourFrom, RECIPE, whyNoSharedPages } from "../site/limits-of-help.ts";
+import { HASHED_NAME } from "../site/long-lifetimes.ts";
 import { probeOf } from "../site/probe.ts";
 import { cookieNamesOf, fieldsOf, htmlOf, pathOnly } from "../site/response.ts";
 import { isFromZoneCache, isThroughCloudflare } from "../site/zone-signs.ts";
@@ -65,6 +66,7 @@ export function summaryOf(survey: SiteSurvey, advice: Advice): readonly string[]
       ? [row("Telephones", "they get other pages, which are cached apart")]
       : []),
     ...(hasOnlyFiles ? [row("Cookies", "unknown ones are ignored, because the site serves only files")] : []),
+    ...(advice.removesNoIndex ? [row("Search", "the host's X-Robots-Tag: noindex is removed")] : []),
     ...editorsRows(inUse),
   ];
 }
@@ -98,6 +100,8 @@ export function hintsOn({ seen, door }: SiteSurvey, advice: Advice, { cachePages
   if (cachePages) {
     const isRenewed =
       isPurgedByItself(seen, advice.names) || routes.some(({ invalidation }) => invalidation === "site");
+    if (seen.some(({ path }) => HASHED_NAME.test(path)))
+      return ["Cached pages name the files of one build. After each deployment, run:  npx meridian purge --everything"];
     return isRenewed ? [] : ["Nothing purges the pages. To show a change at once:  npx meridian purge --everything"];
   }
   const wouldGain = (one: Seen): boolean => {
@@ -149,7 +153,7 @@ function treatmentOf(one: Seen, survey: SiteSurvey, routes: readonly Route[]): T
   if (one.zoneSigns?.includes("browser-ttl") && ownSeconds(one) === undefined)
     return "Unknown: Cloudflare hides the server's lifetime";
   const { source, isUsedUp } = lifetimeOn(route, one);
-  if (source === "page" && hasFormToken(htmlOf(one))) return "Not cached: a form has a token";
+  if (source === "page" && hasFormToken(htmlOf(one), route)) return "Not cached: a form has a token";
   if (source === "page" && !one.isWhole) return "Unknown: only the beginning was read";
   if (cause === undefined && source === "origin" && isFromZoneCache(one))
     return "Cached: for as long as the site says, but Cloudflare may have raised that";

@@ -41,3 +41,13 @@ export const hasLogin = (page: SeenResponse): boolean =>
   [page.fields.location ?? "", ...referencesIn(page)].some((link) =>
     /(?:log|sign)[-_]?in\b/i.test(link.replace(/#.*/, "")),
   );
+
+/** Whether a response's header keeps it out of search engines. */
+export const saysNoIndex = ({ status, fields }: SeenResponse): boolean =>
+  status === 200 && /\bnoindex\b|(?:^|,)\s*none\b/i.test(fields["x-robots-tag"] ?? "");
+
+/** What `init` and `doctor` say of such a first page. */
+export const NO_INDEX = {
+  finding: "the origin sends X-Robots-Tag: noindex, so search engines drop the site",
+  advice: 'If that is meant only for the origin\'s own name, set actions: { response: { remove: ["X-Robots-Tag"] } }',
+} as const;

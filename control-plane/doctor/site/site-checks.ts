@@ -6,6 +6,7 @@ import type { Advice } from "../../../config/runtime/advice.ts";
 import { formatPlural } from "../../../config/runtime/wording.ts";
 import type { ConnectionFault } from "../../site/connection-faults.ts";
 import { parseSetCookie } from "../../site/cookie-jar.ts";
+import { NO_INDEX, saysNoIndex } from "../../site/page-facts.ts";
 import { linksOfPage } from "../../site/page-links.ts";
 import {
   hostsIn,
@@ -90,6 +91,7 @@ export function checkSite(facts: SiteFacts, advice: readonly Advice[] = adviceOn
     ...(findings.some(({ check }) => check === "site links") ? [] : unseenLinks(urls)),
     ...misses,
     ...([...findings, ...misses].every(({ severity }) => severity === "ok") ? withoutCachedPage(urls) : []),
+    ...hiddenFromSearch(urls),
     ...longLifetimes(urls, facts.lastPurgeAt),
   ];
 }
@@ -118,6 +120,13 @@ function withoutCachedPage(urls: readonly ObservedUrl[]): CheckResult[] {
   const pages = urls.filter(isComparedPage);
   if (pages.length === 0 || pages.some(hasHits)) return [];
   return [warning("site cache", "no page is cached", "After some real traffic, npx meridian top says why")];
+}
+
+/** Only the first page counts, because a site may well hide others. A header that a route adds is meant. */
+function hiddenFromSearch(urls: readonly ObservedUrl[]): CheckResult[] {
+  const page = urls.find(isComparedPage);
+  const isHidden = page?.direct[0].some(saysNoIndex) && page.through[0].some(saysNoIndex);
+  return isHidden ? [warning("site headers", NO_INDEX.finding, NO_INDEX.advice)] : [];
 }
 
 function grouped(

@@ -7,6 +7,7 @@ import { routeSchema } from "../../../config/schema/schema.ts";
 import { differencesOf } from "../../../control-plane/doctor/site/differences.ts";
 import { loginCookiesIn } from "../../../control-plane/doctor/site/login-cookie.ts";
 import { missCauseOf } from "../../../control-plane/doctor/site/misses.ts";
+import { checkSite } from "../../../control-plane/doctor/site/site-checks.ts";
 import { whyNoCookie } from "../../../control-plane/doctor/site/site-facts.node.ts";
 import { CookieJar } from "../../../control-plane/site/cookie-jar.ts";
 import { departureFrom, wordsOf } from "../../../control-plane/site/stable-text.ts";
@@ -99,4 +100,22 @@ test("an origin that fails only behind Meridian is not referred to the doctor, w
     varied: [],
   });
   expect(found).toMatchObject([{ advice: expect.stringMatching(/^(?!.*meridian doctor).*meridian tail/) }]);
+});
+
+test.each([
+  ["noindex", "noindex", true],
+  ["noindex", "all", false],
+  ["all", "noindex", false],
+])("X-Robots-Tag: %s from the origin and %s for visitors is named: %s", (direct, through, isNamed) => {
+  const visits = (tag: string) => {
+    const fields = { "x-robots-tag": tag, "meridian-request-id": "1" };
+    const visit = { status: 200, fields, setCookies: [], body: "", isWhole: true, sent: {}, cookies: new Map() };
+    return Array(2).fill([visit, visit]);
+  };
+  const route = routeSchema.parse({ name: "all", origin: "site" });
+  const plan = { route, origin: originSchema.parse({ url: "https://o.example" }), originPath: "/", originFields: {} };
+  const page = { url: new URL("https://a.example/"), destination: "document", plan, faults: {}, varied: [] };
+  const urls = [{ ...page, direct: visits(direct), through: visits(through) }];
+  const results = checkSite({ kind: "observed", urls, forms: [], routes: [route] }, []);
+  expect(results.some(({ detail }) => detail.includes("search engines drop"))).toBe(isNamed);
 });

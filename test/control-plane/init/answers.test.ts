@@ -90,6 +90,24 @@ describe("the first answer", () => {
     expect(JSON.stringify((await init(BLOG, flags)).routes)).not.toMatch(/page\w*Seconds/);
   });
 
+  test("caches static files with max-age=0, also those of the next build, and nothing beside them", async () => {
+    const zero = { "content-type": "text/css", "cache-control": "public, max-age=0", etag: '"1"' };
+    const files: Record<string, Page["fields"]> = {
+      "/css/site.css": zero,
+      "/app.3fa9c1d2.css": zero,
+      "/blog/print.css": zero,
+      "/me/theme.css": { ...zero, etag: 'W/"rendered"' },
+      "/built/a.css": { ...zero, "cache-control": "max-age=31536000, immutable" },
+    };
+    const links = Object.keys(files).map((path) => `<link rel="stylesheet" href="${path}">`);
+    const express: Site = (path) => ({ fields: files[path], body: `<a href="/blog/tea">Tea</a>${links.join("")}` });
+    const { routes, err } = await init(express, "--cache-pages");
+    expect(routes[0]?.ttl.edgeSeconds).toBe(300);
+    expect(routes[0]?.match.paths?.toSorted()).toEqual(["/app.*", "/blog/print.css", "/css/*"]);
+    expect(err).toMatch(/After each deployment, run: +npx meridian purge/);
+    expect(JSON.stringify((await init(express, "")).routes)).not.toContain("edgeSeconds");
+  });
+
   test("keeps languages apart", async () => {
     const translated: Site = (_, sent) => ({ body: `${sent["accept-language"]}`.includes("fr") ? "Salut" : "Hello" });
     expect((await init(translated, "--cache-pages")).last.variantHeaders).toEqual(["Accept-Language"]);

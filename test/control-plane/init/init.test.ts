@@ -646,3 +646,15 @@ test("a look at a site follows no link that may change something", async () => {
   });
   expect([...asked]).toEqual(["/", "/about", "/api/auth/ok"]);
 });
+
+test.each([
+  ["tea.vercel.app", "noindex", "removed"],
+  ["main--tea.netlify.app", "NOINDEX, nofollow", "removed"],
+  ["origin.example", "none", "named"],
+  ["tea.vercel.app", "max-image-preview: none", "left"],
+])("at %s, X-Robots-Tag: %s is %s", async (host, tag, outcome) => {
+  const advice = await advised(() => seen("<p>", { "x-robots-tag": tag }), undefined, `https://${host}/`);
+  const text = configurationText(advice, { kind: "unknown" });
+  expect(/^ {2}actions: .*remove: \["X-Robots-Tag"\]/m.test(text)).toBe(outcome === "removed");
+  expect(advice.warnings.join().includes("noindex")).toBe(outcome === "named");
+});
