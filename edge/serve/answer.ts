@@ -5,9 +5,13 @@ import { type EpochMillis, type Millis, millis } from "../../config/runtime/unit
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Fields } from "../http/fields.ts";
 import { isEndToEnd, isInternal, via } from "../http/forwardable.ts";
+import { isFromRoute, lifetimeOf } from "../http/freshness.ts";
 import { isToken } from "../http/list.ts";
 import { isControlField } from "../http/tags.ts";
-import { ageAt } from "../http/terms.ts";
+import { selectDirectives } from "../http/targeted.ts";
+import { ageAt, ageField, policyOf, type StoredResponse } from "../http/terms.ts";
+import type { Admitted } from "../request/admit.ts";
+import { wholeStatus } from "../sharing/outline.ts";
 import { type ResponseFacts, timeSpent } from "../tier/wire.ts";
 
 export interface Answering {
@@ -36,6 +40,27 @@ export function answerFields(fields: Fields, answering: Answering): Fields {
   if (answering.region !== undefined) answer.set("meridian-region", answering.region);
   answer.set("meridian-request-id", answering.requestId);
   return answer;
+}
+
+/**
+ * Where the route sets the lifetime, a client's `Age` counts from Meridian's fetch, as that lifetime does. Days in a
+ * host's cache would make the browser's copy stale on arrival.
+ */
+export function discountOriginAge(
+  answer: Fields,
+  { status, fields }: Pick<StoredResponse, "status" | "fields">,
+  { route, config, url }: Admitted,
+  now: EpochMillis,
+): void {
+  if (!fields.has("age") || route.mode !== "cache") return;
+  const policy = policyOf(route, config.maxRetentionSeconds);
+  const response = { status: wholeStatus(status), fields, bornAt: now };
+  const lifetime = lifetimeOf(response, selectDirectives(fields, policy.targets), policy, url);
+  if (!isFromRoute(lifetime) || lifetime.freshFor === 0 || ageField(fields) === 0) return;
+  const age = Math.max(0, ageField(answer) - ageField(fields));
+  answer.set("age", `${age}`);
+  // Some hosts keep the first `Date` too, and a browser takes the greater of both ages (RFC 9111 section 4.2.3).
+  answer.set("date", new Date(now - age * 1000).toUTCString());
 }
 
 /** Our own members of a list, after those that the field has already. */

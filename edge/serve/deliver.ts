@@ -16,7 +16,7 @@ import { toClient } from "../request/field-rules.ts";
 import { nameForClient } from "../request/site-names.ts";
 import type { TierResponse } from "../tier/tier.ts";
 import type { Answered, ResponseFacts } from "../tier/wire.ts";
-import { answerFields } from "./answer.ts";
+import { answerFields, discountOriginAge } from "./answer.ts";
 import type { ArrivedRequest, EdgePorts } from "./edge-ports.ts";
 
 /** A response from a copy, a region or an origin. */
@@ -104,7 +104,10 @@ export function deliver(
       now: answeredAt,
       regionTook: took,
     });
-    if (admitted.kind === "admitted") nameForClient(fields, received, admitted);
+    if (admitted.kind === "admitted") {
+      nameForClient(fields, received, admitted);
+      discountOriginAge(fields, { status, fields: outcome.fields }, admitted, answeredAt);
+    }
     const [bytes, cacheStatus] = [lengthOf(body), fields.get("cache-status")];
     const given = { fields: outcome.fields, facts, took };
     const response = { answeredAt, region: countedIn, route, status, answered, bytes, cacheStatus, given };
