@@ -8,7 +8,7 @@ export type RecordedFormats = Readonly<Record<string, Recorded>>;
 
 /** Differences that nodes of earlier releases handle safely although they do not know them, each with the reason. */
 export const UNDERSTOOD: Readonly<Record<string, string>> = Object.fromEntries(
-  ["0.1.0", "0.2.0", "0.3.0"].flatMap((release) =>
+  ["0.1.0", "35d78f91"].flatMap((release) =>
     ["/edge-lease", "/edge-lease answer"].map((message) => [
       `${message} is gone, but nodes of ${release} still use it: keep it until no such node is left`,
       "An edge that gets no lease sends every request to a shard.",

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import type { RecordedFormats } from "./compare.ts";
 
 /** Releases that are named by their commit, each with the earlier release whose version it shares. */
-const FOLLOWS: Readonly<Record<string, string>> = { "9ca3a38d": "0.7.0" };
+const FOLLOWS: Readonly<Record<string, string>> = { "35d78f91": "0.1.0", "9ca3a38d": "0.7.0" };
 
 const placeOf = (release: string): string => (release in FOLLOWS ? `${FOLLOWS[release]}.1` : release);
 

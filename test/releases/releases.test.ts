@@ -19,7 +19,7 @@ if (recorded.length === 0) throw new Error("no release is recorded: npm run form
 const EXTENTS = ["least", "most"] as const satisfies readonly Extent[];
 
 test("a release that is named by its commit follows the one whose version it shares", () => {
-  expect(recorded.map(({ release }) => release).join(" ")).toContain("0.6.0 0.7.0 9ca3a38d");
+  expect(recorded.map(({ release }) => release).join(" ")).toContain("0.1.0 35d78f91 0.4.0 0.7.0 9ca3a38d");
 });
 
 test("nodes of every recorded release can read what the present code sends", () => {
