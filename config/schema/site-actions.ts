@@ -52,24 +52,30 @@ export const isEmpty = (actions: object | undefined): boolean =>
 const actionsIn = (actions: OwnActions = {}, isOn = (_name: keyof Actions): boolean => true): Actions =>
   Object.fromEntries(Object.entries(actions).filter(([name, action]) => action && isOn(name as keyof Actions)));
 
-/**
- * Where nothing else is said, the route's action takes the place of the site's. The edge reads `access`, `rateLimit`
- * and `waitingRoom` from the layers, because a request must pass both.
- */
+const ownOnly = <Action>(_site: Action, own: Action): Action => own;
+
+/** How each action is joined if site and route both have it. A route must not be able to weaken a guard that way. */
+const JOINS: { readonly [Name in keyof Required<Actions>]: (site: Both<Name>, own: Both<Name>) => Both<Name> } = {
+  // The edge reads these three from the layers, because a request must pass both.
+  access: ownOnly,
+  rateLimit: ownOnly,
+  waitingRoom: ownOnly,
+  // For these two, validate-actions.ts refuses a route that accepts more than the site.
+  signed: ownOnly,
+  jwt: (site, own) => ({ ...site, ...own, claims: { ...site.claims, ...own.claims } }),
+  cors: ownOnly,
+  redirect: joinRedirects,
+  rewrite: (site, own) => [...own, ...site],
+  // A request's `remove` concerns what the client sent, and a response's `remove` what the client gets.
+  request: (site, own) => joinFields(site, own, []),
+  response: (site, own) => joinFields(site, own, own.remove ?? []) as Both<"response">,
+  errorPages: joinErrorPages,
+};
+
 function merged(site: Actions, own: Actions): Actions {
-  const joined = <Name extends keyof Actions>(name: Name, join: (site: Both<Name>, own: Both<Name>) => Both<Name>) =>
-    site[name] && own[name] && { [name]: join(site[name], own[name]) };
-  return {
-    ...site,
-    ...own,
-    ...joined("redirect", joinRedirects),
-    ...joined("jwt", (wide, narrow) => ({ ...wide, ...narrow, claims: { ...wide.claims, ...narrow.claims } })),
-    ...joined("rewrite", (wide, narrow) => [...narrow, ...wide]),
-    // A request's `remove` concerns what the client sent, and a response's `remove` what the client gets.
-    ...joined("request", (wide, narrow) => joinFields(wide, narrow, [])),
-    ...joined("response", (wide, narrow) => joinFields(wide, narrow, narrow.remove ?? []) as Both<"response">),
-    ...joined("errorPages", joinErrorPages),
-  };
+  const joined = <Name extends keyof Actions>(name: Name) =>
+    site[name] && own[name] && { [name]: JOINS[name](site[name], own[name]) };
+  return Object.assign({ ...site, ...own }, ...(Object.keys(JOINS) as (keyof Actions)[]).map(joined));
 }
 
 function joinRedirects(site: Both<"redirect">, own: Both<"redirect">): Both<"redirect"> {

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { filePaths, ROOT, readTree } from "../tidy/source-tree.ts";
 import { TESTS_OF_FOLDERS } from "./folders.ts";
 import { kindOf, QUICK_KINDS, SLOW_PARTS } from "./kinds.ts";
-import { isSlow, MUTANT_TESTS, quickTestsFor, slowTestsFor, testsOfFolder } from "./selection.ts";
+import { concernsEveryFile, isSlow, MUTANT_TESTS, quickTestsFor, slowTestsFor, testsOfFolder } from "./selection.ts";
 
 const paths = filePaths();
 const tree = readTree(".ts");
@@ -22,7 +22,7 @@ test("the table names every slow test and no other file, except for mirrors, and
 });
 
 test("a quick check runs the rules of the house, and the folder's own tests with its long ones", () => {
-  const own = (changed: string) => quickTestsFor([changed], tree).filter((path) => !path.startsWith("test/tidy/"));
+  const own = (changed: string) => quickTestsFor([changed], tree).filter((path) => !concernsEveryFile(path));
   expect(own("edge/sharing/decide.ts")).toEqual(
     paths.filter((path) => /^test\/edge\/sharing\/[^/]+test\.ts$/.test(path)),
   );
@@ -30,6 +30,12 @@ test("a quick check runs the rules of the house, and the folder's own tests with
   expect(own("control-plane/relay/sender.node.ts")).not.toContain("test/control-plane/relay/relay.test.ts");
   expect(own("test/edge/observe/recorded.ts")).toContain("test/edge/observe/count.test.ts");
   expect(quickTestsFor([], tree)).toContain("test/tidy/imports.test.ts");
+});
+
+test("a quick check of a new setting runs the tests of the generated pages and of the public surface", () => {
+  expect(quickTestsFor(["config/schema/action-schema.ts"], tree)).toEqual(
+    expect.arrayContaining(["test/manual/settings-page.test.ts", "test/releases/surface/surface.test.ts"]),
+  );
 });
 
 test("every kind runs in npm test or in one part of CI, and the workflow has all parts", () => {

@@ -23,13 +23,12 @@ export function testsOfFolder(path: string): readonly string[] {
   return TESTS_OF_FOLDERS[longest]?.map((name) => `test/${name}.test.ts`) ?? [];
 }
 
-/** The rules of the house, which concern every file. */
-const HOUSE_RULES = "test/tidy/";
+/** Whether any file can break this test: the rules of the house, the generated pages, and the public surface. */
+export const concernsEveryFile = (test: string): boolean => /^test\/(?:tidy|manual|releases\/surface)\//.test(test);
 
 /** The tests that mirror a source file's folder, or the nearest one above it that has any. */
 function mirrorsOf(path: string, tests: readonly string[]): readonly string[] {
-  if (path.endsWith(".md")) return tests.filter((test) => folderOf(test) === "test/manual/");
-  if (path.startsWith("test/") || !path.includes("/")) return [];
+  if (path.endsWith(".md") || path.startsWith("test/") || !path.includes("/")) return [];
   const own = tests.filter((test) => folderOf(test) === `test/${folderOf(path)}`);
   return own.length > 0 ? own : mirrorsOf(folderOf(path).slice(0, -1), tests);
 }
@@ -46,7 +45,7 @@ export function quickTestsFor(changed: readonly string[], tree: readonly SourceF
   return tests.filter((path) =>
     mirrors.has(path)
       ? isUnit(path) || kindOf(path) === "proof"
-      : isUnit(path) && (importers.has(path) || path.startsWith(HOUSE_RULES)),
+      : isUnit(path) && (importers.has(path) || concernsEveryFile(path)),
   );
 }
 
