@@ -3,10 +3,10 @@
 // input that fails.
 
 import { expect, test } from "vitest";
+import { SEED } from "../run/seed.ts";
 import { TARGETS } from "./targets.ts";
 
 const INPUTS = 1000;
-const SEED = 20_261_201;
 
 test.each(TARGETS.map((one) => [one.name, one] as const))(
   "nothing that is sent makes the target %s fail",

@@ -19,7 +19,7 @@ interface Report {
 test("a CDN that has been purged passes exactly the tests that the list expects it to pass", {
   timeout: 300_000,
 }, async () => {
-  const run = promisify(execFile)(process.execPath, [COMMAND, "--json", "--port", "25787"], { maxBuffer: 2 ** 24 });
+  const run = promisify(execFile)(process.execPath, [COMMAND, "--json"], { maxBuffer: 2 ** 24 });
   const { stdout } = await run.catch((error: { readonly stdout: string }) => error);
   const { surprises, score, corrected, targeted } = JSON.parse(stdout) as Report;
   expect(surprises).toEqual({ failed: [], passed: [], unknown: [] });
