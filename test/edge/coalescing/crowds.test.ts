@@ -464,3 +464,32 @@ test("if the route forwards everything, a 429 that one client may have caused is
   await answer(world, "page");
   expect(await tally(clients)).toEqual({ "429 too many": 1, "200 page": 4 });
 });
+
+test("a follower that arrived after the origin was asked does not take its leader's overtaken response", async () => {
+  const world = new EdgeWorld();
+  const edge = world.newIsolate();
+  const overtake = async (body: string): Promise<void> => {
+    await world.pass(50);
+    world.purge({ kind: "everything" });
+    world.push();
+    await answer(world, body);
+    await world.pass(50);
+  };
+  await arrive(world, 1);
+  await overtake("first");
+  const early = await arrive(world, 1);
+  const onItsWay = Promise.withResolvers<void>();
+  world.slow = onItsWay.promise;
+  await overtake("second");
+  // Another edge starts the third fetch. `early` joins it as a leader, when `late` is waiting already.
+  world.newIsolate();
+  await arrive(world, 1);
+  world.useIsolate(edge);
+  await world.pass(50);
+  const late = await arrive(world, 1);
+  onItsWay.resolve();
+  await world.settle();
+  await overtake("third");
+  await answer(world, "fourth");
+  expect([await tally(early), await tally(late)]).toEqual([{ "200 third": 1 }, { "200 fourth": 1 }]);
+});

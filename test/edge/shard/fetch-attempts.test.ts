@@ -2,6 +2,7 @@
 // request has to travel is not one of them.
 
 import { expect, test } from "vitest";
+import { millis } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { ShardWorld, statusOf, textOf } from "../../fixtures/shard-world.ts";
 
@@ -50,14 +51,32 @@ test("if a purge overtakes the repetition too, only a request from before it tak
   const early = world.send("/a");
   await world.pass(100);
   await purgeFill(world);
+  await world.settle();
   await world.pass(100);
   const late = world.send("/a");
+  // These have each waited at an edge for an overtaken fetch, so only the time of their arrival there tells them apart.
+  const earlyAtEdge = world.send("/a", {}, { waitedFor: millis(150) });
+  const lateAtEdge = world.send("/a", {}, { waitedFor: millis(50) });
   await world.pass(100);
   await purgeFill(world);
   expect([statusOf(await early), await textOf(await early)]).toEqual([expect.stringContaining("overtaken"), "old"]);
   (await world.only()).answer(200, FRESH, "new");
   expect(await textOf(await late)).toBe("new");
+  expect([await textOf(await earlyAtEdge), await textOf(await lateAtEdge)]).toEqual(["old", "new"]);
   expect(await textOf(await world.send("/a"))).toBe("new");
+});
+
+test("a response that a purge has overtaken at the shield is not stored by a shard that lacks the purge", async () => {
+  const [world, shield] = [new ShardWorld(), new ShardWorld()];
+  const overtaken = shield.send("/a", {}, { tier: "shield", takesOvertaken: true });
+  await purgeFill(shield);
+  const sent = world.send("/a");
+  (await world.only()).hand(await overtaken);
+  const repetition = await world.only();
+  const later = world.send("/a");
+  await world.settle();
+  repetition.answer(200, FRESH, "new");
+  expect([await textOf(await sent), await textOf(await later)]).toEqual(["new", "new"]);
 });
 
 test("a purge during a revalidation costs one more request, whose response is stored", async () => {

@@ -124,7 +124,7 @@ describe("an origin that chooses the language by Accept-Language", () => {
   test.each([
     ["names each", { "content-language": "en" }],
     ["names only the translation", {}],
-  ])("and %s, without Vary, gives all visitors theirs", async (_, english) => {
+  ])("and %s, without Vary, gives all visitors theirs if the first one gets the translation", async (_, english) => {
     expect((await visit(translating({}, english))).map(({ text }) => text)).toEqual(LANGUAGES);
   });
 
