@@ -80,7 +80,7 @@ function editorsRows(routes: readonly Route[]): string[] {
     saving.some(({ mode }) => mode === "cache") &&
       "a member's write purges the pages, but that of a guest without cookies only its own URL",
     saving.some(({ name }) => name === "wp-admin") &&
-      "Trash and scheduled posts purge only with the plugin: docs/reference/recipes.md#wordpress",
+      "scheduled posts purge only with the plugin: docs/reference/recipes.md#wordpress",
   ];
   return texts
     .filter((text) => text !== false)

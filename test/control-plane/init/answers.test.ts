@@ -182,7 +182,7 @@ describe("the second answer", () => {
     expect(routeOf("GET", `${home}/wp-json/wc/store/cart`).ttl.defaultSeconds).toBeUndefined();
     expect(routeOf("GET", `${admin}/wp-admin/js/a.js`).name).toBe("files");
     expect(JSON.stringify(routes)).not.toContain("/c/");
-    expect(err).toMatch(/Trash.*plugin/);
+    expect(err).toMatch(/scheduled posts.*plugin/);
   });
 
   test("is left to WordPress's plugin if that runs", async () => {
