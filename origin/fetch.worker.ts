@@ -50,12 +50,14 @@ export const createOriginClient = (
   origin: Origin,
   { count, after }: Pick<OriginPorts<WorkerBody, WebSocket>, "count" | "after">,
   connections?: Connections,
+  shards?: number,
 ): WorkerOriginClient =>
   new OriginClient(
     name,
     origin,
     { now, gather: gatherUpload, send: originSender(environment, name, origin, after), after, count },
     connections,
+    shards,
   );
 
 /**

@@ -2,7 +2,8 @@
 // that after a purge of everything the most wanted responses return soonest; but every fourth slot goes to the longest
 // waiter, so that no request starves. A full queue refuses the lowest rank. Requests with a common property (client,
 // page, upload) are limited to a share of the slots and of the queue, so that one slow page, one client or many uploads
-// leave slots for all others. It does not look at requests, keeps no timer and reads no clock: `step` takes an event
+// leave slots for all others. A share may also have a ceiling that changes.
+// It does not look at requests, keeps no timer and reads no clock: `step` takes an event
 // and the time, and returns which requests are admitted and refused. Invariants: the limit and the shares are never
 // exceeded; a request waits only while all slots, or one of its shares, are taken; every arrival is admitted, refused
 // or cancelled, once.
@@ -28,18 +29,25 @@ export interface Share {
   readonly most: number;
   /** The length of the queue. */
   readonly mostWaiting: number;
+  /** It also has at most the slots of the gate's ceiling, and this many more. */
+  readonly aboveCeiling?: number;
 }
 
+/** Any number but NaN. A function is for a rank that changes while the request waits. */
+export type Rank = number | (() => number);
+
+const present = (rank: Rank): number => (typeof rank === "number" ? rank : rank());
+
 /**
- * `rank`: 0 if absent, any number but NaN; of equal ranks the first to arrive goes first. `leave` returns an admitted
- * request's slot. `cancel` removes a waiting request and ignores any other id. `limit` changes the number of slots,
- * at least 1, and the shares in proportion; requests that hold one keep it.
+ * `rank`: 0 if absent; of equal ranks the first to arrive goes first. `leave` returns an admitted request's slot.
+ * `cancel` removes a waiting request and ignores any other id. `limit` changes the number of slots, at least 1, the
+ * shares in proportion, and the ceiling; requests that hold a slot keep it.
  */
 export type GateEvent =
-  | { readonly kind: "arrive"; readonly id: number; readonly rank?: number; readonly shares?: readonly Share[] }
+  | { readonly kind: "arrive"; readonly id: number; readonly rank?: Rank; readonly shares?: readonly Share[] }
   | { readonly kind: "leave"; readonly id: number }
   | { readonly kind: "cancel"; readonly id: number }
-  | { readonly kind: "limit"; readonly limit: number }
+  | { readonly kind: "limit"; readonly limit: number; readonly ceiling?: number | undefined }
   | { readonly kind: "tick" };
 
 export type GateEffect =
@@ -48,7 +56,7 @@ export type GateEffect =
 
 interface Waiting {
   readonly until: EpochMillis;
-  readonly rank: number;
+  readonly rank: Rank;
   readonly shares: readonly Share[];
 }
 
@@ -74,6 +82,7 @@ export class Gate {
   readonly #limits: GateLimits;
   /** The limit now, at least 1. */
   #limit: number;
+  #ceiling = Number.POSITIVE_INFINITY;
   readonly #running = new Map<number, readonly Share[]>();
   /** A Map keeps the order of arrival and removes a cancelled waiter at once. */
   readonly #waiting = new Map<number, Waiting>();
@@ -98,6 +107,11 @@ export class Gate {
   /** Number of requests that wait for a slot. */
   get waiting(): number {
     return this.#waiting.size;
+  }
+
+  /** Number of slots that a share holds. */
+  held(share: Share): number {
+    return this.#turnsHeld.of(share);
   }
 
   /** When the next waiter times out and a `tick` is due; undefined while the queue is empty. */
@@ -127,6 +141,7 @@ export class Gate {
         break;
       case "limit":
         this.#limit = event.limit;
+        this.#ceiling = event.ceiling ?? this.#ceiling;
         effects.push(...this.#next());
         break;
       case "tick":
@@ -137,17 +152,20 @@ export class Gate {
     return effects;
   }
 
-  #arrive(id: number, rank: number, shares: readonly Share[], now: EpochMillis): GateEffect[] {
+  #arrive(id: number, rank: Rank, shares: readonly Share[], now: EpochMillis): GateEffect[] {
     if (this.#mayRun(shares)) return [this.#admit(id, shares)];
     const refused: GateEffect = { kind: "refuse", id, reason: "queue-full" };
     if (shares.some((share) => this.#waitingByShare.of(share) >= share.mostWaiting)) return [refused];
     const effects: GateEffect[] = [];
     if (this.#waiting.size >= this.#limits.maxQueued) {
-      let lowest: readonly [number, Waiting] | undefined;
-      for (const waiter of this.#waiting) if (lowest === undefined || waiter[1].rank <= lowest[1].rank) lowest = waiter;
-      if (lowest === undefined || lowest[1].rank >= rank) return [refused];
-      this.#forget(lowest[0]);
-      effects.push({ kind: "refuse", id: lowest[0], reason: "queue-full" });
+      let lowest = { id, rank: Number.POSITIVE_INFINITY };
+      for (const [id, waiter] of this.#waiting) {
+        const rank = present(waiter.rank);
+        if (rank <= lowest.rank) lowest = { id, rank };
+      }
+      if (lowest.rank >= present(rank)) return [refused];
+      this.#forget(lowest.id);
+      effects.push({ kind: "refuse", id: lowest.id, reason: "queue-full" });
     }
     // Even if the clock was set back, a later arrival must not time out first: the first in the queue is always due
     // next.
@@ -162,23 +180,28 @@ export class Gate {
     if (this.#running.size >= this.#limit) return false;
     // A smaller limit leaves smaller shares, so that one slow page still cannot take all slots.
     const part = this.#limit / this.#limits.maxConcurrent;
-    return shares.every((share) => this.#turnsHeld.of(share) < Math.max(1, Math.floor(share.most * part)));
+    return shares.every((share) => {
+      const held = this.#turnsHeld.of(share);
+      if (share.aboveCeiling !== undefined && held >= this.#ceiling + share.aboveCeiling) return false;
+      return held < Math.max(1, Math.floor(share.most * part));
+    });
   }
 
   /** The waiter that gets the slot that has become free, if one may have it. */
   #next(): GateEffect[] {
     if (this.#running.size >= this.#limit) return [];
-    let chosen: readonly [number, Waiting] | undefined;
+    let chosen: { readonly id: number; readonly rank: number; readonly shares: readonly Share[] } | undefined;
     const isByAge = this.#byRank >= SLOTS_BY_RANK;
-    for (const waiter of this.#waiting) {
-      if ((chosen !== undefined && waiter[1].rank <= chosen[1].rank) || !this.#mayRun(waiter[1].shares)) continue;
-      chosen = waiter;
+    for (const [id, waiter] of this.#waiting) {
+      if (!this.#mayRun(waiter.shares)) continue;
+      const rank = present(waiter.rank);
+      if (chosen === undefined || rank > chosen.rank) chosen = { id, rank, shares: waiter.shares };
       if (isByAge) break;
     }
     if (chosen === undefined) return [];
     this.#byRank = isByAge ? 0 : this.#byRank + 1;
-    this.#forget(chosen[0]);
-    return [this.#admit(chosen[0], chosen[1].shares), ...this.#next()];
+    this.#forget(chosen.id);
+    return [this.#admit(chosen.id, chosen.shares), ...this.#next()];
   }
 
   #admit(id: number, shares: readonly Share[]): GateEffect {

@@ -9,6 +9,7 @@
 import { isEventStream } from "../config/runtime/event-stream.ts";
 import { epochMillis, type Millis, millis, type Seconds, seconds, toMillis } from "../config/runtime/units.ts";
 import type { Origin } from "../config/schema/schema.ts";
+import { Admission, showsOverload, type Turn } from "./admission.ts";
 import { Beginnings } from "./beginnings.ts";
 import {
   type Approval,
@@ -21,24 +22,26 @@ import {
   partOf,
   type Readiness,
 } from "./breaker.ts";
-import { ConcurrencyLimit } from "./concurrency.ts";
 import type { Connections } from "./connections.ts";
 import { errorOfReply, FAILURES, type OriginError, originFailure } from "./failure.ts";
-import type { Share } from "./gate.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
-import type { LentSlot, OriginCheck, OriginOutcome, OriginPorts, OriginRequest, OriginResponse } from "./ports.ts";
+import type {
+  CancelSignal,
+  LentSlot,
+  OriginCheck,
+  OriginOutcome,
+  OriginPorts,
+  OriginRequest,
+  OriginResponse,
+} from "./ports.ts";
 import { sendInTime } from "./send-in-time.ts";
-import { type SlotOutcome, Slots } from "./slots.ts";
+import type { SlotOutcome } from "./slots.ts";
 
 /**
  * How long an answer proves that an origin works. Afterwards, a request that must not be repeated is preceded by a
  * check, if the site has other origins.
  */
 export const ALIVE_MILLIS = 10_000;
-/** Without `queueTimeoutSeconds`, waiting requests are refused once none has got a slot for this long. */
-const QUEUE_STALLED_MILLIS = 10_000;
-/** The part of the slots that scouts and private requests leave to fills. A long poll may have a new URL each time. */
-const FILLS_RESERVE = 1 / 32;
 /** The most retries that can accumulate: enough for a pool of stale connections, too few to add load. */
 export const ORIGIN_RETRIES_IN_STORE = 10;
 /**
@@ -71,18 +74,12 @@ interface Busy {
 
 const wholeSeconds = (wait: Millis): Seconds => seconds(Math.max(1, Math.ceil(wait / 1000)));
 
-/** A path or URL without its query. */
-const pageOf = (path: string): string => path.split("?", 1)[0] ?? path;
-
 export class OriginClient<Body, Socket = never> {
   readonly name: string;
   readonly #origin: Origin;
   readonly #ports: OriginPorts<Body, Socket>;
-  readonly #slots: Slots;
-  /** Absent without a queue: what the gate otherwise delays, it would then refuse. */
-  readonly #concurrency: ConcurrencyLimit | undefined;
+  readonly #admission: Admission;
   readonly #connections: Connections | undefined;
-  readonly #queueTimeout: Millis;
   /** Counts requests without an answer, and refuses further ones. */
   readonly #breaker: Breaker;
   /** Also counts error pages and failed checks. It refuses only checks, and decides the origin's `readiness`. */
@@ -95,9 +92,6 @@ export class OriginClient<Body, Socket = never> {
   #servedAt = epochMillis(0);
   /** Whether the latest request with a result got a response, be it an error page. */
   #isResponding = false;
-  /** The gate's limit, and the timer that updates a lowered one while requests wait. */
-  #limit: number;
-  #cancelUpdate: (() => void) | undefined;
   /** Whether the latest check failed, and nothing has been answered since. */
   #hasFailedCheck = false;
   /** Checks under way. */
@@ -106,18 +100,13 @@ export class OriginClient<Body, Socket = never> {
   /** Responses below the minimum rate that continue without a slot. */
   #dripping = 0;
 
-  /** `connections`: those of the Durable Object, if the client belongs to one. */
-  constructor(name: string, origin: Origin, ports: OriginPorts<Body, Socket>, connections?: Connections) {
+  /** `connections`: those of the Durable Object, if the client belongs to one. `shards`: those of its region. */
+  constructor(name: string, origin: Origin, ports: OriginPorts<Body, Socket>, connections?: Connections, shards = 1) {
     this.name = name;
     this.#origin = origin;
     this.#ports = ports;
     this.#connections = connections;
-    const { maxConcurrent, maxQueued, queueTimeoutSeconds: timeout } = origin;
-    this.#queueTimeout = timeout === undefined ? millis(QUEUE_STALLED_MILLIS) : toMillis(seconds(timeout));
-    const timeoutFrom = timeout === undefined ? "progress" : "arrival";
-    this.#slots = new Slots({ maxConcurrent, maxQueued, queueTimeout: this.#queueTimeout, timeoutFrom }, ports);
-    this.#limit = maxConcurrent;
-    this.#concurrency = maxQueued > 0 ? new ConcurrencyLimit(maxConcurrent) : undefined;
+    this.#admission = new Admission(origin, ports, shards);
     this.#beginnings = new Beginnings(ports);
     const breakerLimits = { failures: origin.breakerFailures, openFor: toMillis(seconds(origin.breakerOpenSeconds)) };
     this.#breaker = new Breaker(breakerLimits);
@@ -127,13 +116,7 @@ export class OriginClient<Body, Socket = never> {
 
   /** The load of the origin's gate, its current limit, and the breaker's state. */
   get state(): OriginState {
-    const { running, waiting } = this.#slots;
-    return {
-      running,
-      waiting,
-      limit: this.#limit,
-      breaker: this.#breaker.state,
-    };
+    return { ...this.#admission.load, breaker: this.#breaker.state };
   }
 
   /**
@@ -189,15 +172,21 @@ export class OriginClient<Body, Socket = never> {
     if (begun.kind === "failed")
       return this.#fail(begun.error, begun.error === "uploads-full" ? millis(1000) : undefined);
     const { request } = begun;
-    const { signal, rank, urgency } = request;
-    const slot = this.#slots.take(signal, rank, this.#sharesOf(request));
-    this.#updateLimit();
-    const admission = await slot;
-    if (admission.kind !== "admitted") return this.#refuse(admission.kind);
+    const turn = await this.#admission.enter(request);
+    if (turn.kind !== "admitted") return this.#refuse(turn.kind);
+    const outcome = this.#sendInTurn(request, turn);
+    // An edge has no queue. It waits for a cancelled fetch, because it must then return the slot that it was lent.
+    return this.#origin.maxQueued === 0 || request.signal === undefined
+      ? outcome
+      : unlessCancelled(outcome, request.signal);
+  }
 
+  /** Sends a request that has a slot, or lends the slot to an edge if no connection is free. */
+  async #sendInTurn(request: OriginRequest<Body>, turn: Turn): Promise<OriginOutcome<Socket>> {
+    const { signal, rank } = request;
+    const { urgency } = turn;
     let holder: Promise<unknown> | undefined;
-    const wanted = { to: `origin ${this.name}`, urgency, rank, signal };
-    const connection = await this.#connections?.take(wanted);
+    const connection = await this.#connections?.take({ to: `origin ${this.name}`, urgency, rank, signal });
     try {
       if (connection?.kind === "none-free") {
         // The breaker may have opened while the request waited.
@@ -205,15 +194,16 @@ export class OriginClient<Body, Socket = never> {
         const lent = urgency?.().lendsSlot ? this.#connections?.lent.lend() : undefined;
         // mutant: lent-slots-uncounted
         if (lent !== undefined) holder = lent.returned;
-        // mutant: gate-ignores-lent-slots
-        if (lent !== undefined) void this.#measure(lent);
+        if (lent !== undefined) void this.#measureLent(lent, turn);
         return { ...originFailure("no-free-connection"), slot: lent };
       }
       if (connection !== undefined && connection.kind !== "admitted") return this.#refuse(connection.kind);
       if (request.until !== undefined && this.#ports.now() >= request.until)
         return this.#fail("connection_limit_reached", millis(1000));
+      turn.sent();
       const result = await this.#attemptTwice({ ...request, connect: connection?.connect });
       if (result.kind === "failed") return this.#fail(result.error, result.retryIn, result.bucketRegion);
+      turn.answered(result.outcome.status, contentTypeOf(result.outcome.fields));
       if (!holdsSlotAfterHeader(request, result.outcome)) return result.outcome;
       holder = this.#busyUntil(result.busy);
       return { ...result.outcome, busy: holder };
@@ -221,39 +211,31 @@ export class OriginClient<Body, Socket = never> {
       if (connection?.kind === "admitted") connection.leave();
       // A fetch keeps its slot until its body has ended, because the origin is busy with it. If its reader pauses, the
       // slot is released; otherwise clients that read nothing could block every other request to this origin.
-      const { leave } = admission;
+      const { leave } = turn;
       if (holder === undefined) leave();
       else void holder.then(leave, leave);
     }
   }
 
+  /** Measures an edge's request like an attempt. A shard's own connections are too few to overload an origin. */
+  async #measureLent(lent: LentSlot, turn: Turn): Promise<void> {
+    turn.sent();
+    // mutant: gate-ignores-lent-slots
+    const endAttempt = this.#admission.measure();
+    const header = await lent.header;
+    if (header !== undefined) turn.answered(header.status, contentTypeOf(header.fields));
+    endAttempt?.(header === undefined ? "abandoned" : showsOverload(header.status) ? "failed" : "answered");
+  }
+
   #refuse(reason: Exclude<SlotOutcome["kind"], "admitted">): OriginOutcome<Socket> {
     switch (reason) {
       case "queue-timeout":
-        return this.#fail("connection_limit_reached", this.#queueTimeout);
+        return this.#fail("connection_limit_reached", this.#admission.queueTimeout);
       case "queue-full":
         return this.#fail("queue-full", millis(1000));
       case "cancelled":
         return this.#fail("cancelled");
     }
-  }
-
-  /**
-   * No page, client or group of uploads can take all slots: a quarter of the slots and of the queue always remains for
-   * others. That is impossible for an origin with a single slot.
-   */
-  #sharesOf({ path, client, body, urgency }: OriginRequest<Body>): Share[] {
-    const { maxConcurrent, maxQueued } = this.#origin;
-    if (maxConcurrent === 1) return [];
-    const [most, mostWaiting] = [maxConcurrent, maxQueued].map((all) =>
-      Math.floor(all * ORIGIN_LIMITS.largestShare),
-    ) as [number, number];
-    const names = [`page ${pageOf(path)}`, ...(client === undefined ? [] : [`client ${client}`])];
-    if (body !== undefined && body !== null) names.push("uploads");
-    const shares = names.map((name) => ({ name, most, mostWaiting }));
-    if (urgency?.().priority !== "low") return shares;
-    const reserved = Math.floor(maxConcurrent * FILLS_RESERVE);
-    return [...shares, { name: "low priority", most: maxConcurrent - reserved, mostWaiting: Number.POSITIVE_INFINITY }];
   }
 
   async #attemptTwice(asked: OriginRequest<Body>): Promise<Attempt<Socket>> {
@@ -281,7 +263,7 @@ export class OriginClient<Body, Socket = never> {
     const requestAt = this.#ports.now();
     // The client determines how long an upload takes.
     const isMeasured = !request.isCheck && (request.body === undefined || request.body === null);
-    const endAttempt = isMeasured ? this.#concurrency?.begin(requestAt, this.#slots.waiting) : undefined;
+    const endAttempt = isMeasured ? this.#admission.measure() : undefined;
     let status: number | undefined;
     try {
       const { reply, upload, cancel } = await sendInTime(request, {
@@ -310,8 +292,7 @@ export class OriginClient<Body, Socket = never> {
       return { kind: "answered", outcome, busy: { ended, resting, dripping, cancel } };
     } finally {
       const hasFailed = result === "failure" || (status !== undefined && showsOverload(status));
-      endAttempt?.(hasFailed ? "failed" : result === "abandoned" ? result : "answered", this.#ports.now());
-      this.#updateLimit();
+      endAttempt?.(hasFailed ? "failed" : result === "abandoned" ? result : "answered");
       const part = request.isCheck ? undefined : partOf(evidence, request.path);
       this.#settle(approval, result, part);
       this.#note(standing, result, { isErrorPage: status !== undefined && this.#isErrorPage(request, status), part });
@@ -347,26 +328,6 @@ export class OriginClient<Body, Socket = never> {
     return this.#origin.maxQueued === 0 ? "section" : FAILURES[error].breaker;
   }
 
-  /** Measures an edge's request like an attempt. A shard's own connections are too few to overload an origin. */
-  async #measure({ header }: LentSlot): Promise<void> {
-    const endAttempt = this.#concurrency?.begin(this.#ports.now(), this.#slots.waiting);
-    const status = (await header)?.status;
-    const result = status === undefined ? "abandoned" : showsOverload(status) ? "failed" : "answered";
-    endAttempt?.(result, this.#ports.now());
-    this.#updateLimit();
-  }
-
-  /** Passes the concurrency limit to the gate. A lowered limit also changes with time alone. */
-  #updateLimit(): void {
-    const limit = this.#concurrency?.at(this.#ports.now()) ?? this.#limit;
-    if (limit !== this.#limit) this.#slots.limit(limit);
-    this.#limit = limit;
-    this.#cancelUpdate?.();
-    const isBinding = limit < this.#origin.maxConcurrent && this.#slots.waiting > 0;
-    const later = millis(ORIGIN_LIMITS.latencyRoundMillis);
-    this.#cancelUpdate = isBinding ? this.#ports.after(later, () => this.#updateLimit()) : undefined;
-  }
-
   /**
    * How long a response keeps its slot: until it ends, its reader pauses, or it falls below the minimum rate. If too
    * many slow responses already continue without a slot, it is aborted.
@@ -392,6 +353,18 @@ export class OriginClient<Body, Socket = never> {
     this.#ports.count(error);
     return { ...originFailure(error, retryIn === undefined ? undefined : wholeSeconds(retryIn)), bucketRegion };
   }
+}
+
+/** The outcome, or a failure as soon as `signal` fires. A cancelled fetch may go on, but its caller need not wait. */
+function unlessCancelled<Socket>(
+  outcome: Promise<OriginOutcome<Socket>>,
+  signal: CancelSignal,
+): Promise<OriginOutcome<Socket>> {
+  return new Promise((resolve, reject) => {
+    const onAbort = (): void => resolve(originFailure("cancelled"));
+    signal.addEventListener("abort", onAbort);
+    void outcome.then(resolve, reject).then(() => signal.removeEventListener("abort", onAbort));
+  });
 }
 
 /**
@@ -443,5 +416,3 @@ export class RetryBudget {
     return "retry";
   }
 }
-
-const showsOverload = (status: number): boolean => status === 429 || isFailureStatus(status);

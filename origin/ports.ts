@@ -59,7 +59,7 @@ export interface OriginRequest<Body> {
   readonly content?: { readonly method: string; readonly bytes: Uint8Array } | undefined;
   /** The client's `Host`, for origins with `host: "client"`. */
   readonly clientHost?: string | undefined;
-  /** Cancels the request: while it waits, while it is sent, and while the response's body is read. */
+  /** Cancels the request at any time. A fetch that the origin works on keeps its slot for a while (send-in-time.ts). */
   readonly signal?: CancelSignal | undefined;
   /**
    * How long it keeps its slot. `body` (the default): until the response's body has ended, for fetches, which read at
@@ -92,6 +92,11 @@ export interface OriginRequest<Body> {
   readonly until?: EpochMillis | undefined;
   /** Requests that wait for a slot are admitted by rank, highest first; 0 if absent. */
   readonly rank?: number | undefined;
+  /**
+   * A page, which takes one of the origin's workers (page-ceiling.ts). `known-page`: it has been cacheable before.
+   * `anything`: its client is no browser, and does not say. Absent for a file or a script's call.
+   */
+  readonly wants?: "known-page" | "page" | "anything" | undefined;
   /** It is a function because more visitors may come while the request waits. Absent: `normal`. */
   readonly urgency?: (() => Urgency) | undefined;
 }

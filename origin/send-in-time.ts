@@ -1,10 +1,15 @@
 // Sends one request and waits for the header of its response: for a limited time, until the caller cancels, or until
 // the origin turns out to answer nothing at all. Then it aborts the request. It does not know the breaker or the gate.
+// **Decided: a cancelled fetch still waits for its header.** A worker goes on after its client has gone. If an abort
+// freed the slot, impatient clients would drain the gate's whole queue into the origin.
 
 import { addMillis, between, epochMillis, type Millis, millis } from "../config/runtime/units.ts";
 import { errorOfReply, type OriginError } from "./failure.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 import type { OriginPorts, OriginReply, OriginRequest, UploadState } from "./ports.ts";
+
+/** A cancelled fetch is aborted at this age. The platform ends an edge's request 30 seconds after its client has gone. */
+const CANCELLED_FETCH_MILLIS = 25_000;
 
 interface Sent<Socket> {
   readonly reply: OriginReply<Socket>;
@@ -39,11 +44,16 @@ export function sendInTime<Body, Socket>(
     const sending = ports.send(request);
     let cancelTimer: () => void = () => undefined;
     let cancelCheck: () => void = () => undefined;
+    let cancelAbort: () => void = () => undefined;
     let isWaiting = true;
+    // mutant: aborts-free-slots, with false
+    const isFetch = request.holdSlot !== "header" && !request.body;
+    const abortAt = ports.now() + CANCELLED_FETCH_MILLIS;
     const finish = (reply: OriginReply<Socket>) => {
       isWaiting = false;
       cancelTimer();
       cancelCheck();
+      cancelAbort();
       resolve({ reply, upload: sending.upload(), cancel: () => sending.cancel() });
     };
     const giveUp = (error: OriginError) => {
@@ -51,7 +61,11 @@ export function sendInTime<Body, Socket>(
       finish({ kind: "error", error });
       sending.cancel();
     };
-    const onAbort = () => giveUp("cancelled");
+    const onAbort = () => {
+      const left = isWaiting && isFetch ? abortAt - ports.now() : 0;
+      if (left > 0) cancelAbort = ports.after(millis(left), () => giveUp("cancelled"));
+      else giveUp("cancelled");
+    };
     const timeOut = () => giveUp(sending.waitsForHook?.() ? "hook-timeout" : "http_response_timeout");
     // An upload in progress does not make the origin slow: the timeout counts from its last byte.
     const onTime = () => {
@@ -73,6 +87,7 @@ export function sendInTime<Body, Socket>(
     if (isAlive !== undefined) checkLater(isAlive);
     signal?.addEventListener("abort", onAbort);
     void sending.reply.then((reply) => {
+      if (signal?.aborted) return giveUp("cancelled");
       finish(reply);
       if (reply.kind === "error" || errorOfReply(reply) !== undefined) {
         signal?.removeEventListener("abort", onAbort);

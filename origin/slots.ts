@@ -2,7 +2,7 @@
 // cancel. It decides nothing itself. Invariant: an admitted request returns its slot exactly once.
 
 import { between, millis } from "../config/runtime/units.ts";
-import { Gate, type GateEvent, type GateLimits, type Share } from "./gate.ts";
+import { Gate, type GateEvent, type GateLimits, type Rank, type Share } from "./gate.ts";
 import type { CancelSignal, OriginPorts } from "./ports.ts";
 
 export type SlotOutcome =
@@ -39,21 +39,25 @@ export class Slots {
     return this.#gate.waiting;
   }
 
-  /** Changes the number of concurrent slots, which is at least 1. */
-  limit(limit: number): void {
-    this.#step({ kind: "limit", limit });
+  held(share: Share): number {
+    return this.#gate.held(share);
+  }
+
+  /** Changes the number of concurrent slots, which is at least 1, and the ceiling of the shares that have one. */
+  limit(limit: number, ceiling?: number): void {
+    this.#step({ kind: "limit", limit, ceiling });
   }
 
   /**
    * Waits for a slot, within all of the request's shares; a higher `rank` waits less. An admitted request must call
    * `leave` once.
    */
-  take(signal: CancelSignal | undefined, rank = 0, shares: readonly Share[] = []): Promise<SlotOutcome> {
+  take(signal: CancelSignal | undefined, rank: Rank = 0, shares: readonly Share[] = []): Promise<SlotOutcome> {
     return this.queue(signal, rank, shares).outcome;
   }
 
   /** The same as `take`, for a request that may stop waiting for reasons of its own. */
-  queue(signal: CancelSignal | undefined, rank: number, shares: readonly Share[]): Place {
+  queue(signal: CancelSignal | undefined, rank: Rank, shares: readonly Share[]): Place {
     const id = ++this.#lastId;
     const { promise: outcome, resolve } = Promise.withResolvers<SlotOutcome>();
     const withdraw = (): void => {

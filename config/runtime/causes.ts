@@ -80,7 +80,7 @@ export const UNCACHED_CAUSES: CauseTexts = {
     advice: ASK_THE_ADVISOR,
   },
   "form-token": {
-    text: "the page has a form's token or a nonce, or was too long or too slow to be searched for one, so pageSeconds leaves it out",
+    text: "the page has a form's token, a nonce or no HTML tag, or was too long or too slow to be searched, so pageSeconds leaves it out",
     advice: "If guests never send that form, give the page a lifetime with fetchOrigin (docs/reference/own-code.md).",
   },
   "cross-origin": {

@@ -88,7 +88,11 @@ export const ORIGIN_ERRORS: ErrorTexts = {
     "the origin sent 206 to a request without Range",
     "Let it send the whole body, with 200.",
   ],
-  "origin-body-broken": [502, "the origin's error response broke off", "The origin's own log has the reason."],
+  "origin-body-broken": [
+    502,
+    "the origin's page or error response was incomplete",
+    "The origin's own log has the reason.",
+  ],
   "fill-timeout": [504, "the origin request that this request waited for took too long", SLOW],
   "no-connection": [502, "the origin did not accept a WebSocket", "Check that a proxy at the origin forwards Upgrade."],
   loop: [508, "the origin leads back to Meridian", "Point the origin's url and host at the server, not at the CDN."],

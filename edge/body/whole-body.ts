@@ -8,16 +8,19 @@ import { readAhead } from "../../origin/read-ahead.ts";
 import type { Body } from "./source.ts";
 
 type Stream = Body & { readonly kind: "stream" };
+/** A body, and why it is still a stream. */
+export type Gathered = Body & { readonly stoppedBy?: "size" | "time" | "failure" };
 
 /**
  * The body as bytes, if it ends within `patience` and has at most `most` bytes. Otherwise a stream of the same bytes,
  * which fails where the body failed. Never rejects.
  */
-export async function gathered(body: Stream, most: number, patience: Millis, after: After): Promise<Body> {
+export async function gathered(body: Stream, most: number, patience: Millis, after: After): Promise<Gathered> {
   const source = body.open();
   const { length } = body;
   const { stoppedBy, bytes, taken } = await readAhead(() => source.read(), most, { waitFor: patience, after });
   if (stoppedBy === "end" && bytes.byteLength === (length ?? bytes.byteLength)) return { kind: "bytes", bytes };
   const read = () => taken.shift() ?? source.read();
-  return { kind: "stream", length, open: () => ({ read, cancel: () => source.cancel() }) };
+  const open: Stream["open"] = () => ({ read, cancel: () => source.cancel() });
+  return { kind: "stream", length, open, stoppedBy: stoppedBy === "end" ? "failure" : stoppedBy };
 }

@@ -199,6 +199,7 @@ export const ORIGIN_FAILURES = {
     "The origin answered 206 to a request without Range: it has to send the whole content, with 200.",
   ),
   errorBroken: failure(502, "origin-body-broken", "http_response_incomplete", "The origin's error response broke off."),
+  pageBroken: failure(502, "origin-body-broken", "http_response_incomplete", "The origin's page was incomplete."),
 } as const;
 
 /** Details for failures whose name does not say enough. */

@@ -31,7 +31,7 @@ import { originPath } from "../request/rewrite.ts";
 import { type NamedRequest, nameSite, presentAsSameOrigin } from "../request/site-names.ts";
 import { lacksConnection, originFailed } from "../tier/failures.ts";
 import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../tier/tier.ts";
-import { clientToCharge, rankOf } from "./demand.ts";
+import { clientToCharge, rankOf, wantedBy } from "./demand.ts";
 import { orderKey, originOrder } from "./origin-order.ts";
 import { compareStatus, hasRoomFor, isShadowed } from "./shadow.ts";
 
@@ -234,6 +234,7 @@ function addressed(
     signal: request.signal,
     client: clientToCharge(context),
     rank: rankOf(context.demand),
+    wants: wantedBy(request),
     urgency: request.urgency,
     until: epochMillis(Date.now() + context.budgetMillis),
     check,

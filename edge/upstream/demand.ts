@@ -4,7 +4,9 @@
 // fetch for which one does.
 
 import { clientNetwork } from "../../config/runtime/world/ip-network.ts";
-import type { TierRequest } from "../tier/tier.ts";
+import type { OriginRequest } from "../../origin/ports.ts";
+import { purposeOf } from "../request/static-files.ts";
+import type { TierRequest, UpstreamRequest } from "../tier/tier.ts";
 import type { Demand, RequestContext } from "../tier/wire.ts";
 
 /** The request with this tier's demand added: how often the stored response was used, and whether a client waits. */
@@ -29,6 +31,17 @@ export function rankOf(demand: Demand | undefined): number {
   // mutant: no-demand-ranks
   if (demand === undefined) return 0;
   return demand.waits ? demand.uses : -1 / (1 + demand.uses);
+}
+
+/** Whether a fetch is for a page. A file takes no worker, and a script's call may be a long poll. */
+export function wantedBy({ fields, context, stored }: UpstreamRequest): OriginRequest<never>["wants"] {
+  if (context.passes || context.content !== undefined || purposeOf(context.url, fields) !== "page") return undefined;
+  const type = context.fill?.like?.type ?? stored?.get("content-type");
+  if (type !== undefined) return /html/i.test(type) ? "known-page" : undefined;
+  const mode = fields.get("sec-fetch-mode");
+  // Node's `fetch` sends a mode too, but only browsers send a destination.
+  if (mode === "navigate" || fields.has("sec-fetch-dest")) return mode === "navigate" ? "page" : undefined;
+  return /html|^\*\/\*/i.test(fields.get("accept") ?? "*/*") ? "anything" : undefined;
 }
 
 /**

@@ -6,6 +6,7 @@
 import { KiB, MiB } from "../../config/runtime/units.ts";
 import { objectsOf } from "../bench/log/isolates.node.ts";
 import { fetchFields, navigationFields, subresourceFields, withCookie } from "../fixtures/browser-fields.ts";
+import { type Day, type DayResult, meridian, playDay } from "./bad-day.node.ts";
 import type { StartIsolate } from "./isolate.node.ts";
 import { overload, SLOWDOWN } from "./overloaded-origin.node.ts";
 import { type SiteOptions, SlowSite, type Visited, type Visitor } from "./slow-site.node.ts";
@@ -22,6 +23,7 @@ interface Mechanism {
 }
 
 const MINUTE = 60_000;
+const SILENT_PAGE = { cacheControl: "public", body: "<p>Tea</p>" };
 const IMAGE = { fields: subresourceFields("image") };
 
 export const MECHANISMS: readonly Mechanism[] = [
@@ -315,8 +317,131 @@ export const MECHANISMS: readonly Mechanism[] = [
     mutant: "gate-ignores-lent-slots",
     situation: "an origin loses four of its eight workers, under 50 new URLs a second",
     counts: "the number of its requests at a time after half a minute",
-    atMost: 200,
+    atMost: 100,
     play: async (script) => (await overload(script, SLOWDOWN, 1)).atOnce,
+  },
+  {
+    name: "the ceiling for pages",
+    mutant: "no-page-ceiling",
+    situation: "a crawler asks five workers for 30 new URLs a second",
+    counts: "the most requests at the origin",
+    atMost: 80,
+    play: async (script) => (await shortDay(script, { crawls: 30, seconds: 6 })).mostAtOnce,
+  },
+  {
+    name: "a lower ceiling for crawlers",
+    mutant: "crawlers-fill-the-ceiling",
+    situation: "a crawler asks two workers for six new URLs a second",
+    counts: "the most requests at the origin",
+    atMost: 22,
+    play: async (script) => (await shortDay(script, { workers: 2, shards: 1, crawls: 6, seconds: 15 })).mostAtOnce,
+  },
+  {
+    name: "one starting ceiling for all shards",
+    mutant: "start-of-four-shards",
+    situation: "20 new pages of two seconds are opened at once, behind one shard",
+    counts: "the longest wait",
+    atMost: 2_500,
+    async play(script) {
+      const site = await SlowSite.start(script, { shards: 1, pageAt: () => ({ takes: 2_000 }) });
+      return longestWait(await visits(site, 20, (one) => site.visit(`/${one}`)));
+    },
+  },
+  {
+    name: "a ceiling that grows with slow pages",
+    mutant: "slow-pages-throttled",
+    situation: "a large origin takes eight seconds for each of five new pages a second",
+    counts: "the longest wait after half a minute",
+    atMost: 8_500,
+    async play(script) {
+      const site = await SlowSite.start(script, {
+        route: { ttl: { pageSeconds: 300 } },
+        pageAt: () => ({ ...SILENT_PAGE, takes: 8_000 }),
+      });
+      return longestWait((await visits(site, 170, (one) => site.visit(`/${one}`, { after: 200 * one }))).slice(150));
+    },
+  },
+  {
+    name: "room beside pages that hang",
+    mutant: "hanging-pages-count",
+    situation: "25 pages hang, and a visitor opens another one ten seconds later",
+    counts: "that visitor's wait",
+    atMost: 500,
+    async play(script) {
+      const site = await SlowSite.start(script, {
+        pageAt: (path) => (path.startsWith("/report") ? { takes: 15_000 } : {}),
+      });
+      for (let one = 0; one < 25; one += 1) void site.visit(`/report-${one}`);
+      return longestWait(await visits(site, 1, () => site.visit("/news", { after: 10_000 })));
+    },
+  },
+  {
+    name: "no ceiling for programs' calls",
+    mutant: "any-client-wants-pages",
+    situation: "40 programs that accept any type begin a long poll of 20 seconds",
+    counts: "the longest wait",
+    atMost: 20_500,
+    async play(script) {
+      const site = await siteOf(script, (path) =>
+        path === "/poll" ? { takes: 20_000, streams: "application/json" } : {},
+      );
+      const poll = (one: number) =>
+        site.platform.serve(site.edge("IAD", 0), `poll?client=${one}`, {
+          fields: { accept: "*/*", "user-agent": "curl/8" },
+        });
+      const began = site.time.now;
+      await site.until(Promise.all(Array.from({ length: 40 }, (_, one) => poll(one))));
+      return site.time.now - began;
+    },
+  },
+  {
+    name: "slots that outlast their clients",
+    mutant: "aborts-free-slots",
+    situation: "a crawler leaves after 300 ms, and maxConcurrent allows 16 requests in all",
+    counts: "the most requests at the origin",
+    atMost: 16,
+    async play(script) {
+      const day = { crawls: 20, seconds: 6, leavesMillis: 300, origin: { maxConcurrent: 4 } };
+      return (await shortDay(script, day)).mostAtOnce;
+    },
+  },
+  {
+    name: "visitors before crawlers",
+    mutant: "pages-in-order",
+    situation: "a crawler and visitors ask for new URLs, with one slot in each shard",
+    counts: "the percentage of views that take over three seconds",
+    atMost: 10,
+    async play(script) {
+      const day = { crawls: 15, views: 1.5, seconds: 12, origin: { maxConcurrent: 1 } };
+      return 100 - (await shortDay(script, day)).goodViews;
+    },
+  },
+  {
+    name: "fills that wait while the origin is busy",
+    mutant: "busy-fills-handed-over",
+    situation: "the 40 pages of an origin with two workers are purged, under 20 views a second",
+    counts: "the number of origin requests",
+    atMost: 50,
+    async play(script) {
+      const day: Day = { pages: 40, rare: 0, workers: 2, shards: 1, views: 20, seconds: 10, begins: "purged" };
+      return (await shortDay(script, day)).requests;
+    },
+  },
+  {
+    name: "pages that outlast a troubled refresh",
+    mutant: "troubled-refresh-deletes",
+    situation: "the origin sends an expired page empty, and five visitors open it",
+    counts: "the number of empty pages that they get",
+    atMost: 0,
+    async play(script) {
+      let page = SILENT_PAGE;
+      const route = { ttl: { pageSeconds: 10, pageStaleSeconds: 3_600 } };
+      const site = await SlowSite.start(script, { route, pageAt: () => page });
+      await store(site, ["/page"]);
+      page = { ...page, body: "" };
+      const all = await visits(site, 5, (one) => site.visit("/page", { after: 10_000 + 3_000 * one }));
+      return all.filter(({ text }) => text === "").length;
+    },
   },
   {
     name: "early fills of slow pages",
@@ -335,6 +460,10 @@ export const MECHANISMS: readonly Mechanism[] = [
 /** A running site with the default number of shards. */
 const siteOf = (script: StartIsolate, pageAt: SiteOptions["pageAt"] = () => ({})): Promise<SlowSite> =>
   SlowSite.start(script, { shards: 4, pageAt });
+
+/** A shop's day with nothing but these visitors and pages. */
+const shortDay = (script: StartIsolate, day: Day): Promise<DayResult> =>
+  playDay(meridian(script), { pages: 0, rare: 1, views: 0, checkouts: 0, ...day });
 
 /** Plays `count` visits. Throws if one fails, because a failure is fast and spares the origin. */
 async function visits(

@@ -96,7 +96,7 @@ export class SlowSite {
     const visitor = ++this.#visitors;
     const own = { ...navigationFields(visitor), "cf-connecting-ip": `198.51.100.${visitor % 250}`, ...fields };
     const startedAt = this.time.now;
-    const response = await this.platform.serve(this.#edge(from, isolate), path.slice(1), { method, fields: own });
+    const response = await this.platform.serve(this.edge(from, isolate), path.slice(1), { method, fields: own });
     const [cacheStatus, text] = [response.headers.get("cache-status") ?? "", await response.text()];
     return { status: response.status, cacheStatus, text, took: this.time.now - startedAt };
   }
@@ -115,7 +115,7 @@ export class SlowSite {
     return work;
   }
 
-  #edge(colo: string, isolate: number): Edge {
+  edge(colo: string, isolate: number): Edge {
     const { time, chances, start } = this.platform.parts;
     const name = `${colo} ${isolate}`;
     const around = { time, chance: chances.of(name), fetch: this.platform.fetching(FREE), timers: FREE };

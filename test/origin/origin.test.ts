@@ -376,13 +376,31 @@ describe("a client that cancels", () => {
     expect(client.state.waiting).toBe(0);
   });
 
-  test("before the response aborts the request, frees the slot and does not count against the origin", async () => {
+  test("a request that bypasses the cache aborts it, frees the slot and does not count against the origin", async () => {
+    const { world, client } = setUp({ breakerFailures: 1 });
+    const controller = new AbortController();
+    const gone = await start(world, client, { ...get(), holdSlot: "header", signal: controller.signal });
+    controller.abort();
+    await world.settle();
+    expect(gone.outcome).toMatchObject({ error: "cancelled" });
+    expect(world.at(0).cancelled).toBe(true);
+    expect(client.state).toMatchObject({ running: 0, waiting: 0, breaker: "closed" });
+  });
+
+  test.each([
+    ["the origin answers", (world) => world.at(0).answer(answer(200).reply)],
+    ["it is 25 seconds old", (world) => world.advance(1)],
+  ])("a fetch leaves at once, but the fetch keeps its slot until %s", async (_, end) => {
     const { world, client } = setUp({ breakerFailures: 1 });
     const controller = new AbortController();
     const gone = await start(world, client, { ...get(), signal: controller.signal });
     controller.abort();
     await world.settle();
     expect(gone.outcome).toMatchObject({ error: "cancelled" });
+    await world.advance(24_999);
+    expect([world.at(0).cancelled, client.state.running]).toEqual([false, 1]);
+    await end(world);
+    await world.settle();
     expect(world.at(0).cancelled).toBe(true);
     expect(client.state).toMatchObject({ running: 0, waiting: 0, breaker: "closed" });
   });

@@ -1653,7 +1653,17 @@ export const SPEED_MUTANTS: readonly Mutation[] = [
   { name: "earlier-owners-unasked", change: { part: "value", to: "$1 ? $2 : undefined" } },
   { name: "no-guest-cookies", change: { part: "condition", to: "true" } },
   { name: "head-as-head", change: { part: "condition", to: "true" } },
-  { name: "gate-ignores-lent-slots", change: { part: "condition", to: "false" } },
+  { name: "gate-ignores-lent-slots", change: { part: "value", to: "undefined" } },
+  { name: "no-page-ceiling", change: { part: "value" } },
+  { name: "crawlers-fill-the-ceiling", change: { part: "value" } },
+  { name: "start-of-four-shards", change: { part: "value" } },
+  { name: "slow-pages-throttled", change: { part: "value" } },
+  { name: "hanging-pages-count", change: { part: "value" } },
+  { name: "any-client-wants-pages", change: { part: "value" } },
+  { name: "aborts-free-slots", change: { part: "value" } },
+  { name: "pages-in-order", change: { part: "value" } },
+  { name: "busy-fills-handed-over", change: { part: "value" } },
+  { name: "troubled-refresh-deletes", change: { part: "value" } },
   { name: "no-early-fill-of-slow-pages", change: { part: "condition", to: "false" } },
 ];
 

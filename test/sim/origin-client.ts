@@ -7,7 +7,7 @@ import type { Origin } from "../../config/schema/schema.ts";
 import { discard } from "../../edge/body/source.ts";
 import { originFailed } from "../../edge/tier/failures.ts";
 import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
-import { rankOf } from "../../edge/upstream/demand.ts";
+import { rankOf, wantedBy } from "../../edge/upstream/demand.ts";
 import { Connections } from "../../origin/connections.ts";
 import { OriginClient } from "../../origin/origin.ts";
 import type { OriginReply, Sending } from "../../origin/ports.ts";
@@ -49,7 +49,8 @@ export class GatedOrigin {
     );
   }
 
-  async ask({ method, keyed, context, signal, urgency }: UpstreamRequest, send: Send): Promise<UpstreamResult> {
+  async ask(request: UpstreamRequest, send: Send): Promise<UpstreamResult> {
+    const { method, keyed, context, signal, urgency } = request;
     const path = `${keyed.forwardPath}?${this.#sends.size}`;
     this.#sends.set(path, send);
     const outcome = await this.#client.request({
@@ -59,6 +60,7 @@ export class GatedOrigin {
       holdSlot: context.passes ? "header" : "body",
       signal,
       rank: rankOf(context.demand),
+      wants: wantedBy(request),
       urgency,
       until: addMillis(this.#clock.now(), context.budgetMillis),
     });

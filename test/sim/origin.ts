@@ -333,7 +333,7 @@ export class Origin {
     const size = this.#sizes.get(nameOf(content)) ?? drawn;
     this.#sizes.set(nameOf(content), size);
     const said = JSON.stringify(content);
-    const whole = encoder.encode(`${said} `.padEnd(size, "."));
+    const whole = encoder.encode(`${said} <p>`.padEnd(size, "."));
     fields.set("content-length", `${whole.byteLength}`);
     // The body's facts are in one chunk.
     const cut = this.#chance.between(said.length, whole.byteLength - 1);

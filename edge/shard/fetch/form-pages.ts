@@ -1,33 +1,59 @@
 // Reads each page that would get its lifetime from `ttl.pageSeconds`, and marks those with a form's token or a nonce as
 // not to be shared. That setting covers pages which nobody has seen yet, and their origin never expected a cache. Only the
 // tier that asks the origin reads a page. In doubt it is marked: a page that is too long or too slow stays uncached.
+// A page that breaks off is a failure of the origin, and so is a refresh that stalls or is blank: the stored page stays.
 
 import { MiB, millis } from "../../../config/runtime/units.ts";
 import { hasFormToken } from "../../advice/form-token.ts";
-import { gathered } from "../../body/whole-body.ts";
+import { type Body, discard } from "../../body/source.ts";
+import { type Gathered, gathered } from "../../body/whole-body.ts";
 import { Fields } from "../../http/fields.ts";
 import { hasPageLifetime } from "../../http/freshness.ts";
 import { hasNonceInMeta } from "../../http/nonce.ts";
 import { FORM_TOKEN_FIELD } from "../../http/store.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import { wholeStatus } from "../../sharing/outline.ts";
-import type { UpstreamAnswer } from "../../tier/tier.ts";
+import { ORIGIN_FAILURES } from "../../tier/failures.ts";
+import type { UpstreamAnswer, UpstreamResult } from "../../tier/tier.ts";
 import type { Fetch, FetchPorts } from "./keep.ts";
+import { hasUsablePage } from "./stored-errors.ts";
 
 /** The longest page that is read, as it is sent. */
 const READ_BYTES = 2 * MiB;
+/** How long the refresh of a stored page is read. Its visitors get the stored one meanwhile. */
+const REFRESH_MILLIS = 60_000;
+/** An answer without a tag is no page: it is a health check's `ok`, or a program that has died. */
+const TAG = /<[^\s\d=]/;
 
 /** The answer, once its body has been read; undefined if it need not be. Never rejects. */
-export function onceRead(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): Promise<UpstreamAnswer> | undefined {
-  const { policy, url } = fetch;
-  const { status, fields, body, facts, responseAt: bornAt } = answer;
-  if (facts !== undefined || body.kind === "none") return undefined;
+export function onceRead(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): Promise<UpstreamResult> | undefined {
+  const { policy, url, request } = fetch;
+  const { status, fields, body, facts, madeOf, responseAt: bornAt } = answer;
+  const isWhole = status === 200 && request.method === "GET" && madeOf !== "header";
+  if (facts !== undefined || (body.kind === "none" && !isWhole)) return undefined;
   if (!hasPageLifetime({ status: wholeStatus(status), fields, bornAt }, policy, url)) return undefined;
+  // mutant: troubled-refresh-deletes, with () => false
+  const isRefresh = (): boolean => isWhole && fetch.own === undefined && hasUsablePage(ports, fetch);
+  const patience = millis(isRefresh() ? REFRESH_MILLIS : SHARD_LIMITS.contentMillis);
   const mayGather = body.kind === "stream" && (body.length ?? 0) <= READ_BYTES;
-  const whole = mayGather ? gathered(body, READ_BYTES, millis(SHARD_LIMITS.contentMillis), ports.after) : body;
-  return Promise.resolve(whole).then((body) => {
-    const text = body.kind === "bytes" ? ports.textOf?.(body.bytes, fields.get("content-encoding")) : undefined;
-    if (text !== undefined && !hasFormToken(text) && !hasNonceInMeta(text)) return { ...answer, body };
-    return { ...answer, body, fields: Fields.from([...fields, [FORM_TOKEN_FIELD, "?1"]]) };
-  });
+  return Promise.resolve<Gathered>(mayGather ? gathered(body, READ_BYTES, patience, ports.after) : body).then(
+    (body) => {
+      const text = textOf(ports, body, fields);
+      const isBlank = text !== undefined && !TAG.test(text);
+      if (body.stoppedBy === "failure" || ((isBlank || body.stoppedBy === "time") && isRefresh())) {
+        discard(body);
+        return ORIGIN_FAILURES.pageBroken;
+      }
+      if (text !== undefined && !isBlank && !hasFormToken(text) && !hasNonceInMeta(text)) return { ...answer, body };
+      return { ...answer, body, fields: Fields.from([...fields, [FORM_TOKEN_FIELD, "?1"]]) };
+    },
+  );
+}
+
+/** Undefined if the body is not all there, or cannot be decoded. */
+function textOf(ports: FetchPorts, body: Body, fields: Fields): string | undefined {
+  if (body.kind === "stream") return undefined;
+  return body.kind === "none" || body.bytes.length === 0
+    ? ""
+    : ports.textOf?.(body.bytes, fields.get("content-encoding"));
 }

@@ -47,6 +47,7 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
   const { facts } = result;
   const reading = onceRead(ports, fetch, result);
   const read = reading === undefined ? result : await reading;
+  if (read.kind === "failure") return { kind: "failed", failure: read };
   const answer: UpstreamAnswer =
     facts !== undefined && isUnvetted(fetch.route, facts) ? { ...read, facts: { ...facts, personal: true } } : read;
   const withheld = withheldOf(fetch, answer);

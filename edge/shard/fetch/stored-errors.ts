@@ -24,16 +24,24 @@ type Asked = Pick<ShardRequest, "key" | "url" | "policy"> & { readonly confirm?:
  * Whether storing an error would evict a good response. Any variant counts, because another `Vary` evicts them all.
  * Only a status in `ttl.byStatus` may do that, and only once the response is too stale to be served.
  */
-export function wouldReplaceByError({ store, knowledge, now }: Ports, asked: Asked, status: number): boolean {
+export function wouldReplaceByError(ports: Ports, asked: Asked, status: number): boolean {
   if (!isOriginError(status)) return false;
-  const stored = [asked.confirm ?? [], store.variantsOf(asked).map(({ entry }) => entry)].flat();
-  return stored.some(
-    (entry) =>
-      !isOriginError(entry.response.status) &&
-      knowledge.purges.verdict(entry.target, entry.seen) !== "hard" &&
-      (!isListedError(status, asked.policy) || canAnswer(entry, now())),
+  return goodEntries(ports, asked).some(
+    (entry) => !isListedError(status, asked.policy) || canAnswer(entry, ports.now()),
   );
 }
+
+/** Whether a stored 200 could still answer if the origin failed. */
+export const hasUsablePage = (ports: Ports, asked: Asked): boolean =>
+  goodEntries(ports, asked).some((entry) => entry.response.status === 200 && canAnswer(entry, ports.now()));
+
+const goodEntries = ({ store, knowledge }: Ports, asked: Asked): Entry[] =>
+  [asked.confirm ?? [], store.variantsOf(asked).map(({ entry }) => entry)]
+    .flat()
+    .filter(
+      ({ response, target, seen }) =>
+        !isOriginError(response.status) && knowledge.purges.verdict(target, seen) !== "hard",
+    );
 
 /** Whether a status shows only that the origin is in trouble, and nothing about the URL. */
 export const isTransientError = (ports: Ports, asked: Asked, status: number): boolean =>

@@ -169,6 +169,7 @@ export class UpstreamShell {
           },
         },
         connections,
+        knownNodes.rings.of(config, this.#region).shards,
       );
       origins.set(clientKey(name, origin), client);
     }

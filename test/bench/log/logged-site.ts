@@ -147,7 +147,7 @@ export class LoggedSite {
       ...(hasValidators && { ...VALIDATORS, ...(kind !== "page" && { "accept-ranges": "bytes" }) }),
     };
     if (hasValidators && fields["if-none-match"]?.includes(VALIDATORS.etag)) return { status: 304, headers, body: "" };
-    const whole = "".padEnd(Math.min(bytes, MOST_BODY_BYTES), name);
+    const whole = "".padEnd(Math.min(bytes, MOST_BODY_BYTES), kind === "page" ? `<p>${name}` : name);
     const range = asked.method === "GET" && status === 200 ? /^bytes=(\d+)-(\d*)$/.exec(fields.range ?? "") : null;
     const part = range && whole.slice(Number(range[1]), range[2] ? Number(range[2]) + 1 : undefined);
     const body = part || whole;

@@ -10,17 +10,18 @@ const MINUTE = 60_000;
 
 /** Both tiers have stored "old" so many minutes ago. The origin now answers `next`. */
 async function storedAgo(minutes: number, fields: Said["fields"] = HTML, ttl: object = TTL, next: Said = {}) {
-  let said: Said = { fields, body: "old" };
+  let said: Said = { fields, body: "<p>old" };
   const cdn = new TwoTiers({ ttl, clientCacheControl: "except-reload" }, () => said);
   for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
   await cdn.pass(minutes * MINUTE);
-  said = { fields, body: "new", ...next };
+  said = { fields, body: "<p>new", ...next };
   cdn.seen.length = 0;
   return cdn;
 }
 
 async function twoVisits(cdn: TwoTiers, fields = {}) {
-  return [(await cdn.get("/", { ...BROWSER, ...fields })).text, (await cdn.get("/", BROWSER)).text];
+  const pages = [await cdn.get("/", { ...BROWSER, ...fields }), await cdn.get("/", BROWSER)];
+  return pages.map(({ text }) => text.replace("<p>", ""));
 }
 
 describe.each([
@@ -61,6 +62,36 @@ describe.each([
 
   test("a hard reload gets the new page", async () => {
     expect(await twoVisits(await visited(6), { "cache-control": "no-cache" })).toEqual(["new", "new"]);
+  });
+
+  test.each([
+    ["breaks off", { rest: () => Promise.reject(new Error("reset")) }],
+    ["stalls", { rest: () => new Promise<never>(() => undefined) }],
+    ["is empty", { body: "" }],
+    ["has only a message", { body: "No database" }],
+  ])("a refresh that %s leaves the page in place, and costs one request", async (_, next) => {
+    const cdn = await storedAgo(6, HTML, TTL, next);
+    await cdn.get("/", BROWSER);
+    await cdn.pass(2 * MINUTE);
+    expect(cdn.seen).toHaveLength(1);
+    move(cdn);
+    expect(await twoVisits(cdn)).toEqual(["old", "old"]);
+  });
+
+  test("a refresh that takes half a minute renews the page", async () => {
+    const end = Promise.withResolvers<undefined>();
+    const cdn = await visited(6, HTML, TTL, { rest: () => end.promise });
+    await cdn.get("/", BROWSER);
+    await cdn.pass(30_000);
+    end.resolve(undefined);
+    await cdn.pass(1_000);
+    expect([await twoVisits(cdn), cdn.seen.length]).toEqual([["new", "new"], 1]);
+  });
+
+  test("a page that has become empty is sent so once the old one is purged", async () => {
+    const cdn = await visited(6, HTML, TTL, { body: "" });
+    cdn.purge({ kind: "everything" });
+    expect(await cdn.get("/", BROWSER)).toMatchObject({ status: 200, text: "" });
   });
 
   test("a hard purge ends the window", async () => {

@@ -72,7 +72,8 @@ describe("behind a host that has had a response in its own cache for a day", () 
   function hosted(ttl: object, fields: Record<string, string>): TwoTiers {
     const world: TwoTiers = new TwoTiers({ ttl }, (seen) => {
       const age = `${86_400 + Math.floor((world.shield.now - start) / 1_000)}`;
-      return { status: seen.fields.has("if-none-match") ? 304 : 200, fields: { ...fields, etag: '"a"', age } };
+      const said = seen.fields.has("if-none-match") ? { status: 304 } : { body: "<p>Tea" };
+      return { ...said, fields: { ...fields, etag: '"a"', age } };
     });
     const start = world.shield.now;
     return world;

@@ -4,9 +4,11 @@
 
 import { describe, expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
+import { Fields } from "../../../edge/http/fields.ts";
 import type { Upstream } from "../../../edge/tier/tier.ts";
-import { clientToCharge, rankOf } from "../../../edge/upstream/demand.ts";
+import { clientToCharge, rankOf, wantedBy } from "../../../edge/upstream/demand.ts";
 import { Slots } from "../../../origin/slots.ts";
+import { fetchFields, navigationFields, subresourceFields } from "../../fixtures/browser-fields.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";
 
 const FRESH = { "cache-control": "max-age=600, stale-while-revalidate=60" };
@@ -124,4 +126,19 @@ test.each([
 ])("a fill for %s that is wanted by %j takes slots of %s", (address, demand, expected) => {
   const client = { scheme: "https", host: "site.test", ...(address && { address }) } as const;
   expect(clientToCharge({ client, ...(demand && { demand }) })).toBe(expected);
+});
+
+test.each([
+  ["a navigation", "page", "/tea", navigationFields(1), undefined],
+  ["the fill of a page", "known-page", "/tea", {}, "text/html"],
+  ["a crawler's request", "anything", "/tea", { accept: "text/html,*/*" }, undefined],
+  ["a request of Node's fetch", "anything", "/tea", { accept: "*/*", "sec-fetch-mode": "cors" }, undefined],
+  ["a download", undefined, "/tea.pdf", navigationFields(1), undefined],
+  ["an image", undefined, "/picture", subresourceFields("image"), undefined],
+  ["a script's call", undefined, "/poll", fetchFields(), undefined],
+  ["a program's call", undefined, "/api", { accept: "application/json, */*" }, undefined],
+  ["the fill of an API's response", undefined, "/api", {}, "application/json"],
+])("for the ceiling of pages, %s wants %s", (_, wanted, path, fields, type) => {
+  const context = { url: `https://shop.example${path}`, fill: type && { like: { type } } };
+  expect(wantedBy({ fields: Fields.from(Object.entries(fields)), context })).toBe(wanted);
 });

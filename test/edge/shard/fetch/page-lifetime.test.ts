@@ -30,7 +30,7 @@ test.each([
   ["/my-account/orders", HTML, false],
   ["/health", HTML, false],
 ])("%s with %j becomes a hit: %s", async (path, fields, isHit) => {
-  const cdn = new TwoTiers(ROUTE, () => ({ fields, body: "Tea" }));
+  const cdn = new TwoTiers(ROUTE, () => ({ fields, body: "<p>Tea" }));
   for (const _ of [1, 2]) await cdn.get(path, BROWSER);
   expect((await cdn.get(path, BROWSER)).cache.includes(";hit")).toBe(isHit);
 });
@@ -39,7 +39,8 @@ test.each([
   ["a token", (id: number) => `<input type="hidden" name="_token" value="${id}">`],
   ["an editor's text", (id: number) => `<textarea name="text">version ${id}</textarea>`],
   ["a nonce", (id: number) => `<meta http-equiv="Content-Security-Policy" content="script-src &#39;nonce-${id}&#39;">`],
-  ["more bytes than are searched", (id: number) => `${id}`.padEnd(2 * MiB + 1)],
+  ["more bytes than are searched", (id: number) => `<p>${id}`.padEnd(2 * MiB + 1)],
+  ["no tag, like a health check", (id: number) => `ok ${id}, load < 1`],
 ])("each visitor gets their own page if it has %s", async (_, bodyOf) => {
   const cdn = new TwoTiers(ROUTE, () => ({ fields: HTML, body: bodyOf(cdn.seen.length) }));
   const pages = [];
@@ -61,7 +62,7 @@ test("a page is shared only while it has no token", async () => {
   let hasForm = false;
   const cdn = new TwoTiers(ROUTE, () => ({
     fields: HTML,
-    body: hasForm ? `<meta name="csrf-token" content="${cdn.seen.length}">` : "Tea",
+    body: hasForm ? `<meta name="csrf-token" content="${cdn.seen.length}">` : "<p>Tea",
   }));
   for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
   hasForm = true;
@@ -85,7 +86,7 @@ test.each([
   ["alone", ROUTE],
   ["beside a default lifetime", { ttl: { pageSeconds: 300, defaultSeconds: 60 } }],
 ])("with the setting %s, links that are opened once reach the origin once", async (_, route) => {
-  const cdn = new TwoTiers(route, () => ({ fields: HTML, body: "Thank you", tookMillis: 400 }));
+  const cdn = new TwoTiers(route, () => ({ fields: HTML, body: "<p>Thank you", tookMillis: 400 }));
   const links = ["/confirm/4f1c", "/vote?for=7", "/confirm?token=4f1c"];
   for (const link of links) await cdn.get(link, { ...BROWSER, "sec-fetch-mode": "navigate", cookie: "theme=dark" });
   await cdn.pass(10_000);
@@ -95,6 +96,7 @@ test.each([
 test("a link reaches the origin once although its edge has sent it, after others of its path were private", async () => {
   const cdn = new TwoTiers(ROUTE, ({ path }) => ({
     fields: { ...HTML, ...(!path.endsWith("=valid") && { "cache-control": "no-store" }) },
+    body: "<p>Thank you",
   }));
   for (const id of [1, 2, 3]) await cdn.get(`/confirm?id=${id}`, BROWSER);
   expect((await cdn.get("/confirm?id=valid", BROWSER)).cache).toContain("meridian-edge;fwd=bypass");
@@ -112,13 +114,13 @@ describe("an origin that chooses the language by Accept-Language", () => {
     new TwoTiers(ROUTE, (seen) => {
       const isGerman = seen.fields.get("accept-language")?.startsWith("de");
       const language = isGerman ? { "content-language": "de" } : english;
-      return { fields: { ...HTML, ...language, ...fields }, body: isGerman ? "de" : "en" };
+      return { fields: { ...HTML, ...language, ...fields }, body: isGerman ? "<p>de" : "<p>en" };
     });
   const LANGUAGES = ["de", "en", "en", "en", "de", "de", "en", "de"];
   async function visit(cdn: TwoTiers) {
     const got = [];
     for (const language of LANGUAGES) got.push(await cdn.get("/", { ...BROWSER, "accept-language": language }));
-    return got;
+    return got.map((page) => ({ ...page, text: page.text.replace("<p>", "") }));
   }
 
   test.each([
@@ -137,10 +139,13 @@ describe("an origin that chooses the language by Accept-Language", () => {
 
 test("a page that an editor translates is shared again", async () => {
   let language = "en";
-  const cdn = new TwoTiers(ROUTE, () => ({ fields: { ...HTML, "content-language": language }, body: language }));
+  const cdn = new TwoTiers(ROUTE, () => ({
+    fields: { ...HTML, "content-language": language },
+    body: `<p>${language}`,
+  }));
   for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
   language = "de";
   cdn.purge({ kind: "everything" });
   for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
-  expect(await cdn.get("/", BROWSER)).toMatchObject({ text: "de", cache: expect.stringContaining(";hit") });
+  expect(await cdn.get("/", BROWSER)).toMatchObject({ text: "<p>de", cache: expect.stringContaining(";hit") });
 });

@@ -1,0 +1,223 @@
+// A shop's day on virtual time: visitors, buyers and a crawler, before an origin with a pool of workers. They meet no CDN,
+// a model of Varnish, or the deployed script with the TTLs of `init --cache-pages`. Only pages are played, because files
+// take no worker. `npm run bench -- bad-days` plays whole days, and mechanisms.node.ts short ones.
+
+import { type BrowserFields, navigationFields, withCookie } from "../fixtures/browser-fields.ts";
+import { Chance } from "../sim/chance.ts";
+import { VirtualTime } from "../sim/scheduler.ts";
+import type { StartIsolate } from "./isolate.node.ts";
+import { ORIGIN_MILLIS, unlessAborted, waited } from "./platform.node.ts";
+import { DATA_CENTRES, SlowSite } from "./slow-site.node.ts";
+
+const USUAL = {
+  seed: 1,
+  seconds: 60,
+  workers: 5,
+  workMillis: [300, 800] as readonly [number, number],
+  /** They are cached when the day begins, and their popularity falls as 1/rank. */
+  pages: 150,
+  /** Arrivals a second. */
+  views: 3,
+  checkouts: 0.3,
+  crawls: 0,
+  /** The shares of views of one new post, of a URL that nobody has opened, and with a consent cookie that no list knows. */
+  onPost: 0,
+  rare: 0.03,
+  consent: 0,
+  /** When a view is late, and when its visitor or a crawler leaves. */
+  goodMillis: 3_000,
+  leavesMillis: 30_000,
+  begins: "warm" as "warm" | "purged" | "failing" | "hanging",
+  /** Meridian's settings. */
+  shards: 4,
+  origin: {},
+};
+export type Day = Partial<typeof USUAL>;
+
+/** The requests that may wait for a worker, and how long the web server waits for one. */
+const [BACKLOG, GATEWAY_MILLIS] = [511, 60_000];
+const BUYER_LEAVES_MILLIS = 15_000;
+const TTL = { pageSeconds: 300, pageStaleSeconds: 3_600 };
+const LOGIN = "shop_session";
+
+interface Asked {
+  readonly method: string;
+  readonly path: string;
+  readonly fields: BrowserFields;
+}
+
+const isPrivate = ({ method, fields }: Asked): boolean => method !== "GET" || (fields.cookie ?? "").includes(LOGIN);
+
+/** A web server before its workers. They finish a request even if its client has gone. */
+class Pool {
+  state: Day["begins"] = "warm";
+  requests = 0;
+  mostAtOnce = 0;
+  readonly #time: VirtualTime;
+  readonly #workers: number;
+  readonly #work: () => number;
+  readonly #queue: (() => void)[] = [];
+  #atOnce = 0;
+
+  constructor(time: VirtualTime, { workers, workMillis, seed }: typeof USUAL) {
+    const chance = new Chance(seed + 1);
+    this.#time = time;
+    this.#workers = workers;
+    this.#work = () => chance.between(...workMillis);
+  }
+
+  /** The status of a request. */
+  async ask(): Promise<number> {
+    this.requests += 1;
+    if (this.state === "failing" || this.#queue.length >= BACKLOG) return 502;
+    return Promise.race([this.#render(), waited(this.#time, GATEWAY_MILLIS).then(() => 504)]);
+  }
+
+  async #render(): Promise<number> {
+    this.mostAtOnce = Math.max(this.mostAtOnce, ++this.#atOnce);
+    if (this.#atOnce > this.#workers) await new Promise<void>((resolve) => this.#queue.push(resolve));
+    await (this.state === "hanging" ? new Promise(() => undefined) : waited(this.#time, this.#work()));
+    this.#atOnce -= 1;
+    this.#queue.shift()?.();
+    return 200;
+  }
+}
+
+/** What stands before the origin. */
+type Front = (day: typeof USUAL) => Promise<{
+  readonly time: VirtualTime;
+  readonly pool: Pool;
+  ask(asked: Asked, visitor: number, signal: AbortSignal): Promise<number>;
+  purge(): void;
+}>;
+
+export const noCdn: Front = async (day) => {
+  const time = new VirtualTime();
+  const pool = new Pool(time, day);
+  return { time, pool, ask: () => waited(time, ORIGIN_MILLIS).then(() => pool.ask()), purge: () => undefined };
+};
+
+/** Varnish with a usual VCL: it drops all cookies but the login, collapses, has grace, and refuses beyond six connections a worker. */
+export const varnish: Front = async (day) => {
+  const { time, pool } = await noCdn(day);
+  const [storedAt, fills] = [new Map<string, number>(), new Map<string, Promise<number>>()];
+  let open = 0;
+  async function backend(): Promise<number> {
+    if (open >= 6 * day.workers) return 503;
+    open += 1;
+    const status = await pool.ask();
+    open -= 1;
+    return status;
+  }
+  async function fill(path: string): Promise<number> {
+    const status = await backend();
+    fills.delete(path);
+    if (status === 200) storedAt.set(path, time.now);
+    return status;
+  }
+  async function ask(asked: Asked): Promise<number> {
+    await waited(time, ORIGIN_MILLIS);
+    if (isPrivate(asked)) return backend();
+    const age = (time.now - (storedAt.get(asked.path) ?? Number.NEGATIVE_INFINITY)) / 1_000;
+    if (age < TTL.pageSeconds) return 200;
+    const filled = fills.get(asked.path) ?? fill(asked.path);
+    fills.set(asked.path, filled);
+    return age < TTL.pageSeconds + TTL.pageStaleSeconds ? 200 : filled;
+  }
+  return { time, pool, ask, purge: () => storedAt.clear() };
+};
+
+export const meridian =
+  (script: StartIsolate): Front =>
+  async (day) => {
+    const site = await SlowSite.start(script, { ...day, route: { ttl: TTL }, pageAt: () => ({}) });
+    const pool = new Pool(site.time, day);
+    async function origin({ url, method, headers, signal }: Request): Promise<Response> {
+      const status = await unlessAborted(signal, pool.ask());
+      const body = `<p>${url}</p>`;
+      const own = isPrivate({ method, path: url, fields: Object.fromEntries(headers) }) && {
+        "cache-control": "no-store",
+      };
+      return new Response(body, {
+        status,
+        headers: { "content-type": "text/html", "content-length": `${body.length}`, ...own },
+      });
+    }
+    Object.assign(site.platform.parts, { origin });
+    async function ask({ path, ...asked }: Asked, visitor: number, signal: AbortSignal): Promise<number> {
+      const edge = site.edge(DATA_CENTRES[visitor % DATA_CENTRES.length] ?? "IAD", visitor % 2);
+      const response = await site.platform.serve(edge, path.slice(1), { ...asked, signal });
+      await response.text();
+      return response.status;
+    }
+    return { time: site.time, pool, ask, purge: () => void site.platform.purge("enam", { kind: "everything" }) };
+  };
+
+export interface DayResult {
+  /** Percentages; NaN without any. */
+  readonly goodViews: number;
+  readonly checkouts: number;
+  /** At the origin. */
+  readonly mostAtOnce: number;
+  readonly requests: number;
+}
+
+/** Plays a day. Every front gets the same visitors. */
+export async function playDay(front: Front, changes: Day): Promise<DayResult> {
+  const day = { ...USUAL, ...changes };
+  const { time, pool, ask, purge } = await front(day);
+  const chance = new Chance(day.seed);
+  let visitors = 0;
+
+  async function isAnswered(asked: Asked, visitor: number, patience = day.leavesMillis): Promise<boolean> {
+    const leaving = new AbortController();
+    const stopTimer = time.at(patience, () => leaving.abort());
+    const fields = { ...asked.fields, "cf-connecting-ip": `198.18.${(visitor >> 8) & 255}.${visitor & 255}` };
+    const status = await unlessAborted(leaving.signal, ask({ ...asked, fields }, visitor, leaving.signal)).catch(
+      (error) => (leaving.signal.aborted ? 0 : Promise.reject(error)),
+    );
+    stopTimer();
+    return status === 200;
+  }
+  async function view(path: string, visitor: number): Promise<boolean> {
+    const [browser, began] = [navigationFields(visitor), time.now];
+    const fields = chance.is(day.consent) ? withCookie(browser, `teashop_notice=${visitor}`) : browser;
+    return (await isAnswered({ method: "GET", path, fields }, visitor)) && time.now - began <= day.goodMillis;
+  }
+  function pathFor(visitor: number): string {
+    if (chance.is(day.onPost)) return "/the-post";
+    return chance.is(day.rare) ? `/archive/${visitor}` : `/page/${Math.floor((day.pages + 1) ** chance.number()) - 1}`;
+  }
+  async function checkOut(visitor: number): Promise<boolean> {
+    const fields = withCookie(navigationFields(visitor), `${LOGIN}=${visitor}`);
+    for (const method of ["POST", "GET", "POST"])
+      if (!(await isAnswered({ method, path: "/checkout", fields }, visitor, BUYER_LEAVES_MILLIS))) return false;
+    return true;
+  }
+  const crawl = (visitor: number): Promise<boolean> =>
+    isAnswered(
+      { method: "GET", path: `/shop?size=${visitor}`, fields: { "user-agent": "ExampleBot/1.0", accept: "*/*" } },
+      visitor,
+    );
+  async function percentOf(perSecond: number, act: (visitor: number) => Promise<boolean>): Promise<number> {
+    const arrive = () => waited(time, chance.between(0, 1_000 * day.seconds)).then(() => act(++visitors));
+    const results = await Promise.all(Array.from({ length: Math.round(perSecond * day.seconds) }, arrive));
+    return (100 * results.filter(Boolean).length) / results.length;
+  }
+
+  // Each page has three visitors in a row, and they all come within its TTL.
+  const pause = 600;
+  for (let page = 0; page < day.pages; page += 1)
+    for (const after of [0, 3_000, 6_000]) time.at(page * pause + after, () => void view(`/page/${page}`, ++visitors));
+  await time.run(time.now + day.pages * pause + 10_000);
+  Object.assign(pool, { state: day.begins, requests: 0, mostAtOnce: 0 });
+  if (day.begins === "purged") purge();
+  const playing = Promise.all([
+    percentOf(day.views, (visitor) => view(pathFor(visitor), visitor)),
+    percentOf(day.checkouts, checkOut),
+    percentOf(day.crawls, crawl),
+  ]);
+  await time.run(time.now + 1_000 * day.seconds + Math.max(day.leavesMillis, 3 * BUYER_LEAVES_MILLIS) + 1);
+  const [goodViews, checkouts] = await playing;
+  return { goodViews, checkouts, mostAtOnce: pool.mostAtOnce, requests: pool.requests };
+}
