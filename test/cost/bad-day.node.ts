@@ -179,9 +179,9 @@ export async function playDay(front: Front, changes: Day): Promise<DayResult> {
     stopTimer();
     return status === 200;
   }
-  async function view(path: string, visitor: number): Promise<boolean> {
+  async function view(path: string, visitor: number, consent = day.consent): Promise<boolean> {
     const [browser, began] = [navigationFields(visitor), time.now];
-    const fields = chance.is(day.consent) ? withCookie(browser, `teashop_notice=${visitor}`) : browser;
+    const fields = chance.is(consent) ? withCookie(browser, `teashop_notice=${visitor}`) : browser;
     return (await isAnswered({ method: "GET", path, fields }, visitor)) && time.now - began <= day.goodMillis;
   }
   function pathFor(visitor: number): string {
@@ -205,10 +205,11 @@ export async function playDay(front: Front, changes: Day): Promise<DayResult> {
     return (100 * results.filter(Boolean).length) / results.length;
   }
 
-  // Each page has three visitors in a row, and they all come within its TTL.
+  // Each page has three guests in a row, and they all come within its TTL.
   const pause = 600;
   for (let page = 0; page < day.pages; page += 1)
-    for (const after of [0, 3_000, 6_000]) time.at(page * pause + after, () => void view(`/page/${page}`, ++visitors));
+    for (const after of [0, 3_000, 6_000])
+      time.at(page * pause + after, () => void view(`/page/${page}`, ++visitors, 0));
   await time.run(time.now + day.pages * pause + 10_000);
   Object.assign(pool, { state: day.begins, requests: 0, mostAtOnce: 0 });
   if (day.begins === "purged") purge();
