@@ -282,6 +282,10 @@ export const statsSchema = z
     at: instant,
     sampleSeconds: z.number(),
     total: z.strictObject({ ...summaryFields, series: z.array(sampleSchema) }),
+    slowOrigins: z
+      .array(z.strictObject({ origin: z.string(), pageMillis: count, usualPageMillis: count }))
+      .optional()
+      .meta({ description: "Origins whose pages took much longer in the last minute than usual; absent without any" }),
     regions: z.array(
       z.strictObject({
         region,

@@ -2,7 +2,7 @@
 // It takes the average of the last minute, so that a short burst counts for little. The statistics do not count the
 // requests of shards, so they are estimated: from a region's clients, or for a shield from its requests to origins.
 // A miss is taken to hold a connection for the median time of the origin's responses. The mean would include long
-// polls, which pass no shard.
+// polls, which pass no shard. More shards would send an overloaded origin still more requests, so it gets no such advice.
 
 import type { z } from "zod";
 import { millis } from "../../config/runtime/units.ts";
@@ -27,8 +27,14 @@ export interface BusyRegion {
 /** The regions that need more shards. One that lacks still more for its connections is listed for both reasons. */
 export function busyRegions(
   regions: readonly { readonly id: RegionId; readonly shards: number }[],
-  stats: Pick<Stats, "at" | "regions" | "total">,
+  stats: Pick<Stats, "at" | "regions" | "total" | "slowOrigins">,
 ): readonly BusyRegion[] {
+  if (stats.slowOrigins !== undefined) return [];
+  // More connections cannot help while an origin fails, or while shards hold back its requests.
+  const isOriginStrained = stats.regions.some(
+    ({ origins = [], breakers }) =>
+      origins.some(({ health }) => health !== "up") || breakers.some(({ concurrency }) => concurrency < 1),
+  );
   const since = Date.parse(stats.at) - 1000 * JUDGED_SECONDS;
   return regions.flatMap(({ id, shards }) => {
     const report = stats.regions.find(({ region }) => region === id);
@@ -39,7 +45,8 @@ export function busyRegions(
     const [perSecond, atOnce] = [Math.round(requests), Math.round(connectionsFor(misses, waitFor))];
     const byRequests: BusyRegion = { id, kind: "requests", load: perSecond, needed: shardsFor(perSecond) };
     const byConnections: BusyRegion = { id, kind: "connections", load: atOnce, needed: shardsForConnections(atOnce) };
-    const reasons = byConnections.needed > byRequests.needed ? [byRequests, byConnections] : [byRequests];
+    const lacksConnections = !isOriginStrained && byConnections.needed > byRequests.needed;
+    const reasons = lacksConnections ? [byRequests, byConnections] : [byRequests];
     return reasons.filter(({ needed }) => needed > shards);
   });
 }

@@ -8,11 +8,12 @@ import {
   type ExpiringWebhook,
   expiryTexts,
   findingsOf,
+  type HealthFacts,
   type HealthFinding,
   regionsBehind,
   verdictsOf,
 } from "../api/observe/findings.ts";
-import { formatAgo, formatClock, formatCount, formatFor, formatRate, formatRatio } from "./format.ts";
+import { formatAgo, formatClock, formatCount, formatFor, formatMillis, formatRate, formatRatio } from "./format.ts";
 import {
   type CutLink,
   instantOf,
@@ -50,6 +51,7 @@ export interface AlertFacts {
   readonly rates: Readonly<Partial<Record<RegionId, Rates>>>;
   /** Of the regions that answered. */
   readonly reports: readonly RegionReport[];
+  readonly slowOrigins?: HealthFacts["slowOrigins"];
   readonly purges: readonly Purge[];
   /** The cluster's traffic, in spans without gaps, oldest first. */
   readonly series: readonly Span[];
@@ -59,11 +61,11 @@ export interface AlertFacts {
 
 /** All alerts at `now`: `bad` before `warn`, each in the order of the regions or purges. */
 export function alertsOf(facts: AlertFacts, now: EpochMillis): readonly Alert[] {
-  const { reports, ...network } = facts;
+  const { reports, slowOrigins, ...network } = facts;
   const alerts = [
     ...findingsOf(network).map((finding) => alertOf(finding, now)),
     ...purgeAlerts(facts.purges, now),
-    ...findingsOf({ reports }).map((finding) => alertOf(finding, now)),
+    ...findingsOf({ reports, slowOrigins }).map((finding) => alertOf(finding, now)),
     ...originAlerts(facts),
     ...errorAlerts(facts.series),
     ...(facts.fault ? [{ id: "site", severity: "bad", ...facts.fault, action: SEE_REQUESTS } as const] : []),
@@ -162,13 +164,13 @@ function alertOf(finding: HealthFinding, now: EpochMillis): Alert {
       };
     }
     case "slow": {
-      const { origin, concurrency } = finding;
+      const { origin, pageMillis, usualPageMillis } = finding;
       return {
         id: `slow:${origin}`,
         severity: "warn",
         title: `The origin ${origin} is slow`,
-        detail: `It gets fewer requests at a time: down to ${formatRatio(concurrency)} of maxConcurrent. Others wait, popular objects first.`,
-        action: "Check the origin's load. It gets more requests as soon as it answers faster.",
+        detail: `Its pages took ${formatMillis(pageMillis)} in the last minute, and usually take ${formatMillis(usualPageMillis)}.`,
+        action: "Check the origin's load. The view Caching shows which requests reach it, and why.",
       };
     }
   }

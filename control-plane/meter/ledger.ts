@@ -6,11 +6,12 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { gone, type PopularUrl } from "../../config/runtime/metrics/popular-urls.ts";
-import type { MeterPush, MeterSample, MeterTotals, SeriesKey } from "../../config/runtime/metrics/tally.ts";
+import type { MeterPush, MeterSample, MeterTotals, PageWaits, SeriesKey } from "../../config/runtime/metrics/tally.ts";
 import { halveTops, mergeTops, type Tops } from "../../config/runtime/metrics/tops.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { endOfKeeping, extendQuarter, type Quarter, quarterToStore } from "./history.ts";
 import { METER_LIMITS } from "./limits.ts";
+import { addPageWaits } from "./page-waits.ts";
 import { Popularity, type StoredPopularity } from "./popularity.ts";
 import { addSample, emptySample, type SampleCounts, summarise } from "./summary.ts";
 import { addTo, emptyTotals, METER_SERIES, seriesIn, type Totals } from "./totals.ts";
@@ -31,6 +32,7 @@ export interface StoredLedger {
   readonly sources: Record<string, { readonly sequence: number; readonly at: EpochMillis }>;
   /** Spans with traffic, oldest first. */
   readonly samples: MeterSample[];
+  readonly pageWaits?: readonly PageWaits[];
   /** What was requested most, and when the counts were last halved. */
   readonly tops?: { readonly names: Tops; readonly halvedAt: EpochMillis };
   /** The latest quarter of the history. */
@@ -80,6 +82,8 @@ export class MeterLedger {
     const counts = summarise(push.deltas);
     this.#sample(counts, now);
     this.#state = { ...this.#state, quarter: extendQuarter(this.#state.quarter, { counts, tops: push.tops }, now) };
+    const pageWaits = addPageWaits(this.#state.pageWaits ?? [], push.deltas, now);
+    if (pageWaits.length > 0) this.#state = { ...this.#state, pageWaits };
     if (push.tops !== undefined) this.#addTops(push.tops, now);
     if (push.popular !== undefined) this.#popularity.add(push.popular, now);
     return { kind: "counted" };
@@ -93,6 +97,7 @@ export class MeterLedger {
       since: this.#state.since,
       totals: this.#state.totals,
       samples: withoutGaps(this.#state.samples, now),
+      ...(this.#state.pageWaits && { pageWaits: this.#state.pageWaits }),
     };
   }
 

@@ -81,8 +81,8 @@ export function addDistributions(before: Distribution | undefined, added: Distri
   };
 }
 
-// Buckets of another length come from a script with other bounds, and cannot be added.
-const isDistribution = (value: Distribution): boolean =>
+/** Buckets of another length come from a script with other bounds, and cannot be added. */
+export const isDistribution = (value: Distribution): boolean =>
   value.buckets.length === TIME_BUCKETS.length + 1 &&
   value.buckets.every((bucket) => Number.isFinite(bucket) && bucket >= 0) &&
   Number.isFinite(value.sum);

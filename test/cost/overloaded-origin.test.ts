@@ -1,8 +1,7 @@
 // An overloaded origin gets fewer requests at a time from the deployed script, whenever its visitors happen to come.
 
 import { expect, test } from "vitest";
-import { findingsOf } from "../../control-plane/api/observe/findings.ts";
-import { breakersOf } from "../../control-plane/meter/summary.ts";
+import { slowOriginsOf } from "../../control-plane/meter/page-waits.ts";
 import { scriptOf } from "./isolate.node.ts";
 import { COLLAPSE, overload } from "./overloaded-origin.node.ts";
 
@@ -13,8 +12,7 @@ test.each([1, 2])("with 32 slots and seed %i, it gets few requests, none twice, 
   expect(visits.filter(({ status }) => status !== 200)).toEqual([]);
   expect(atOnce).toBeLessThan(10);
   expect(requests).toBeLessThan(1.02 * visits.length);
-  const reports = [{ region: "enam", breakers: breakersOf(metered.totals) }];
-  expect(findingsOf({ reports })).toMatchObject([{ kind: "slow", origin: "site" }]);
+  expect(slowOriginsOf(metered.pageWaits ?? [], metered.samples.at(-1).at)).toMatchObject([{ origin: "site" }]);
 });
 
 test("with the default slots of one shard, it works off its backlog, and every visitor gets the page", async () => {

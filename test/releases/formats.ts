@@ -57,6 +57,7 @@ import { ACCESS_FORMATS, type AccessMessages, grant, request, requested } from "
 import type { Format } from "./format.ts";
 import {
   measurements,
+  pageWaits,
   popularUrl,
   position,
   quarter,
@@ -621,7 +622,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
   "/lines answer": { v: 1, pause: "milliseconds", lines: "number" },
   "/tail": { v: 1, listener: text, filter: tailFilter, "after?": position },
   "/tail answer": { v: 1, lines: [tailLine], omitted: "number", next: position },
-  "/totals answer": { v: 1, since: "instant", totals: measurements, samples: [sample] },
+  "/totals answer": { v: 1, since: "instant", totals: measurements, samples: [sample], "pageWaits?": [pageWaits] },
   "/traffic answer": traffic,
   "stored as a quarter": quarter,
   "/tops answer": tops,
@@ -635,6 +636,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     gaugesAt: { "[text]": "instant" },
     sources: { "[text]": { sequence: "number", at: "instant" } },
     samples: [sample],
+    "pageWaits?": [pageWaits],
     "tops?": { names: tops, halvedAt: "instant" },
     "quarter?": quarter,
     "popular?": { urls: [popularUrl], at: "instant" },

@@ -32,6 +32,11 @@ export const measurements = {
   distributions: { "[text]": distribution },
   gauges: numbers,
 } as const;
+export const pageWaits = {
+  origin: text,
+  recent: [{ at: "instant", times: distribution }],
+  usual: { meanMillis: "number", pages: "number", at: "instant" },
+} as const;
 const miss = {
   url: text,
   route: text,

@@ -132,6 +132,11 @@ export const METRICS = {
     labels: ["tier"],
     help: "Time from a request's arrival at the edge to the head of its response.",
   },
+  meridian_origin_page_wait_seconds: {
+    kind: "histogram",
+    labels: ["origin"],
+    help: "Time that clients waited for a page from their route's origin, including its queue and late errors.",
+  },
   meridian_coalesced_followers_total: {
     kind: "counter",
     labels: ["tier"],

@@ -118,6 +118,15 @@ export interface MeterSample {
   readonly timeToFirstByte?: Distribution;
 }
 
+/** How long a region's visitors waited for the pages of one origin (control-plane/meter/page-waits.ts). */
+export interface PageWaits {
+  readonly origin: string;
+  /** The latest spans with pages, oldest first. */
+  readonly recent: readonly { readonly at: EpochMillis; readonly times: Distribution }[];
+  /** A running mean, its weight, and when it was last updated. */
+  readonly usual: { readonly meanMillis: number; readonly pages: number; readonly at: EpochMillis };
+}
+
 /** The meter's answer to `GET /totals`. The last sample may still be growing. */
 export interface MeterTotals {
   readonly v: 1;
@@ -125,6 +134,7 @@ export interface MeterTotals {
   readonly since: EpochMillis;
   readonly totals: Measurements;
   readonly samples: readonly MeterSample[];
+  readonly pageWaits?: readonly PageWaits[];
 }
 
 /** The key of a series. Characters that would break it or the exposition become `_`; long values are truncated. */

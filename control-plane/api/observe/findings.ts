@@ -4,6 +4,7 @@
 
 import type { z } from "zod";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { SlowOrigin } from "../../meter/page-waits.ts";
 import { countOf, join, type Vector } from "../../purge/vector.ts";
 import type { regionListSchema, statsSchema } from "../schemas.ts";
 
@@ -21,6 +22,7 @@ export interface HealthFacts {
   readonly cutLinks?: readonly CutLink[] | undefined;
   readonly expiringWebhooks?: readonly ExpiringWebhook[] | undefined;
   readonly reports?: readonly RegionReport[] | undefined;
+  readonly slowOrigins?: readonly SlowOrigin[] | undefined;
 }
 
 /** One region's verdict on an origin (control-plane/meter/origin-health.ts). */
@@ -33,23 +35,13 @@ interface FailingOrigin {
   readonly regions: readonly RegionId[];
 }
 
-/** An origin to which shards send fewer requests at a time. */
-interface SlowOrigin {
-  readonly kind: "slow";
-  readonly origin: string;
-  /** The regions with the fault: how many of the shards that use it there are affected. */
-  readonly regions: readonly { readonly region: RegionId; readonly affected: number; readonly shards: number }[];
-  /** The least share of `maxConcurrent` that an affected shard sends. */
-  readonly concurrency: number;
-}
-
 export type HealthFinding =
   | ({ readonly kind: "lost" } & LostRegion)
   | { readonly kind: "unreachable" | "joining"; readonly region: Region }
   | ({ readonly kind: "cut" } & CutLink)
   | ({ readonly kind: "expiring" } & ExpiringWebhook)
   | FailingOrigin
-  | SlowOrigin;
+  | ({ readonly kind: "slow" } & SlowOrigin);
 
 /** All that is wrong: with regions, with links and webhooks, then with origins. */
 export function findingsOf({
@@ -58,6 +50,7 @@ export function findingsOf({
   cutLinks = [],
   expiringWebhooks = [],
   reports = [],
+  slowOrigins = [],
 }: HealthFacts): readonly HealthFinding[] {
   const ofRegion = (region: Region): HealthFinding[] => {
     const lost = lostRegions.find((one) => one.region === region.id);
@@ -74,7 +67,7 @@ export function findingsOf({
     ...expiringWebhooks.map((webhook) => ({ kind: "expiring" as const, ...webhook })),
     ...failingOrigins("down", reports),
     ...failingOrigins("errors", reports),
-    ...slowOrigins(reports),
+    ...slowOrigins.map((slow) => ({ kind: "slow" as const, ...slow })),
   ];
 }
 
@@ -105,23 +98,6 @@ function failingOrigins(kind: FailingOrigin["kind"], reports: readonly RegionRep
     origin,
     regions: own.map(({ region }) => region),
   }));
-}
-
-/** Shards halve what they send at a time to an origin that is much slower than usual. */
-const SLOW_FROM = 0.5;
-
-function* slowOrigins(reports: readonly RegionReport[]): Iterable<SlowOrigin> {
-  const isAffected = ({ state, concurrency }: RegionReport["breakers"][number]): boolean =>
-    state === "closed" && concurrency <= SLOW_FROM;
-  const all = reports.flatMap(({ region, breakers }) => breakers.map((breaker) => ({ region, ...breaker })));
-  for (const [origin, own] of Map.groupBy(all, (breaker) => breaker.origin)) {
-    const regions = [...Map.groupBy(own, ({ region }) => region)]
-      .map(([region, there]) => ({ region, affected: there.filter(isAffected).length, shards: there.length }))
-      .filter(({ affected }) => affected > 0);
-    if (regions.length === 0) continue;
-    const concurrency = Math.min(...own.filter(isAffected).map((breaker) => breaker.concurrency));
-    yield { kind: "slow", origin, regions, concurrency };
-  }
 }
 
 /**

@@ -15,6 +15,7 @@ import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { instant } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { healthOf } from "../../meter/origin-health.ts";
+import { slowOriginsOf } from "../../meter/page-waits.ts";
 import { breakersOf, quantileOf, ratio, type SampleCounts, summarise, sumSamples } from "../../meter/summary.ts";
 import { emptyTotals, mergeTotals } from "../../meter/totals.ts";
 import type { statsSchema } from "../schemas.ts";
@@ -34,6 +35,8 @@ export function statsAnswer(regions: readonly RegionTotals[], now: EpochMillis):
     measured.flatMap((region) => region.samples),
     LIMITS.meterSampleMillis,
   );
+  const waits = measured.flatMap(({ pageWaits = [] }) => pageWaits);
+  const slowOrigins = slowOriginsOf(waits, now);
   return {
     at: instant(now),
     sampleSeconds: LIMITS.meterSampleMillis / 1000,
@@ -41,6 +44,7 @@ export function statsAnswer(regions: readonly RegionTotals[], now: EpochMillis):
       ...summary(mergeTotals(measured.map(({ totals }) => totals))),
       series: seriesOf(samples.slice(-LIMITS.meterSamples)),
     },
+    ...(slowOrigins.length > 0 && { slowOrigins }),
     regions: regions.map(({ region, totals }) => ({
       region,
       reachable: totals !== undefined,

@@ -78,7 +78,7 @@ export function statusText(status: Status, now: number, terminal: Terminal): str
   for (const region of regions.regions) if (region.reason !== undefined) lines.push(`${region.id}: ${region.reason}`);
   for (const region of regions.regions) if (region.ring?.next ?? region.ring?.before) lines.push(ringText(region));
   lines.push(...findingLines(regions, now, terminal), ...localLines(local, terminal));
-  lines.push(...findingLines({ reports: traffic?.regions }, now, terminal));
+  lines.push(...findingLines({ reports: traffic?.regions, slowOrigins: traffic?.slowOrigins }, now, terminal));
   for (const busy of traffic ? busyRegions(regions.regions, traffic) : []) {
     // A local run has no limit of connections.
     if (busy.kind === "requests" || cdn === "deployment") lines.push(terminal.colours.yellow(busyText(busy)));
@@ -125,10 +125,8 @@ export function findingLines(facts: HealthFacts, now: number, { colours }: Termi
           `The origin ${finding.origin} gives errors: many recent requests from ${finding.regions.join(", ")} got a 5xx or no answer.`,
         );
       case "slow":
-        return finding.regions.map(({ region, affected, shards }) =>
-          colours.yellow(
-            `${region}: ${finding.origin} is slower than usual, and gets fewer requests at a time from ${affected} of the ${shards} shards that use it.`,
-          ),
+        return colours.yellow(
+          `The origin ${finding.origin} is slow: its pages took ${formatDuration(millis(finding.pageMillis))} in the last minute, and usually take ${formatDuration(millis(finding.usualPageMillis))}.`,
         );
       default:
         // The table of regions shows which are unreachable or joining.

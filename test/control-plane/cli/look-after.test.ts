@@ -56,14 +56,6 @@ describe("meridian status", () => {
     expect(run.out).toContain("The origin app gives errors: many recent requests from enam got a 5xx or no answer.");
   });
 
-  it("names a slow origin that gets fewer requests at a time", async () => {
-    const run = await runCommand(registerStatus, ["status", "--api", await api.start(healthy)]);
-    expect(run.out).toContain(
-      "enam: shop is slower than usual, and gets fewer requests at a time from 1 of the 2 shards",
-    );
-    expect(run.out).not.toContain("weur: shop is slower");
-  });
-
   it("says how to add shards to a region whose shards are busy", async () => {
     const idle = { at: STATS.at, requests: 0, hitRatio: null, errors: 0, clientBytes: 0, originFailures: 0 };
     const body = { ...STATS, regions: [{ ...STATS.regions[0], series: [{ ...idle, originRequests: 30_000 }] }] };
@@ -75,14 +67,39 @@ describe("meridian status", () => {
     );
   });
 
-  it("counts a shield's connections by the time that other regions' clients wait for the origin", async () => {
+  /** The screen for a shield with 20 misses a second, of 1.5 seconds each. */
+  async function withManyMisses(ofRegion: object = {}, ofAll: object = {}): Promise<string> {
     const idle = { at: STATS.at, requests: 0, hitRatio: null, errors: 0, clientBytes: 0, originFailures: 0 };
-    const regions = [{ ...STATS.regions[0], series: [{ ...idle, originRequests: 1_200 }] }];
-    const body = { ...STATS, total: { ...STATS.total, originMedianMillis: 1_500 }, regions };
+    const series = [{ ...idle, originRequests: 1_200 }];
+    const regions = [{ ...STATS.regions[0], origins: [], breakers: [], series, ...ofRegion }];
+    const body = { ...STATS, total: { ...STATS.total, originMedianMillis: 1_500 }, regions, ...ofAll };
     const answering: Answering = (asked, count) =>
       asked.url === "/v1/stats" ? { status: 200, body } : healthy(asked, count);
-    const { out } = await runCommand(registerStatus, ["status", "--api", await api.start(answering)]);
-    expect(out).toMatch(/^enam: its misses need about 30 connections at once.*region shards enam 10$/m);
+    return (await runCommand(registerStatus, ["status", "--api", await api.start(answering)])).out;
+  }
+
+  it("counts a shield's connections by the time that other regions' clients wait for the origin", async () => {
+    expect(await withManyMisses()).toMatch(
+      /^enam: its misses need about 30 connections at once.*region shards enam 10$/m,
+    );
+  });
+
+  it("gives the times of a slow origin, and no advice to add shards", async () => {
+    const out = await withManyMisses(
+      {},
+      { slowOrigins: [{ origin: "shop", pageMillis: 17_000, usualPageMillis: 500 }] },
+    );
+    expect(out).toContain("shop is slow: its pages took 17.00 s in the last minute, and usually take 500 ms.");
+    expect(out).not.toContain("add shards");
+  });
+
+  it.each([
+    ["gives errors", { origins: [{ origin: "shop", health: "errors" }] }],
+    ["gets fewer requests", { breakers: [{ origin: "shop", shard: 0, state: "closed", concurrency: 0.1 }] }],
+  ])("neither calls an origin slow that %s, nor advises more connections to it", async (_, ofRegion) => {
+    const out = await withManyMisses(ofRegion);
+    expect(out).toContain("Ashburn");
+    expect(out).not.toMatch(/slow|add shards/);
   });
 
   it("shows the stopped processes and cut links of a local run", async () => {

@@ -177,12 +177,10 @@ describe("alerts", () => {
     expect(ids({ series: [span(0, 9, 9), ...[1, 2, 3, 4, 5, 6].map((index) => span(index, 9, 0))] })).toEqual([]);
   });
 
-  it("name an origin that is so slow that it gets at most half of the usual requests", () => {
-    const report = (concurrency: number, state = "closed") =>
-      ({ region: "enam", breakers: [{ origin: "shop", shard: 0, state, concurrency }] }) as unknown as RegionReport;
-    expect(ids({ reports: [report(0.5)] })).toEqual(["slow:shop"]);
-    expect(ids({ reports: [report(0.51)] })).toEqual([]);
-    expect(ids({ reports: [report(0.1, "open")] })).toEqual(["down:shop"]);
+  it("name an origin whose pages are slow, and not one that only gets fewer requests", () => {
+    const breakers = [{ origin: "shop", shard: 0, state: "closed", concurrency: 0.1 }];
+    expect(ids({ reports: [{ region: "enam", breakers } as unknown as RegionReport] })).toEqual([]);
+    expect(ids({ slowOrigins: [{ origin: "shop", pageMillis: 17_000, usualPageMillis: 500 }] })).toEqual(["slow:shop"]);
   });
 
   it("name a region for which another origin answers", () => {

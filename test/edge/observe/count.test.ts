@@ -4,6 +4,7 @@
 import { expect, test } from "vitest";
 import { Tally } from "../../../config/runtime/metrics/tally.ts";
 import type { Tops } from "../../../config/runtime/metrics/tops.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { countTop, REQUEST_GROUPS, RequestSums, WITHHELD_FIELDS, WithheldFields } from "../../../edge/observe/count.ts";
 import type { RecordedResponse } from "../../../edge/observe/record.ts";
 import { Sampler, TOP_REQUESTS } from "../../../edge/observe/sampler.ts";
@@ -29,6 +30,21 @@ test("requests of every kind are counted once, with their bytes and times", () =
     "meridian_body_bytes_total|images|stored": 100,
   });
   expect(distributions?.["meridian_time_to_first_byte_seconds|edge"]?.sum).toBeCloseTo(0.008);
+});
+
+test.each([
+  ["a page from the origin", 200, "miss", "origin", "text/html", 500, 0.5],
+  ["a private page", 200, "bypass", "origin", "text/html", 500, 0.5],
+  ["a page that timed out in the queue", 503, "error", "none", "text/html", 9_000, 9],
+  ["no page that was refused at once", 503, "error", "none", "text/html", 5, undefined],
+  ["no hit", 200, "hit", "shard", "text/html", 500, undefined],
+  ["no follower of another request", 200, "collapsed", "origin", "text/html", 500, undefined],
+  ["no long poll", 200, "bypass", "origin", "application/json", 20_000, undefined],
+] as const)("the waits for an origin include %s", (_, status, outcome, by, accept, took, seconds) => {
+  const tally = new Tally("test", "weur");
+  const response = { ...given({ answered: { outcome, by } }), status, answeredAt: epochMillis(took) };
+  new RequestSums(tally).add(recorded({ arrivedAt: 0, fields: { accept } }, response));
+  expect(tally.takeDeltas()?.deltas.distributions["meridian_origin_page_wait_seconds|shop"]?.sum).toBe(seconds);
 });
 
 test("a confirmed copy is a shard's hit, and is counted and shown as confirmed", () => {

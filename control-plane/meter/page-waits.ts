@@ -1,0 +1,86 @@
+// Finds origins that are much slower than usual, by how long visitors waited for their pages. That includes the time in
+// Meridian's own queue, whichever tier asked the origin. Each meter keeps the last minute and a running mean. They are
+// judged together, because one region of a quiet site has too few pages. Files and scripts' calls do not count: they
+// take no worker, or may be long polls.
+
+import {
+  type Distribution,
+  type Measurements,
+  type PageWaits,
+  parseSeriesKey,
+} from "../../config/runtime/metrics/tally.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import { quantileOf } from "./summary.ts";
+import { addDistributions, isDistribution } from "./totals.ts";
+
+/** Pages are slow if they take this many times as long as usual, and long enough for a visitor to mind. */
+const SLOW = { factor: 3, millis: 2_000 } as const;
+/** Fewer pages say nothing about an origin. */
+const LEAST_PAGES = 5;
+const SPAN_MILLIS = 10_000;
+const RECENT_MILLIS = 60_000;
+/** The most pages that the running mean stands for, and that one push adds to it. A crowd thus moves it slowly. */
+const USUAL_PAGES = { all: 10_000, added: 10 } as const;
+/** Slow pages become the usual ones if there were no others for a day. */
+const USUAL_LASTS_MILLIS = 86_400_000;
+/** Origins that a meter remembers, with about a kilobyte each. The one that was asked longest ago is forgotten first. */
+export const TIMED_ORIGINS = 32;
+
+/** The mean times of an origin's pages: in the last minute, and usually. */
+export interface SlowOrigin {
+  readonly origin: string;
+  readonly pageMillis: number;
+  readonly usualPageMillis: number;
+}
+
+type Usual = PageWaits["usual"];
+
+const countOf = ({ buckets }: Distribution): number => buckets.reduce((sum, count) => sum + count, 0);
+const meanOf = (times: Distribution): number => (1_000 * times.sum) / countOf(times);
+const lastMinuteOf = (waits: PageWaits | undefined, now: EpochMillis): PageWaits["recent"] =>
+  waits?.recent.filter(({ at }) => now - at < RECENT_MILLIS) ?? [];
+
+/** The median must agree, or one long export would be an overload. */
+const isSlow = (times: Distribution, usual: Usual): boolean =>
+  usual.pages >= LEAST_PAGES &&
+  Math.min(meanOf(times), quantileOf(times, 0.5) ?? 0) >= Math.max(SLOW.millis, SLOW.factor * usual.meanMillis);
+
+/** Slow pages stay out of the mean, so that a long overload does not end its own warning. */
+function usualAfter(known: Usual | undefined, times: Distribution, now: EpochMillis): Usual {
+  const own = { at: now, pages: Math.min(countOf(times), USUAL_PAGES.added), meanMillis: meanOf(times) };
+  if (known === undefined) return own;
+  if (isSlow(times, known)) return now - known.at < USUAL_LASTS_MILLIS ? known : own;
+  const pages = Math.min(known.pages + own.pages, USUAL_PAGES.all);
+  return { at: now, pages, meanMillis: known.meanMillis + ((own.meanMillis - known.meanMillis) * own.pages) / pages };
+}
+
+/** What a meter knows after a push. */
+export function addPageWaits(
+  before: readonly PageWaits[],
+  { distributions }: Pick<Measurements, "distributions">,
+  now: EpochMillis,
+): readonly PageWaits[] {
+  let all = before;
+  for (const [key, times] of Object.entries(distributions)) {
+    const series = parseSeriesKey(key);
+    if (series?.name !== "meridian_origin_page_wait_seconds" || !isDistribution(times) || !countOf(times)) continue;
+    const { origin = "" } = series.labels;
+    const known = all.find((one) => one.origin === origin);
+    const recent = [...lastMinuteOf(known, now)];
+    const open = now - (recent.at(-1)?.at ?? 0) < SPAN_MILLIS ? recent.pop() : undefined;
+    recent.push({ at: open?.at ?? now, times: addDistributions(open?.times, times) });
+    all = [...all.filter((one) => one !== known), { origin, recent, usual: usualAfter(known?.usual, times, now) }];
+  }
+  return all.slice(-TIMED_ORIGINS);
+}
+
+/** Judges the waits of all regions. The region that has seen most of an origin says what is usual. */
+export function slowOriginsOf(waits: readonly PageWaits[], now: EpochMillis): SlowOrigin[] {
+  return [...Map.groupBy(waits, ({ origin }) => origin)].flatMap(([origin, regions]) => {
+    const spans = regions.flatMap((region) => lastMinuteOf(region, now)).map(({ times }) => times);
+    const times = spans.reduce<Distribution | undefined>(addDistributions, undefined);
+    const { usual } = regions.reduce((most, one) => (one.usual.pages > most.usual.pages ? one : most));
+    if (times === undefined || countOf(times) < LEAST_PAGES || !isSlow(times, usual)) return [];
+    return { origin, pageMillis: Math.round(meanOf(times)), usualPageMillis: Math.round(usual.meanMillis) };
+  });
+}
