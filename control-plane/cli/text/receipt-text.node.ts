@@ -3,7 +3,7 @@
 
 import type { z } from "zod";
 import { bytes, type Millis, millis } from "../../../config/runtime/units.ts";
-import { emptyPurgeText } from "../../api/observe/purge-effect.ts";
+import { emptyPurgeText, purgedCountOf } from "../../api/observe/purge-effect.ts";
 import type { dryRunSchema, receiptPageSchema } from "../../api/schemas.ts";
 import type { PurgeProof } from "../../operations/purge-proof.ts";
 import type { ApiReceipt } from "../../operations/send-purge.node.ts";
@@ -75,18 +75,25 @@ function settleText({ settleSeconds, minVersion }: ApiReceipt): readonly string[
 export function receiptListText(page: z.output<typeof receiptPageSchema>, now: number, terminal: Terminal): string {
   if (page.purges.length === 0) return "No purges.";
   const table = drawTable(
-    ["PURGE", "STATE", right("AGO"), right("APPLIED IN"), "BY", "WHAT"],
+    ["PURGE", "STATE", right("AGO"), right("APPLIED IN"), right("ENTRIES"), "BY", "WHAT"],
     page.purges.map((receipt) => [
       receipt.id,
       stateText(receipt.state, terminal) + (receipt.soft ? " (soft)" : ""),
       formatAge(millis(now - Date.parse(receipt.acceptedAt))),
       receipt.appliedAt === undefined ? "-" : formatDuration(elapsed(receipt.acceptedAt, receipt.appliedAt)),
+      entriesText(receipt, terminal),
       receipt.by,
       shorten(describeScopes(receipt.scopes), 60) + (receipt.keepImmutable ? EXCEPT_IMMUTABLE : ""),
     ]),
     terminal,
   );
   return page.cursor === undefined ? table : `${table}\n\nMore: npx meridian purge list --cursor ${page.cursor}`;
+}
+
+function entriesText(receipt: ApiReceipt, { colours }: Terminal): string {
+  const count = purgedCountOf(receipt);
+  if (count === undefined) return "-";
+  return emptyPurgeText(receipt) === undefined ? formatCount(count) : colours.yellow("0");
 }
 
 /** The entries that a dry run matched. */

@@ -13,7 +13,7 @@ import { type AlertNow, nowOf, type PageState } from "../state.ts";
 import { type PageVerdict, verdictOf } from "../verdict.ts";
 import { explain } from "./problem.browser.ts";
 import { prose } from "./prose.browser.tsx";
-import { emptyNote } from "./purges/purge-list.browser.tsx";
+import { effectNote } from "./purges/purge-list.browser.tsx";
 
 /** The panel. Other views have only its sentence, which leads to it. */
 export function verdict(state: PageState): JSX.Element {
@@ -54,7 +54,7 @@ function latestPurge(state: PageState, now: EpochMillis): JSX.Element | false {
   return (
     <div>
       <p class="latest">{text}</p>
-      {emptyNote(latest, state)}
+      {effectNote(latest)}
     </div>
   );
 }

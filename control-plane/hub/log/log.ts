@@ -55,6 +55,7 @@ export interface Checkpoint extends Pick<LogBase, "standing" | "records"> {
  * - `longLeases`: until when edges may have long leases (leases/long-leases.ts)
  * - `claims`, `claimed`: the hubs that may permit such leases, and this hub's claim that all have
  * (peers/lease-claims.ts)
+ * - `purged`: how many entries the latest purges invalidated (receipts/purged-entry-counts.ts)
  * - `ring`: the region's ring (region-ring.ts)
  * - `version`, `trial`: the configuration that the region uses or tries (control-plane/hub/rollout/)
  */
@@ -71,6 +72,7 @@ export type Remembered =
   | "longLeases"
   | "claims"
   | "claimed"
+  | "purged"
   | "ring"
   | "version"
   | "trial";

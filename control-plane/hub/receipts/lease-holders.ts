@@ -90,7 +90,7 @@ export class LeaseHolders {
 
   constructor(context: LeaseHoldersContext) {
     this.#context = context;
-    this.entryCounts = new PurgedEntryCounts(() => context.shardCount());
+    this.entryCounts = new PurgedEntryCounts(() => context.shardCount(), context.log);
     this.earlierLeasesUntil = this.#endOfEarlierLeases();
   }
 

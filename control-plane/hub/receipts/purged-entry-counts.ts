@@ -1,22 +1,25 @@
 // Counts the entries that each purge invalidated or marked stale in the region's shards: known if every shard, in use
 // or not, was notified of this purge alone and counted. Counting makes a shard scan all its entries, and wakes an idle
 // one, so at most one purge a second is counted. The count is information for people, not part of any guarantee.
+// Finished counts are stored in one row of the log, because the platform evicts an idle hub within seconds.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { covers, type Dot, formatDot, type Vector } from "../../purge/vector.ts";
-import { HUB_LIMITS } from "../limits.ts";
+import type { EventLog } from "../log/log.ts";
 
 /**
  * The shortest time between two purges whose entries are counted: each shard scans all its entries, and idle ones
  * wake up.
  */
 export const COUNT_ENTRIES_MILLIS = 1_000;
+/** Purges that keep their count, in about 40 bytes each. */
+export const COUNTED_PURGES = 500;
 
+type CountLog = Pick<EventLog, "remembered" | "remember">;
 type ByShard = Readonly<Record<number, number>>;
 
 interface Count {
-  readonly shards: Set<number>;
   entries: number;
   /** Absent unless a shard has spared immutable files, or would have. */
   spared?: number;
@@ -24,16 +27,20 @@ interface Count {
 
 export class PurgedEntryCounts {
   readonly #shards: () => number;
-  /** Counts by purge, the latest last. */
-  readonly #counts = new Map<string, Count>();
+  readonly #log: CountLog;
+  /** Counts that lack a shard, by purge, the latest last. */
+  readonly #counts = new Map<string, Count & { readonly shards: Set<number> }>();
+  readonly #finished: Map<string, Count>;
   #lastBegunAt: EpochMillis | undefined;
   /** The events that were last sent to the shards, and those that were sent before them. */
   #latest: readonly Dot[] = [];
   #previous: readonly Dot[] = [];
 
   /** `shards`: how many shards of the region may have stored responses. */
-  constructor(shards: () => number) {
+  constructor(shards: () => number, log: CountLog) {
     this.#shards = shards;
+    this.#log = log;
+    this.#finished = new Map(JSON.parse(log.remembered("purged") ?? "[]"));
   }
 
   /** Starts to count the entries of these new purges, if it is a single one and the last count is not too recent. */
@@ -43,7 +50,7 @@ export class PurgedEntryCounts {
     if (only === undefined || more.length > 0) return;
     if (this.#lastBegunAt !== undefined && now - this.#lastBegunAt < COUNT_ENTRIES_MILLIS) return;
     this.#lastBegunAt = now;
-    setLatest(this.#counts, formatDot(only), { shards: new Set<number>(), entries: 0 }, HUB_LIMITS.receiptsRemembered);
+    setLatest(this.#counts, formatDot(only), { shards: new Set<number>(), entries: 0 }, COUNTED_PURGES);
   }
 
   /** The shards are sent events without a receipt, such as a hub's join. They leave the count to the next purge. */
@@ -72,15 +79,19 @@ export class PurgedEntryCounts {
       count.entries += entries;
       if (spared !== undefined) count.spared = (count.spared ?? 0) + (spared[Number(shard)] ?? 0);
     }
+    const { shards, ...finished } = count;
+    if (shards.size < this.#shards()) return;
+    this.#counts.delete(formatDot(dot));
+    setLatest(this.#finished, formatDot(dot), finished, COUNTED_PURGES);
+    this.#log.remember("purged", JSON.stringify([...this.#finished]));
   }
 
   of(dot: Dot): number | undefined {
-    const count = this.#counts.get(formatDot(dot));
-    return count?.shards.size === this.#shards() ? count.entries : undefined;
+    return this.#finished.get(formatDot(dot))?.entries;
   }
 
   /** The number of immutable files that a purge has spared, if it spares any and its entries were counted. */
   sparedBy(dot: Dot): number | undefined {
-    return this.of(dot) === undefined ? undefined : this.#counts.get(formatDot(dot))?.spared;
+    return this.#finished.get(formatDot(dot))?.spared;
   }
 }

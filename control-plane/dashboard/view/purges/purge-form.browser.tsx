@@ -101,7 +101,7 @@ function result(state: PageState, errors: readonly FieldError[]): JSX.Element | 
       return <p>{`${found} Nothing was purged.${unasked}`}</p>;
     }
     case "sent":
-      return receiptView(submission.receipt, state);
+      return receiptView(submission.receipt);
   }
 }
 

@@ -2,11 +2,12 @@
 // purge is applied there. All of it is foreign input, possibly an attacker's: it is shown as text and never as markup.
 
 import type { JSX } from "preact";
-import { emptyPurgeText } from "../../../api/observe/purge-effect.ts";
+import { formatPlural } from "../../../../config/runtime/wording.ts";
+import { emptyPurgeText, purgedCountOf } from "../../../api/observe/purge-effect.ts";
 import { formatAgo } from "../../format.ts";
 import { instantOf, type Purge, scopesOf } from "../../model.ts";
 import { outcomeOf, progressOf } from "../../purge-form.ts";
-import { nowOf, type PageState, sitesIn } from "../../state.ts";
+import { nowOf, type PageState } from "../../state.ts";
 import { panel } from "../table.browser.tsx";
 
 /** The panel with the list. */
@@ -16,19 +17,22 @@ export function purgeListPanel(state: PageState): JSX.Element {
   return panel("purges", "Recent purges", purges?.length ? <ol>{purges.map((purge) => row(purge, state))}</ol> : empty);
 }
 
-/** A warning, if the purge has removed nothing. */
-export function emptyNote(purge: Purge, state: PageState): JSX.Element | false {
-  const text = emptyPurgeText(purge, sitesIn(state));
-  return text !== undefined && <p class="unmatched">{text}</p>;
+/** How much a purge has removed, if it was counted. Nothing at all is a warning. */
+export function effectNote(purge: Purge): JSX.Element | false {
+  const [count, empty] = [purgedCountOf(purge), emptyPurgeText(purge)];
+  if (empty !== undefined) return <p class="effect unmatched">{empty}</p>;
+  if (count === undefined) return false;
+  const responses = formatPlural(count, "cached response");
+  return <p class="effect muted">{purge.soft ? `It marked ${responses} stale.` : `It removed ${responses}.`}</p>;
 }
 
 /** What became of a purge that this page has sent. */
-export const receiptView = (purge: Purge, state: PageState): JSX.Element => (
+export const receiptView = (purge: Purge): JSX.Element => (
   <div class="receipt">
     {regionDots(purge)}
     <p>{`${purge.soft ? "Soft purge" : "Purge"} ${progressOf(purge)}`}</p>
     {purge.keepImmutable && <p>Immutable files were spared.</p>}
-    {emptyNote(purge, state)}
+    {effectNote(purge)}
     <p class="muted id">{purge.id}</p>
   </div>
 );
@@ -60,7 +64,7 @@ function row(purge: Purge, state: PageState): JSX.Element {
         <span class="muted">{outcomeOf(purge)}</span>
         {regionDots(purge)}
       </div>
-      {emptyNote(purge, state)}
+      {effectNote(purge)}
     </li>
   );
 }

@@ -37,7 +37,7 @@ export function urlDialog(state: PageState, controls: PageControls): JSX.Element
             )}
             {!error && answered(explanation, (found) => verdict(found, row, hasQueries))}
             {row && <p class="muted">{countsOf(row)}</p>}
-            {purge && purge !== "sending" && answered(purge, (receipt) => receiptView(receipt, state))}
+            {purge && purge !== "sending" && answered(purge, receiptView)}
           </div>
           <div class="buttons">
             <button type="button" onClick={close}>

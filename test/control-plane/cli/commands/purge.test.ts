@@ -370,8 +370,14 @@ describe("show, list and verify", () => {
       ["list", "--limit", "5", "--state", "applied", "--cursor", "c"],
     );
     expect(api.asked[0]?.url).toBe("/v1/purges?limit=5&cursor=c&state=applied");
-    expect(run.out).toMatch(/weur\.k3f9x2\.17 +applied .*120 ms +ci +URL https:\/\/shop\.example\/a/);
+    expect(run.out).toMatch(/weur\.k3f9x2\.17 +applied .*120 ms +- +ci +URL https:\/\/shop\.example\/a/);
     expect(run.out).toContain("--cursor next");
+  });
+
+  it("lists how many entries a purge has removed in all regions", async () => {
+    const regions = ["enam", "weur"].map((region) => ({ region, state: "applied", entries: 4 }));
+    const run = await purge(() => ({ status: 200, body: { purges: [{ ...RECEIPT, regions }] } }), ["list"]);
+    expect(run.out).toMatch(/120 ms +8 +ci/);
   });
 
   it("accepts --json before and after the subcommand", async () => {

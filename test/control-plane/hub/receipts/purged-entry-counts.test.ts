@@ -2,11 +2,15 @@
 
 import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../../../config/runtime/units.ts";
-import { HUB_LIMITS } from "../../../../control-plane/hub/limits.ts";
-import { COUNT_ENTRIES_MILLIS, PurgedEntryCounts } from "../../../../control-plane/hub/receipts/purged-entry-counts.ts";
+import {
+  COUNT_ENTRIES_MILLIS,
+  COUNTED_PURGES,
+  PurgedEntryCounts,
+} from "../../../../control-plane/hub/receipts/purged-entry-counts.ts";
 import { canonicalUrls } from "../../../../edge/request/cache-key.ts";
 import { addedBy, countPurged } from "../../../../edge/shard/store/count-purged.ts";
 import { ShardWorld } from "../../../fixtures/shard-world.ts";
+import { MemoryLog } from "../memory-log.ts";
 
 const dot = (counter: number) => ({ hub: "weur.test01", counter });
 const upTo = (counter: number) => ({ [dot(1).hub]: counter });
@@ -47,7 +51,7 @@ describe("a shard", () => {
 
 describe("a hub", () => {
   test("reports the spared files with the entries, and counts each shard once", () => {
-    const counts = new PurgedEntryCounts(() => 2);
+    const counts = new PurgedEntryCounts(() => 2, new MemoryLog());
     counts.begin([dot(1)], at(0));
     counts.note(dot(1), { 0: 2 }, { 0: 4 });
     expect(counts.sparedBy(dot(1))).toBeUndefined();
@@ -56,7 +60,7 @@ describe("a hub", () => {
   });
 
   test("reports the entries of a purge once every shard has counted", () => {
-    const counts = new PurgedEntryCounts(() => 3);
+    const counts = new PurgedEntryCounts(() => 3, new MemoryLog());
     counts.begin([dot(1)], at(0));
     expect(counts.counted({}, upTo(1))).toEqual(dot(1));
     counts.note(dot(1), { 0: 2 });
@@ -69,7 +73,7 @@ describe("a hub", () => {
   });
 
   test("counts for one purge a second, and not for purges that arrive or are sent together", () => {
-    const counts = new PurgedEntryCounts(() => 1);
+    const counts = new PurgedEntryCounts(() => 1, new MemoryLog());
     counts.begin([dot(1), dot(2)], at(0));
     expect(counts.counted(upTo(1), upTo(2))).toBeUndefined();
     counts.begin([dot(3)], at(0));
@@ -83,7 +87,7 @@ describe("a hub", () => {
   });
 
   test("counts a purge that follows a join at once, in shards that have applied the join", () => {
-    const counts = new PurgedEntryCounts(() => 1);
+    const counts = new PurgedEntryCounts(() => 1, new MemoryLog());
     counts.skip([dot(2)]);
     expect(counts.counted(upTo(1), upTo(2))).toBeUndefined();
     counts.begin([dot(3)], at(0));
@@ -92,14 +96,24 @@ describe("a hub", () => {
   });
 
   test("counts a purge that reaches a shard together with events that purge nothing", () => {
-    const counts = new PurgedEntryCounts(() => 1);
+    const counts = new PurgedEntryCounts(() => 1, new MemoryLog());
     counts.begin([dot(3)], at(0));
     expect(counts.counted(upTo(1), { ...upTo(3), other: 2 })).toEqual(dot(3));
   });
 
-  test("remembers counts for as many purges as receipts", () => {
-    const counts = new PurgedEntryCounts(() => 1);
-    for (let counter = 1; counter <= HUB_LIMITS.receiptsRemembered + 1; counter += 1) {
+  test("keeps a finished count when it restarts, for one write", () => {
+    const log = new MemoryLog();
+    const counts = new PurgedEntryCounts(() => 2, log);
+    counts.begin([dot(1)], at(0));
+    for (const shard of [0, 1, 1]) counts.note(dot(1), { [shard]: 2 }, { [shard]: 1 });
+    const restarted = new PurgedEntryCounts(() => 3, log);
+    expect([restarted.of(dot(1)), restarted.sparedBy(dot(1)), restarted.of(dot(2))]).toEqual([4, 2, undefined]);
+    expect(log.writes).toBe(1);
+  });
+
+  test("keeps the counts of the latest purges only", () => {
+    const counts = new PurgedEntryCounts(() => 1, new MemoryLog());
+    for (let counter = 1; counter <= COUNTED_PURGES + 1; counter += 1) {
       counts.begin([dot(counter)], at(counter * COUNT_ENTRIES_MILLIS));
       counts.note(dot(counter), { 0: 1 });
     }
