@@ -12,6 +12,8 @@ import {
 
 /** Series in one meter: as many as fit into one stored value of 2 MB, with room to spare. */
 export const METER_SERIES = 4_096;
+/** The share of them that may be histograms, which are larger. There is one for each tier and each origin. */
+const HISTOGRAM_SHARE = 1 / 32;
 
 /** Measurements that can be added to. */
 export interface Totals extends Measurements {
@@ -37,6 +39,7 @@ export function addTo(totals: Totals, deltas: Measurements, most: number = METER
     if (Object.hasOwn(map, key)) return true;
     const name = parseSeriesKey(key)?.name;
     if (name === undefined || metricOf(name).kind !== kind || series >= most) return false;
+    if (kind === "histogram" && Object.keys(map).length >= most * HISTOGRAM_SHARE) return false;
     series += 1;
     return true;
   };
