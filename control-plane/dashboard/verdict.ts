@@ -3,8 +3,11 @@
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { formatPlural } from "../../config/runtime/wording.ts";
-import { healthOf } from "./model.ts";
-import { type AlertNow, alertsIn, type PageState } from "./state.ts";
+import { failuresOf } from "../api/observe/site-fault.ts";
+import { healthOf, instantOf } from "./model.ts";
+import { type AlertNow, alertsIn, nowOf, type PageState, trafficIn } from "./state.ts";
+
+const LATELY_MILLIS = 900_000;
 
 export interface PageVerdict {
   readonly tone: "good" | "warn" | "bad" | "unknown";
@@ -37,12 +40,9 @@ export function verdictOf(state: PageState, silence: string): PageVerdict {
   const serving = servingOf(state);
   const [first, ...others] = alerts;
   if (first === undefined) {
-    return {
-      tone: "good",
-      sentence: serving,
-      detail: "Every region answers, no link is cut, all purges are applied and no origin is down.",
-      others: [],
-    };
+    const detail = `${serving}. No link is cut, all purges are applied and no origin is down.`;
+    if (state.address.view === "network") return { tone: "good", sentence: serving, detail, others: [] };
+    return { ...siteVerdictOf(state), detail, others: [] };
   }
   return {
     tone: first.severity,
@@ -52,6 +52,15 @@ export function verdictOf(state: PageState, silence: string): PageVerdict {
     since: { at: first.since, seen: first.seen },
     others,
   };
+}
+
+/** Without an alert, a site is said to answer only if it has answered somebody lately. */
+function siteVerdictOf(state: PageState): Pick<PageVerdict, "tone" | "sentence"> {
+  const traffic = trafficIn(state);
+  if (traffic === undefined) return { tone: "unknown", sentence: "Your site's state is not known yet" };
+  const since = nowOf(state) - LATELY_MILLIS - 1_000 * traffic.spanSeconds;
+  const hasServed = traffic.series.some((span) => instantOf(span.at) > since && span.requests > failuresOf(span));
+  return { tone: "good", sentence: hasServed ? "Your site answers its visitors" : "Your site is waiting for visitors" };
 }
 
 /** `All 5 regions serve clients`, or how many do and which are drained. */

@@ -39,6 +39,8 @@ const topCounts = z.object({
   millis: z.number().exactOptional(),
   latest: z.object({ at: instant, status: z.int(), content: z.enum(LABEL_VALUES.content) }).exactOptional(),
   clientErrors: z.object({ count: z.number().min(0), at: instant, status: z.int() }).exactOptional(),
+  failedInRow: z.number().min(0).exactOptional(),
+  recent: z.number().min(0).exactOptional(),
   isShared: z.literal(true).exactOptional(),
 });
 const topNames = z.record(z.string(), topCounts).exactOptional();

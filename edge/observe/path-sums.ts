@@ -18,6 +18,7 @@ interface PathSum extends TopCounts {
   readonly causes: Record<string, number>;
   latest: NonNullable<TopCounts["latest"]>;
   clientErrors?: NonNullable<TopCounts["clientErrors"]>;
+  failedInRow?: number;
   isShared?: true;
 }
 
@@ -46,7 +47,9 @@ export class PathSums {
     if (sum.isShared === undefined && sharingOf(record).isShared) sum.isShared = true;
     if (status >= 400 && status < 500) sum.clientErrors = { count: (sum.clientErrors?.count ?? 0) + 1, at, status };
     // A waiting room answers with 503, which is no failure.
-    if (status >= 500 && answered?.outcome !== "refused") {
+    const isError = status >= 500 ? answered?.outcome !== "refused" : status >= 400;
+    sum.failedInRow = isError ? (sum.failedInRow ?? 0) + 1 : 0;
+    if (isError && status >= 500) {
       const causes = cause === undefined ? {} : { [cause]: 1 };
       const failure = { requests: 1, causes, before: 0, latest, ...(sum.isShared && { isShared: sum.isShared }) };
       addTop(this.#tops, "failures", name, failure);

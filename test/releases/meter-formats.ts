@@ -63,6 +63,8 @@ const names = {
     "millis?": "number",
     "latest?": latest,
     "clientErrors?": { count: "number", at: "instant", status: "number" },
+    "failedInRow?": "number",
+    "recent?": "number",
     "isShared?": true,
   },
 } as const;

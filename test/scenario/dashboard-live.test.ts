@@ -47,7 +47,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a running cluster${r
 
   it("opens with the link from the start screen, and shows every region as healthy", async () => {
     const { page } = watched;
-    await verdict("All 3 regions serve clients");
+    await page.locator(".verdict.good").getByText("All 3 regions serve clients").waitFor();
     expect(page.url()).toBe(`${cdn.cluster.control}/`);
     await open("Network");
     for (const id of ["weur", "enam", "apac"]) await row(id).filter({ hasText: "live" }).waitFor();

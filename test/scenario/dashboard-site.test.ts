@@ -9,6 +9,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import type { TrafficAnswer } from "../../control-plane/api/observe/traffic.ts";
 import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
+import { COUNT_ENTRIES_MILLIS } from "../../control-plane/hub/receipts/purged-entry-counts.ts";
 import { startBrowser, watchedPage } from "../fixtures/browser.node.ts";
 import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
 
@@ -201,15 +202,17 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     await page.getByRole("img", { name: /^Requests over time: .* 1 purge and 0 versions marked$/ }).waitFor();
   });
 
-  it("shows that a purge of the wrong host has removed nothing, and names the right one", async () => {
+  it("shows that a purge of the wrong host has removed nothing, and how much the right one has", async () => {
+    // A purge that follows another one sooner is not counted.
+    await sleep(COUNT_ENTRIES_MILLIS);
     await page.getByRole("link", { name: "Purges" }).click();
     expect(await page.locator(".summary, .verdict").count()).toBe(0);
     await page.locator(".purge textarea").fill("https://wrong.example/products/1");
     await page.getByRole("button", { name: "Purge 1 URL" }).click();
     const rows = page.locator(".purges li");
-    await rows.first().getByText(`Check the host: visitors use ${cdn.cluster.frontDoor}.`).waitFor();
+    await rows.first().getByText("Nothing in memory matched it.").waitFor();
     await shoot("purge of the wrong host");
-    expect(await rows.last().innerText()).not.toMatch(/nothing/i);
+    expect(await rows.last().innerText()).toMatch(/It removed [1-9] cached response/);
   });
 
   it("keeps the pages of visitors after a crawler of 3,000 pages, and says what the table leaves out", async () => {
@@ -240,5 +243,9 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     await page.locator(".verdict.bad").getByText("The first page fails").waitFor();
     await page.getByRole("img", { name: /^Requests over time: .*, 4xx 3, 5xx 4;/ }).waitFor();
     await shoot("404");
+    isBroken = false;
+    await cdn.api("/v1/purges", { everything: true, wait: "complete" });
+    await cdn.visit("/", "DE");
+    await page.getByText("The first page fails").first().waitFor({ state: "detached" });
   });
 });

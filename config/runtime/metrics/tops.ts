@@ -40,6 +40,10 @@ export interface TopCounts {
   readonly latest?: { readonly at: EpochMillis; readonly status: number; readonly content: Content };
   /** In the list `paths`: the responses with 4xx, and the latest of them. */
   readonly clientErrors?: { readonly count: number; readonly at: EpochMillis; readonly status: number };
+  /** In the list `paths`: how many of the latest responses in a row were errors. */
+  readonly failedInRow?: number;
+  /** In the list `paths`: `recentRequestsOf` at the time of the latest response. Absent if that equals `requests`. */
+  readonly recent?: number;
   /** A response for this URL was for all visitors, so the URL is no secret. */
   readonly isShared?: true;
 }
@@ -135,6 +139,25 @@ const later = <Event extends { readonly at: EpochMillis }>(
   b: Event | undefined,
 ): Event | undefined => ((a?.at ?? -1) > (b?.at ?? -1) ? a : b);
 
+/** A request counts half as much after each such time. */
+const RECENT_HALVED_MILLIS = 60_000;
+
+/** A path's requests of the last minutes before `at`, with less weight for the older ones. */
+export const recentRequestsOf = ({ requests, recent = requests, latest }: TopCounts, at: number): number =>
+  recent / 2 ** (Math.max(0, at - (latest?.at ?? at)) / RECENT_HALVED_MILLIS);
+
+/** What two counts of a path together say about its last minutes. */
+function joinRecent(known: TopCounts, added: TopCounts): Pick<TopCounts, "failedInRow" | "recent"> {
+  const [first, last] = later(known.latest, added.latest) === added.latest ? [known, added] : [added, known];
+  const { failedInRow: own = 0, requests, latest } = last;
+  const failedInRow = own + (own === requests ? (first.failedInRow ?? 0) : 0);
+  const at = latest?.at ?? 0;
+  const recent = Math.round(10 * (recentRequestsOf(first, at) + recentRequestsOf(last, at))) / 10;
+  return { ...(failedInRow > 0 && { failedInRow }), ...(recent < first.requests + requests && { recent }) };
+}
+
+const NO_REQUESTS: TopCounts = { requests: 0, causes: {}, before: 0 };
+
 /**
  * Adds `counts` to a name, in place. The name is masked, shortened and reduced to ASCII, because it travels in a
  * header. `most` limits the list's names, except in the lists of paths: call `trimPaths` after adding to those.
@@ -169,6 +192,7 @@ export function addTop(tops: GrowingTops, list: TopList, name: string, counts: T
     ...(millis > 0 && { millis }),
     ...(latest && { latest }),
     ...(refusal && { clientErrors: { ...refusal, count } }),
+    ...(list === "paths" && joinRecent(known ?? NO_REQUESTS, counts)),
     ...((known?.isShared ?? counts.isShared) && { isShared: true }),
   };
 }

@@ -1,62 +1,124 @@
-// Decides from the table of URLs whether a site fails for its visitors, although every region is well: its first page
-// fails, or most requests do. A scanner's 404s alone are no fault, however many they are. A URL fails only while its
-// latest response is an error, so a repair ends the fault with the next visit.
+// Decides for each host whether it fails for its visitors now, although every region is well: its first page fails, or
+// most requests do. A URL weighs as much as its requests of the last minutes, and its latest responses say on which
+// side. So a good morning hides no fault, and a repair ends one with the next visits. A scanner's 404s alone are no
+// fault, however many they are.
 
+import { explainCause } from "../../../config/runtime/causes.ts";
 import { MASK } from "../../../config/runtime/metrics/masked-url.ts";
+import { mainCauseOf, recentRequestsOf, type TopCounts } from "../../../config/runtime/metrics/tops.ts";
 import { pathStart } from "../../../config/runtime/spelling/normal-url.ts";
-import { formatPlural } from "../../../config/runtime/wording.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 
-interface Counted {
-  readonly requests: number;
-  readonly errors: number;
-  readonly clientErrors?: number | undefined;
-}
-
-interface Row extends Counted {
-  readonly url: string;
-  readonly status: number;
-  readonly mainCause?: { readonly cause: string; readonly text: string } | undefined;
-}
-
-interface Site {
-  /** The main one first. */
-  readonly sites: readonly string[];
-  readonly total: Counted & { readonly pages: { readonly requests: number } };
-  readonly urls: readonly Row[];
-}
-
-/** Visitors return to a URL, and a scanner tries each once or twice. */
+/** Errors in a row after which a URL is broken. Visitors return to a URL, and a scanner tries each once or twice. */
 const REPEATED = 3;
-/** Scanners that return look for files, such as `/.env` and `/wp-login.php`. A masked row may be many URLs. */
-const PROBE = new RegExp(`\\.(?!html?$)|${MASK}`);
+/** Fewer errors say nothing about a host. */
+const LEAST_ERRORS = 5;
+/** A URL without requests for this long is not judged, unless it is a first page. */
+const JUDGED_MILLIS = 900_000;
+/** Scanners that return look for files, such as `/.env` and `/wp-login.php`. */
+const PROBE = /\.(?!html?\??$)/;
+/** They also make up names, which all share one masked row. Within a folder, such a row is rather of products. */
+const MADE_UP = new RegExp(`^/${MASK}[^/]*$`);
+
+/** What was counted in the last hour or day. */
+export interface SiteFacts {
+  readonly paths: readonly (readonly [url: string, counts: TopCounts])[];
+  /** The sites that the configuration names. */
+  readonly configured: readonly string[];
+  /** All successful requests for each of those in `paths`, which lacks the rare URLs of a large site. At least 1. */
+  readonly servedPerListed: number;
+}
+
+/** What is wrong, as a title without a full stop and as sentences. */
+export interface SiteFault {
+  readonly title: string;
+  readonly detail: string;
+}
 
 /** The responses with 4xx or 5xx. */
-export const failuresOf = ({ errors, clientErrors = 0 }: Counted): number => errors + clientErrors;
+export const failuresOf = (counted: { readonly errors: number; readonly clientErrors?: number | undefined }): number =>
+  counted.errors + (counted.clientErrors ?? 0);
 
-const failuresIn = (rows: readonly Row[]): number => rows.reduce((sum, row) => sum + failuresOf(row), 0);
+interface Row extends NonNullable<TopCounts["latest"]> {
+  readonly site: string;
+  readonly path: string;
+  /** Its requests in the minutes before the latest one, and what these weigh now. */
+  readonly recent: number;
+  readonly weight: number;
+  readonly failedInRow: number;
+  readonly hasWorked: boolean;
+  readonly cause: string | undefined;
+}
+
+function rowOf([url, counts]: SiteFacts["paths"][number], now: EpochMillis): Row | undefined {
+  const { latest, requests, recent = requests, failedInRow = 0, clientErrors } = counts;
+  const [site, path] = [url.slice(0, pathStart(url)), url.slice(pathStart(url))];
+  const hasWorked = requests > Math.max(failedInRow, clientErrors?.count ?? 0);
+  const [weight, cause] = [recentRequestsOf(counts, now), mainCauseOf(counts)];
+  return latest && { ...latest, site, path, recent, weight, failedInRow, hasWorked, cause };
+}
+
+const sumOf = (rows: readonly Row[], amountOf: (row: Row) => number): number =>
+  rows.reduce((sum, row) => sum + amountOf(row), 0);
+const errorsOf = ({ failedInRow, recent }: Row): number => Math.min(failedInRow, Math.ceil(recent));
+const isWorkingPage = ({ hasWorked, content }: Row): boolean => hasWorked && content === "page";
+/** Other errors, such as 401 and 429, may be meant for one client only. */
+const failsForAll = ({ status }: Row): boolean => status === 404 || status >= 500;
 
 /** Meridian's own reason is worth naming. Why an origin's error was not cached is not. */
-const answerOf = ({ status, mainCause }: Row): string =>
-  mainCause?.cause === "no-route" ? `${status}: ${mainCause.text}` : `${status}`;
+const answerOf = ({ site, path, status, cause }: Row): string =>
+  `${site}${path} answers ${status}${cause === "no-route" ? `: ${explainCause(cause).text}` : ""}.`;
 
-/** What is wrong, as a title without a full stop and as a sentence; undefined if nothing is. */
-export function siteFaultOf({ sites, total, urls }: Site): { title: string; detail: string } | undefined {
-  const served = total.requests - failuresOf(total);
-  // A client can send any host, so others count only while none has worked.
-  const isOwn = ({ url }: Row): boolean => served <= 0 || sites.includes(url.slice(0, pathStart(url)));
-  const failing = urls.filter((row) => row.status >= 400 && failuresOf(row) > 0 && isOwn(row));
-  const ofVisitors = failing.filter(
-    (row) => row.errors > 0 || (failuresOf(row) >= REPEATED && !PROBE.test(row.url.slice(pathStart(row.url)))),
+/** The failing URLs of a host without those of scanners, and without a site's refusals of logins and scripts. */
+function failingForVisitors(rows: readonly Row[], hasPages: boolean): Row[] {
+  const failing = rows.filter(
+    (row) => row.failedInRow > 0 && (failsForAll(row) || !hasPages || row.content === "page"),
   );
-  const [worst] = ofVisitors.toSorted((a, b) => failuresOf(b) - failuresOf(a));
-  if (worst !== undefined && failuresIn(ofVisitors) > Math.max(served, REPEATED - 1)) {
-    const share = `${Math.round(failuresOf(total))} of ${formatPlural(total.requests, "request")}`;
-    return { title: "Most requests fail", detail: `${share} got an error. ${worst.url} answers ${answerOf(worst)}.` };
+  // A scanner that repeats its list asks for `/admin` about as often as for `/.env`.
+  const probes = failing.filter(({ path, hasWorked, content }) => !hasWorked && content !== "file" && PROBE.test(path));
+  const rounds = probes.map(errorsOf).sort((a, b) => a - b)[Math.floor(probes.length / 2) - 1] ?? 0;
+  const isVisited = (row: Row): boolean => !PROBE.test(row.path) && errorsOf(row) >= Math.max(REPEATED, 2 * rounds);
+  return failing.filter((row) => row.status >= 500 || (!MADE_UP.test(row.path) && (row.hasWorked || isVisited(row))));
+}
+
+/** The URLs that fail, the worst first, if they outweigh those that work. */
+function failingMajority(rows: readonly Row[], servedPerListed: number, now: EpochMillis): Row[] {
+  const hasPages = rows.some(isWorkingPage);
+  // An error page still loads its files, and those would outweigh it.
+  const judged = rows.filter(({ at, content }) => now - at < JUDGED_MILLIS && !(hasPages && content === "file"));
+  const failing = failingForVisitors(judged, hasPages);
+  const failedOf = (row: Row): number => row.weight * (row.failedInRow < REPEATED ? errorsOf(row) / row.recent : 1);
+  const served = servedPerListed * sumOf(judged, ({ failedInRow, weight }) => (failedInRow === 0 ? weight : 0));
+  if (sumOf(failing, errorsOf) < LEAST_ERRORS || sumOf(failing, failedOf) <= served) return [];
+  return failing.sort((a, b) => failedOf(b) - failedOf(a));
+}
+
+function failingFirstPage(rows: readonly Row[]): Row | undefined {
+  const first = rows.find(({ path, failedInRow }) => path === "/" && failedInRow > 0);
+  if (first?.hasWorked) return first.failedInRow >= REPEATED && failsForAll(first) ? first : undefined;
+  // An API or a host for files need not have a first page.
+  return rows.some(isWorkingPage) || !rows.some(({ hasWorked }) => hasWorked) ? first : undefined;
+}
+
+/** The fault of the first host in `paths` that has one. */
+export function siteFaultOf(
+  { paths, configured, servedPerListed }: SiteFacts,
+  now: EpochMillis,
+): SiteFault | undefined {
+  const all = paths.flatMap((path) => rowOf(path, now) ?? []);
+  const working = new Set(all.filter(({ hasWorked }) => hasWorked).map(({ site }) => site));
+  for (const [site, rows] of Map.groupBy(all, (row) => row.site)) {
+    const isOwn = working.size === 0 || working.has(site) || configured.includes(site.replace(/:\d+$/, ""));
+    const [worst, ...others] = failingMajority(rows, servedPerListed, now);
+    // A client can send any host. So an unknown one needs a route, and visitors at several URLs.
+    if (worst !== undefined && (isOwn || (others.length > 0 && worst.cause !== "no-route"))) {
+      const more = others.length > 0 ? ` ${others.length + 1} URLs of this host have failed in the last minutes.` : "";
+      return { title: "Most requests fail", detail: answerOf(worst) + more };
+    }
+    const first = isOwn ? failingFirstPage(rows) : undefined;
+    // One request proves nothing about a host that has never worked, beside others that do.
+    if (first !== undefined && (working.size === 0 || working.has(site) || errorsOf(first) >= REPEATED))
+      return { title: "The first page fails", detail: answerOf(first) };
   }
-  const first = failing.find(({ url }) => url === `${sites[0]}/`);
-  // An API need not have a first page.
-  if (first === undefined || (served > 0 && total.pages.requests === 0)) return undefined;
-  const isBroken = failuresOf(first) >= REPEATED && (first.status === 404 || first.status >= 500);
-  if (!isBroken && failuresOf(first) <= first.requests / 2) return undefined;
-  return { title: "The first page fails", detail: `${first.url} answers ${answerOf(first)}.` };
+  return undefined;
 }

@@ -17,7 +17,7 @@ import { MINUTE_MILLIS, QUARTER_MILLIS, startOfHistory, type Traffic } from "../
 import { addSample, emptySample, quantileOf, sumSamples } from "../../meter/summary.ts";
 import { EXAMPLES } from "../examples.ts";
 import { hitCountsSchema } from "../schemas.ts";
-import { siteFaultOf } from "./site-fault.ts";
+import { failuresOf, siteFaultOf } from "./site-fault.ts";
 import { contentHitsOf } from "./stats.ts";
 
 /** Spans in the shortest series, so that the first request does not fill a chart. */
@@ -79,7 +79,7 @@ export const trafficSchema = z
       description: "The most requested first. A token limited to hosts gets only their URLs",
     }),
     fault: z.strictObject({ title: z.string(), detail: z.string() }).optional().meta({
-      description: "Present if the first page fails, or most requests of visitors do",
+      description: "Present if a host's first page fails, or most of its visitors' requests in the last minutes",
     }),
     missing: z.array(z.enum(REGION_IDS)).meta({ description: "Regions that did not answer" }),
   })
@@ -122,12 +122,16 @@ export function trafficAnswer(facts: TrafficFacts, token: TokenRecord, hours: nu
   const empty = Array.from({ length: Math.floor((now - from) / spanMillis) + 1 }, (_, index) =>
     emptySample(epochMillis(from + index * spanMillis)),
   );
-  const urls = urlsOf(tops).filter(({ url }) => mayRead(token, url.replace(/[?\u2026]$/, "")));
+  const isReadable = (url: string): boolean => mayRead(token, url.replace(/[?\u2026]$/, ""));
+  const listed = urlsOf(tops);
+  const urls = listed.filter(({ url }) => isReadable(url));
   const requested = sitesOf(urls);
   const configured = new Set(facts.sites.filter((site) => mayRead(token, `${site}/`)));
   const sites = requested.length > 0 ? requested : [...configured];
   const total = figuresOf(samples.reduce(addSample, emptySample(from)));
-  const fault = siteFaultOf({ sites, total, urls });
+  const paths = Object.entries(tops.paths ?? {}).filter(([url]) => isReadable(url));
+  const servedPerListed = Math.max(1, servedIn([total]) / Math.max(1, servedIn(listed)));
+  const fault = siteFaultOf({ paths, configured: facts.sites, servedPerListed }, now);
   return {
     sites,
     since: instant(firstRequestsOf(facts.traffic)?.at ?? startOfHistory(now, hours)),
@@ -146,6 +150,9 @@ export function trafficAnswer(facts: TrafficFacts, token: TokenRecord, hours: nu
     missing: [...facts.missing],
   };
 }
+
+const servedIn = (rows: readonly Pick<UrlTraffic, "requests" | "errors" | "clientErrors">[]): number =>
+  rows.reduce((sum, row) => sum + row.requests - failuresOf(row), 0);
 
 function figuresOf(sample: MeterSample): TrafficAnswer["total"] {
   const { requests, hits, errors, originRequests, originErrors = 0, originFailures = 0, timeToFirstByte } = sample;

@@ -23,7 +23,7 @@ const state = (regions: readonly Region[], change: Partial<PageState> = {}): Pag
   sample: sampleOf(60_000, {}),
   ...change,
 });
-const sentence = (...regions: Region[]) => verdictOf(state(regions), "").sentence;
+const sentence = (...regions: Region[]) => verdictOf(state(regions), "").detail.split(". ")[0];
 
 it("says how many regions serve clients, and which do not by command", () => {
   expect(sentence(region("weur"), region("apac"))).toBe("All 2 regions serve clients");
@@ -31,7 +31,17 @@ it("says how many regions serve clients, and which do not by command", () => {
   expect(sentence(region("weur"), region("apac", { drained: true }))).toBe(
     "1 of 2 regions serve clients (drained: apac)",
   );
-  expect(verdictOf(state([region("weur")]), "").tone).toBe("good");
+});
+
+it("says that the site answers only if it has done so lately", () => {
+  const after = (minutes: number, clientErrors: number) => {
+    const series = [{ at: new Date(0).toISOString(), requests: 5, errors: 0, clientErrors }];
+    const answers = { traffic: { kind: "value", value: { spanSeconds: 60, series } } } as PageState["answers"];
+    return verdictOf(state([region("weur")], { answers, sample: sampleOf(minutes * 60_000, {}) }), "");
+  };
+  expect(after(15, 4)).toMatchObject({ tone: "good", sentence: "Your site answers its visitors" });
+  for (const idle of [after(16, 4), after(1, 5)]) expect(idle.sentence).toBe("Your site is waiting for visitors");
+  expect(verdictOf(state([region("weur")]), "").tone).toBe("unknown");
 });
 
 it("leads with the most urgent alert, since when and what to do, and lists the others", () => {

@@ -1,53 +1,80 @@
-// When a site counts as broken, and when a purge as mistaken.
+// When a site counts as broken, by the requests that an edge has counted.
 
 import { expect, test } from "vitest";
-import { emptyPurgeText } from "../../../../control-plane/api/observe/purge-effect.ts";
+import { mergeTops, type Tops } from "../../../../config/runtime/metrics/tops.ts";
+import { epochMillis } from "../../../../config/runtime/units.ts";
 import { siteFaultOf } from "../../../../control-plane/api/observe/site-fault.ts";
+import { PathSums } from "../../../../edge/observe/path-sums.ts";
+import { given, recorded } from "../../../edge/observe/recorded.ts";
 
-const SITE = "https://shop.example";
+const [SITE, SECOND] = ["https://shop.example", "https://blog.example"];
+const [MOST, FIRST] = ["Most requests fail", "The first page fails"];
+const PAGES = "/a /b /c /d";
+const PRODUCTS = "/p/sony-wh1000xm5-black /p/4006381333931";
+const list = (end: string): string => Array.from({ length: 30 }, (_, index) => `/${index}${end}`).join(" ");
 
-/** A URL whose last `failed` requests got `status`. */
-const row = (path: string, requests: number, status = 200, failed = status < 400 ? 0 : requests) => ({
-  url: path.startsWith("/") ? SITE + path : path,
-  status,
-  requests,
-  errors: status >= 500 ? failed : 0,
-  clientErrors: status >= 500 ? 0 : failed,
-});
-const scan = (times: number, end: string) =>
-  Array.from({ length: 200 }, (_, index) => row(`/${index}${end}`, times, 404));
+/** Requests for each of some URLs, or a pause in minutes. */
+type Step = readonly [urls: string, times: number, status: number] | number;
+const get = (urls: string, times: number, status = 200): Step => [urls, times, status];
 
-test.each([
-  ["no route matches most requests", [row("/", 306, 404), row("/blog/tea", 130)], "Most requests fail"],
-  ["the origin refuses everything", [row("/a", 5, 403), row("/b", 5, 403)], "Most requests fail"],
-  ["most pages are missing", [row("/", 10), row("/a", 9, 404), row("/b", 9, 404)], "Most requests fail"],
-  ["the first page fails", [row("/", 1, 404), row("/a", 99)], "The first page fails"],
-  ["the first page has just broken", [row("/", 900, 502, 3)], "The first page fails"],
-  ["the first page was repaired", [row("/", 10, 200, 9)], undefined],
-  ["a robot was refused at the first page", [row("/", 900, 403, 20)], undefined],
-  ["a scanner tries many paths", [row("/", 5), ...scan(2, "")], undefined],
-  ["a scanner returns for files", [row("/", 5), ...scan(9, ".php")], undefined],
-  ["a scanner tries random paths", [row("/", 5), row("/…", 900, 404)], undefined],
-  ["a scanner sends another host", [row("/", 5), row("http://203.0.113.7/", 90, 404)], undefined],
-  ["only a scanner came", scan(1, ""), undefined],
-])("a site's fault when %s", (_, urls, title) => {
-  const sum = (name: "requests" | "errors" | "clientErrors"): number => urls.reduce((all, one) => all + one[name], 0);
-  const total = {
-    requests: sum("requests"),
-    errors: sum("errors"),
-    clientErrors: sum("clientErrors"),
-    pages: { requests: 1 },
-  };
-  expect(siteFaultOf({ sites: [SITE], total, urls })?.title).toBe(title);
-});
+function faultAfter(steps: readonly Step[], servedPerListed = 1) {
+  const tops: Tops = {};
+  let now = 0;
+  for (const step of steps) {
+    now += typeof step === "number" ? step * 60_000 : 10;
+    if (typeof step === "number") continue;
+    const [urls, times, status] = step;
+    const pushed: Tops = {};
+    const sums = new PathSums(pushed);
+    for (const url of urls.split(" ")) {
+      const record = recorded({ url: new URL(url, SITE).href, arrivedAt: now }, { ...given({}), status });
+      const content = url.endsWith(".css") ? "file" : url.includes("/api/") ? "other" : "page";
+      for (let turn = 0; turn < times; turn += 1) sums.add(record, content);
+    }
+    sums.flush();
+    mergeTops(tops, pushed, Infinity);
+  }
+  const paths = Object.entries(tops.paths ?? {});
+  return siteFaultOf({ paths, configured: [SITE, SECOND], servedPerListed }, epochMillis(now));
+}
 
 test.each([
-  [`${SITE}/a`, 1, undefined],
-  [`${SITE}/a`, undefined, undefined],
-  [`${SITE}/a`, 0, expect.stringMatching(/^Nothing in memory matched it\. It was not cached/)],
-  ["http://shop.example/a", 0, `Nothing in memory matched it. Check the scheme: visitors use ${SITE}.`],
-  ["https://shop.test/a", undefined, `It may have matched nothing. Check the host: visitors use ${SITE}.`],
-])("a purge of %s with %s entries", (url, entries, text) => {
-  const scopes = { urls: [url], prefixes: [], tags: [], hosts: [], everything: false };
-  expect(emptyPurgeText({ scopes, regions: [{ region: "weur", state: "applied", entries }] }, [SITE])).toEqual(text);
+  ["the origin refuses everything", [get(PAGES, 3, 403)], MOST],
+  ["most pages are missing", [get("/", 10), get("/a /b", 9, 404)], MOST],
+  ["pages have just broken", [get(`/ ${PAGES}`, 500), get(PAGES, 3, 404)], MOST],
+  ["pages break, and their files work", [get(PAGES, 9), get(PAGES, 3, 404), get("/a.css", 900)], MOST],
+  ["many rare pages break", [get(`/ ${list("")}`, 9), 60, get("/", 9), get(list(""), 1, 404)], MOST],
+  ["masked URLs fail after a good morning", [get("/", 900), 9, get("/", 5), get(PRODUCTS, 20, 404)], MOST],
+  ["masked URLs fail beside a scanner", [get("/", 5), get(list(".php"), 2, 404), get(PRODUCTS, 20, 404)], MOST],
+  ["an API refuses every id", [get("/api/health", 2), get("/api/4006381333931", 20, 403)], MOST],
+  ["a small second host fails", [get("/", 900), get(`${SECOND}/a`, 5, 404)], MOST],
+  ["an unnamed host fails at several URLs", [get("/", 900), get("//new.example/ //new.example/a", 3, 404)], MOST],
+  ["the first page has never worked", [get("/", 1, 404), get("/a", 99)], FIRST],
+  ["the first page of a quiet site breaks", [get("/", 900), get("/", 2, 502), 30, get("/", 1, 502), 30], FIRST],
+  ["a second host's first page breaks", [get(`/ ${SECOND}/`, 9), get(`${SECOND}/`, 3, 404)], FIRST],
+])("a site has a fault when %s", (_, steps, title) => expect(faultAfter(steps)?.title).toBe(title));
+
+test.each([
+  ["the first page was repaired", [get("/", 9, 502), get("/", 1)]],
+  ["half of the broken pages work again", [get(PAGES, 90, 404), get("/a /b", 1)]],
+  ["visitors have left the broken pages", [get(PAGES, 9, 404), 3, get("/", 9)]],
+  ["its errors are long ago", [get("/", 1), get(PAGES, 9, 404), 15.1]],
+  ["one of its pages was deleted", [get(PAGES, 50), get("/a", 9, 404)]],
+  ["some products are missing", [get(PRODUCTS, 9, 404), get(PRODUCTS, 90), get(PRODUCTS, 1, 404)]],
+  ["a robot was refused at the first page", [get(`/ ${PAGES}`, 90), get("/", 20, 403)]],
+  ["a robot guesses passwords", [get("/", 5), get("/api/login", 90, 429)]],
+  ["an API has no first page", [get("/api/a", 9), get("/", 3, 404)]],
+  ["an idle host has no first page", [get("/", 9), get(`${SECOND}/`, 1, 404)]],
+  ["a scanner tries many paths", [get("/", 5), get(list(""), 2, 404)]],
+  ["a scanner repeats its list", [get("/", 5), get(`${list(".php")} /admin /backup`, 9, 404)]],
+  ["a scanner returns every hour", [get("/", 5), ...[1, 2, 3, 4, 5].flatMap(() => [60, get(list(""), 1, 404)])]],
+  ["a scanner tries random paths", [get("/", 5), get("/5f4dcc3b5aa765d6 /5f4dcc3b5aa765d6.html", 90, 404)]],
+  ["a scanner sends another host", [get("/", 5), get("http://203.0.113.7/", 90, 404)]],
+  ["only a scanner came", [get(list(""), 1, 404)]],
+])("a site has no fault when %s", (_, steps) => expect(faultAfter(steps)).toBeUndefined());
+
+test("a fault names the worst URL, unless a large site's unlisted URLs outweigh it", () => {
+  const steps = [get("/", 10), get("/a", 5, 404), get("/b", 9, 502)];
+  expect(faultAfter(steps)?.detail).toBe(`${SITE}/b answers 502. 2 URLs of this host have failed in the last minutes.`);
+  expect(faultAfter(steps, 2)).toBeUndefined();
 });
