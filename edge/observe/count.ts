@@ -28,6 +28,8 @@ import type { Sampler } from "./sampler.ts";
 export const REQUEST_GROUPS = 64;
 /** Tags of one response that are counted. */
 const TOP_TAGS = 4;
+/** An error that takes longer has waited for the origin, or in its queue. */
+const LATE_ERROR_MILLIS = 3_000;
 /** Withheld fields of one route that are counted and reported by name. Origins name them, in any number. */
 export const WITHHELD_FIELDS = 16;
 
@@ -91,6 +93,9 @@ export class RequestSums {
     group.millis += took;
     if (given?.facts?.confirmed) group.confirmed += 1;
     this.#tally.observe("meridian_time_to_first_byte_seconds", { tier: answered?.by ?? "none" }, toSeconds(took));
+    const { admitted } = record.request;
+    if (content === "page" && admitted.kind === "admitted" && hasWaitedForOrigin(record))
+      this.#tally.observe("meridian_origin_page_wait_seconds", { origin: admitted.route.origin }, toSeconds(took));
   }
 
   /** Moves everything to the tally. Call it before the tally is sent. */
@@ -99,6 +104,12 @@ export class RequestSums {
     this.#groups.clear();
     this.#paths.flush();
   }
+}
+
+/** A late error counts, because a page that timed out is the slowest of all. A quick one says nothing about speed. */
+function hasWaitedForOrigin({ response: { status, answered, given }, took }: RequestRecord): boolean {
+  if (answered?.outcome === "collapsed") return false;
+  return status < 400 ? answered?.by === "origin" : given !== undefined && took >= LATE_ERROR_MILLIS;
 }
 
 function count(tally: Tally, group: RequestGroup): void {
