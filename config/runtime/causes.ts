@@ -52,7 +52,7 @@ export const UNUSABLE_CAUSES: CauseTexts = {
 /** The response is not cached. */
 export const UNCACHED_CAUSES: CauseTexts = {
   "no-freshness": {
-    text: "the origin gives it no lifetime, or sends max-age=0 or no-cache",
+    text: "the origin gives it no TTL, or sends max-age=0 or no-cache",
     advice: ASK_THE_ADVISOR,
   },
   "never-usable": {
@@ -81,7 +81,7 @@ export const UNCACHED_CAUSES: CauseTexts = {
   },
   "form-token": {
     text: "the page has a form's token, a nonce or no HTML tag, or was too long or too slow to be searched, so pageSeconds leaves it out",
-    advice: "If guests never send that form, give the page a lifetime with fetchOrigin (docs/reference/own-code.md).",
+    advice: "If guests never send that form, give the page a TTL with fetchOrigin (docs/reference/own-code.md).",
   },
   "cross-origin": {
     text: "the origin answers requests from other sites differently, without Vary: Origin",

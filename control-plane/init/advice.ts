@@ -111,7 +111,7 @@ function withSaves({ route, notes }: AdvisedRoute): AdvisedRoute {
 }
 
 const NO_PAGES_OF_FORGE =
-  "The pages of Gitea and Forgejo get no lifetime, because guests would still read a repository that has become private.";
+  "The pages of Gitea and Forgejo get no TTL, because guests would still read a repository that has become private.";
 
 /** One warning for each setting of the zone that has changed responses. */
 function zoneWarnings(seen: readonly Seen[]): string[] {
@@ -125,7 +125,7 @@ function zoneWarnings(seen: readonly Seen[]): string[] {
 function routesForForge(): AdvisedRoute[] {
   const match = { paths: ["/assets/*", "/avatars/*"] };
   const why =
-    "The site gives raw files a lifetime of hours, and never purges. Without maxSeconds, guests would get them after a push, and after their repository has become private.";
+    "The site gives raw files a TTL of hours, and never purges. Without maxSeconds, guests would get them after a push, and after their repository has become private.";
   return [
     { route: { name: "files", match, origin: "site", key: KEY }, notes: ["These get another URL when they change."] },
     { route: { name: "all", origin: "site", key: KEY, ttl: { maxSeconds: 0 } }, notes: [why] },
@@ -178,7 +178,7 @@ function routesFor(
   if (isSilentWordPress && ofWordPress.length === 0) {
     add(
       { name: "programs", match: { paths: ["/wp-json/*", "/wp-cron.php"] }, origin: "site", mode: "bypass" },
-      "The lifetime of pages does not suit these.",
+      "The TTL of pages does not suit these.",
     );
   }
   const rechecked = cachePages ? recheckedPaths(seen) : [];
@@ -194,7 +194,7 @@ function routesFor(
     add(
       { name: "files", match: { paths }, ...common, ...preset, ...(hasSilentFiles && { ttl: FOR_FILES }) },
       hasSilentFiles &&
-        "Files without a lifetime are shared for five minutes, so a personal one needs Cache-Control: private. If you purge after each change, raise fileSeconds.",
+        "Files without a TTL are shared for five minutes, so a personal one needs Cache-Control: private. If you purge after each change, raise fileSeconds.",
       translated.length > 0 && "Files are stored once for all languages.",
       mobileTheme !== undefined && "Files are stored once for all devices.",
     );
@@ -207,20 +207,20 @@ function routesFor(
     const paths = [...new Set([...usual, ...withToken.map(exactPath)])];
     add(
       { name: "unshared", match: { paths }, ...pages },
-      "Carts, accounts, health checks and pages with a form's token get no lifetime. Add yours if they have other paths.",
+      "Carts, accounts, health checks and pages with a form's token get no TTL. Add yours if they have other paths.",
     );
   }
   add(
     { name: "all", ...pages, ...(isSilentWordPress && FOR_WORDPRESS), ...(cachePages && FOR_PAGES) },
     cachePages === true &&
-      `Guests share HTML pages to which the site gives no lifetime. ${PRICE_OF_PAGES.join(" ")} If pages differ by country, set key.country.`,
+      `Guests share HTML pages to which the site gives no TTL. ${PRICE_OF_PAGES.join(" ")} If pages differ by country, set key.country.`,
     mobileTheme !== undefined &&
       `Telephones get other pages: ${mobileTheme === "by-device" ? "key.device keeps them apart" : "variantHeaders stores one for each browser. For more hits, let the site read Meridian-Device, and set key.device instead"}.`,
     "Visitors with a common session cookie get their own pages. If your login cookie has an unusual name, add it to bypassCookies.",
     hasOnlyFiles &&
       "Every response was a file, and a file server reads no cookies: with unknownCookies, visitors who have some get cached pages at once. Remove it if a program answers other paths of this site.",
     isSilentWordPress &&
-      "WordPress gives its pages no lifetime, so guests see a change after at most five minutes. With the plugin in docs/reference/recipes.md they see it at once, and pages are stored for longer.",
+      "WordPress gives its pages no TTL, so guests see a change after at most five minutes. With the plugin in docs/reference/recipes.md they see it at once, and pages are stored for longer.",
     framework === "next" &&
       "Next.js lets caches store static pages until they are purged. Install the cache handler (control-plane/client/README.md), or purge after each build and revalidation.",
     translated.length > 0 &&
@@ -257,7 +257,7 @@ function routesOnDisk(
   const paths = isStatic ? ["*.html", ...exact.filter((path) => !path.endsWith(".html"))] : exact;
   const pages = {
     route: { name: "static-pages", match: { paths }, ...settings, ttl: FOR_FILES },
-    notes: ["These pages are files on the server, and have no lifetime either. Add the paths of others."],
+    notes: ["These pages are files on the server, and have no TTL either. Add the paths of others."],
   };
   return [pages];
 }

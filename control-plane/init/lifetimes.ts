@@ -58,7 +58,7 @@ export function purgeWarnings(
   if (long.length === 0) return [];
   const longest = longTimeText(Math.max(...long.map((one) => ownSeconds(one) ?? 0)));
   const remedy =
-    "After a change, run: npx meridian purge --prefix / (docs/reference/purging.md). Or limit the lifetime with ttl.maxSeconds on their route.";
+    "After a change, run: npx meridian purge --prefix / (docs/reference/purging.md). Or limit the TTL with ttl.maxSeconds on their route.";
   const own = [
     framework === "next" && " Next.js purges by itself with the cache handler (control-plane/client/README.md).",
     names.includes("MediaWiki") && " MediaWiki purges by itself through: npx meridian relay",

@@ -69,7 +69,7 @@ const CLOUDFLARE =
   "Cloudflare answers for this name. If that is your zone, keep the name: a deployment reaches the server in its DNS record, past Cloudflare's cache, and cannot use the server's bare address.";
 
 const WAGTAIL =
-  "Before you give Wagtail's pages a lifetime, let it purge them through npx meridian relay (docs/reference/migration.md#setting-up-the-site). It purges neither a page that becomes restricted nor a deleted document, so give /documents/* no lifetime.";
+  "Before you give Wagtail's pages a TTL, let it purge them through npx meridian relay (docs/reference/migration.md#setting-up-the-site). It purges neither a page that becomes restricted nor a deleted document, so give /documents/* no TTL.";
 
 const VERCEL =
   'Vercel replaces X-Forwarded-Host, so originHeader: "host" sends forms under the site\'s name there, in deployments too. If you give a login the public name as its base URL, set "site", and add that name to serverActions.allowedOrigins.';

@@ -137,11 +137,11 @@ function treatmentRow(treatment: Treatment, group: readonly Seen[]): string {
 
 const BY_SOURCE: Readonly<Record<Lifetime["source"], Treatment>> = {
   origin: "Cached: for as long as the site says",
-  route: "Cached: for five minutes, because the site gives no lifetime",
+  route: "Cached: for five minutes, because the site gives no TTL",
   page: "Cached: for five minutes, and an hour more while they are refreshed; alike in all countries",
-  heuristic: "Cached: for a tenth of their age at most, because the site gives no lifetime",
+  heuristic: "Cached: for a tenth of their age at most, because the site gives no TTL",
   stream: "Cached: for a second, because the stream may be live",
-  silent: "Not cached: the site gives no lifetime",
+  silent: "Not cached: the site gives no TTL",
 };
 
 function treatmentOf(one: Seen, survey: SiteSurvey, routes: readonly Route[]): Treatment {
@@ -151,7 +151,7 @@ function treatmentOf(one: Seen, survey: SiteSurvey, routes: readonly Route[]): T
   if (route.mode === "bypass") return "Not cached: their route bypasses the cache";
   const cause = missCauseOf(first, one, route);
   if (one.zoneSigns?.includes("browser-ttl") && ownSeconds(one) === undefined)
-    return "Unknown: Cloudflare hides the server's lifetime";
+    return "Unknown: Cloudflare hides the server's TTL";
   const { source, isUsedUp } = lifetimeOn(route, one);
   if (source === "page" && hasFormToken(htmlOf(one), route)) return "Not cached: a form has a token";
   if (source === "page" && !one.isWhole) return "Unknown: only the beginning was read";
@@ -159,7 +159,7 @@ function treatmentOf(one: Seen, survey: SiteSurvey, routes: readonly Route[]): T
     return "Cached: for as long as the site says, but Cloudflare may have raised that";
   if (cause === undefined)
     return isUsedUp
-      ? "Rechecked: the site is asked each time whether they have changed, because their Age exceeds their lifetime"
+      ? "Rechecked: the site is asked each time whether they have changed, because their Age exceeds their TTL"
       : BY_SOURCE[source];
   if (isPrivate(one)) return "Not cached: the site forbids it";
   if (

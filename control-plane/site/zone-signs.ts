@@ -54,9 +54,9 @@ export const ZONE_SIGNS: Readonly<Record<ZoneSign, { readonly finding: string; r
   },
   "browser-ttl": {
     finding:
-      "max-age=14400 is probably not from the server: Cloudflare's Browser Cache TTL replaces a shorter lifetime with four hours",
+      "max-age=14400 is probably not from the server: Cloudflare's Browser Cache TTL replaces a shorter TTL with four hours",
     advice:
-      "To let Meridian see the server's lifetimes, set Browser Cache TTL to \"Respect Existing Headers\" in the zone's caching configuration",
+      "To let Meridian see the server's TTLs, set Browser Cache TTL to \"Respect Existing Headers\" in the zone's caching configuration",
   },
   "email-obfuscation": {
     finding:

@@ -141,7 +141,7 @@ function lifetimeHeader(one: RoutedMiss): string | undefined {
   return fields[name] === undefined ? undefined : `${headerName(name)}: ${fields[name]}`;
 }
 
-const lifetimeFinding = ([first]: Misses): string => `the origin sends ${lifetimeHeader(first) ?? "no lifetime"}`;
+const lifetimeFinding = ([first]: Misses): string => `the origin sends ${lifetimeHeader(first) ?? "no TTL"}`;
 
 /** How old responses can be, and who shares them. */
 function lifetimePrice(misses: Misses, seconds = LIFETIME_SECONDS, stale = ""): string {

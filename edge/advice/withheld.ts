@@ -11,7 +11,7 @@ const MOST_PATHS = 20;
 /** Where the manual has a hook that gives pages a lifetime, and drops only the cookies that it names. */
 export const RECIPE_PAGE = "docs/reference/own-code.md#cache-a-program-that-you-cannot-edit";
 
-const RECIPE = `fetchOrigin can give them a lifetime (${RECIPE_PAGE}).`;
+const RECIPE = `fetchOrigin can give them a TTL (${RECIPE_PAGE}).`;
 
 const REASONS: Readonly<Record<Unshared, string>> = {
   development: "this is a development server, and cached files would hide your edits. To see hits, serve a build.",

@@ -144,10 +144,10 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
   });
 
   it("says with one click why a page is not cached, and what would help", async () => {
-    expect((await cellsOf("/about")).at(-1)).toContain("no lifetime");
+    expect((await cellsOf("/about")).at(-1)).toContain("no TTL");
     await urls().getByRole("link", { name: "/about" }).click();
     const dialog = page.getByRole("dialog", { name: "/about" });
-    await dialog.getByText("Not cached: the origin gives it no lifetime").waitFor();
+    await dialog.getByText("Not cached: the origin gives it no TTL").waitFor();
     await dialog.getByText("Gain:").waitFor();
     await page.goBack();
     await dialog.waitFor({ state: "hidden" });
@@ -173,7 +173,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     const dialog = page.getByRole("dialog", { name: "/api/stock" });
     await dialog.getByText(/^Status 500, last at .*\d\d:\d\d: the origin answers with an error/).waitFor();
     await shoot("failing URL");
-    expect(await dialog.innerText()).not.toMatch(/cached|lifetime|Gain/);
+    expect(await dialog.innerText()).not.toMatch(/cached|TTL|Gain/);
   });
 
   it("searches the table, tells pages from files, and looks up a path that has no row", async () => {

@@ -226,7 +226,7 @@ describe("a prefetch", () => {
     ["/site/own?cache-control=private", "the origin marks it as private"],
     [
       "/site/tagged?cache-control=max-age=0&etag=%221%22&content-type=text/html",
-      "the origin gives it no lifetime, or sends max-age=0 or no-cache",
+      "the origin gives it no TTL, or sends max-age=0 or no-cache",
     ],
     ["/site/translated?vary=Accept-Language", "it varies by Accept-Language"],
   ])("of %s says why browsers may miss: %s", async (path, detail) => {

@@ -19,4 +19,4 @@ export function whatToDo(
 export const withheldText = (withheld: readonly WithheldAdvice[] = []): string[] =>
   withheld.length === 0
     ? []
-    : ["", "No lifetime is advised for:", ...withheld.map((one) => withOwnColoursOnly(`  ${withheldLine(one)}`))];
+    : ["", "No TTL is advised for:", ...withheld.map((one) => withOwnColoursOnly(`  ${withheldLine(one)}`))];

@@ -33,7 +33,7 @@ export function cachingView({ answers: { top } }: PageState): readonly (JSX.Elem
     list("Refused purges", "Request", refusedPurges, refusedPurges[0]?.causes[0]?.advice),
     list("Outdated responses", "URL", outdated, "Edges compare a small sample with the origin and with purges."),
     tried.length > 0 && panel("more-hits", MORE_HITS, adviceList(tried), "Each change was tried on recent misses."),
-    withheld.length > 0 && panel("withheld", "No lifetime is advised for", withheldList(withheld)),
+    withheld.length > 0 && panel("withheld", "No TTL is advised for", withheldList(withheld)),
     panel("advice", WHY, whyTable(top.value), `Estimates for the last ten to twenty minutes${without}.`),
     ...cookiePanels(top.value),
     list("Routes", "Route", routes, "The lowest hit ratio first.", HIT_RATIO),
@@ -79,7 +79,7 @@ function remedyOf({ cause, advice = "Nothing." }: MissCause, lists: TopLists): s
   if (!isAdvised(cause)) return advice;
   const given = lists.advice?.find(({ causes }) => causes.includes(cause));
   if (given !== undefined) return `See "${given.preventsWrongPages ? WRONG_PAGES : MORE_HITS}".`;
-  return cause === "stale" ? "A longer lifetime gives more hits, and older pages." : "No safe change is known.";
+  return cause === "stale" ? "A longer TTL gives more hits, and older pages." : "No safe change is known.";
 }
 
 /**

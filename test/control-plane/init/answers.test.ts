@@ -118,7 +118,7 @@ describe("the first answer", () => {
       () => ({ body: "<script>window.config = { appUrl: 1 }</script>" }),
       "--cache-pages --editors /",
     );
-    expect([forge.last.ttl.pageSeconds, forge.err]).toEqual([undefined, expect.stringContaining("get no lifetime")]);
+    expect([forge.last.ttl.pageSeconds, forge.err]).toEqual([undefined, expect.stringContaining("get no TTL")]);
   });
 
   let count = 0;

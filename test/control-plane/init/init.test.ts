@@ -268,8 +268,8 @@ test("the summary names the programs, the host, and what is cached", async () =>
     "Host:       the site gets its own name, site.test",
     "Cached:     / (for as long as the site says)",
     "Not cached: /me (the site forbids it)",
-    "Not cached: /new (the site gives no lifetime)",
-    "Cached:     /a.png (for five minutes, because the site gives no lifetime)",
+    "Not cached: /new (the site gives no TTL)",
+    "Cached:     /a.png (for five minutes, because the site gives no TTL)",
     "Rechecked:  /b.css (the site is asked each time whether they have changed)",
   ]);
 });

@@ -44,7 +44,7 @@ describe("a lifetime", () => {
   test("for pages is set on their route, in a few lines with its gain, its risk and the way to new pages", () => {
     expect(printed(probed({ "/": {}, "/blog/a": {}, "/blog/b": {}, "/news": control("max-age=60") }))).toBe(
       [
-        "/, /blog/a, /blog/b (route all): the origin sends no lifetime.",
+        "/, /blog/a, /blog/b (route all): the origin sends no TTL.",
         "  Set on the route all:",
         "    ttl: { pageSeconds: 300, pageStaleSeconds: 3600 },",
         "  Gain: about 75 % of the observed requests become hits.",

@@ -197,7 +197,7 @@ test.each([
   ["/blog", /^warning site links: \/feed: .*name the origin/],
   ["/loop", /problem site redirects: .*loop.*origins\.site\.host/],
   ["/untimed", /warning site cache: .*pageSeconds: 300.*variantHeaders: \["Accept-Language"\]/],
-  ["/lifeless", /warning site cache: .*sends no lifetime.*ttl: \{ pageSeconds: 300,/],
+  ["/lifeless", /warning site cache: .*sends no TTL.*ttl: \{ pageSeconds: 300,/],
 ])("the fault of %s is named, and the advised setting mends it", async (page, finding) => {
   expect(await findings(page)).toMatch(finding);
   expect(await findings(`/mended${page}`)).toBe("");
