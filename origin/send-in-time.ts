@@ -87,11 +87,10 @@ export function sendInTime<Body, Socket>(
     if (isAlive !== undefined) checkLater(isAlive);
     signal?.addEventListener("abort", onAbort);
     void sending.reply.then((reply) => {
-      if (signal?.aborted) return giveUp("cancelled");
       finish(reply);
-      if (reply.kind === "error" || errorOfReply(reply) !== undefined) {
+      if (reply.kind === "error" || errorOfReply(reply) !== undefined || signal?.aborted) {
         signal?.removeEventListener("abort", onAbort);
-        // The body of a response that counts as a failure is not read.
+        // The body of a failure is not read. Nor is that of a cancelled fetch, whose header still shows how the origin does.
         sending.cancel();
         return;
       }

@@ -323,10 +323,10 @@ export const MECHANISMS: readonly Mechanism[] = [
   {
     name: "the ceiling for pages",
     mutant: "no-page-ceiling",
-    situation: "a crawler asks five workers for 30 new URLs a second",
+    situation: "a crawler asks five workers for 30 new URLs a second, and waits for no answer",
     counts: "the most requests at the origin",
     atMost: 80,
-    play: async (script) => (await shortDay(script, { crawls: 30, seconds: 6 })).mostAtOnce,
+    play: async (script) => (await shortDay(script, { crawls: 30, seconds: 6, leavesMillis: 300 })).mostAtOnce,
   },
   {
     name: "a lower ceiling for crawlers",
