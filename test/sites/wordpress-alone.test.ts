@@ -15,6 +15,10 @@ const SHOP = `<?php add_action('wp_ajax_nopriv_add', fn() => wp_send_json_succes
 add_action('rest_api_init', fn() => register_rest_route('shop', '/add',
   ['methods' => 'POST', 'callback' => fn() => 1, 'permission_callback' => '__return_true']));`;
 
+/** What Akismet adds to each comment form. Here a comment is refused without it. */
+const NONCE = `<?php add_action('comment_form', fn($post) => wp_nonce_field("comment_$post", 'akismet_comment_nonce', false));
+add_action('pre_comment_on_post', fn($post) => check_admin_referer("comment_$post", 'akismet_comment_nonce'));`;
+
 const ports = await freePorts();
 let site: Wordpress;
 let cdn: Meridian;
@@ -26,7 +30,7 @@ beforeAll(async () => {
   return site.stop;
 });
 beforeAll(async () => {
-  await site.deploy({ "wp-content/mu-plugins/shop.php": SHOP });
+  await site.deploy({ "wp-content/mu-plugins/shop.php": SHOP, "wp-content/mu-plugins/nonce.php": NONCE });
   cdn = await meridianBefore(site.url, ports.cdn, ["--cache-pages"]);
   return cdn.stop;
 });
@@ -147,6 +151,18 @@ test("a setting makes the pages new", async () => {
   await ada.goto("/wp-admin/options-general.php");
   await ada.fill("#blogname", "Teatime");
   await expectNewAfter("/hello-world/", "Teatime", () => ada.click("#submit"));
+});
+
+test("a guest's comment is accepted with the nonce of a cached page", async () => {
+  const guest = await browser.newPage({ baseURL: cdn.url });
+  const opened = async () => (await guest.goto("/hello-world/"))?.headerValue("cache-status");
+  await expect.poll(opened, { timeout: 30_000 }).toMatch(HIT);
+  expect(await guest.inputValue("[name=akismet_comment_nonce]")).toHaveLength(10);
+  await guest.fill("#comment", "Lovely tea");
+  await guest.fill("#author", "Eve");
+  await guest.fill("#email", "eve@blog.test");
+  await Promise.all([guest.waitForEvent("load"), guest.click("#submit")]);
+  expect(await guest.innerText(".wp-block-comment-template")).toContain("Lovely tea");
 });
 
 test("the block editor's save makes them new with plain permalinks too", async () => {

@@ -44,7 +44,8 @@ export function onceRead(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer
         discard(body);
         return ORIGIN_FAILURES.pageBroken;
       }
-      if (text !== undefined && !isBlank && !hasFormToken(text) && !hasNonceInMeta(text)) return { ...answer, body };
+      if (text !== undefined && !isBlank && !hasFormToken(text, fetch.route) && !hasNonceInMeta(text))
+        return { ...answer, body };
       return { ...answer, body, fields: Fields.from([...fields, [FORM_TOKEN_FIELD, "?1"]]) };
     },
   );
