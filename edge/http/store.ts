@@ -22,7 +22,7 @@ import { INTERNAL_PREFIX } from "../../config/schema/reserved-fields.ts";
 import type { Directives } from "./cache-control.ts";
 import { isCredential } from "./credentials.ts";
 import type { Fields } from "./fields.ts";
-import { isHeuristicallyCacheable, type Lifetime, lifetimeOf } from "./freshness.ts";
+import { isFromRoute, isHeuristicallyCacheable, isHtml, isStaticFile, type Lifetime, lifetimeOf } from "./freshness.ts";
 import { hasTooManyTags } from "./tags.ts";
 import { type Selected, selectDirectives } from "./targeted.ts";
 import type { Policy, Terms } from "./terms.ts";
@@ -163,6 +163,7 @@ function termsOf(response: StoreResponse, selected: Selected, lifetime: Lifetime
   const staleFor = Math.min(longest - freshFor, toMillis(policy.maxStaleSeconds));
   const beyond = (window: Millis): Millis => millis(Math.min(window, staleFor));
   const windows = staleWindows(response.status, directives, lifetime, policy);
+  const isRenderedPage = isHtml(response.fields.get("content-type")) && !isStaticFile(response.fields);
   return {
     bornAt: response.bornAt,
     freshFor,
@@ -170,6 +171,7 @@ function termsOf(response: StoreResponse, selected: Selected, lifetime: Lifetime
     staleIfErrorFor: beyond(windows.ifError),
     mustRevalidate: windows.forbidden,
     alwaysRevalidate: directives.noCache,
+    ...(isRenderedPage && isFromRoute(lifetime) && { ignoresDates: true }),
   };
 }
 

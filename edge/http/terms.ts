@@ -33,6 +33,11 @@ export interface Terms {
   readonly mustRevalidate: boolean;
   /** Always revalidated before it is served: `no-cache`. */
   readonly alwaysRevalidate: boolean;
+  /**
+   * `If-Modified-Since` gets no 304, because this is a rendered page with its lifetime from the route. Its origin did not
+   * expect a cache, so the browser's copy may be that of a member who has logged out.
+   */
+  readonly ignoresDates?: true;
 }
 
 /** A response without its body, which the store holds separately. */

@@ -88,7 +88,7 @@ export function evaluateConditions(
   const ifNoneMatch = request.get("if-none-match");
   if (ifNoneMatch !== undefined) return matches(ifNoneMatch, tag, equalsWeakly) ? "not-modified" : "proceed";
   const ifModifiedSince = parseHttpDate(request.get("if-modified-since"));
-  if (ifModifiedSince === undefined) return "proceed";
+  if (ifModifiedSince === undefined || stored.terms?.ignoresDates) return "proceed";
   // Without Last-Modified, Date is used instead (RFC 9111 section 4.3.2).
   const modifiedAt = parseHttpDate(stored.fields.get("last-modified") ?? stored.fields.get("date"));
   return modifiedAt !== undefined && modifiedAt <= ifModifiedSince ? "not-modified" : "proceed";

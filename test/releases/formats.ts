@@ -368,6 +368,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
         staleIfErrorFor: "milliseconds",
         mustRevalidate: "boolean",
         alwaysRevalidate: "boolean",
+        "ignoresDates?": true,
       },
       id: text,
       stamp: copyStamp,

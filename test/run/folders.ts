@@ -45,7 +45,10 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "sim/idle",
   ],
   "control-plane/hub/rollout/": scenarios("rollout long-lease"),
-  "control-plane/init/": ["package/tutorial", ...sites("better-auth django express gitit nginx wordpress-alone")],
+  "control-plane/init/": [
+    "package/tutorial",
+    ...sites("better-auth cached-pages django express gitit nginx wordpress-alone"),
+  ],
   "control-plane/input/": scenarios("prefetch local/tokens"),
   "control-plane/latency/": scenarios("latency-page"),
   "control-plane/lists/": scenarios("prefetch"),

@@ -78,3 +78,10 @@ test.each([
 ])("with %j, a file goes at once", async (site) => {
   expect(await (await deployed(site)).get()).toBe("missing");
 });
+
+test("an expired script is found on the disk of a shield that has been idle", async () => {
+  const { cdn, get } = await deployed({ ttl: { edgeSeconds: 300 } });
+  cdn.restartShield();
+  cdn.moveToColdRegion();
+  expect(await get()).toBe("code");
+});
