@@ -73,7 +73,7 @@ export const countryCode = z
   );
 
 /** Whether a route's lists accept a cookie's name. Browsers accept more than RFC 6265 does, such as `mybb[lastvisit]`. */
-export const isListable = (name: string): boolean => /^[!-~]+(?: [!-~]+)*$/.test(name) && !/[=;,*"\\]/.test(name);
+export const isListable = (name: string): boolean => /^[!-~]+$/.test(name) && !/[=;,*"\\]/.test(name);
 
 /** A cookie's name as the configuration writes it. */
 export const cookieName = z.string().regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/, "a cookie's name (RFC 6265)");

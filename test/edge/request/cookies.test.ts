@@ -36,7 +36,7 @@ test.each([{ storePersonal: "explicit" }, { actions: { request: { remove: ["Cook
 );
 
 test("a route can list the names that programs use, but not a pair or a list in one text", () => {
-  for (const name of ["mybb[lastvisit]", "shop:cart", "@app/id", "My Shop"])
+  for (const name of ["mybb[lastvisit]", "shop:cart", "@app/id"])
     expect(rolesOf(`${name}=1`, { bypassCookies: [name] }), name).toEqual(["session"]);
   for (const name of ["a=1", "a; b", "a,b", " a", "*", "a*b"])
     expect(() => rolesOf("a=1", { bypassCookies: [name] }), name).toThrow("a cookie's name");
