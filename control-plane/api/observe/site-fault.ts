@@ -112,7 +112,7 @@ export function siteFaultOf(
     const [worst, ...others] = failingMajority(rows, servedPerListed, now);
     // A client can send any host. So an unknown one needs a route, and visitors at several URLs.
     if (worst !== undefined && (isOwn || (others.length > 0 && worst.cause !== "no-route"))) {
-      const more = others.length > 0 ? ` ${others.length + 1} URLs of this host have failed in the last minutes.` : "";
+      const more = others.length > 0 ? ` In the last minutes, ${others.length + 1} URLs of this host have failed.` : "";
       return { title: "Most requests fail", detail: answerOf(worst) + more };
     }
     const first = isOwn ? failingFirstPage(rows) : undefined;

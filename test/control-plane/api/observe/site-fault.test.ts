@@ -75,6 +75,8 @@ test.each([
 
 test("a fault names the worst URL, unless a large site's unlisted URLs outweigh it", () => {
   const steps = [get("/", 10), get("/a", 5, 404), get("/b", 9, 502)];
-  expect(faultAfter(steps)?.detail).toBe(`${SITE}/b answers 502. 2 URLs of this host have failed in the last minutes.`);
+  expect(faultAfter(steps)?.detail).toBe(
+    `${SITE}/b answers 502. In the last minutes, 2 URLs of this host have failed.`,
+  );
   expect(faultAfter(steps, 2)).toBeUndefined();
 });
