@@ -93,6 +93,7 @@ export async function undeploy(account: Account, order: UndeployOrder): Promise<
       : `${pattern} loses its DNS record, and is OFFLINE until you create one for your server.`,
   );
   if (unwanted.length > 0 && !(await order.confirm([...effects, ...PROTECTIONS]))) return refused();
+  await account.renew?.();
   const kept = await keepControlHost(account, attached, unwanted, controlHost);
   const { hosts: after, refusals } = await removeAttachments(account, settings, hosts, unwanted);
   // Where a list is missing, only the refusals tell.

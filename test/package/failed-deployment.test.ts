@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, inject, test } from "vitest";
 import { addWranglerFile } from "../../control-plane/package/wrangler-file.node.ts";
 import { PAGE, StandInNetwork } from "./cloudflare/network.node.ts";
+import { StandInResolver } from "./cloudflare/resolver.node.ts";
 import { makeScratch, Project } from "./project.node.ts";
 import { atTerminal } from "./pseudo-terminal.node.ts";
 
@@ -16,6 +17,7 @@ const DEPLOY = `${MERIDIAN} deploy --new-secrets`;
 const scratch = makeScratch();
 const [shop, blog] = [new Project(join(scratch, "shop/cdn")), new Project(join(scratch, "blog/cdn"))];
 const network = new StandInNetwork();
+const resolver = new StandInResolver(scratch);
 const { account } = network;
 
 /** Like a project of an earlier release, whose Worker is named after its folder. */
@@ -34,11 +36,12 @@ function describeSite(project: Project, site: string, control: string): void {
 }
 
 beforeAll(async () => {
+  account.records.set("blog.example.net", true);
   await shop.copyFrom(inject("installation"));
   symlinkSync(join(shop.folder, "node_modules"), join(blog.folder, "node_modules"));
   blog.write("package.json", shop.read("package.json"));
   shop.variables = blog.variables = {
-    ...(await network.start(scratch)),
+    ...(await network.start(scratch, resolver)),
     NODE_COMPILE_CACHE: join(scratch, "compiled"),
   };
   // No command may run unless connections are redirected. This name exists nowhere else.
@@ -51,10 +54,10 @@ beforeAll(async () => {
 });
 beforeEach(() => {
   for (const list of [account.workers, account.routes, account.domains]) list.clear();
-  Object.assign(network, { server: "up", beforeResponse: undefined });
+  Object.assign(network, { server: "up", spreading: 0, beforeResponse: undefined });
   account.forbidden = undefined;
 });
-afterEach(() => expect(account.unknownCalls.splice(0)).toEqual([]));
+afterEach(() => expect([account.unknownCalls.splice(0), resolver.missing()]).toEqual([[], []]));
 afterAll(async () => {
   await network.stop();
   rmSync(scratch, { recursive: true, force: true });
@@ -85,10 +88,28 @@ test.each([
   expect(readdirSync(shop.folder).filter((name) => name.startsWith(".meridian-"))).toEqual([]);
 });
 
-test.each(["refusing", "hanging"] as const)("a %s origin is found before the site is taken", async (server) => {
+test.each([
+  ["refusing", "Meridian does not reach the origin, or"],
+  ["hanging", "Meridian does not reach the origin, or"],
+  ["forbidding", "with 200 before, and with 403"],
+] as const)("a %s origin is found before the site is taken", async (server, cause) => {
   network.server = server;
-  await expect(shop.run(DEPLOY)).rejects.toThrow(/Meridian does not reach the origin, or.*\n.*the site is as before/);
+  account.forbidden = /^(?:PUT|POST) .*\/routes$/;
+  await expect(shop.run(DEPLOY)).rejects.toThrow(new RegExp(`${cause}.*\\n.*the site is as before`));
   expect(await visit()).toEqual([PAGE, "the server"]);
+});
+
+test("a route that still spreads is given back if the origin refuses Meridian, although the login has ended", async () => {
+  network.endLogin();
+  Object.assign(network, { server: "forbidding", spreading: 2 });
+  network.beforeResponse = ({ url, headers }) => {
+    // The rehearsal would find this origin.
+    if (url.includes(CONTROL) && !headers.has("meridian-deployment")) throw new Error("the control API fails");
+    if (url.includes(SITE) && headers.has("meridian-deployment")) network.endLogin();
+  };
+  const { shown, code } = await atTerminal(shop, `env -u CLOUDFLARE_API_TOKEN ${DEPLOY}`);
+  expect(shown).toMatch(/Adding www.*with 200 before, and with 403.*the site is as before/s);
+  expect([code, network.spreading, await visit()]).toEqual([1, 0, [PAGE, "the server"]]);
 });
 
 test("an owner who keeps the DNS record of the control host's name keeps the site too", async () => {

@@ -8,6 +8,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, inject, onTestFinis
 import { ROOT } from "../tidy/source-tree.ts";
 import { ACCOUNT_ID, API_TOKEN, EMPTY_ACCOUNT_ID } from "./cloudflare/account.node.ts";
 import { StandInNetwork } from "./cloudflare/network.node.ts";
+import { StandInResolver } from "./cloudflare/resolver.node.ts";
 import { makeScratch, Project } from "./project.node.ts";
 import { atTerminal, CTRL_C, CTRL_D } from "./pseudo-terminal.node.ts";
 
@@ -23,11 +24,12 @@ const [WORKER, STAGING, WRANGLER_FILE] = [
 const scratch = makeScratch();
 const project = new Project(join(scratch, "shop"));
 const network = new StandInNetwork();
+const resolver = new StandInResolver(scratch);
 const { account } = network;
 
 beforeAll(async () => {
   await project.copyFrom(inject("installation"));
-  project.variables = { ...(await network.start(scratch)), NODE_COMPILE_CACHE: join(scratch, "compiled") };
+  project.variables = { ...(await network.start(scratch, resolver)), NODE_COMPILE_CACHE: join(scratch, "compiled") };
   // No command may run unless connections are redirected. This name exists nowhere else.
   await project.run("node -e", "fetch(process.env.CLOUDFLARE_API_BASE_URL)");
   project.write("wrangler.toml", 'name = "shop"\n');
@@ -37,7 +39,7 @@ beforeAll(async () => {
 beforeEach(() => {
   account.forbidden = /dns_records/;
 });
-afterEach(() => expect(account.unknownCalls.splice(0)).toEqual([]));
+afterEach(() => expect([account.unknownCalls.splice(0), resolver.missing()]).toEqual([[], []]));
 afterAll(async () => {
   await network.stop();
   rmSync(scratch, { recursive: true, force: true });
@@ -129,10 +131,12 @@ test("a second deployment without a change asks nothing, and changes no file, ho
 });
 
 test("CLOUDFLARE_ENV in .env selects staging, which asks for a host and leaves production alone", async () => {
-  account.forbidden = undefined;
   useFile(".env", "CLOUDFLARE_ENV=staging\n");
   const production = account.live(WORKER);
-  const { shown, code } = await atTerminal(project, DEPLOY, "www.example.com", "staging.example.com", "yes");
+  account.records.set("beta.example.com", true);
+  const answers = ["www.example.com", "beta.example.com", "beta.example.com/*", "staging.example.com", "yes"];
+  const { shown, code } = await atTerminal(project, DEPLOY, ...answers);
+  expect(shown).toMatch(/answer beta.example.com\/\* to keep that.*beta.example.com sends ALL/s);
   expect(shown).toContain(`CLOUDFLARE_ENV selects the environment staging, with the Worker ${STAGING}`);
   expect(shown).toContain(`www.example.com/* belongs to the Worker ${WORKER}`);
   expect(shown).toContain("https://staging.example.com/ is a hit");

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, inject, onTestFinished, test } from "vitest";
 import { ROOT } from "../tidy/source-tree.ts";
 import { PAGE, StandInNetwork } from "./cloudflare/network.node.ts";
+import { StandInResolver } from "./cloudflare/resolver.node.ts";
 import { makeScratch, Project } from "./project.node.ts";
 
 const sections = readFileSync(`${ROOT}docs/reference/deploying.md`, "utf8").split(/^## /m);
@@ -29,12 +30,13 @@ const KEY = "the-origin-key";
 const scratch = makeScratch();
 const project = new Project(join(scratch, "shop"));
 const network = new StandInNetwork();
+const resolver = new StandInResolver(scratch);
 const { account } = network;
 
 beforeAll(async () => {
   await project.copyFrom(inject("installation"));
   // The page's commands start wrangler dozens of times.
-  project.variables = { ...(await network.start(scratch)), NODE_COMPILE_CACHE: join(scratch, "compiled") };
+  project.variables = { ...(await network.start(scratch, resolver)), NODE_COMPILE_CACHE: join(scratch, "compiled") };
   // No command may run unless connections are redirected. This name exists nowhere else.
   await project.run("node -e", "fetch(process.env.CLOUDFLARE_API_BASE_URL)");
 });
@@ -240,7 +242,7 @@ test("staging never takes production's hosts, and has a control API of its own",
   const [site = "", control = ""] = hostsOf(STAGING);
   expect(said.match(/reaches this deployment/g)).toHaveLength(2);
   // The version before is the empty Worker that holds the secret.
-  expect(said).toContain("There is no version to roll back to");
+  expect(said).toMatch(/\nTo take Meridian off the site: .* --env staging\n$/);
   await expectHitUntilPurge(site, control, tokenIn(said));
   expect([liveVersion(), hostsOf(WORKER)]).toEqual(production);
 });

@@ -29,6 +29,11 @@ type PlatformCall = <Value>(
 export interface Account {
   readonly id: string;
   readonly call: PlatformCall;
+  /**
+   * For after a wait, because the token of `wrangler login` can end at any time: wrangler renews it only then. A failure
+   * leaves the old token. Absent for an API token.
+   */
+  readonly renew?: () => Promise<void>;
 }
 
 /** The variable by which wrangler is directed to another API, if it is set. */
@@ -38,7 +43,10 @@ export const otherApi = (): string | undefined => process.env.CLOUDFLARE_API_BAS
 export const proxiedAgent = (): EnvHttpProxyAgent =>
   new EnvHttpProxyAgent({ noProxy: process.env.no_proxy || process.env.NO_PROXY || "localhost,127.0.0.1,::1" });
 
-const credentialsShape = z.union([z.object({ token: z.string() }), z.object({ key: z.string(), email: z.string() })]);
+const credentialsShape = z.union([
+  z.object({ token: z.string(), type: z.string().optional() }),
+  z.object({ key: z.string(), email: z.string() }),
+]);
 const envelopeShape = z.object({
   success: z.boolean(),
   result: z.unknown().optional(),
@@ -84,8 +92,8 @@ export async function openAccount(settings: PlatformSettings): Promise<Account |
   return account !== undefined && more.length === 0 ? account : describeChoice(opened.accounts, settings);
 }
 
-/** Follows wrangler's `getOrSelectAccountId`. The process must have the variables of wrangler-variables.node.ts. */
-export async function openAccounts(settings: PlatformSettings): Promise<OpenedAccounts> {
+/** The credentials that wrangler would use now, or its error output. */
+async function credentialsOf(settings: PlatformSettings): Promise<z.infer<typeof credentialsShape> | string> {
   // wrangler would also write the token to its log file, and prints nothing at a quieter level.
   const variables = { WRANGLER_WRITE_LOGS: "false", WRANGLER_LOG: "log" };
   const { out, err } = await runWrangler(
@@ -93,10 +101,15 @@ export async function openAccounts(settings: PlatformSettings): Promise<OpenedAc
     "keep",
     variables,
   );
-  const credentials = credentialsShape.safeParse(parseJson(/^\{[\s\S]*^\}/m.exec(out)?.[0] ?? "")).data;
-  if (credentials === undefined) {
-    const isLoggedOut = /not logged in/i.test(err);
-    const cause = isLoggedOut ? "You are not logged in to Cloudflare." : `wrangler has no login: ${err.trim()}`;
+  return credentialsShape.safeParse(parseJson(/^\{[\s\S]*^\}/m.exec(out)?.[0] ?? "")).data ?? err;
+}
+
+/** Follows wrangler's `getOrSelectAccountId`. The process must have the variables of wrangler-variables.node.ts. */
+export async function openAccounts(settings: PlatformSettings): Promise<OpenedAccounts> {
+  const credentials = await credentialsOf(settings);
+  if (typeof credentials === "string") {
+    const isLoggedOut = /not logged in/i.test(credentials);
+    const cause = isLoggedOut ? "You are not logged in to Cloudflare." : `wrangler has no login: ${credentials.trim()}`;
     return { kind: "failed", lines: [cause, ...LOG_IN] };
   }
   const headers: Record<string, string> =
@@ -106,9 +119,14 @@ export async function openAccounts(settings: PlatformSettings): Promise<OpenedAc
   const region = process.env.CLOUDFLARE_COMPLIANCE_REGION ?? settings.compliance_region;
   const subdomain = `${region === "fedramp_high" ? ".fed" : ""}${process.env.WRANGLER_API_ENVIRONMENT === "staging" ? ".staging" : ""}`;
   const call = callerOf(otherApi() ?? `https://api${subdomain}.cloudflare.com/client/v4`, headers);
+  const renew = async (): Promise<void> => {
+    const renewed = await credentialsOf(settings);
+    if (typeof renewed !== "string" && "token" in renewed) headers.authorization = `Bearer ${renewed.token}`;
+  };
+  const login = "token" in credentials && credentials.type === "oauth" ? { call, renew } : { call };
   // Even an empty variable hides its deprecated alias.
   const id = settings.account_id || (process.env.CLOUDFLARE_ACCOUNT_ID ?? process.env.CF_ACCOUNT_ID);
-  return id ? { kind: "opened", accounts: [{ id, call }] } : accountsOfLogin(call, settings);
+  return id ? { kind: "opened", accounts: [{ id, ...login }] } : accountsOfLogin(login, settings);
 }
 
 const accountShape = z.object({ id: z.string(), name: z.string() });
@@ -122,19 +140,19 @@ function rememberedAccounts(): string[] {
     .flatMap((name) => choiceShape.safeParse(parseJson(readTextLeniently(join(folder, name)))).data?.account.id ?? []);
 }
 
-async function accountsOfLogin(call: PlatformCall, settings: PlatformSettings): Promise<OpenedAccounts> {
+async function accountsOfLogin(login: Omit<Account, "id">, settings: PlatformSettings): Promise<OpenedAccounts> {
   const remembered = rememberedAccounts();
-  const listed = await call("/accounts?per_page=50", z.array(accountShape));
+  const listed = await login.call("/accounts?per_page=50", z.array(accountShape));
   if (listed.kind === "failed" || listed.value.length === 0) {
-    if (remembered.length === 1) return { kind: "opened", accounts: remembered.map((id) => ({ id, call })) };
+    if (remembered.length === 1) return { kind: "opened", accounts: remembered.map((id) => ({ id, ...login })) };
     const cause = `Cloudflare did not list your accounts${listed.kind === "failed" ? `: ${listed.detail}` : ""}.`;
     return { kind: "failed", lines: [cause, nameAdvice(settings), ...LOG_IN] };
   }
-  const all = listed.value.map((account) => ({ ...account, call }));
+  const all = listed.value.map((account) => ({ ...account, ...login }));
   const chosen = all.filter(({ id }) => remembered.includes(id));
   if (chosen.length > 0 || all.length === 1) return { kind: "opened", accounts: chosen.length > 0 ? chosen : all };
   // wrangler offers only the accounts of which the user is a member, if it may read that.
-  const memberships = await call("/memberships?per_page=50", z.array(choiceShape));
+  const memberships = await login.call("/memberships?per_page=50", z.array(choiceShape));
   const own = all.filter(
     ({ id }) => memberships.kind === "value" && memberships.value.some(({ account }) => account.id === id),
   );

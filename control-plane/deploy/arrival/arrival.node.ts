@@ -6,8 +6,10 @@ import { setTimeout } from "node:timers/promises";
 import { type Dispatcher, ProxyAgent } from "undici";
 import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
 import { type FetchOptions, fetchResponse } from "../../site/fetch-response.node.ts";
+import { pathAndQuery } from "../../site/response.ts";
 import { otherApi, proxiedAgent } from "../account/account.node.ts";
-import type { ArrivalPorts, HostAnswer } from "./arrival.ts";
+import type { ArrivalPorts } from "./arrival.ts";
+import type { HostAnswer } from "./first-page.ts";
 
 /** Whether a URL names this machine. */
 export const isHere = (url: string | undefined): url is string => isLoopback(URL.parse(url ?? "")?.hostname ?? "");
@@ -32,7 +34,11 @@ export function arrivalPorts(signal: AbortSignal = new AbortController().signal)
 }
 
 async function ask(url: string, sent: Readonly<Record<string, string>>, options: FetchOptions): Promise<HostAnswer> {
-  const request = { server: url, path: new URL(url).pathname, fields: { "user-agent": "meridian-deploy", ...sent } };
+  const request = {
+    server: url,
+    path: pathAndQuery(new URL(url)),
+    fields: { "user-agent": "meridian-deploy", ...sent },
+  };
   const response = await fetchResponse(request, { ...options, bodyMillis: 0 });
   return "status" in response ? response : { code: response.code, fault: response };
 }

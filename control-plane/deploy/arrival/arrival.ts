@@ -8,8 +8,16 @@ import type { Millis } from "../../../config/runtime/units.ts";
 import { isChallenge } from "../../client/cloudflare-challenge.ts";
 import type { ConnectionFault } from "../../site/connection-faults.ts";
 import { isFromMeridian, plainUrlOf, REDIRECT_ADVICE, whyNotRedirected } from "../../site/plain-http.ts";
-import { resolved } from "../../site/response.ts";
 import { type AccountHosts, rivalsFor, whyNoRequests } from "../account/attachments.ts";
+import {
+  type AskHost,
+  type FirstPage,
+  firstPage,
+  type HostAnswer,
+  statusOf,
+  whyBroken,
+  whyDoubtful,
+} from "./first-page.ts";
 
 /**
  * How long `deploy` waits for the hosts to reach the new version, and the pause between two tries. Routes take
@@ -21,14 +29,18 @@ export const PROPAGATION_PAUSE_MILLIS = 3_000;
 /** Failed requests after which a site is not asked again. Visitors get the same failure meanwhile. */
 const FAILED_TRIES = 2;
 
-/** A response's head, or why there is none. `code` is the system's or TLS's. */
-export type HostAnswer =
-  | { readonly status: number; readonly fields: Readonly<Record<string, string | undefined>> }
-  | { readonly code: string; readonly fault: ConnectionFault };
+/**
+ * How long a new custom domain's record gets to appear, for which Cloudflare documents no time. A resolver that is asked
+ * too early remembers the name as missing for half an hour (RFC 2308).
+ */
+const NEW_NAME_MILLIS = 10_000 as Millis;
 
-/** Whether a host reaches the new version. */
+/** How long a page through Meridian is awaited if the team's own code may answer it, so that none may ever come. */
+const OWN_PAGE_MILLIS = 15_000;
+
+/** Whether a host reaches the new version. With a `doubt`, its first page was not seen to work. */
 export type HostVerdict =
-  | { readonly kind: "reached"; readonly warning?: string }
+  | { readonly kind: "reached"; readonly warning?: string | undefined; readonly doubt?: string | undefined }
   | { readonly kind: "wrong" | "unverified"; readonly cause: string; readonly mayPass?: true };
 
 /** A place that should reach the deployment. */
@@ -46,14 +58,19 @@ export interface SoughtDeployment {
   readonly worker: string | undefined;
   readonly version: string;
   readonly hosts: AccountHosts;
-  /** By URL, what the hosts answered before this run took them. */
-  readonly before?: ReadonlyMap<string, HostAnswer>;
+  /** The hosts whose DNS records this run creates. */
+  readonly newNames?: readonly string[];
+  /** By URL, the first pages before this run changed who serves them. */
+  readonly before?: ReadonlyMap<string, FirstPage>;
+  /** Whether this run gives the hosts to Meridian. Otherwise an earlier version had them. */
+  readonly isTaking?: boolean;
+  readonly hasOwnWorker?: boolean | undefined;
 }
 
 /** Requests and time. */
 export interface ArrivalPorts {
-  /** Sends a GET; absent if no request may leave this machine. */
-  readonly ask: ((url: string, fields: Readonly<Record<string, string>>) => Promise<HostAnswer>) | undefined;
+  /** Absent if no request may leave this machine. */
+  readonly ask: AskHost | undefined;
   readonly now: () => number;
   readonly pause: (time: Millis) => Promise<void>;
   /** Ends requests and pauses early. */
@@ -82,6 +99,24 @@ export function targetsOf(
   return [...new Map(targets.map((target) => [target.name, target])).values()];
 }
 
+/** A query that misses the cache, because a page that an earlier version has stored says nothing about the new one. */
+const unusedQuery = (route: PublicRoute, { isTaking }: Pick<SoughtDeployment, "isTaking">, now: number): string =>
+  isTaking || !pathPattern(route).endsWith("*") ? "" : `?meridian-check=${now}`;
+
+/** The first pages of those sites among `targets` whose names exist, for `SoughtDeployment.before`. */
+export async function pagesBefore(
+  targets: readonly HostTarget[],
+  sought: Pick<SoughtDeployment, "newNames" | "isTaking">,
+  { ask, now }: ArrivalPorts,
+): Promise<ReadonlyMap<string, FirstPage>> {
+  const pages = targets.map(async ({ url, role, route }) =>
+    ask === undefined || url === undefined || role !== "site" || sought.newNames?.includes(new URL(url).hostname)
+      ? []
+      : [[url, await firstPage(url, unusedQuery(route, sought, now()), ask)] as const],
+  );
+  return new Map((await Promise.all(pages)).flat());
+}
+
 const wrong = (cause: string): HostVerdict => ({ kind: "wrong", cause, mayPass: true });
 const unverified = (cause: string): HostVerdict => ({ kind: "unverified", cause });
 
@@ -97,31 +132,47 @@ export async function verdictOn(
   if (certain !== undefined) return { kind: "wrong", cause: certain };
   const { ask, now, pause, signal } = ports;
   if (ask === undefined) return unverified("Cloudflare's API is on this machine, so no host was asked");
+  if (sought.newNames?.includes(url.hostname)) await pause(NEW_NAME_MILLIS);
   const until = now() + PROPAGATION_MILLIS;
-  const before = sought.before?.get(url.href);
+  const before = sought.before?.get(target.url);
   for (let failures = 0; ; await pause(PROPAGATION_PAUSE_MILLIS as Millis)) {
     const answer = await ask(url.href, { [DEPLOYMENT_FIELD]: sought.version });
-    let verdict = judge(answer, target, url, sought);
-    if ("fault" in answer && before !== undefined && "status" in before) failures += 1;
-    if (verdict.kind === "reached" && target.role === "site") {
-      verdict = judgeOrigin(await ask(url.href, {}), url, before);
-      if (verdict.kind === "reached") return judgePlainHttp(url, ask);
-      failures += 1;
-    }
-    const isOver = failures === FAILED_TRIES || now() >= until || signal?.aborted;
-    if (verdict.kind === "reached" || !verdict.mayPass || isOver) return verdict;
+    const isLost = "fault" in answer && statusOf(before) !== undefined;
+    const verdict = isLost
+      ? wrong(`it answered before, but not now: ${answer.fault.clause}`)
+      : judge(answer, target, url, sought);
+    if (verdict.kind === "reached")
+      return target.role === "site" ? verdictOnPage(target.url, target.route, sought, { ...ports, ask }) : verdict;
+    if (isLost) failures += 1;
+    if (!verdict.mayPass || failures === FAILED_TRIES || now() >= until || signal?.aborted) return verdict;
   }
 }
 
-function judge(
-  answer: HostAnswer,
-  { route }: HostTarget,
-  url: URL,
-  { hosts, worker, before }: SoughtDeployment,
-): HostVerdict {
+/** The verdict on a site that has answered with the new version once. */
+async function verdictOnPage(
+  url: string,
+  route: PublicRoute,
+  sought: SoughtDeployment,
+  { ask, now, pause, signal }: ArrivalPorts & { readonly ask: AskHost },
+): Promise<HostVerdict> {
+  const until = now() + (sought.hasOwnWorker ? OWN_PAGE_MILLIS : PROPAGATION_MILLIS);
+  const before = sought.before?.get(url);
+  // While a new route spreads, some requests still go straight to the server.
+  const maySpread = sought.isTaking && route.kind === "route";
+  let verdict = unverified("its first page has no Meridian-Request-Id, so the server or your own code has answered");
+  for (let failures = 0; ; await pause(PROPAGATION_PAUSE_MILLIS as Millis)) {
+    const isLast = now() >= until;
+    const page = await firstPage(url, unusedQuery(route, sought, now()), ask);
+    const cause = whyBroken(page, before);
+    if (cause !== undefined) [verdict, failures] = [wrong(cause), failures + 1];
+    else if (page.isMeridians || !maySpread)
+      return { kind: "reached", doubt: whyDoubtful(page, before), warning: await warnOfPlainHttp(new URL(url), ask) };
+    if (failures === FAILED_TRIES || isLast || signal?.aborted) return verdict;
+  }
+}
+
+function judge(answer: HostAnswer, { route }: HostTarget, url: URL, { hosts, worker }: SoughtDeployment): HostVerdict {
   if ("fault" in answer) {
-    if ("status" in (before?.get(url.href) ?? {}))
-      return wrong(`it answered before, but not now: ${answer.fault.clause}`);
     const hasRecord = route.kind === "domain" || hosts.records.some(({ name }) => name === url.hostname);
     return judgeFault(answer.code, answer.fault, hasRecord ? "record" : "unknown");
   }
@@ -162,32 +213,11 @@ function judgeFault(code: string, { kind, clause }: ConnectionFault, dns: "recor
   return unverified(`this machine cannot ask it: ${clause}`);
 }
 
-/** The errors of `Proxy-Status` that mean that Meridian did not get through to its origin (RFC 9209 section 2.3). */
-const NO_ORIGIN =
-  /(?:^|, *)meridian;error=(dns_\w+|tls_\w+|connection_(?:refused|timeout|terminated)|destination_\w+|http_(?:response_timeout|protocol_error)|proxy_(?:loop_detected|configuration_error|internal_error))/;
-
-/** `before`: the host's answer without Meridian, if this run has taken it. */
-function judgeOrigin(answer: HostAnswer, url: URL, before: HostAnswer | undefined): HostVerdict {
-  if ("fault" in answer) return wrong(`Meridian answers, but not for its first page: ${answer.fault.clause}`);
-  const { status, fields } = answer;
-  const error = NO_ORIGIN.exec(fields["proxy-status"] ?? "")?.[1];
-  if (error !== undefined && status >= 500)
-    return wrong(`it reaches Meridian, but Meridian does not reach the origin (${status}, ${error})`);
-  if (before === undefined || "fault" in before || before.status === status) return { kind: "reached" };
-  // A waiting room or a page for maintenance says when to return.
-  if (status >= 500 && before.status < 500 && fields["retry-after"] === undefined)
-    return wrong(`its first page answered with ${before.status} before, and with ${status} through Meridian`);
-  const isLoop = fields.location !== undefined && resolved(fields.location, url.href)?.href === url.href;
-  return isLoop && fields["set-cookie"] === undefined
-    ? wrong("its first page redirects to itself through Meridian: check the origin's url, and the zone's SSL mode")
-    : { kind: "reached" };
-}
-
 /** A site that reaches the deployment is also asked on plain HTTP. A response that Meridian has not seen is as before. */
-async function judgePlainHttp(page: URL, ask: NonNullable<ArrivalPorts["ask"]>): Promise<HostVerdict> {
+async function warnOfPlainHttp(page: URL, ask: AskHost): Promise<string | undefined> {
   const url = plainUrlOf(page);
-  if (url === undefined) return { kind: "reached" };
+  if (url === undefined) return undefined;
   const answer = await ask(url, {});
   const fault = "fault" in answer || !isFromMeridian(answer) ? undefined : whyNotRedirected(url, answer);
-  return { kind: "reached", ...(fault !== undefined && { warning: `${fault}. ${REDIRECT_ADVICE}` }) };
+  return fault && `${fault}. ${REDIRECT_ADVICE}`;
 }

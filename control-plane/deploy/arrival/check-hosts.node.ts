@@ -9,7 +9,8 @@ export type Output = Readonly<Record<"out" | "err", (line: string) => void>>;
 /** What the check of the hosts has found. */
 export interface Arrivals {
   readonly faults: readonly string[];
-  readonly unverified: number;
+  /** What could not be checked, as clauses for the last line. */
+  readonly doubts: readonly string[];
   readonly reached: readonly HostTarget[];
 }
 
@@ -31,7 +32,7 @@ export async function checkHosts(
   if (targets.length > 0) output.err("Checking the hosts. A new route or certificate may take two minutes.");
   const faults: string[] = [];
   const reached = new Set<HostTarget>();
-  let unverified = 0;
+  const doubts: string[] = [];
   await Promise.all(
     targets.map(async (target) => {
       const verdict = await verdictOn(target, sought, ports);
@@ -39,16 +40,17 @@ export async function checkHosts(
       if (verdict.kind === "reached") {
         reached.add(target);
         output.out(`${target.name} reaches this deployment.`);
+        if (verdict.doubt !== undefined) doubts.push(`${target.name} is not verified (${verdict.doubt})`);
         if (verdict.warning !== undefined) output.err(`warning: ${verdict.warning}.`);
       } else if (verdict.kind === "wrong") {
         faults.push(`${target.name}: ${verdict.cause}.`);
         failure.abort();
       } else {
-        unverified += 1;
+        doubts.push(`${target.name} is not verified`);
         output.err(`warning: ${target.name} is not verified: ${verdict.cause}.`);
       }
     }),
   );
   if (interrupt.aborted) faults.push(INTERRUPTED);
-  return { faults, unverified, reached: targets.filter((target) => reached.has(target)) };
+  return { faults, doubts, reached: targets.filter((target) => reached.has(target)) };
 }

@@ -8,7 +8,7 @@ import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { bareValue } from "../../input/bare-value.ts";
 import { ACCESS_VARIABLES, ApiClient } from "../../operations/client.node.ts";
-import { describeFailure } from "../../operations/failure.ts";
+import { type CommandFailure, describeFailure } from "../../operations/failure.ts";
 import { OPERATION_LIMITS } from "../../operations/limits.ts";
 import { makeToken } from "../secrets/new-token.node.ts";
 import { hostConnector } from "./arrival.node.ts";
@@ -24,11 +24,17 @@ export function makeRunToken(): { readonly token: string; readonly options: read
   return { token, options: ["--var", `${RUN_TOKEN_VARIABLE}:${record.sha256}:${Date.now() + RUN_TOKEN_MILLIS}`] };
 }
 
-/** Calls of the control API. Each returns why it has failed, if it has. */
+/** What Meridian got for a first page. `skipped` says nothing about the origin. */
+export type Rehearsed =
+  | { readonly kind: "answered"; readonly status: number }
+  | { readonly kind: "no-origin" | "skipped"; readonly cause: string };
+
+/** Calls of the control API. */
 export interface Rehearsal {
+  /** Returns why it has failed, if it has. */
   purge(routes: readonly PublicRoute[]): Promise<string | undefined>;
-  /** Fails only if the origin is known to fail. A page that is not cached cannot be requested. */
-  request(url: string, region: RegionId): Promise<string | undefined>;
+  /** Follows the origin's redirects, but runs none of the route's actions. */
+  request(url: string, region: RegionId): Promise<Rehearsed>;
 }
 
 /** The calls of the API at `api`, until `signal`. Undefined if no request may leave this machine. */
@@ -55,6 +61,8 @@ export function rehearsalAt(api: string, token: string, signal: AbortSignal): Re
   };
 }
 
+const clauseOf = (failure: CommandFailure): string => (describeFailure(failure)[0] ?? "").replace(/\.$/, "");
+
 async function purge(client: ApiClient, routes: readonly PublicRoute[]): Promise<string | undefined> {
   const hosts = [...new Set(routes.map(hostPattern))];
   // No scope is like `*example.com`.
@@ -66,18 +74,30 @@ async function purge(client: ApiClient, routes: readonly PublicRoute[]): Promise
     { query: {}, body },
     { timeoutMillis: timeoutSeconds * 1000 + answerMillis },
   );
-  if (answer.kind === "failed") return describeFailure(answer.failure)[0]?.replace(/\.$/, "");
+  if (answer.kind === "failed") return clauseOf(answer.failure);
   return answer.status === 200 ? undefined : `the purge was not complete after ${timeoutSeconds} s`;
 }
 
-async function request(client: ApiClient, url: string, region: RegionId): Promise<string | undefined> {
-  let [fault, hasBegun]: [string | undefined, boolean] = [undefined, false];
+async function request(client: ApiClient, url: string, region: RegionId): Promise<Rehearsed> {
+  let result: Rehearsed = { kind: "skipped", cause: `the first page is not cached in ${region}` };
+  let hasBegun = false;
   const body = { urls: [url], regions: [region] };
   const failure = await client.follow(ROUTES.prefetch, { body }, FIRST_PAGE_MILLIS, (line) => {
     hasBegun = true;
-    if (line.kind === "visited" && [502, 504].includes(line.status)) fault = `it answers with ${line.status}`;
+    if (line.kind === "failed") result = { kind: "skipped", cause: line.detail.replace(/\.$/, "") };
+    if (line.kind === "visited") result = resultOf(line.status, line.outcome);
     return "more";
   });
-  const isSilent = hasBegun && failure?.kind === "unreachable" && /TIMEOUT/.test(failure.code);
-  return isSilent ? `no response came within ${FIRST_PAGE_MILLIS / 1000} s` : fault;
+  if (failure === undefined) return result;
+  return hasBegun && failure.kind === "unreachable" && /TIMEOUT/.test(failure.code)
+    ? { kind: "no-origin", cause: `no response came within ${FIRST_PAGE_MILLIS / 1000} s` }
+    : { kind: "skipped", cause: clauseOf(failure) };
+}
+
+function resultOf(status: number, outcome: string): Rehearsed {
+  if (status === 502 || status === 504) return { kind: "no-origin", cause: `it answers with ${status}` };
+  // A region that has just started may still be cut off.
+  return outcome === "error"
+    ? { kind: "skipped", cause: `Meridian answers with ${status}` }
+    : { kind: "answered", status };
 }

@@ -18,6 +18,7 @@ import {
   controlNames,
   type HostProposal,
   type HostState,
+  isPresumedNew,
   likelySites,
   type NoProposal,
   proposeHosts,
@@ -58,7 +59,7 @@ export async function chooseHosts(wanted: Wanted, dialogue: Dialogue): Promise<C
     settings.environment === undefined ? "your site, such as www" : `${settings.environment}, such as staging`;
   const prompt = `The host at which visitors reach ${subject}.example.com [${staysOnWorkersDev ? "only workers.dev" : "stop"}]: `;
   dialogue.say(`${settings.name} is not deployed yet, and has no hosts.`);
-  const propose = (sites: readonly string[]) => proposalFor(sites, accounts, wanted);
+  const propose = (sites: readonly string[], routed: readonly string[]) => proposalFor(sites, routed, accounts, wanted);
   const choice = await askForHosts({ likely: likelySites(config, settings), propose, prompt }, dialogue);
   if (choice.kind === "unnamed" && staysOnWorkersDev) return { kind: "kept" };
   if (choice.kind !== "proposal") {
@@ -79,6 +80,7 @@ const hostsFor = (account: Account, settings: PlatformSettings, names: readonly 
 /** The proposal in the one account that serves the first of these hosts. */
 async function proposalFor(
   sites: readonly string[],
+  routed: readonly string[],
   accounts: readonly NamedAccount[],
   { config, settings }: Wanted,
 ): Promise<(HostProposal & { readonly accountId: string | undefined }) | NoProposal> {
@@ -102,8 +104,11 @@ async function proposalFor(
   const { account } = found;
   const controls = controlNames(config, settings, zoneOf(found.hosts, first)?.name ?? "");
   const hosts = await hostsFor(account, settings, [...sites, ...controls]);
-  const stateOf = async (host: string): Promise<HostState> =>
-    whyNoZone(hosts, host) === undefined ? (recordedState(hosts, host, config) ?? observedState(host)) : "unknown";
+  const stateOf = async (host: string): Promise<HostState> => {
+    if (whyNoZone(hosts, host) !== undefined) return "unknown";
+    const isNew = !routed.includes(host) && isPresumedNew(hosts, host, config, settings);
+    return recordedState(hosts, host, config) ?? (isNew ? "absent" : observedState(host));
+  };
   const states = await Promise.all(sites.map(async (host) => ({ host, state: await stateOf(host) })));
   const proposal = proposeHosts(states, controls, hosts, { config, settings });
   if (proposal.kind === "refused") return proposal;

@@ -103,6 +103,21 @@ export function recordedState(hosts: AccountHosts, host: string, config: Config)
   return hosts.lookedUp.includes(host) && !isOrigin(host, config) ? "absent" : undefined;
 }
 
+/**
+ * Whether a host whose records cannot be read counts as a new name, and is therefore not requested: resolvers would
+ * remember it as missing for half an hour (RFC 2308). An environment gets an unused name, unless it gets the site's own.
+ */
+export function isPresumedNew(
+  hosts: AccountHosts,
+  host: string,
+  config: Config,
+  { environment }: PlatformSettings,
+): boolean {
+  const isSent = Object.values(config.origins).some((origin) => origin.host?.toLowerCase() === host);
+  const isSites = isSent || isOrigin(host, config) || host.replace(/^www\./, "") === zoneOf(hosts, host)?.name;
+  return environment !== undefined && !isSites;
+}
+
 const isOrigin = (host: string, { origins }: Config): boolean =>
   Object.values(origins).some(({ url }) => new URL(url).hostname === host);
 
@@ -162,6 +177,8 @@ function describeSite(
     return `${rival.pattern} belongs to ${ownerOf(rival)}, which may then no longer get this host's requests.`;
   });
   const doubt = state === "unknown" ? ["That record must be proxied, which could not be checked."] : [];
+  if (state === "absent" && !hosts.lookedUp.includes(host))
+    doubt.push(`If it has a DNS record already, which could not be checked, answer ${host}/* to keep that.`);
   const origin = borrowedOrigin(host, config);
   const instead = state === "absent" ? "" : ", instead of any other site or redirect that it has today";
   const pages = origin === undefined ? [] : [`It will show the pages of ${origin}${instead}.`];

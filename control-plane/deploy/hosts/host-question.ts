@@ -11,7 +11,8 @@ export type HostChoice<Proposal> = Proposal | { readonly kind: "declined" | "unn
 export interface HostQuestion<Proposal> {
   /** The hosts to propose first. */
   readonly likely: readonly string[];
-  readonly propose: (hosts: readonly string[]) => Promise<Proposal | NoProposal>;
+  /** `routed` are those that the person wrote as a route, so they exist. */
+  readonly propose: (hosts: readonly string[], routed: readonly string[]) => Promise<Proposal | NoProposal>;
   /** Asks for a host while there is no proposal. */
   readonly prompt: string;
 }
@@ -23,8 +24,9 @@ export async function askForHosts<Proposal extends { readonly kind: "proposal"; 
   { likely, propose, prompt }: HostQuestion<Proposal>,
   { say, ask }: Dialogue,
 ): Promise<HostChoice<Proposal>> {
-  const show = async (hosts: readonly string[]): Promise<Proposal | undefined> => {
-    const result = await propose(hosts);
+  const show = async (hosts: readonly string[], answer = ""): Promise<Proposal | undefined> => {
+    const routed = hostsIn(answer.match(/[^\s,]+\/\*/g)?.join() ?? "") ?? [];
+    const result = await propose(hosts, routed);
     for (const line of ["", ...result.lines, ""]) say(line);
     return result.kind === "proposal" ? result : undefined;
   };
@@ -36,6 +38,6 @@ export async function askForHosts<Proposal extends { readonly kind: "proposal"; 
     if (proposal !== undefined && /^y(?:es)?$/i.test(answer)) return proposal;
     const hosts = hostsIn(answer);
     if (hosts === undefined) say(`"${answer}" is not a host such as www.example.com.`);
-    else proposal = await show(hosts);
+    else proposal = await show(hosts, answer);
   }
 }

@@ -15,7 +15,12 @@ import {
   publicRoutes,
   type WrittenRoute,
 } from "../../../config/deployment/platform-settings.ts";
-import { type PublicRoute, ROUTES_VARIABLE, siteRoutes } from "../../../config/deployment/public-routes.ts";
+import {
+  hostPattern,
+  type PublicRoute,
+  ROUTES_VARIABLE,
+  siteRoutes,
+} from "../../../config/deployment/public-routes.ts";
 import { REQUIRED_SECRETS, secretsNeeded } from "../../../config/schema/secrets.ts";
 import { isAttended } from "../../input/attended.ts";
 import { withDocumentPaths } from "../../package/locations.node.ts";
@@ -36,7 +41,7 @@ import { describeUnread, liveWorker } from "../account/live-worker.node.ts";
 import { whyForeign } from "../account/ownership.ts";
 import { describeFailure, describeToken, type LiveWorker, undeployCommand, wayBack } from "../account/what-is-live.ts";
 import { arrivalPorts, hostConnector } from "../arrival/arrival.node.ts";
-import { type HostTarget, targetsOf } from "../arrival/arrival.ts";
+import { type HostTarget, pagesBefore, type SoughtDeployment, targetsOf } from "../arrival/arrival.ts";
 import { checkHosts, type Output } from "../arrival/check-hosts.node.ts";
 import { type HitPorts, reportHit } from "../arrival/first-hit.ts";
 import { makeRunToken, rehearsalAt } from "../arrival/rehearsal.node.ts";
@@ -124,6 +129,7 @@ interface Run extends Publication {
   readonly plan: RoutePlan;
   readonly interrupt: AbortSignal;
   readonly runToken: string;
+  readonly baseline: Pick<SoughtDeployment, "newNames" | "before">;
 }
 
 /** Deploys, and checks the result. */
@@ -150,8 +156,18 @@ export async function publish(
   const plan = planRoutes(hosts, before, settings, controlHost);
   for (const line of describeFurtherHosts(plan.held, settings, config)) output.err(line);
   const hooks = await compareHooks(account, wanted, before);
+  const baseline = await baselineOf(wanted, hosts, ports);
   const [runToken, interruption] = [makeRunToken(), new AbortController()];
-  const run = { ...wanted, account, before, hosts, plan, interrupt: interruption.signal, runToken: runToken.token };
+  const run = {
+    ...wanted,
+    account,
+    before,
+    hosts,
+    plan,
+    baseline,
+    interrupt: interruption.signal,
+    runToken: runToken.token,
+  };
   const words = [
     ...wranglerOptions(settings),
     ...hooks.options,
@@ -168,6 +184,7 @@ export async function publish(
       { words, secrets },
       plan.held.length > 0 ? plan.first : undefined,
     );
+    await account.renew?.();
     if (result.kind === "failed") return fail(await describeUpload(run, result.code, hooks.advice, newToken));
     checked = await putIntoService(run, result, ports, output);
   } finally {
@@ -176,8 +193,9 @@ export async function publish(
 
   const token = newToken === undefined ? [] : ["Keep the admin token above: it is not shown again."];
   const hadSite = plan.held.length === 0 || siteRoutes(attachedTo(hosts, settings), controlHost).length > 0;
-  const [back = `There is no version to roll back to. To take Meridian off the site:  ${undeployCommand(settings)}`] =
-    hadSite ? wayBack(before, settings) : [];
+  const [back = `To take Meridian off the site:  ${undeployCommand(settings)}`] = hadSite
+    ? wayBack(before, settings)
+    : [];
   if (checked.faults.length > 0) {
     return fail([
       `Version ${result.version} is ${hadSite ? "live" : "uploaded"}, but:`,
@@ -192,14 +210,30 @@ export async function publish(
   // An environment without a site has no misses.
   if (checked.targets.some(({ role }) => role === "site"))
     await reportShields(config, { api: apiIn(checked.reached), newToken }, output);
-  const doubt =
-    checked.unverified === 0
-      ? ""
-      : " Open the hosts that are not verified in a browser: their responses must have Meridian-Request-Id.";
   const purges = before.code === "meridian" && hadSite ? hooks.advice : [withDocumentPaths(MOVE_PURGES)];
-  for (const line of [`Deployed version ${result.version}.${doubt}`, ...purges, ...token, back]) output.out(line);
+  for (const line of [`Deployed version ${result.version}.`, ...purges, ...token, back]) output.out(line);
   if (audience === "person") await showResult(checked, output);
+  if (checked.doubts.length > 0) output.out(describeDoubts(checked));
   return "done";
+}
+
+/** What the checks must know from before the upload: which names do not exist yet, and the pages that Meridian serves. */
+async function baselineOf(
+  { config, settings }: Publication,
+  hosts: AccountHosts,
+  ports: PublishPorts,
+): Promise<Run["baseline"]> {
+  const newNames = publicRoutes(settings)
+    .filter((route) => route.kind === "domain" && !hosts.attachments.some((one) => isSame(one, route)))
+    .map(hostPattern);
+  const served = targetsOf(attachedTo(hosts, settings), namedHosts(config), entrancesOf(settings, config).controlHost);
+  return { newNames, before: await pagesBefore(served, { newNames }, ports.portsFor()) };
+}
+
+/** The last line of a deployment that could not check everything. */
+function describeDoubts({ doubts, reached, targets }: Checked): string {
+  const advice = " Open the hosts that are not verified in a browser: their responses must have Meridian-Request-Id.";
+  return `Deployed, but ${doubts.join(", and ")}.${reached.length < targets.length ? advice : ""}`;
 }
 
 /** The lines after wrangler has failed with `code`. */
@@ -256,7 +290,7 @@ async function putIntoService(
   ];
   const targets = targetsOf(routes, namedHosts(config), entrancesOf(settings, config).controlHost);
   const held = targets.filter(({ role, route }) => role === "site" && plan.held.some((one) => isSame(one, route)));
-  const sought = { worker: settings.name, version, hosts };
+  const sought = { ...run.baseline, worker: settings.name, version, hosts, hasOwnWorker: settings.hasOwnWorker };
   const first = await checkHosts(
     targets.filter((one) => !held.includes(one)),
     sought,
@@ -269,11 +303,16 @@ async function putIntoService(
   // Behind Access the control host is not verified, but a service token may pass.
   const api = apiIn(targets);
   const rehearsal = api === undefined ? undefined : ports.rehearsalAt(api, run.runToken, interrupt);
-  const taken = await takeSite({ ...run, targets: held, sought, rehearsal }, ports, output);
+  const taken = await takeSite(
+    { ...run, targets: held, sought: { ...sought, isTaking: true }, rehearsal },
+    ports,
+    output,
+  );
+  if (taken.faults.length === 0) await account.renew?.();
   return {
     faults: taken.faults.length > 0 ? taken.faults : (await settle()).faults,
     state: taken.state,
-    unverified: first.unverified + taken.unverified,
+    doubts: [...first.doubts, ...taken.doubts],
     reached: [...taken.reached, ...first.reached],
     targets,
   };

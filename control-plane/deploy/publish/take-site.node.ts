@@ -18,12 +18,13 @@ import { type AccountHosts, attachedTo, isSame, patternsOf, whyNoRequests } from
 import { type LiveWorker, undeployCommand } from "../account/what-is-live.ts";
 import {
   type ArrivalPorts,
-  type HostAnswer,
   type HostTarget,
   PROPAGATION_PAUSE_MILLIS,
+  pagesBefore,
   type SoughtDeployment,
 } from "../arrival/arrival.ts";
 import { type Arrivals, checkHosts, INTERRUPTED, type Output } from "../arrival/check-hosts.node.ts";
+import { describeChange, statusOf } from "../arrival/first-page.ts";
 import type { Rehearsal } from "../arrival/rehearsal.node.ts";
 import type { RoutePlan } from "./route-plan.ts";
 
@@ -69,39 +70,60 @@ export const asBefore = ({ held }: RoutePlan): string[] =>
 
 /** Adds the held routes, checks them, and removes them again unless that passes. */
 export async function takeSite(taking: Taking, ports: TakingPorts, output: Output): Promise<Taken> {
-  const { account, settings, plan, targets, sought, interrupt } = taking;
+  const { account, settings, plan, targets, interrupt } = taking;
   const failed = (faults: readonly string[], state: readonly string[]): Taken => ({
     faults,
     state,
-    unverified: 0,
+    doubts: [],
     reached: [],
   });
-  const { ask, pause } = ports.portsFor(interrupt);
-  const obstacles = await obstaclesTo(taking, ask, pause, output);
-  const before = new Map<string, HostAnswer>();
-  // Resolvers would remember that a new custom domain did not exist.
-  const urls = targets.flatMap(({ route, url }) => (route.kind === "route" && obstacles.length === 0 && url) || []);
-  if (ask !== undefined) await Promise.all(urls.map(async (url) => before.set(new URL(url).href, await ask(url, {}))));
+  const arrival = ports.portsFor(interrupt);
+  const obstacles = await obstaclesTo(taking, arrival, output);
   if (interrupt.aborted) return failed([INTERRUPTED], asBefore(plan));
   if (obstacles.length > 0) return failed(obstacles, asBefore(plan));
+  // The way back needs the login at once, and the control host's certificate may have taken minutes.
+  const [before] = await Promise.all([pagesBefore(targets, taking.sought, arrival), account.renew?.()]);
+  const sought = { ...taking.sought, before };
+  const rehearsed = await Promise.all(targets.map((target) => rehearse(target, { ...taking, sought }, arrival)));
+  const faults = interrupt.aborted ? [INTERRUPTED] : rehearsed.flatMap(({ fault }) => fault ?? []);
+  if (faults.length > 0) return failed(faults, asBefore(plan));
+  const causes = new Set(rehearsed.flatMap(({ skipped }) => skipped ?? []));
+  const unrehearsed = [...causes].map((cause) => `the rehearsal could not run (${cause})`);
 
   output.err(`Adding ${patternsOf(plan.held)}. Unless the check then passes, that is undone.`);
   const undo = (): Promise<string[]> => giveBack(taking, ports.portsFor().pause);
   try {
     if ((await ports.setRoutes(account.id, settings, plan.all)) === "failed")
       return failed([interrupt.aborted ? INTERRUPTED : "wrangler did not set the routes: see above."], await undo());
-    const checked = await checkHosts(targets, { ...sought, before }, { ...ports, interrupt }, output);
-    return { ...checked, state: checked.faults.length === 0 ? [] : await undo() };
+    const checked = await checkHosts(targets, sought, { ...ports, interrupt }, output);
+    const state = checked.faults.length === 0 ? [] : await undo();
+    return { ...checked, doubts: [...unrehearsed, ...checked.doubts], state };
   } catch (error) {
     return failed([(error as Error).message], await undo());
   }
 }
 
-/** Why the routes must not be added, as far as that shows without them. */
+/** The first result that is good, or the last one. Undefined after an interruption. */
+async function patiently<Result>(
+  call: () => Promise<Result>,
+  isGood: (result: Result) => boolean,
+  { pause, signal }: ArrivalPorts,
+): Promise<Result | undefined> {
+  for (let tries = 1; !signal?.aborted; tries += 1) {
+    const result = await call();
+    if (isGood(result) || tries === REHEARSAL_TRIES) return result;
+    await pause(PROPAGATION_PAUSE_MILLIS as Millis);
+  }
+  return undefined;
+}
+
+const whyNoApi = (settings: PlatformSettings, config: Config): string =>
+  entrancesOf(settings, config).controlHost ? "no control API was reached" : "there is no controlHost";
+
+/** Why the routes must not be added, as far as the account and the purge show that. */
 async function obstaclesTo(
   { config, settings, before, plan, targets, sought, rehearsal, interrupt }: Taking,
-  ask: ArrivalPorts["ask"],
-  pause: ArrivalPorts["pause"],
+  ports: ArrivalPorts,
   output: Output,
 ): Promise<string[]> {
   const certain = targets.flatMap(({ name, url }) => {
@@ -109,25 +131,17 @@ async function obstaclesTo(
     return cause ? [`${name}: ${cause}.`] : [];
   });
   if (certain.length > 0) return certain;
-  const patiently = async (call: () => Promise<string | undefined>): Promise<string | undefined> => {
-    for (let tries = 1; !interrupt.aborted; tries += 1) {
-      const fault = await call();
-      if (fault === undefined || tries === REHEARSAL_TRIES) return fault;
-      await pause(PROPAGATION_PAUSE_MILLIS as Millis);
-    }
-    return undefined;
-  };
   // Without a route, Meridian has seen none of the site's edits.
   if (before.code === "meridian") {
-    const lacking = entrancesOf(settings, config).controlHost
-      ? "no control API was reached"
-      : "there is no controlHost";
-    const fault = rehearsal === undefined ? lacking : await patiently(() => rehearsal.purge(plan.held));
+    const isPurged = (cause: string | undefined): boolean => cause === undefined;
+    const fault = rehearsal
+      ? await patiently(() => rehearsal.purge(plan.held), isPurged, ports)
+      : whyNoApi(settings, config);
     if (interrupt.aborted) return [];
     const unpurged = `Pages that Meridian has cached for ${patternsOf(plan.held)} earlier were not purged: ${fault}.`;
     const earlier = routesIn(before.variables[ROUTES_VARIABLE] ?? "").map(hostPattern);
     if (fault === undefined) output.out(`Purged what Meridian had cached for ${patternsOf(plan.held)}.`);
-    else if (ask === undefined || !plan.held.some((route) => earlier.includes(hostPattern(route))))
+    else if (ports.ask === undefined || !plan.held.some((route) => earlier.includes(hostPattern(route))))
       output.err(`warning: ${unpurged}`);
     else {
       const command = `npx meridian wrangler triggers deploy${environmentOption(settings)}`;
@@ -137,14 +151,33 @@ async function obstaclesTo(
       ];
     }
   }
+  return [];
+}
+
+/** Has Meridian fetch a host's first page, and compares that with the page which visitors get now. */
+async function rehearse(
+  { name, url }: HostTarget,
+  { config, settings, sought, rehearsal }: Taking,
+  ports: ArrivalPorts,
+): Promise<{ readonly fault?: string; readonly skipped?: string }> {
   const [region] = regionsOf(config);
-  // A team's own code may answer without the origin.
-  if (rehearsal === undefined || region === undefined || settings.hasOwnWorker) return [];
-  const faults = targets.map(async ({ name, url }) => {
-    const fault = url && (await patiently(() => rehearsal.request(url, region)));
-    return fault ? [`${name}: Meridian does not reach the origin, or the origin fails (${fault}).`] : [];
-  });
-  return (await Promise.all(faults)).flat();
+  if (url === undefined || region === undefined) return {};
+  if (rehearsal === undefined) return { skipped: whyNoApi(settings, config) };
+  if (settings.hasOwnWorker) return { skipped: "your own code may answer without the origin" };
+  const before = statusOf(sought.before?.get(url));
+  // A redirect of the zone or of the configuration may keep visitors from the origin's page. Then only the check compares.
+  const mayRedirect = config.routes.some(({ actions }) => actions?.redirect?.hosts || actions?.redirect?.paths);
+  const isComparable = before !== undefined && before < 300 && !mayRedirect;
+  const result = await patiently(
+    () => rehearsal.request(url, region),
+    (one) => one.kind === "answered" && one.status < 400,
+    ports,
+  );
+  if (result?.kind === "skipped") return { skipped: result.cause };
+  if (result?.kind === "no-origin")
+    return { fault: `${name}: Meridian does not reach the origin, or the origin fails (${result.cause}).` };
+  const isWorse = result?.kind === "answered" && result.status >= 400 && isComparable;
+  return isWorse ? { fault: `${name}: ${describeChange(before, result.status)}.` } : {};
 }
 
 /** Removes the held routes, and says who serves their hosts now. */
@@ -156,8 +189,10 @@ async function giveBack({ account, settings, plan, sought }: Taking, pause: Arri
     return removeAttachments(account, settings, hosts, added(hosts));
   };
   await remove();
-  // Cloudflare may still be carrying out the call of an interrupted wrangler, and a refusal may be brief.
+  // Cloudflare may still be carrying out the call of an interrupted wrangler, a refusal may be brief, and the login
+  // may have ended during the check.
   await pause(PROPAGATION_PAUSE_MILLIS as Millis);
+  await account.renew?.();
   const { hosts, refusals } = await remove();
   const gaps = hosts.gaps.filter(({ where }) => where === "anywhere");
   const unknown = plan.held.filter((route) => gaps.some(({ kind }) => kind === route.kind));

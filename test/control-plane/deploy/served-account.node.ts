@@ -10,7 +10,11 @@ import { type Account, callerOf } from "../../../control-plane/deploy/account/ac
 import { ACCOUNT_ID, API_TOKEN, StandInAccount } from "../../package/cloudflare/account.node.ts";
 
 /** A new account, until the test ends. */
-export async function servedAccount(): Promise<{ readonly cloud: StandInAccount; readonly account: Account }> {
+export async function servedAccount(): Promise<{
+  readonly cloud: StandInAccount;
+  readonly account: Account;
+  readonly endLogin: () => void;
+}> {
   const cloud = new StandInAccount();
   const server = createServer(async (request, response) => {
     const init = { method: request.method, headers: { authorization: `${request.headers.authorization}` } };
@@ -22,7 +26,11 @@ export async function servedAccount(): Promise<{ readonly cloud: StandInAccount;
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void server.close());
   const base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  return { cloud, account: { id: ACCOUNT_ID, call: callerOf(base, { authorization: `Bearer ${API_TOKEN}` }) } };
+  const headers = { authorization: `Bearer ${API_TOKEN}` };
+  // Like that of `wrangler login`, the token works until `endLogin`, and again after a renewal.
+  const endLogin = (): void => void Object.assign(headers, { authorization: "Bearer ended" });
+  const renew = async (): Promise<void> => void Object.assign(headers, { authorization: `Bearer ${API_TOKEN}` });
+  return { cloud, account: { id: ACCOUNT_ID, call: callerOf(base, headers), renew }, endLogin };
 }
 
 /** What a Worker has besides Meridian's code and objects, or instead of them. */

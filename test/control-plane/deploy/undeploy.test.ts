@@ -19,7 +19,7 @@ interface Situation {
 
 async function undeployed(situation: Situation) {
   const { attached = [WWW, SHOP, CONTROL], routes = attached, configuration = "", hosts = [] } = situation;
-  const { cloud, account } = await servedAccount();
+  const { cloud, account, endLogin } = await servedAccount();
   putVersion(cloud, situation.live ?? { variables: { MERIDIAN_DEPLOYED_CONTROL_HOST: CONTROL } });
   attach(cloud, attached);
   attach(cloud, ["blog.example.com/*"], "blog");
@@ -29,7 +29,11 @@ async function undeployed(situation: Situation) {
     settings,
     configuration,
     hosts,
-    confirm: async () => !situation.isDeclined,
+    async confirm() {
+      // A person may take long to answer.
+      endLogin();
+      return !situation.isDeclined;
+    },
   });
   expect(cloud.routes.delete("blog.example.com/*")).toBe(true);
   return { ...result, said: result.lines.join("\n"), left: patternsIn(cloud) };

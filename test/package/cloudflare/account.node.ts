@@ -69,6 +69,14 @@ export class StandInAccount {
   /** Calls, as method and path, for which the token has no permission. */
   forbidden: RegExp | undefined;
   readonly unknownCalls: string[] = [];
+  /** The token of `wrangler login` that has not ended. It has no scope for DNS (wrangler's `DefaultScopes`). */
+  login: string | undefined;
+
+  /** Replaces that token, and returns the new one. */
+  renewLogin(): string {
+    this.login = randomUUID();
+    return this.login;
+  }
 
   /** The version that gets a Worker's requests. */
   live = (name: string): ScriptVersion | undefined => this.workers.get(name)?.deployments[0];
@@ -77,9 +85,12 @@ export class StandInAccount {
   async answer(request: Request): Promise<Response> {
     const { pathname, searchParams } = new URL(request.url);
     const call = `${request.method} ${pathname.replace("/client/v4", "").replace(`/accounts/${ACCOUNT_ID}/workers`, "")}`;
+    // RFC 6749 section 6.
+    if (call === "POST /oauth2/token") return Response.json({ access_token: this.renewLogin(), expires_in: 3600 });
+    const token = request.headers.get("authorization")?.replace("Bearer ", "") ?? "";
+    const isAllowed = token === API_TOKEN || (token === this.login && !call.endsWith("/dns_records"));
     try {
-      if (request.headers.get("authorization") !== `Bearer ${API_TOKEN}` || this.forbidden?.test(call))
-        throw forbidden();
+      if (!isAllowed || this.forbidden?.test(call)) throw forbidden();
       const result = (await this.#ofWorker(call, request)) ?? (await this.#ofAccount(call, searchParams, request));
       if (result instanceof Response) return result;
       if (/^GET \/(?:accounts|memberships|zones)$/.test(call)) return pageOf(result as unknown[], searchParams);

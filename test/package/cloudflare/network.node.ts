@@ -4,7 +4,7 @@
 // keeps a request's scheme ("Encryption modes", "Full"), and the server's port 80 is as certbot sets it up.
 
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { createServer as createPlainServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer } from "node:https";
 import { type AddressInfo, createServer as createDoor, type Socket } from "node:net";
@@ -18,6 +18,7 @@ import {
 } from "miniflare";
 import { API_TOKEN, type ScriptVersion, StandInAccount } from "./account.node.ts";
 import { ZONE_CERTIFICATE, ZONE_KEY } from "./certificate.ts";
+import type { StandInResolver } from "./resolver.node.ts";
 
 const API_HOST = "api.cloudflare.test";
 /** The first byte of a TLS connection (RFC 8446 section 5.1). */
@@ -35,13 +36,16 @@ export class StandInNetwork {
   /** The page that the server has now. */
   page = PAGE;
   /** What a Worker's fetch of the server gets. Cloudflare answers a refused connection with 521 ("5xx errors"). */
-  server: "up" | "refusing" | "hanging" = "up";
+  server: "up" | "refusing" | "hanging" | "forbidding" = "up";
+  /** For how many requests routes still spread, so that every second one goes straight to the server. */
+  spreading = 0;
   /** Called with each request from the user's machine, when its response is ready. The response waits for it. */
   beforeResponse: ((request: Request) => Promise<void> | void) | undefined;
   readonly #runtimes = new Map<string, { readonly id: string; readonly runtime: Promise<Miniflare> }>();
   readonly #secure = createServer({ cert: ZONE_CERTIFICATE, key: ZONE_KEY }, this.#listener("https"));
   readonly #plain = createPlainServer(this.#listener("http"));
   #home = "";
+  #resolver: StandInResolver | undefined;
   readonly #sockets = new Set<Socket>();
   readonly #server = createDoor((socket) => {
     this.#sockets.add(socket.on("error", () => socket.destroy()).on("close", () => this.#sockets.delete(socket)));
@@ -54,8 +58,10 @@ export class StandInNetwork {
   });
 
   /** Listens, and returns the variables that send a command's requests here. `home` replaces the user's settings. */
-  async start(home: string): Promise<Record<string, string | undefined>> {
+  async start(home: string, resolver?: StandInResolver): Promise<Record<string, string | undefined>> {
     this.#home = home;
+    this.#resolver = resolver;
+    resolver?.update(this.account);
     await once(this.#server.listen(0, "127.0.0.1"), "listening");
     writeFileSync(join(home, "zone.pem"), ZONE_CERTIFICATE);
     const inherited = Object.keys(process.env).filter((name) => /^(?:CLOUDFLARE|CF)_|_proxy$/i.test(name));
@@ -64,14 +70,25 @@ export class StandInNetwork {
       HOME: home,
       XDG_CONFIG_HOME: home,
       STAND_IN_PORT: `${(this.#server.address() as AddressInfo).port}`,
+      STAND_IN_RESOLVER: resolver?.folder,
       NODE_OPTIONS: `--import=${new URL("only-loopback.mjs", import.meta.url)}`,
       NODE_EXTRA_CA_CERTS: join(home, "zone.pem"),
       CLOUDFLARE_API_BASE_URL: `https://${API_HOST}/client/v4`,
       CLOUDFLARE_API_TOKEN: API_TOKEN,
+      WRANGLER_TOKEN_URL: `https://${API_HOST}/oauth2/token`,
       WRANGLER_HIDE_BANNER: "true",
       WRANGLER_SEND_ERROR_REPORTS: "false",
       npm_config_update_notifier: "false",
     };
+  }
+
+  /** Leaves a `wrangler login` whose token has just ended. wrangler renews it when it next runs without an API token. */
+  endLogin(): void {
+    const folder = join(this.#home, ".wrangler/config");
+    const login = `oauth_token = "ended"\nexpiration_time = "${new Date(0).toISOString()}"\nrefresh_token = "again"\n`;
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, "default.toml"), login);
+    this.account.login = undefined;
   }
 
   async stop(): Promise<void> {
@@ -83,12 +100,14 @@ export class StandInNetwork {
   /** The response that a visitor gets. */
   async visit(request: Request): Promise<Response> {
     const { hostname, protocol } = new URL(request.url);
-    if (hostname === API_HOST) return this.account.answer(request);
+    if (hostname === API_HOST) return this.account.answer(request).finally(() => this.#resolver?.update(this.account));
     const { records, routes, domains, workers } = this.account;
     if (records.get(hostname) === false) return new Response(...fromServer(this.page, request.url));
     const devName = hostname.replace(/\.team\.workers\.dev$/, "");
+    const route = records.has(hostname) ? routeFor(new URL(request.url), [...routes.keys()]) : undefined;
+    const isRouted = route !== undefined && (this.spreading === 0 || this.spreading-- % 2 === 0);
     const worker =
-      (records.has(hostname) ? routes.get(routeFor(new URL(request.url), [...routes.keys()]) ?? "") : undefined) ??
+      (isRouted ? routes.get(route) : undefined) ??
       domains.get(hostname) ??
       (workers.get(devName)?.workersDev ? devName : undefined);
     const ray = { "cf-ray": "0-FRA" };
@@ -177,6 +196,7 @@ export class StandInNetwork {
         outboundService: ({ url, headers }) => {
           if (!this.account.records.has(new URL(url).hostname)) return new WorkerResponse(null, { status: 530 });
           if (this.server === "refusing") return new WorkerResponse(null, { status: 521 });
+          if (this.server === "forbidding") return new WorkerResponse("No Workers", { status: 403 });
           if (this.server === "hanging") return new Promise(() => undefined);
           if (url.startsWith("http:")) this.atPort80.push(Object.fromEntries(headers));
           else this.lastKey = headers.get("x-origin-key");

@@ -7,12 +7,12 @@ import { afterEach, expect, test, vi } from "vitest";
 import type { AccountHosts } from "../../../../control-plane/deploy/account/attachments.ts";
 import { arrivalPorts } from "../../../../control-plane/deploy/arrival/arrival.node.ts";
 import {
-  type HostAnswer,
   PROPAGATION_MILLIS,
   PROPAGATION_PAUSE_MILLIS,
   targetsOf,
   verdictOn,
 } from "../../../../control-plane/deploy/arrival/arrival.ts";
+import type { HostAnswer } from "../../../../control-plane/deploy/arrival/first-page.ts";
 import { connectionFault } from "../../../../control-plane/site/connection-faults.ts";
 
 afterEach(() => vi.unstubAllEnvs());

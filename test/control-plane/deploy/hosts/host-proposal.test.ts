@@ -9,6 +9,7 @@ import {
   controlNames,
   type HostState,
   hostsIn,
+  isPresumedNew,
   lacksHosts,
   likelySites,
   proposeHosts,
@@ -141,6 +142,14 @@ test("an origin without a record of its own is not taken for a new name, because
   const hosts = { ...ACCOUNT, lookedUp: [SITE, "new.example.com"] };
   const states = [SITE, "new.example.com", "unread.example.com"].map((host) => recordedState(hosts, host, configOf()));
   expect(states).toEqual([undefined, "absent", undefined]);
+});
+
+test("an environment's host is presumed to be new, unless it is one of the site's", () => {
+  const config = configOf({ url: "https://origin.example.com", host: "shop.example.com" });
+  const names = ["staging.", "origin.", "shop.", "www.", ""].map((label) => `${label}example.com`);
+  const presumed = (environment?: string) =>
+    names.filter((host) => isPresumedNew(ACCOUNT, host, config, { environment }));
+  expect([presumed("qa"), presumed()]).toEqual([["staging.example.com"], []]);
 });
 
 test.each<[PlatformSettings, boolean]>([

@@ -9,13 +9,23 @@ import {
   type WrittenRoute,
 } from "../../../../config/deployment/platform-settings.ts";
 import { configSchema } from "../../../../config/schema/schema.ts";
-import type { HostAnswer } from "../../../../control-plane/deploy/arrival/arrival.ts";
+import type { HostAnswer } from "../../../../control-plane/deploy/arrival/first-page.ts";
+import type { Rehearsed } from "../../../../control-plane/deploy/arrival/rehearsal.node.ts";
 import { type PublishPorts, publish } from "../../../../control-plane/deploy/publish/publish.node.ts";
 import { connectionFault } from "../../../../control-plane/site/connection-faults.ts";
 import { attach, patternsIn, putVersion, servedAccount, type Uploaded, written } from "../served-account.node.ts";
 
 const [WWW, SHOP, CONTROL] = ["www.example.com/*", "shop.example.net/*", "cdn-control.example.com"];
 const answer = (status: number, fields: object = {}): HostAnswer => ({ status, fields: { "cf-ray": "1", ...fields } });
+const own = (status: number, fields: object = {}): HostAnswer =>
+  answer(status, { "meridian-request-id": "1", ...fields });
+const ofOrigin = (status: number, fields: object = {}): HostAnswer =>
+  own(status, { "cache-status": `meridian-shard;fwd=uri-miss;fwd-status=${status}`, ...fields });
+/** A site whose first page redirects to `page`. */
+const behindRedirect =
+  (page: HostAnswer) =>
+  ({ pathname }: URL) =>
+    pathname === "/" ? ofOrigin(302, { location: "/en/" }) : page;
 const TIMEOUT: HostAnswer = { code: "UND_ERR_HEADERS_TIMEOUT", fault: connectionFault("UND_ERR_HEADERS_TIMEOUT", "") };
 const NO_ORIGIN = answer(502, { "proxy-status": "meridian;error=connection_refused" });
 const RECORDED = { MERIDIAN_DEPLOYED_CONTROL_HOST: CONTROL, MERIDIAN_ROUTES: JSON.stringify([{ pattern: WWW }]) };
@@ -28,11 +38,18 @@ interface Situation {
   readonly live?: Uploaded;
   readonly attached?: readonly string[];
   /** The answers through Meridian to requests for a page, and to the check, for hosts that begin with `failing`. */
-  readonly page?: HostAnswer;
+  readonly page?: HostAnswer | ((url: URL) => HostAnswer);
   readonly check?: HostAnswer;
   readonly failing?: string;
+  /** The page from the server, or from the version before. */
+  readonly earlier?: Situation["page"];
+  readonly rehearsed?: Rehearsed;
+  /** Requests for a page that still go to the server after the routes are set. */
+  readonly spreading?: number;
+  /** The step during which the login ends. */
+  readonly loginEnds?: string;
   /** The step that fails, and that at which the signal comes. */
-  readonly refused?: "purge" | "request" | "routes";
+  readonly refused?: "purge" | "routes";
   readonly interrupted?: string;
   /** Calls that are forbidden from the start, and once the routes are set. */
   readonly forbidden?: RegExp;
@@ -43,14 +60,19 @@ interface Situation {
 
 async function deployed(situation: Situation) {
   const { routes = [WWW, CONTROL], live, attached = [], failing = "", refused } = situation;
-  const { cloud, account } = await servedAccount();
+  const { cloud, account, endLogin } = await servedAccount();
   const before = live && putVersion(cloud, live);
   attach(cloud, attached);
   cloud.forbidden = situation.forbidden;
   const [steps, said]: [string[], string[]] = [[], []];
   let [now, interrupt, pending] = [0, (): void => undefined, (): void => undefined];
+  let { spreading = 0 } = situation;
+  /** When each host was first asked for the version. */
+  const checkedAt = new Map<string, number>();
+  let atLastPause: string[] = [];
   const step = (name: string): string | undefined => {
     steps.push(name);
+    if (name === situation.loginEnds) endLogin();
     if (name === situation.interrupted) interrupt();
     return name === refused ? "refused" : undefined;
   };
@@ -67,9 +89,13 @@ async function deployed(situation: Situation) {
     const { hostname } = new URL(url);
     const isCheck = "meridian-deployment" in fields;
     if (isCheck) step(`check ${hostname.split(".")[0]}`);
-    if (!patternsIn(cloud).some((pattern) => hostname.endsWith(pattern.replace(/^\*|\/\*$/g, "")))) return answer(200);
+    if (isCheck && !checkedAt.has(hostname)) checkedAt.set(hostname, now);
+    const at = (page: Situation["page"]) => (typeof page === "function" ? page(new URL(url)) : page);
+    const isRouted = patternsIn(cloud).some((pattern) => hostname.endsWith(pattern.replace(/^\*|\/\*$/g, "")));
+    if (!isRouted || !steps.includes("upload") || (!isCheck && spreading-- > 0))
+      return at(situation.earlier) ?? answer(200);
     const { check, page } = hostname.startsWith(failing) && hostname !== CONTROL ? situation : {};
-    return isCheck ? (check ?? answer(409, { "meridian-deployment": "same" })) : (page ?? answer(200));
+    return isCheck ? (check ?? answer(409, { "meridian-deployment": "same" })) : (at(page) ?? ofOrigin(200));
   };
   const ports: PublishPorts = {
     openAccount: async () => account,
@@ -89,11 +115,18 @@ async function deployed(situation: Situation) {
       now: () => now,
       async pause(time) {
         now += time;
+        atLastPause = patternsIn(cloud);
         pending();
       },
       signal,
     }),
-    rehearsalAt: () => ({ purge: async () => step("purge"), request: async () => step("request") }),
+    rehearsalAt: () => ({
+      purge: async () => step("purge"),
+      async request() {
+        step("request");
+        return situation.rehearsed ?? { kind: "answered", status: 200 };
+      },
+    }),
     onInterrupt(callback) {
       interrupt = callback;
       return () => undefined;
@@ -117,7 +150,18 @@ async function deployed(situation: Situation) {
   } as const;
   const say = (line: string): void => void said.push(line);
   const outcome = await publish(asked, { out: say, err: say }, ports);
-  return { outcome, steps, said: said.join("\n"), hosts: patternsIn(cloud), before, now };
+  const checkedFor = now - Math.max(0, ...checkedAt.values());
+  return {
+    outcome,
+    steps,
+    said: said.join("\n"),
+    last: said.at(-1),
+    hosts: patternsIn(cloud),
+    before,
+    checkedAt,
+    checkedFor,
+    atLastPause,
+  };
 }
 
 describe("a first deployment", () => {
@@ -125,11 +169,15 @@ describe("a first deployment", () => {
     const { outcome, steps, said, hosts } = await deployed({});
     expect(steps).toEqual(["upload", "check cdn-control", "request", "routes", "check www"]);
     expect([outcome, hosts]).toEqual(["done", [WWW, CONTROL]]);
-    expect(said).toContain("off the site:  npx meridian undeploy");
+    expect(said).toMatch(/off the site: {2}npx meridian undeploy$/);
   });
 
   test.each<[string, Situation, string]>([
-    ["the origin fails before the routes", { refused: "request" }, "does not reach the origin"],
+    [
+      "the origin fails before the routes",
+      { rehearsed: { kind: "no-origin", cause: "502" } },
+      "does not reach the origin",
+    ],
     ["wrangler fails after it has set them", { refused: "routes" }, "did not set the routes"],
     ["Cloudflare sets them after wrangler's end", { isLate: true, interrupted: "routes" }, "interrupted"],
     ["the origin fails after them", { page: NO_ORIGIN }, "connection_refused"],
@@ -141,6 +189,14 @@ describe("a first deployment", () => {
     ["the first page times out", { page: TIMEOUT }, "not for its first page"],
     ["the check times out", { check: TIMEOUT }, "it answered before"],
     ["the Worker throws", { page: answer(500) }, "with 200 before, and with 500"],
+    ["the rehearsal gets a 404", { rehearsed: { kind: "answered", status: 404 } }, "with 200 before, and with 404"],
+    ["the origin refuses Meridian", { page: ofOrigin(403) }, "with 403.*firewall"],
+    ["the origin's 404 is cached", { page: own(404, { "cache-status": "meridian-shard;hit" }) }, "with 404"],
+    ["the origin asks Meridian to return later", { page: ofOrigin(503, { "retry-after": "9" }) }, "with 503"],
+    ["the page behind a redirect fails", { page: behindRedirect(ofOrigin(400)) }, "with 400"],
+    ["two pages redirect to each other", { page: behindRedirect(ofOrigin(302, { location: "/" })) }, "SSL mode"],
+    ["no route matches the host", { page: own(404, { "meridian-error": "no-route" }) }, "no route"],
+    ["the login ends during a check that fails", { page: NO_ORIGIN, loginEnds: "check www" }, "connection_refused"],
     ["the page redirects to itself", { page: answer(301, { location: "/" }) }, "SSL mode"],
     ["one of two zones' sites fails", { routes: [WWW, SHOP, CONTROL], failing: "shop", page: NO_ORIGIN }, "shop"],
     ["a custom domain fails", { routes: ["new.example.com", CONTROL], page: NO_ORIGIN }, "new.example.com"],
@@ -152,18 +208,67 @@ describe("a first deployment", () => {
       ],
     ),
   ])("leaves the site as it was within seconds if %s", async (_, situation, cause) => {
-    const { outcome, said, hosts, now } = await deployed(situation);
+    const { outcome, said, hosts, checkedFor } = await deployed(situation);
     expect([outcome, hosts]).toEqual(["failed", [CONTROL]]);
     expect(said).toMatch(new RegExp(`but:\\n.*${cause}.*\\n.*the site is as before`));
-    expect(now).toBeLessThanOrEqual(6_000);
+    expect(checkedFor).toBeLessThanOrEqual(6_000);
   });
 
-  test.each<[string, HostAnswer]>([
-    ["a waiting room", answer(503, { "retry-after": "20" })],
-    ["an access rule", answer(403)],
-    ["a redirect that sets a cookie", answer(302, { location: "/", "set-cookie": "a=1" })],
-  ])("is not undone because of %s", async (_, page) => {
-    expect((await deployed({ page })).outcome).toBe("done");
+  test("does not take the server's page for Meridian's while the route spreads", async () => {
+    expect(await deployed({ spreading: 20, page: ofOrigin(500) })).toMatchObject({
+      outcome: "failed",
+      hosts: [CONTROL],
+    });
+  });
+
+  test("gives the route back without a pause although the login has ended while it waited for the control host", async () => {
+    expect((await deployed({ page: NO_ORIGIN, loginEnds: "check cdn-control" })).atLastPause).toEqual([CONTROL]);
+  });
+
+  const missing = { kind: "answered", status: 404 } as const;
+  const redirecting = { name: "all", origin: "site", actions: { redirect: { paths: [{ from: "/", to: "/en/" }] } } };
+
+  test.each<[string, Situation]>([
+    ["a redirect that sets a cookie", { page: own(302, { location: "/", "set-cookie": "a=1" }) }],
+    ["a route that spreads for a minute", { spreading: 20 }],
+    ["a 404 from which the configuration redirects", { rehearsed: missing, config: { routes: [redirecting] } }],
+    ["a 404 from which the zone redirects", { rehearsed: missing, earlier: answer(301, { location: "https://a/" }) }],
+  ])("passes in spite of %s", async (_, situation) => {
+    expect(await deployed(situation)).toMatchObject({ outcome: "done", last: expect.stringContaining("undeploy") });
+  });
+
+  test.each<[string, Situation, string]>([
+    ["a waiting room", { page: own(503, { "retry-after": "20" }) }, "answers with 503"],
+    ["an access rule", { page: own(403, { "meridian-error": "forbidden" }) }, "answers with 403"],
+    [
+      "an API without a first page",
+      { earlier: answer(404), rehearsed: missing, page: ofOrigin(404) },
+      "404, as before",
+    ],
+    [
+      "a redirect to a login",
+      { earlier: behindRedirect(answer(401)), page: behindRedirect(ofOrigin(401)) },
+      "401, as before",
+    ],
+    ["an error at a new name", { routes: ["new.example.com", CONTROL], page: ofOrigin(403) }, "answers with 403"],
+    ["a challenge", { check: answer(403, { "cf-mitigated": "challenge" }) }, "www.example.com is not verified. Open"],
+    ["a page that never comes through Meridian", { page: answer(200) }, "www.example.com is not verified"],
+    ["a control API that refuses", { rehearsed: { kind: "skipped", cause: "401" } }, "rehearsal could not run .401"],
+    ["a missing control host", { routes: [WWW], config: { controlHost: undefined } }, "rehearsal.*no controlHost"],
+  ])("is not undone because of %s, which its last line reports", async (_, situation, doubt) => {
+    const { outcome, last } = await deployed(situation);
+    expect([outcome, last]).toEqual(["done", expect.stringMatching(new RegExp(`^Deployed, but .*${doubt}`))]);
+  });
+
+  test("waits only briefly for a page that the team's own code may answer", async () => {
+    const { outcome, checkedFor } = await deployed({ page: answer(200), settings: { hasOwnWorker: true } });
+    expect([outcome, checkedFor]).toEqual(["done", 15_000]);
+  });
+
+  test("gives each new name time to appear, also one with a route, and waits for no other", async () => {
+    const routes = ["new.example.com", CONTROL, `${CONTROL}/*`];
+    expect([...(await deployed({ routes })).checkedAt.values()]).toEqual([10_000, 20_000]);
+    expect([...(await deployed({ routes, live: {}, attached: routes })).checkedAt.values()]).toEqual([0, 0]);
   });
 
   test.each([
@@ -218,6 +323,22 @@ describe("a later deployment", () => {
       expect(said).toMatch(new RegExp(`To go back:  npx meridian wrangler rollback ${before}$`));
     },
   );
+
+  test("fails if the origin now refuses Meridian, although the first page is still cached", async () => {
+    const { outcome, said } = await deployed({ ...running, page: ({ search }) => ofOrigin(search === "" ? 200 : 403) });
+    expect([outcome, said]).toEqual(["failed", expect.stringMatching(/with 200 before, and with 403.*rollback/s)]);
+  });
+
+  test.each([
+    ["upload", [CONTROL]],
+    ["check shop", [WWW, SHOP, CONTROL]],
+  ])("removes an old route although the login ends during: %s", async (loginEnds, routes) => {
+    const attached = [WWW, "old.example.com/*", CONTROL];
+    expect(await deployed({ ...running, attached, routes, loginEnds })).toMatchObject({
+      outcome: "done",
+      hosts: routes,
+    });
+  });
 
   test("gives back only the host that it has added, and keeps one that it was to remove", async () => {
     const { outcome, hosts } = await deployed({

@@ -1,0 +1,87 @@
+// Requests a site's first page, and compares it with that page before the deployment. Pure. **Only a page that is known
+// to have become worse fails.** Any other error is a doubt, which `deploy` reports: an access rule or a team's own code
+// may refuse on purpose, and an API may have no first page.
+
+import type { ConnectionFault } from "../../site/connection-faults.ts";
+import { isFromMeridian } from "../../site/plain-http.ts";
+import { resolved } from "../../site/response.ts";
+
+/** Redirects that are followed, as to a language's page. */
+const REDIRECTS = 5;
+
+/** A response's head, or why there is none. `code` is the system's or TLS's. */
+export type HostAnswer =
+  | { readonly status: number; readonly fields: Readonly<Record<string, string | undefined>> }
+  | { readonly code: string; readonly fault: ConnectionFault };
+
+/** Sends a GET with these headers. */
+export type AskHost = (url: string, fields: Readonly<Record<string, string>>) => Promise<HostAnswer>;
+
+/** Where the redirects of a first page end. */
+export interface FirstPage {
+  readonly answer: HostAnswer;
+  /** Whether they return to a URL without having set a cookie. */
+  readonly isLoop: boolean;
+  /** Whether every response came through Meridian. */
+  readonly isMeridians: boolean;
+}
+
+/** Requests `start` with `query`, and follows its redirects to URLs below it. Others may be outside the route. */
+export async function firstPage(start: string, query: string, ask: AskHost): Promise<FirstPage> {
+  const { href } = new URL(start);
+  const requested = new Set<string>();
+  let [isMeridians, hasCookie] = [true, false];
+  for (let url = href + query; ; ) {
+    requested.add(url);
+    const answer = await ask(url, {});
+    if ("fault" in answer) return { answer, isLoop: false, isMeridians: false };
+    const { status, fields } = answer;
+    isMeridians &&= isFromMeridian(answer);
+    hasCookie ||= fields["set-cookie"] !== undefined;
+    const next = (status >= 300 && status < 400 && fields.location && resolved(fields.location, url)?.href) || "";
+    if (!next.startsWith(href) || requested.has(next) || requested.size > REDIRECTS)
+      return { answer, isLoop: requested.has(next) && !hasCookie, isMeridians };
+    url = next;
+  }
+}
+
+/** The status with which a page has ended, if it has. */
+export const statusOf = (page: FirstPage | undefined): number | undefined =>
+  page === undefined || page.isLoop || "fault" in page.answer ? undefined : page.answer.status;
+
+/** The cause for a page whose status has become an error. */
+export function describeChange(before: number, now: number): string {
+  const advice = now < 500 ? ": check the origin's url and host, and that no firewall refuses Workers" : "";
+  return `its first page answered with ${before} before, and with ${now} through this deployment${advice}`;
+}
+
+/** The errors of `Proxy-Status` that mean that Meridian did not get through to its origin (RFC 9209 section 2.3). */
+const NO_ORIGIN =
+  /(?:^|, *)meridian;error=(dns_\w+|tls_\w+|connection_(?:refused|timeout|terminated)|destination_\w+|http_(?:response_timeout|protocol_error)|proxy_(?:loop_detected|configuration_error|internal_error))/;
+
+/** Why a page fails the deployment, if it does. */
+export function whyBroken({ answer, isLoop }: FirstPage, earlier: FirstPage | undefined): string | undefined {
+  if ("fault" in answer) return `Meridian answers, but not for its first page: ${answer.fault.clause}`;
+  const { status, fields } = answer;
+  const error = NO_ORIGIN.exec(fields["proxy-status"] ?? "")?.[1];
+  if (error !== undefined && status >= 500)
+    return `it reaches Meridian, but Meridian does not reach the origin (${status}, ${error})`;
+  const before = statusOf(earlier);
+  if (before === undefined) return undefined;
+  if (isLoop)
+    return "its first page redirects to itself through Meridian: check the origin's url, and the zone's SSL mode";
+  const ownError = fields["meridian-error"];
+  if (ownError === "no-route" && before < 400) return "no route of the configuration matches its first page";
+  const isOrigins = ownError === undefined && /\bmeridian-\w+;/.test(fields["cache-status"] ?? "");
+  // A waiting room or a page for maintenance says when to return.
+  const isFailure = status >= 500 && before < 500 && fields["retry-after"] === undefined;
+  return isFailure || (isOrigins && status >= 400 && before < 400) ? describeChange(before, status) : undefined;
+}
+
+/** Why a page that does not fail is no sign of a working site either. */
+export function whyDoubtful(page: FirstPage, earlier: FirstPage | undefined): string | undefined {
+  const status = statusOf(page);
+  if (status === undefined) return "its first page redirects to itself";
+  if (status < 400) return undefined;
+  return `its first page answers with ${status}${status === statusOf(earlier) ? ", as before" : ""}`;
+}
