@@ -6,7 +6,7 @@
 import { addMillis, between, epochMillis, type Millis, millis } from "../config/runtime/units.ts";
 import { errorOfReply, type OriginError } from "./failure.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
-import type { OriginPorts, OriginReply, OriginRequest, UploadState } from "./ports.ts";
+import type { OriginBody, OriginPorts, OriginReply, OriginRequest, UploadState } from "./ports.ts";
 
 /** A cancelled fetch is aborted at this age. The platform ends an edge's request 30 seconds after its client has gone. */
 const CANCELLED_FETCH_MILLIS = 25_000;
@@ -46,6 +46,7 @@ export function sendInTime<Body, Socket>(
     let cancelCheck: () => void = () => undefined;
     let cancelAbort: () => void = () => undefined;
     let isWaiting = true;
+    let body: OriginBody | null = null;
     // mutant: aborts-free-slots, with false
     const isFetch = request.holdSlot !== "header" && !request.body;
     const abortAt = ports.now() + CANCELLED_FETCH_MILLIS;
@@ -60,6 +61,8 @@ export function sendInTime<Body, Socket>(
       signal?.removeEventListener("abort", onAbort);
       finish({ kind: "error", error });
       sending.cancel();
+      // Its caller may have left already, and a body that nobody reads would keep the slot.
+      body?.cancel();
     };
     const onAbort = () => {
       const left = isWaiting && isFetch ? abortAt - ports.now() : 0;
@@ -88,13 +91,15 @@ export function sendInTime<Body, Socket>(
     signal?.addEventListener("abort", onAbort);
     void sending.reply.then((reply) => {
       finish(reply);
-      if (reply.kind === "error" || errorOfReply(reply) !== undefined || signal?.aborted) {
+      if (reply.kind === "error" || errorOfReply(reply) !== undefined) {
         signal?.removeEventListener("abort", onAbort);
-        // The body of a failure is not read. Nor is that of a cancelled fetch, whose header still shows how the origin does.
+        // The body of a response that counts as a failure is not read.
         sending.cancel();
         return;
       }
-      // From here on, cancelling aborts the body.
+      // From here on, cancelling aborts the body. The header of a cancelled fetch still shows how the origin does.
+      body = reply.body;
+      if (signal?.aborted) return giveUp("cancelled");
       const forget = () => signal?.removeEventListener("abort", onAbort);
       void reply.ended.then(forget, forget);
     });

@@ -388,7 +388,13 @@ describe("a client that cancels", () => {
   });
 
   test.each([
-    ["the origin answers", (world) => world.at(0).answer(answer(200, null).reply)],
+    [
+      "the origin answers",
+      (world) => {
+        const { reply, end } = answer(200);
+        world.at(0).answer({ ...reply, body: { ...reply.body, cancel: end } });
+      },
+    ],
     ["it is 25 seconds old", (world) => world.advance(1)],
   ])("a fetch leaves at once, but the fetch keeps its slot until %s", async (_, end) => {
     const { world, client } = setUp({ breakerFailures: 1 });
