@@ -89,17 +89,25 @@ test.each([
   ]);
 });
 
-test("no list has the secret of a link, whatever the request and its answer were", () => {
+test("no list has the secret of a link whose page has neither a hit nor a lifetime from the origin", () => {
   const [tops, sampler] = [{}, new Sampler()];
-  const unshared = given(
-    { cacheStatus: ["meridian-shard;fwd=uri-miss;detail=no-store"] },
-    { "cache-control": "no-store" },
+  const answers = [
+    ["detail=no-store", "no-store"],
+    ["detail=private", "private, max-age=60"],
+    ["detail=scout", "max-age=0"],
+    ["stored", "max-age=0"],
+  ].map(([outcome, directives = ""]) =>
+    given(
+      { cacheStatus: [`meridian-shard;fwd=uri-miss;${outcome}`] },
+      { "content-type": "text/html", "cache-control": directives },
+    ),
   );
   for (const method of ["GET", "POST", "PUT", "PURGE"])
     for (const status of [200, 302, 403, 500])
       for (const path of [`/${TOKEN}`, `/reset/${TOKEN}`, `/a?key=${TOKEN}`, `/shop;jsessionid=${TOKEN}`]) {
         const fields = { referer: `https://shop.example${path}` };
-        countTop(tops, recorded({ ...at(path), method, fields }, { ...unshared, status }), sampler);
+        for (const answer of answers)
+          countTop(tops, recorded({ ...at(path), method, fields }, { ...answer, status }), sampler);
       }
   expect(Object.keys(tops)).toEqual(
     expect.arrayContaining(["urls", "missed", "misses", "writes", "refusals", "refused"]),

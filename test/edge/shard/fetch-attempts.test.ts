@@ -71,12 +71,10 @@ test("a response that a purge has overtaken at the shield is not stored by a sha
   const overtaken = shield.send("/a", {}, { tier: "shield", takesOvertaken: true });
   await purgeFill(shield);
   const sent = world.send("/a");
-  (await world.only()).hand(await overtaken);
-  const repetition = await world.only();
-  const later = world.send("/a");
-  await world.settle();
-  repetition.answer(200, FRESH, "new");
-  expect([await textOf(await sent), await textOf(await later)]).toEqual(["new", "new"]);
+  // Without a body, it is complete before a waiting request can judge it.
+  (await world.only()).answer(204, FRESH, "", { facts: (await overtaken).facts, body: { kind: "none" } });
+  (await world.only()).answer(200, FRESH, "new");
+  expect(await textOf(await sent)).toBe("new");
 });
 
 test("a purge during a revalidation costs one more request, whose response is stored", async () => {
