@@ -29,7 +29,7 @@ import {
 } from "../../../control-plane/meter/ledger.ts";
 import { METER_LIMITS } from "../../../control-plane/meter/limits.ts";
 import { decodePush } from "../../../control-plane/meter/push.ts";
-import { addTo, emptyTotals, METER_SERIES, mergeTotals } from "../../../control-plane/meter/totals.ts";
+import { addTo, emptyTotals, METER_SERIES, mergeTotals, seriesIn } from "../../../control-plane/meter/totals.ts";
 import { SAVING_ROUTE } from "../../../edge/advice/saves.ts";
 
 const T0 = epochMillis(1_800_000_000_000);
@@ -161,20 +161,17 @@ function busyLedger(): StoredLedger {
     ledger.add(requests(`${index}`.padEnd(64, "x"), 1, 1), at(index * LIMITS.meterSampleMillis));
   return ledger.stored();
 }
-const BUSY = busyLedger();
 
-test.each(
-  (Object.keys(METRICS) as MetricName[]).flatMap((name) =>
-    [METER_SERIES + 5, SERIES_BESIDE_ADVICE].map((count) => [count, name] as const),
-  ),
-)("a meter with %i series of %s fits into one row", (count, name) => {
+const number = 123_456_789.123_456_78;
+const many = <Value>(count: number, key: (index: number) => string, value: Value): Record<string, Value> =>
+  Object.fromEntries(Array.from({ length: count }, (_, index) => [key(index), value]));
+
+/** A push with up to `count` series of a metric, with the longest labels, and what a meter stores of it. */
+function filledWith(name: MetricName, count: number) {
   const { kind, labels } = metricOf(name);
-  const number = 123_456_789.123_456_78;
   const longest = (label: Label, index: number): string =>
     (LABEL_VALUES as Partial<Record<Label, readonly string[]>>)[label]?.toSorted((a, b) => b.length - a.length)[0] ??
     (label === "shard" ? `${index % 256}` : `${index}`.padEnd(METRIC_LABEL_CHARACTERS, "x"));
-  const many = <Value>(count: number, key: (index: number) => string, value: Value): Record<string, Value> =>
-    Object.fromEntries(Array.from({ length: count }, (_, index) => [key(index), value]));
   const series = <Value>(value: Value) =>
     many(count, (index) => [name, ...labels.map((of) => longest(of, index))].join("|"), value);
   const buckets = [...TIME_BUCKETS, 0].map(() => number);
@@ -183,6 +180,19 @@ test.each(
     gauge: () => ({ gauges: series(number) }),
     histogram: () => ({ distributions: series({ buckets, sum: number }) }),
   }[kind]();
+  const sent = push("a".repeat(64), 1, deltas);
+  const ledger = new MeterLedger(undefined, T0, "isolate");
+  ledger.add(sent, T0);
+  const stored = ledger.stored();
+  return {
+    name,
+    sent,
+    size: JSON.stringify(stored).length,
+    keepsLists: seriesIn(stored.totals) <= SERIES_BESIDE_ADVICE,
+  };
+}
+
+test("a meter with full lists and the most series of any metric fits into one row", () => {
   const causes = many(TOP_CAUSES, (index) => `${index}`.padEnd(32, "c"), number);
   const quotes = (index: number): string => `${index}`.padEnd(TOP_NAME_CHARACTERS, '"');
   const names = many(LIMITS.topNames, quotes, { requests: number, before: number, causes });
@@ -225,9 +235,17 @@ test.each(
     failures: paths(PATH_LISTS.failures),
   };
 
-  const ledger = new MeterLedger(structuredClone(BUSY), T0, "isolate");
-  ledger.add({ ...push("a".repeat(64), 1, deltas), tops }, T0);
-  expect(JSON.stringify(ledger.stored()).length).toBeLessThan(ROW_BYTES);
+  const largestFirst = (Object.keys(METRICS) as MetricName[])
+    .flatMap((name) => [METER_SERIES + 5, SERIES_BESIDE_ADVICE].map((count) => filledWith(name, count)))
+    .sort((one, other) => other.size - one.size);
+  const busy = busyLedger();
+  // The lists take the same room beside every metric, so the largest one decides.
+  for (const keepsLists of [true, false]) {
+    const { name, sent } = largestFirst.find((one) => one.keepsLists === keepsLists) ?? expect.unreachable();
+    const ledger = new MeterLedger(structuredClone(busy), T0, "isolate");
+    ledger.add({ ...sent, tops }, T0);
+    expect(JSON.stringify(ledger.stored()).length, name).toBeLessThan(ROW_BYTES);
+  }
 });
 
 test("series beyond a meter's limit are dropped, and counted", () => {
