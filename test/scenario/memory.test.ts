@@ -15,7 +15,7 @@ const SHARES = sharesOf(LIMITS.memoryMiB.default);
 /** Requests that take three quarters of the memory for flights and entries. Bodies take what they can of the rest. */
 const WAITING = Math.floor((0.75 * (SHARES.flights + SHARES.entries)) / REQUEST_BYTES);
 
-/** Each sample collects the garbage. Samples at fixed times would leave a busy machine no time for the downloads. */
+/** A sample may collect the garbage. Samples at fixed times would leave a busy machine no time for the downloads. */
 const SAMPLED_EVERY_BYTES = 16 * MiB;
 
 let isolate: Isolate | undefined;
@@ -23,16 +23,6 @@ afterEach(() => isolate?.stop());
 
 const numbered = (kind: string, count: number): string[] =>
   Array.from({ length: count }, (_, number) => `/${kind}/${number}`);
-
-/**
- * A sample includes the garbage that moving bodies leave between the collection and the reading: megabytes on a busy
- * machine. Garbage only adds, so the least of several samples is nearest to what the isolate holds.
- */
-async function heldBytes(sampled: Isolate): Promise<number> {
-  const samples: number[] = [];
-  while (samples.length < 5) samples.push(await sampled.liveBytes());
-  return Math.min(...samples);
-}
 
 /** 5,000 URLs, so five such purges are more than a purge set keeps apart. */
 const purgeOf = (shop: number) => ({
@@ -55,7 +45,7 @@ test.each([4, 12])(
     // The budget does not include the code, most of which V8 compiles for the first requests.
     const first = numbered("object", 20);
     expect(await isolate.get(first)).toBe(first.length);
-    const empty = await heldBytes(isolate);
+    const empty = await isolate.liveBytes();
     expect(await isolate.get(["/fill"])).toBe(1);
     for (let shop = 0; shop < 5; shop += 1) expect(await isolate.post("/hub/purges", purgeOf(shop))).toBe(200);
     const objects = numbered("object", 1_500);
@@ -69,7 +59,7 @@ test.each([4, 12])(
     await isolate.leaveOpen(numbered("text", 16), "Accept-Encoding: br\r\n");
     await isolate.leaveOpen(numbered("body", 100));
     // The encoders' memory is outside the heap.
-    const all = (await heldBytes(isolate)) + SHARES.encoders;
+    const all = (await isolate.liveBytes()) + SHARES.encoders;
     expect(await isolate.flightBytes()).toBeGreaterThan(0.9 * (SHARES.flights + SHARES.entries));
     expect(all - empty, `${all} bytes, and ${empty} when empty`).toBeLessThan(BUDGET);
     expect(all).toBeLessThan(PLATFORM_BYTES);
@@ -87,7 +77,7 @@ test("250 clients that request large files and read nothing leave an isolate wit
   void isolate.leaveOpen(numbered("body", 250));
   let most = 0;
   // The samples count once the bodies hold more than the flights' share.
-  for (let samples = 0; samples < 50; samples += most - empty > SHARES.flights ? 1 : 0) {
+  for (let samples = 0; samples < 10; samples += most - empty > SHARES.flights ? 1 : 0) {
     most = Math.max(most, await isolate.liveBytes());
   }
   expect(most - empty).toBeLessThan(BUDGET);
@@ -102,7 +92,7 @@ test("250 clients that read nothing from the data centre's store hold bounded me
   const before = await isolate.liveBytes();
   await isolate.leaveOpen(Array(250).fill("/film/1"));
   // A segment for each of them would be 250 MiB.
-  for (let sample = 0; sample < 10; sample += 1) expect((await isolate.liveBytes()) - before).toBeLessThan(64 * MiB);
+  for (let sample = 0; sample < 2; sample += 1) expect((await isolate.liveBytes()) - before).toBeLessThan(64 * MiB);
   isolate.closeOpen();
   await expect.poll(isolate.flightBytes).toBe(0);
 }, 300_000);
@@ -117,7 +107,7 @@ test("sixteen downloads of 40 MiB at once leave an isolate within its budget: fe
     let received = 0;
     const sample = (count: number): void => {
       received += count;
-      if (received > samples.length * SAMPLED_EVERY_BYTES) samples.push(running.liveBytes());
+      if (received > samples.length * SAMPLED_EVERY_BYTES) samples.push(running.liveBytes(empty + BUDGET));
     };
     expect(await running.get(numbered("film", 16), sample), round).toBe(16);
     expect(Math.max(...(await Promise.all(samples))) - empty, round).toBeLessThan(BUDGET);

@@ -24,8 +24,8 @@ export interface Isolate {
   closeOpen(): void;
   /** Bytes that requests in progress hold, as the isolate counts them. */
   flightBytes(): Promise<number>;
-  /** Bytes of the heap after a collection, with buffers outside it. */
-  liveBytes(): Promise<number>;
+  /** Bytes of the heap without garbage, with buffers outside it. A reading below `enough` saves further collections. */
+  liveBytes(enough?: number): Promise<number>;
   stop(): Promise<void>;
 }
 
@@ -122,6 +122,10 @@ export async function startIsolate(shards: number): Promise<Isolate> {
   // The runtime answers its inspector only after the isolate's first request.
   await get("/object/0");
   const inspector = await inspect(inspectorPort);
+  const heapBytes = async (): Promise<number> => {
+    const { usedSize, embedderHeapUsedSize, backingStorageSize } = await inspector.call("Runtime.getHeapUsage");
+    return usedSize + embedderHeapUsedSize + backingStorageSize;
+  };
   const closeOpen = (): void => {
     for (const socket of open.splice(0)) socket.resetAndDestroy();
   };
@@ -150,10 +154,17 @@ export async function startIsolate(shards: number): Promise<Isolate> {
           return new Promise<void>((resolve) => socket.once("readable", resolve));
         }),
       ),
-    async liveBytes() {
-      await inspector.call("HeapProfiler.collectGarbage");
-      const { usedSize, embedderHeapUsedSize, backingStorageSize } = await inspector.call("Runtime.getHeapUsage");
-      return usedSize + embedderHeapUsedSize + backingStorageSize;
+    async liveBytes(enough = 0) {
+      // A reading includes the garbage that moving bodies leave after the collection: megabytes on a busy machine.
+      // Garbage only adds, so the least of several readings is nearest to what the isolate holds.
+      const withGarbage = await heapBytes();
+      if (withGarbage < enough) return withGarbage;
+      let least = Number.POSITIVE_INFINITY;
+      for (let readings = 0; readings < 5 && least >= enough; readings++) {
+        await inspector.call("HeapProfiler.collectGarbage");
+        least = Math.min(least, await heapBytes());
+      }
+      return least;
     },
     async stop() {
       closeOpen();
