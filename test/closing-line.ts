@@ -44,7 +44,7 @@ export default class ClosingLine implements Reporter {
     const { collectDuration, duration } = module.diagnostic();
     appendFileSync(
       MERIDIAN_TEST_TIMES,
-      `${Math.round((collectDuration + duration) / 1000)} ${module.relativeModuleId}\n`,
+      `${((collectDuration + duration) / 1000).toFixed(1)} ${module.relativeModuleId}\n`,
     );
   }
 

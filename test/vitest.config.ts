@@ -21,12 +21,12 @@ const units = { testTimeout: 180_000, hookTimeout: 180_000, expect: { poll: { ti
 
 /**
  * Real processes and sockets. A poll may last almost as long as its test, instead of a second: how soon a condition is
- * met depends on the machine's load. These tests wait so often that one more file fits than there are cores. A file can
+ * met depends on the machine's load. These tests wait so often that two more files fit than there are cores. A file can
  * take a gigabyte of memory, so few run at once on a large machine too.
  */
 const processes = {
   execArgv,
-  maxWorkers: Math.min(availableParallelism(), 4) + 1,
+  maxWorkers: Math.min(availableParallelism(), 3) + 2,
   testTimeout: 120_000,
   hookTimeout: 180_000,
   expect: { poll: { timeout: 100_000 } },
@@ -70,11 +70,10 @@ export default defineConfig({
       // The work is fixed, and how long it takes depends on the machine's load. `.ci/run` limits the whole run.
       project("proof", 2, { execArgv, testTimeout: 0, hookTimeout: 0, setupFiles: ["test/run/seed.ts"] }),
       project("timed", 3, { ...processes, maxWorkers: 1 }),
-      project("alerts", 4, processes),
-      project("scenario", 5, processes),
-      project("platform", 5, processes),
-      project("sites", 5, builds),
-      project("package", 5, { ...builds, globalSetup: ["test/package/install-once.node.ts"] }),
+      project("scenario", 4, processes),
+      project("platform", 4, processes),
+      project("sites", 4, builds),
+      project("package", 4, { ...builds, globalSetup: ["test/package/install-once.node.ts"] }),
     ],
   },
 });

@@ -45,3 +45,6 @@ jobs:
         with:
           init-shell: none
       - run: .ci/run ${{ matrix.part }}
+      - name: Print the seconds of every test file
+        if: always()
+        run: cat .ci/times.txt

@@ -114,7 +114,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/shard/": [
     ...scenarios("compression deploys sharing"),
     ...platform("connections objects"),
-    "sim/first-seeds",
+    "sim/simulate",
     "cost/fallback",
     "sim/exhaustive",
   ],

@@ -7,8 +7,6 @@ import { matchesGlob } from "node:path";
 const PATTERNS = {
   /** One scenario from end to end: the whole CDN with nine regions, as its users see it. */
   first: ["test/scenario/cdn.test.ts"],
-  /** Waits for Prometheus most of the time. */
-  alerts: ["test/scenario/alerts.test.ts"],
   /** Scenarios with the deployed timeouts or with real durations. Other processes on the same cores can fail them. */
   timed: [
     "test/scenario/{complete,conformance,dashboard-live,deploys,durability,local/chaos,long-lease,region-shards}.test.ts",
@@ -21,7 +19,7 @@ const PATTERNS = {
   package: ["test/package/*.test.ts"],
   /** Tests that only compute, and for long: the simulator, the script on virtual time, and the largest properties. */
   proof: [
-    "test/sim/{simulate,first-seeds,mutants,exhaustive,gossip-scale,idle}.test.ts",
+    "test/sim/{simulate,mutants,exhaustive,gossip-scale,idle}.test.ts",
     "test/cost/{counts,current,fallback,frequent-edits,mechanisms,overloaded-origin,quiet-site,round-trips,slow-objects}.test.ts",
     "test/{bench/log/{log,wait},differential/checks,fuzz/fuzz}.test.ts",
     "test/edge/{advice/closed-loop,serve/frameworks,shard/fetch/selection,sharing/{learn,visitors}}.test.ts",
@@ -42,7 +40,7 @@ export const QUICK_KINDS: readonly Kind[] = ["unit", "isolated", "first"];
 /** The other kinds, by the part of `.ci/run` that runs them. */
 export const SLOW_PARTS: Readonly<Record<string, readonly Kind[]>> = {
   proofs: ["proof"],
-  timed: ["timed", "alerts"],
+  timed: ["timed"],
   scenarios: ["scenario", "platform"],
   sites: ["sites", "package"],
 };

@@ -1,4 +1,4 @@
-// Runs test files in three lanes at once, so that one lane uses the cores while another waits. Each lane is a run of
+// Runs test files in two lanes at once, so that one lane uses the cores while another waits. Each lane is a run of
 // vitest. The first lane that fails in CI ends the others. The last line counts the tests of all lanes.
 
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
@@ -16,7 +16,6 @@ interface Lane {
 
 const LANES: readonly Lane[] = [
   { kinds: ["timed", "scenario", "platform", "sites", "package"] },
-  { kinds: ["alerts"] },
   // With the lowest priority, the timed scenarios hardly notice it.
   { kinds: ["proof"], prefix: ["nice", "-n", "19"] },
 ];

@@ -8,8 +8,11 @@ import { kindOf } from "./kinds.ts";
 /** The files that take much longer than others of their kind, in the order in which they start. CI prints candidates. */
 export const LONG_FILES: readonly string[] = [
   "test/sim/simulate.test.ts",
-  "test/sim/first-seeds.test.ts",
+  "test/sim/mutants.test.ts",
+  "test/sim/exhaustive.test.ts",
+  "test/cost/mechanisms.test.ts",
   "test/cost/current.test.ts",
+  "test/scenario/alerts.test.ts",
   "test/scenario/memory.test.ts",
   "test/platform/downloads.test.ts",
   "test/package/install.test.ts",

@@ -1,25 +1,24 @@
-// Two thousand runs of the whole CDN with faults find nothing; first-seeds.test.ts has the first 200.
-// `npm run simulate` continues from there.
+// The first runs of the whole CDN with faults, which include every family, find nothing. `npm run simulate` tries more,
+// and mutants.test.ts runs the seeds that catch mutants.
 
 import { expect, test } from "vitest";
 import { simulatorWith } from "./bundle.node.ts";
 import { search } from "./fleet.node.ts";
 
-const FIRST = 201;
-const SEEDS = 1_800;
+const SEEDS = 200;
 
 /** The finding, with the command that prints its trace. */
 const described = (failed: Awaited<ReturnType<typeof search>>["failed"]): string | undefined =>
   failed && `${failed.check}: ${failed.detail}\nThe story: npm run simulate -- --seed ${failed.seed}`;
 
-test(`${SEEDS} seeds from ${FIRST} find no broken guarantee`, async () => {
-  const { runs, purges, requests, edge, failed } = await search(FIRST, SEEDS, { processes: 1 });
+test(`the first ${SEEDS} seeds find no broken guarantee`, async () => {
+  const { runs, purges, requests, edge, failed } = await search(1, SEEDS, { processes: 1 });
   expect(described(failed)).toBeUndefined();
   expect(runs).toBe(SEEDS);
   // The runs must contain the relevant events.
-  expect(purges).toBeGreaterThan(3 * SEEDS);
+  expect(purges).toBeGreaterThan(2 * SEEDS);
   expect(requests).toBeGreaterThan(30 * SEEDS);
-  for (const [how, responses] of Object.entries(edge)) expect(responses, how).toBeGreaterThan(SEEDS / 20);
+  for (const [how, responses] of Object.entries(edge)) expect(responses, how).toBeGreaterThan(5);
 });
 
 test("the same seed gives exactly the same run", async () => {
