@@ -14,6 +14,8 @@ type Stats = z.output<typeof statsSchema>;
 type Report = Stats["regions"][number];
 
 const JUDGED_SECONDS = 60;
+/** An origin that takes longer may have been overloaded from the start, so that its usual time is unknown. */
+const HEALTHY_ORIGIN_MILLIS = 2_500;
 
 /** A region that needs more shards than it has. */
 export interface BusyRegion {
@@ -45,7 +47,8 @@ export function busyRegions(
     const [perSecond, atOnce] = [Math.round(requests), Math.round(connectionsFor(misses, waitFor))];
     const byRequests: BusyRegion = { id, kind: "requests", load: perSecond, needed: shardsFor(perSecond) };
     const byConnections: BusyRegion = { id, kind: "connections", load: atOnce, needed: shardsForConnections(atOnce) };
-    const lacksConnections = !isOriginStrained && byConnections.needed > byRequests.needed;
+    const lacksConnections =
+      !isOriginStrained && waitFor <= HEALTHY_ORIGIN_MILLIS && byConnections.needed > byRequests.needed;
     const reasons = lacksConnections ? [byRequests, byConnections] : [byRequests];
     return reasons.filter(({ needed }) => needed > shards);
   });

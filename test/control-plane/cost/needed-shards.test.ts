@@ -40,6 +40,7 @@ test.each([
   ["the misses of other regions, as their shield", { originRequests: 36_000 }, NO_CLIENTS, 6],
   ["ten misses a second that take 1.5 s", { requests: 6_000 }, SLOW, 5],
   ["eight such misses", { requests: 4_800 }, SLOW, undefined],
+  ["misses so slow that the origin may be overloaded", { requests: 6_000 }, { originMedianMillis: 2_501 }, undefined],
   ["ten misses a second that take 0.1 s", { requests: 6_000 }, { originMedianMillis: 100 }, undefined],
   [
     "slow requests that bypass the cache",
