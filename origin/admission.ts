@@ -26,8 +26,7 @@ const PAGE_RANKS = { "known-page": 0, page: -0.5, anything: -2.5 } as const;
 const IMPATIENT_MILLIS = 5_000;
 
 const UNBOUNDED = { most: Number.POSITIVE_INFINITY, mostWaiting: Number.POSITIVE_INFINITY } as const;
-/** All pages together have one more slot, so that slow reports or a crawler do not block the rest of the site. */
-const PAGES: Share = { name: "pages", ...UNBOUNDED, aboveCeiling: 1 };
+const NO_CEILING = Number.POSITIVE_INFINITY;
 
 type Asked = OriginRequest<unknown>;
 type Clock = Pick<OriginPorts<never, never>, "now" | "after" | "count">;
@@ -52,8 +51,11 @@ export class Admission {
   readonly #slots: Slots;
   readonly #concurrency: ConcurrencyLimit | undefined;
   readonly #ceiling: PageCeiling;
-  /** What the gate was last told, and the timer that updates it while requests wait. */
-  #told: { readonly limit: number; readonly ceiling?: number };
+  /** All pages together have one more slot, so that slow reports or a crawler do not block the rest of the site. */
+  readonly #pages: Share = { name: "pages", ...UNBOUNDED, ceiling: () => this.#limits.pages + 1 };
+  readonly #crawlers: Share = { name: "pages for crawlers", ...UNBOUNDED, ceiling: () => this.#limits.crawlers };
+  /** The limits in force, and the timer that updates them while requests wait. */
+  #limits: { readonly all: number; readonly pages: number; readonly crawlers: number };
   #cancelUpdate: (() => void) | undefined;
 
   /** `shards`: how many such ways share the origin. */
@@ -64,14 +66,14 @@ export class Admission {
     this.queueTimeout = timeout === undefined ? millis(QUEUE_STALLED_MILLIS) : toMillis(seconds(timeout));
     const timeoutFrom = timeout === undefined ? "progress" : "arrival";
     this.#slots = new Slots({ maxConcurrent, maxQueued, queueTimeout: this.queueTimeout, timeoutFrom }, clock);
-    this.#told = { limit: maxConcurrent };
+    this.#limits = { all: maxConcurrent, pages: NO_CEILING, crawlers: NO_CEILING };
     this.#concurrency = maxQueued > 0 ? new ConcurrencyLimit(maxConcurrent) : undefined;
     this.#ceiling = new PageCeiling(maxConcurrent, shards);
   }
 
   /** The requests that hold a slot, those that wait for one, and the limit for all. */
   get load(): { readonly running: number; readonly waiting: number; readonly limit: number } {
-    return { running: this.#slots.running, waiting: this.#slots.waiting, limit: this.#told.limit };
+    return { running: this.#slots.running, waiting: this.#slots.waiting, limit: this.#limits.all };
   }
 
   /** Waits for a slot. */
@@ -94,7 +96,7 @@ export class Admission {
       urgency,
       sent: () => {
         // A crawler's first requests are not yet known to be pages.
-        const among = wants === "anything" ? this.#slots.running : this.#slots.held(PAGES);
+        const among = wants === "anything" ? this.#slots.running : this.#slots.held(this.#pages);
         if (wants !== undefined) endPage = this.#ceiling.begin(now(), { among, isUnderCeiling: isPage });
       },
       answered: (status, type) => {
@@ -141,13 +143,9 @@ export class Admission {
 
   /** The ceiling holds for each section of the site, each client, and all crawlers together. */
   #sharesOfPage({ path, client, wants }: Asked): Share[] {
-    const share = (name: string, aboveCeiling = 0): Share => ({ name, ...UNBOUNDED, aboveCeiling });
-    const shares = [PAGES, share(`pages in ${partOf("section", path)}`)];
-    if (client !== undefined) shares.push(share(`pages for ${client}`));
-    // At a busy origin, crawlers leave the starting number to visitors.
-    // mutant: crawlers-fill-the-ceiling, with 0
-    const forCrawlers = this.#ceiling.backlogAt(this.#clock.now()) ? 1 - this.#ceiling.start : 0;
-    return wants === "anything" ? [...shares, share("pages for crawlers", forCrawlers)] : shares;
+    const names = [`pages in ${partOf("section", path)}`, ...(client === undefined ? [] : [`pages for ${client}`])];
+    const shares = names.map((name): Share => ({ name, ...UNBOUNDED, ceiling: () => this.#limits.pages }));
+    return [...(wants === "anything" ? [this.#crawlers] : []), this.#pages, ...shares];
   }
 
   #rankOfPage({ rank = 0, wants = "page", urgency }: Asked): Rank {
@@ -173,7 +171,7 @@ export class Admission {
       const backlog = this.#ceiling.backlogAt(this.#clock.now());
       const waited = this.#clock.now() - admittedAt;
       const isQueued =
-        this.#slots.waiting > 0 && (backlog !== 0 || this.#told.limit <= ORIGIN_LIMITS.platformConnections);
+        this.#slots.waiting > 0 && (backlog !== 0 || this.#limits.all <= ORIGIN_LIMITS.platformConnections);
       // mutant: busy-fills-handed-over, with false
       const isBusy = isQueued || waited < BACKLOGS_WAITED * (backlog ?? 0);
       return isBusy
@@ -182,17 +180,22 @@ export class Admission {
     };
   }
 
-  /** Passes both limits to the gate. They also change with time alone. */
+  /** Passes the limits to the gate. They also change with time alone. */
   #updateLimits(): void {
     if (this.#concurrency === undefined) return;
     const { now, after } = this.#clock;
-    const limit = this.#concurrency.at(now());
-    // mutant: no-page-ceiling, with Number.POSITIVE_INFINITY
-    const ceiling = this.#ceiling.at(now());
-    if (limit !== this.#told.limit || ceiling !== this.#told.ceiling) this.#slots.limit(limit, ceiling);
-    this.#told = { limit, ceiling };
+    const all = this.#concurrency.at(now());
+    // mutant: no-page-ceiling, with NO_CEILING
+    const pages = this.#ceiling.at(now());
+    // Crawlers get half of what a busy origin's answers allow, so that visitors find a short queue there.
+    // mutant: crawlers-fill-the-ceiling, with pages
+    const crawlers = this.#ceiling.backlogAt(now()) ? 1 + Math.floor((pages - this.#ceiling.start) / 2) : pages;
+    const before = this.#limits;
+    this.#limits = { all, pages, crawlers };
+    if (all !== before.all || pages > before.pages || crawlers > before.crawlers) this.#slots.limit(all);
     this.#cancelUpdate?.();
-    const isBinding = this.#slots.waiting > 0 && (limit < this.#origin.maxConcurrent || this.#slots.held(PAGES) > 0);
+    const isBinding =
+      this.#slots.waiting > 0 && (all < this.#origin.maxConcurrent || this.#slots.held(this.#pages) > 0);
     const later = millis(ORIGIN_LIMITS.latencyRoundMillis);
     this.#cancelUpdate = isBinding ? after(later, () => this.#updateLimits()) : undefined;
   }

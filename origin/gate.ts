@@ -29,8 +29,8 @@ export interface Share {
   readonly most: number;
   /** The length of the queue. */
   readonly mostWaiting: number;
-  /** It also has at most the slots of the gate's ceiling, and this many more. */
-  readonly aboveCeiling?: number;
+  /** Its most slots at present, whatever the limit. A `limit` event admits waiters after this has risen. */
+  readonly ceiling?: () => number;
 }
 
 /** Any number but NaN. A function is for a rank that changes while the request waits. */
@@ -40,14 +40,14 @@ const present = (rank: Rank): number => (typeof rank === "number" ? rank : rank(
 
 /**
  * `rank`: 0 if absent; of equal ranks the first to arrive goes first. `leave` returns an admitted request's slot.
- * `cancel` removes a waiting request and ignores any other id. `limit` changes the number of slots, at least 1, the
- * shares in proportion, and the ceiling; requests that hold a slot keep it.
+ * `cancel` removes a waiting request and ignores any other id. `limit` changes the number of slots, at least 1, and
+ * the shares in proportion; requests that hold one keep it.
  */
 export type GateEvent =
   | { readonly kind: "arrive"; readonly id: number; readonly rank?: Rank; readonly shares?: readonly Share[] }
   | { readonly kind: "leave"; readonly id: number }
   | { readonly kind: "cancel"; readonly id: number }
-  | { readonly kind: "limit"; readonly limit: number; readonly ceiling?: number | undefined }
+  | { readonly kind: "limit"; readonly limit: number }
   | { readonly kind: "tick" };
 
 export type GateEffect =
@@ -82,7 +82,6 @@ export class Gate {
   readonly #limits: GateLimits;
   /** The limit now, at least 1. */
   #limit: number;
-  #ceiling = Number.POSITIVE_INFINITY;
   readonly #running = new Map<number, readonly Share[]>();
   /** A Map keeps the order of arrival and removes a cancelled waiter at once. */
   readonly #waiting = new Map<number, Waiting>();
@@ -141,7 +140,6 @@ export class Gate {
         break;
       case "limit":
         this.#limit = event.limit;
-        this.#ceiling = event.ceiling ?? this.#ceiling;
         effects.push(...this.#next());
         break;
       case "tick":
@@ -182,7 +180,7 @@ export class Gate {
     const part = this.#limit / this.#limits.maxConcurrent;
     return shares.every((share) => {
       const held = this.#turnsHeld.of(share);
-      if (share.aboveCeiling !== undefined && held >= this.#ceiling + share.aboveCeiling) return false;
+      if (share.ceiling !== undefined && held >= share.ceiling()) return false;
       return held < Math.max(1, Math.floor(share.most * part));
     });
   }

@@ -43,9 +43,9 @@ export class Slots {
     return this.#gate.held(share);
   }
 
-  /** Changes the number of concurrent slots, which is at least 1, and the ceiling of the shares that have one. */
-  limit(limit: number, ceiling?: number): void {
-    this.#step({ kind: "limit", limit, ceiling });
+  /** Changes the number of concurrent slots, which is at least 1. */
+  limit(limit: number): void {
+    this.#step({ kind: "limit", limit });
   }
 
   /**
