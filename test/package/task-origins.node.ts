@@ -34,17 +34,17 @@ function siteAnswer({ method, url = "", headers }: IncomingMessage): Answer {
     case "/news":
       return [200, { ...PAGE, ...OWN_TTL }, "News"];
     case "/prices":
-      return [200, PAGE, `Tea costs 3 ${/currency=(\w+)/.exec(headers.cookie ?? "")?.[1]}`];
+      return [200, PAGE, `<p>\nTea costs 3 ${/currency=(\w+)/.exec(headers.cookie ?? "")?.[1]}`];
     case "/shipping":
-      return [200, PAGE, `We ship to ${headers["meridian-country"]}`];
+      return [200, PAGE, `<p>\nWe ship to ${headers["meridian-country"]}`];
     case "/products/7":
-      return [200, { ...PAGE, ...TAGS }, "Green tea"];
+      return [200, { ...PAGE, ...TAGS }, "<p>Green tea"];
     case "/missing":
       return [404, PAGE, "Not found"];
     case "/broken":
       return [500, PAGE, "Broken"];
     default:
-      return [200, PAGE, `The page ${path}`];
+      return [200, PAGE, `<p>The page ${path}`];
   }
 }
 
