@@ -86,10 +86,12 @@ export class PageCeiling {
   at(now: EpochMillis): number {
     // mutant: slow-pages-throttled, with ANSWER_COUNTS_MILLIS
     const countsFor = Math.max(ANSWER_COUNTS_MILLIS, this.#calm.slow);
-    const expired = this.#answeredAt.findLastIndex((at) => now - at > countsFor) + 1;
+    // A queue returns each shard's answers in bursts, so their rate is taken over its whole length.
+    const span = Math.max(countsFor, this.#recent.slow);
+    const answers = this.#answeredAt.length - 1 - this.#answeredAt.findLastIndex((at) => now - at > span);
     // mutant: hanging-pages-count, with 0
     const hanging = this.#roomBesideHanging(now);
-    return this.start + this.#answeredAt.length - expired + hanging;
+    return this.start + Math.floor((answers * countsFor) / span) + hanging;
   }
 
   /** Records that a request is sent which may be for a page. `among`: how many of those hold a slot, itself included. */

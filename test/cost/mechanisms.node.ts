@@ -317,7 +317,7 @@ export const MECHANISMS: readonly Mechanism[] = [
     mutant: "gate-ignores-lent-slots",
     situation: "an origin loses four of its eight workers, under 50 new URLs a second",
     counts: "the number of its requests at a time after half a minute",
-    atMost: 100,
+    atMost: 80,
     play: async (script) => (await overload(script, SLOWDOWN, 1)).atOnce,
   },
   {
