@@ -81,7 +81,9 @@ export class Admission {
     const { wants, signal } = request;
     const { now } = this.#clock;
     // mutant: any-client-wants-pages, with wants !== undefined
-    const isPage = wants === "anything" ? this.#ceiling.isCrawled : wants !== undefined;
+    const wantsPage = wants === "anything" ? this.#ceiling.isCrawled : wants !== undefined;
+    // A short queue would refuse pages that `maxConcurrent` allows.
+    const isPage = wantsPage && this.#origin.maxQueued >= this.#origin.maxConcurrent;
     if (isPage) this.#updateLimits();
     const shares = [...(isPage ? this.#sharesOfPage(request) : []), ...this.#sharesOf(request)];
     const slot = this.#slots.take(signal, isPage ? this.#rankOfPage(request) : request.rank, shares);
@@ -170,10 +172,9 @@ export class Admission {
       if (own.priority === "low" || own.patience === undefined) return own;
       const backlog = this.#ceiling.backlogAt(this.#clock.now());
       const waited = this.#clock.now() - admittedAt;
-      const isQueued =
-        this.#slots.waiting > 0 && (backlog !== 0 || this.#limits.all <= ORIGIN_LIMITS.platformConnections);
+      const needsEdges = backlog === 0 && this.#limits.all > ORIGIN_LIMITS.platformConnections;
       // mutant: busy-fills-handed-over, with false
-      const isBusy = isQueued || waited < BACKLOGS_WAITED * (backlog ?? 0);
+      const isBusy = (this.#slots.waiting > 0 && !needsEdges) || waited < BACKLOGS_WAITED * (backlog ?? 0);
       return isBusy
         ? { ...own, priority: "high", patience: millis(Math.max(own.patience, waited + BUSY_LOOK_MILLIS)) }
         : own;
