@@ -85,7 +85,7 @@ class Browsers {
       expect(site.notes, "no write is lost").toBe(`${before}${visitor.id};`);
     } else if (path === CART) {
       const bought = this.#bought.get(visitor.id) ?? 0;
-      expect(text, "the cart is the visitor's own").toBe(`${bought}`);
+      expect(text, "the cart is the visitor's own").toBe(`<p>${bought}`);
       const purges = this.cdn.purgedTags.length;
       await post(CART, "tea");
       this.#bought.set(visitor.id, bought + 1);

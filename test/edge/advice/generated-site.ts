@@ -66,7 +66,7 @@ export class GeneratedSite {
     const part = vary === "HX-Request" && fields.has("hx-request") ? "fragment" : "page";
     // One id among many gets another page. Comparisons may miss that, so only pages without a lifetime do it.
     const design = UNCACHED.includes(control) && cookieOf(fields, "gruppe") === "late" ? "new" : "old";
-    return `${path} ${part} ${this.version} ${design} for ${this.#memberOf(fields) ?? "guests"}`;
+    return `<p>${path} ${part} ${this.version} ${design} for ${this.#memberOf(fields) ?? "guests"}`;
   }
 
   /** The second cache ignores cookies, as nginx does. Its owner has excluded the pages that had a lifetime before. */
@@ -101,7 +101,7 @@ export class GeneratedSite {
   #rendered(path: string, fields): Said {
     const type = { "content-type": path.startsWith("/api/") ? "application/json" : "text/html" };
     if (path === NOTES) return { body: this.notes, fields: type };
-    if (path === CART) return { body: `${this.#carts.get(cookieOf(fields, "korb_session")) ?? 0}`, fields: type };
+    if (path === CART) return { body: `<p>${this.#carts.get(cookieOf(fields, "korb_session")) ?? 0}`, fields: type };
     if (UNOBSERVED.includes(path)) return this.#unobserved(path, type);
     const { given, isRenewed } = this.cookies;
     const [held, member] = [cookieOf(fields, given), this.#memberOf(fields)];
@@ -121,7 +121,7 @@ export class GeneratedSite {
 
   #unobserved(path: string, type): Said {
     const id = ++this.#serial;
-    if (path.includes("korb")) return { body: `${id}`, fields: { ...type, "set-cookie": `wagen=${id}` } };
+    if (path.includes("korb")) return { body: `<p>${id}`, fields: { ...type, "set-cookie": `wagen=${id}` } };
     return {
       body: path.startsWith("/api/") ? `${id}` : `<input type="hidden" name="csrf" value="${id}">`,
       fields: type,
