@@ -2,7 +2,7 @@
 // wrangler itself, which would print them a second time.
 
 import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import {
   type Unstable_Config,
   unstable_convertConfigBindingsToStartWorkerBindings,
@@ -110,7 +110,9 @@ function withPlaceOfFault<Read>(file: string, read: () => Read): Read {
 }
 
 function buildSettings(read: Unstable_Config, folder: string, setsNodeEnv: boolean): BuildSettings | undefined {
-  const { rules, alias, define, tsconfig, jsx_factory: jsxFactory, jsx_fragment: jsxFragment } = read;
+  const { rules, alias, define, jsx_factory: jsxFactory, jsx_fragment: jsxFragment } = read;
+  // wrangler gives this path from the current folder, which need not be that of its file.
+  const tsconfig = read.tsconfig && resolve(read.tsconfig);
   const keepNames = read.keep_names === false && { keepNames: false };
   const isUsualJsx = jsxFactory === "React.createElement" && jsxFragment === "React.Fragment";
   const isUsual =
