@@ -67,8 +67,8 @@ export function deployments(chance: Chance): Partial<Plan> {
     steps: inOrder([
       visit(3_000, FILE),
       ...visits(4, 3_000, 5_000, PAGES),
-      // A simulated shard writes to its disk when it has answered a request.
-      { ...asks(BEGINS - 500, shield), object: PAGES[1] },
+      // A simulated shard writes to its disk when it has answered a request, for which the origin may need 900 ms.
+      ...[1_000, 500].map((before) => ({ ...asks(BEGINS - before, shield), object: PAGES[1] })),
       { at: BEGINS - 1, kind: "drop", object: FILE },
       sparing(BEGINS),
       ...(chance.is(0.6) ? [{ at: BEGINS + 1, kind: "lose-isolate", region: shield } as const] : []),
