@@ -22,4 +22,4 @@ test("the checked-in figures are within a tenth of what this code causes at 100 
       Math.max(5, TOLERANCE * value),
     );
   }
-}, 300_000);
+});

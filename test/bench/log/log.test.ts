@@ -96,9 +96,7 @@ test("another URL's response of the same size is a wrong answer", async () => {
   ]);
 });
 
-test("the command counts a scout and a fill for ten views of a page, and compares their waits", {
-  timeout: 120_000,
-}, () => {
+test("the command counts a scout and a fill for ten views of a page, and compares their waits", () => {
   const file = fileWith(Array.from({ length: 10 }, (_, view) => line(5 * view)).join(""));
   const { status, stdout, stderr } = spawnSync(process.execPath, [`${ROOT}test/bench/bench.node.ts`, "log", file]);
   expect(status, `${stderr}`).toBe(0);
