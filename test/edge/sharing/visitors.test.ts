@@ -383,7 +383,7 @@ test("whatever visitors send and the origin answers, each response is made from 
     }
   });
   await fc.assert(property, { seed: 23, numRuns: 300 });
-}, 120_000);
+});
 
 test("URLs that clients make up push old hints out, instead of filling the memory", async () => {
   const world = new TwoTiers({}, () => ({ fields: PRIVATE }));

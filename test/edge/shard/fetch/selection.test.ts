@@ -400,5 +400,5 @@ describe("for any requests", () => {
       { numRuns: 400, seed: 1 },
     );
     expect(stored).toBeGreaterThan(40);
-  }, 120_000);
+  });
 });
