@@ -32,7 +32,7 @@ export function onceRead(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer
   const isWhole = status === 200 && request.method === "GET" && madeOf !== "header";
   if (facts !== undefined || (body.kind === "none" && !isWhole)) return undefined;
   if (!hasPageLifetime({ status: wholeStatus(status), fields, bornAt }, policy, url)) return undefined;
-  // mutant: troubled-refresh-deletes, with () => false
+  // mutant: troubled-refresh-deletes
   const isRefresh = (): boolean => isWhole && fetch.own === undefined && hasUsablePage(ports, fetch);
   const patience = millis(isRefresh() ? REFRESH_MILLIS : SHARD_LIMITS.contentMillis);
   const mayGather = body.kind === "stream" && (body.length ?? 0) <= READ_BYTES;
