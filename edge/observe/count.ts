@@ -11,6 +11,7 @@ import { refusalsIn, writesIn } from "../advice/hazards.ts";
 import { missOf, nameOfMiss, withoutQuery } from "../advice/miss.ts";
 import { SAVING_ROUTE, type Save, saveKindsOf } from "../advice/saves.ts";
 import { isCollapsedAtEdge } from "../http/cache-status.ts";
+import { isHtml } from "../http/freshness.ts";
 import { tagsOf } from "../http/tags.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { purgingRouteOf } from "../request/back-office.ts";
@@ -94,7 +95,7 @@ export class RequestSums {
     if (given?.facts?.confirmed) group.confirmed += 1;
     this.#tally.observe("meridian_time_to_first_byte_seconds", { tier: answered?.by ?? "none" }, toSeconds(took));
     const { admitted } = record.request;
-    if (content === "page" && admitted.kind === "admitted" && hasWaitedForOrigin(record))
+    if (admitted.kind === "admitted" && hasWaitedForPage(record, content))
       this.#tally.observe("meridian_origin_page_wait_seconds", { origin: admitted.route.origin }, toSeconds(took));
   }
 
@@ -106,10 +107,15 @@ export class RequestSums {
   }
 }
 
-/** A late error counts, because a page that timed out is the slowest of all. A quick one says nothing about speed. */
-function hasWaitedForOrigin({ response: { status, answered, given }, took }: RequestRecord): boolean {
+/**
+ * Whether a request has waited for the origin to render a page. A late error counts, because a page that timed out is the
+ * slowest of all. A quick one says nothing about speed. A crawler's 404 is rendered too, whatever its Accept says.
+ */
+function hasWaitedForPage({ response: { status, answered, given }, took }: RequestRecord, content: Content): boolean {
   if (answered?.outcome === "collapsed") return false;
-  return status < 400 ? answered?.by === "origin" : given !== undefined && took >= LATE_ERROR_MILLIS;
+  if (status < 400) return content === "page" && answered?.by === "origin";
+  if (given === undefined || took < LATE_ERROR_MILLIS) return false;
+  return content === "page" || (status === 404 && isHtml(given.fields.get("content-type")));
 }
 
 function count(tally: Tally, group: RequestGroup): void {

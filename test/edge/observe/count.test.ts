@@ -47,6 +47,17 @@ test.each([
   expect(tally.takeDeltas()?.deltas.distributions["meridian_origin_page_wait_seconds|shop"]?.sum).toBe(seconds);
 });
 
+test.each([
+  ["a crawler's slow 404 page", 404, "text/html", 9],
+  ["no 404 of an API", 404, "application/json", undefined],
+  ["no gateway's page for a long poll", 504, "text/html", undefined],
+])("of clients that accept anything, they include %s", (_, status, type, seconds) => {
+  const tally = new Tally("test", "weur");
+  const response = { ...given({}, { "content-type": type }), status, answeredAt: epochMillis(9_000) };
+  new RequestSums(tally).add(recorded({ arrivedAt: 0, fields: { accept: "*/*" } }, response));
+  expect(tally.takeDeltas()?.deltas.distributions["meridian_origin_page_wait_seconds|shop"]?.sum).toBe(seconds);
+});
+
 test("a confirmed copy is a shard's hit, and is counted and shown as confirmed", () => {
   const tally = new Tally("test", "weur");
   const requests = new RequestSums(tally);
