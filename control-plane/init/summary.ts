@@ -101,7 +101,9 @@ export function hintsOn({ seen, door }: SiteSurvey, advice: Advice, { cachePages
     const isRenewed =
       isPurgedByItself(seen, advice.names) || routes.some(({ invalidation }) => invalidation === "site");
     if (seen.some(({ path }) => HASHED_NAME.test(path)))
-      return ["Cached pages name the files of one build. After each deployment, run:  npx meridian purge --everything"];
+      return [
+        "Pages name one build's files. After each deployment, run:  npx meridian purge --everything --keep-immutable",
+      ];
     return isRenewed ? [] : ["Nothing purges the pages. To show a change at once:  npx meridian purge --everything"];
   }
   const wouldGain = (one: Seen): boolean => {

@@ -104,7 +104,7 @@ describe("the first answer", () => {
     const { routes, err } = await init(express, "--cache-pages");
     expect(routes[0]?.ttl.edgeSeconds).toBe(300);
     expect(routes[0]?.match.paths?.toSorted()).toEqual(["/app.*", "/blog/print.css", "/css/*"]);
-    expect(err).toMatch(/After each deployment, run: +npx meridian purge/);
+    expect(err).toMatch(/After each deployment, run: +npx meridian purge --everything --keep-immutable/);
     expect(JSON.stringify((await init(express, "")).routes)).not.toContain("edgeSeconds");
   });
 
