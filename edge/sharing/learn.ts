@@ -36,6 +36,7 @@ export type Observation =
       readonly kind: "private";
       readonly visitor: VisitorFacts;
       readonly response: PrivateResponse;
+      readonly isHtml: boolean;
       readonly blamed: readonly HashedTrait[];
       readonly sentAt: EpochMillis;
     }

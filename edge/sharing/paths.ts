@@ -1,8 +1,11 @@
 // Predicts a new URL from others with the same path. Long polls and beacons never repeat a URL, so each request would
 // be a scout. If /poll?t=1, ?t=2 and ?t=3 were private, /poll?t=4 goes straight to the origin. One ordinary cacheable
 // URL turns this off for its path.
+// **Decided: a path of pages is predicted only for the site's own links and forms.** A crawler never repeats a URL of
+// /search either, and only as scouts do its requests wait at the origin's gate.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import type { Fields } from "../http/fields.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import { GUESTS, markersFor, PRIVATE_IDLE_MILLIS } from "./hit-for-pass.ts";
 import { type Known, NOTHING_KNOWN } from "./known.ts";
@@ -14,20 +17,22 @@ import type { PrivateReason } from "./reasons.ts";
 export const PRIVATE_URLS_OF_PATH = 3;
 
 export type KnownPath = { readonly at: EpochMillis } & (
-  | { readonly kind: "private"; readonly reason: PrivateReason; readonly urls: number }
+  | { readonly kind: "private"; readonly reason: PrivateReason; readonly urls: number; readonly isHtml: boolean }
   /** A cacheable long poll with these parameter names. It skips the scout, which would double each wait. */
   | { readonly kind: "held"; readonly names: string; readonly outline: ResponseOutline }
   | { readonly kind: "cacheable" }
 );
 
-/** The initial record of a new URL with this path. */
-export function guessFrom(path: KnownPath | undefined, url: string, now: EpochMillis): Known {
+/** The initial record of a new URL with this path, for a request with these fields. */
+export function guessFrom(path: KnownPath | undefined, url: string, request: Fields, now: EpochMillis): Known {
   // mutant: no-path-predictor
   if (path === undefined || now - path.at >= PRIVATE_IDLE_MILLIS) return NOTHING_KNOWN;
   if (path.kind === "held" && path.names === namesOf(url)) {
     return { ...NOTHING_KNOWN, fills: { kind: "scouted", scout: path.outline } };
   }
   if (path.kind !== "private" || path.urls < PRIVATE_URLS_OF_PATH) return NOTHING_KNOWN;
+  // mutant: crawled-paths-predicted, with false
+  if (path.isHtml && request.get("sec-fetch-site") !== "same-origin") return NOTHING_KNOWN;
   const { reason, at } = path;
   return { ...NOTHING_KNOWN, markers: [{ reason, at, group: GUESTS, weight: "success", isConfirmed: true }] };
 }
@@ -42,11 +47,11 @@ export function learnOfPath(
   const path = known !== undefined && now - known.at < PRIVATE_IDLE_MILLIS ? known : undefined;
   switch (observation.kind) {
     case "private": {
-      const { response, visitor } = observation;
+      const { response, visitor, isHtml } = observation;
       const isNews =
         markersFor(before.markers, visitor).length === 0 && response.weight !== "status" && !response.unless;
       if (!isNews || (path !== undefined && path.kind !== "private")) return known;
-      return { kind: "private", reason: response.reason, urls: (path?.urls ?? 0) + 1, at: now };
+      return { kind: "private", reason: response.reason, urls: (path?.urls ?? 0) + 1, isHtml, at: now };
     }
     case "referred":
       return path?.kind === "private" ? { ...path, at: now } : known;

@@ -97,7 +97,8 @@ export class Predictor {
   knownOf(request: Predicted, present: Present): { readonly known: Known; readonly vary: readonly string[] } {
     const item = this.#items.get(idOf(request, present));
     if (item !== undefined) return { known: this.#knownIn(item, request, present), vary: item.vary };
-    return { known: guessFrom(this.#pathOf(request, present), request.url, present.now), vary: [] };
+    const path = this.#pathOf(request, present);
+    return { known: guessFrom(path, request.url, request.request.fields, present.now), vary: [] };
   }
 
   /** Records an observation, and returns what is known afterwards. Without `evidence`, it comes from no response. */

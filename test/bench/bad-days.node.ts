@@ -10,6 +10,7 @@ const LARGE: Day = { workers: 64, workMillis: [1_000, 2_000], seconds: 30 };
 const DAYS: Readonly<Record<string, Day>> = {
   viral: { views: 40, onPost: 0.75, consent: 1 / 3 },
   crawler: { crawls: 20 },
+  "crawled-search": { crawls: 20, isSearchPrivate: true },
   purged: { views: 40, seconds: 30, begins: "purged" },
   failing: { views: 0.2, checkouts: 0, seconds: 1_200, consent: 1 / 3, begins: "failing" },
   hanging: { views: 6, seconds: 120, begins: "hanging" },

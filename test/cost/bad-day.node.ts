@@ -24,6 +24,8 @@ const USUAL = {
   onPost: 0,
   rare: 0.03,
   consent: 0,
+  /** Whether the crawled pages forbid caching, as many shops' searches do. */
+  isSearchPrivate: false,
   /** When a view is late, and when its visitor or a crawler leaves. */
   goodMillis: 3_000,
   leavesMillis: 30_000,
@@ -46,7 +48,8 @@ interface Asked {
   readonly fields: BrowserFields;
 }
 
-const isPrivate = ({ method, fields }: Asked): boolean => method !== "GET" || (fields.cookie ?? "").includes(LOGIN);
+const isPrivate = ({ method, path, fields }: Asked, { isSearchPrivate }: Day): boolean =>
+  method !== "GET" || (fields.cookie ?? "").includes(LOGIN) || (isSearchPrivate === true && path.includes("?"));
 
 /** A web server before its workers. They finish a request even if its client has gone. */
 class Pool {
@@ -117,7 +120,7 @@ export const varnish: Front = async (day) => {
   }
   async function ask(asked: Asked): Promise<number> {
     await waited(time, ORIGIN_MILLIS);
-    if (isPrivate(asked)) return backend();
+    if (isPrivate(asked, day)) return backend();
     const age = (time.now - (storedAt.get(asked.path) ?? Number.NEGATIVE_INFINITY)) / 1_000;
     if (age < TTL.pageSeconds) return 200;
     const filled = fills.get(asked.path) ?? fill(asked.path);
@@ -135,7 +138,7 @@ export const meridian =
     async function origin({ url, method, headers, signal }: Request): Promise<Response> {
       const status = await unlessAborted(signal, pool.ask());
       const body = `<p>${url}</p>`;
-      const own = isPrivate({ method, path: url, fields: Object.fromEntries(headers) }) && {
+      const own = isPrivate({ method, path: url, fields: Object.fromEntries(headers) }, day) && {
         "cache-control": "no-store",
       };
       return new Response(body, {

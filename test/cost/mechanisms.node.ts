@@ -337,6 +337,14 @@ export const MECHANISMS: readonly Mechanism[] = [
     play: async (script) => (await shortDay(script, { workers: 2, shards: 1, crawls: 6, seconds: 15 })).mostAtOnce,
   },
   {
+    name: "a ceiling for private pages with new queries",
+    mutant: "crawled-paths-predicted",
+    situation: "a crawler asks five workers for 20 searches a second, which forbid caching",
+    counts: "the most requests at the origin",
+    atMost: 60,
+    play: async (script) => (await shortDay(script, { crawls: 20, seconds: 10, isSearchPrivate: true })).mostAtOnce,
+  },
+  {
     name: "one starting ceiling for all shards",
     mutant: "start-of-four-shards",
     situation: "20 new pages of two seconds are opened at once, behind one shard",

@@ -2,6 +2,7 @@
 // about visitors with the same cookie names, and a fill's response is evidence about guests.
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
+import { isHtml } from "../../http/freshness.ts";
 import { isOriginError } from "../../http/store.ts";
 import { tagsOf } from "../../http/tags.ts";
 import { hashedTrait } from "../../sharing/comparisons.ts";
@@ -60,7 +61,8 @@ export function ofOwnAnswer(
   // lacks.
   const isBlamed = (shareability.unless ?? []).every(isDeletion) && (answer.status < 400 || known.page !== undefined);
   const blamed = isBlamed ? visitor.traits.filter(({ proof }) => proof !== "none").map(hashedTrait) : [];
-  return { kind: "private", visitor, response: privateResponse(shareability, answer), blamed, sentAt };
+  const response = privateResponse(shareability, answer);
+  return { kind: "private", visitor, response, isHtml: isHtml(answer.fields.get("content-type")), blamed, sentAt };
 }
 
 /** The observation for a shared fill whose response was not stored. */
@@ -78,6 +80,7 @@ export function ofUnstoredFill(request: Asked, { answer, reason }: Unkept): Obse
     kind: "private",
     visitor,
     response: privateResponse(shareability, answer),
+    isHtml: isHtml(answer.fields.get("content-type")),
     blamed: [],
     sentAt: answer.requestAt,
   };

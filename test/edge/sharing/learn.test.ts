@@ -33,7 +33,7 @@ const own = (visitor, outline) => [
 ];
 const privateFor = (visitor) => {
   const response = { reason: "private", weight: "success" };
-  return [{ kind: "private", visitor, response, blamed: visitor.traits.map(hashedTrait), sentAt: NOW }];
+  return [{ kind: "private", visitor, response, isHtml: true, blamed: visitor.traits.map(hashedTrait), sentAt: NOW }];
 };
 
 /** What one response shows. Each visitor with a cookie has a value of their own. */

@@ -147,6 +147,17 @@ describe("a private page", () => {
     }
   });
 
+  test.each([
+    ["the site's own search form", "text/html", { ...navigationFields(1), "sec-fetch-site": "same-origin" }, "bypass"],
+    ["a program's calls", "application/json", { accept: "*/*" }, "bypass"],
+    ["a crawler", "text/html", { accept: "*/*" }, "uri-miss"],
+    ["a crawler with a browser's headers", "text/html", navigationFields(), "uri-miss"],
+  ])("with ever new queries from %s, as %s, passes the shield only if it is crawled", async (_, type, fields, way) => {
+    const world = new TwoTiers({}, () => ({ fields: { ...PRIVATE, "content-type": type } }));
+    for (let q = 0; q < PRIVATE_URLS_OF_PATH; q += 1) await world.get(`/search?q=${q}`, fields);
+    expect((await world.get("/search?q=new", fields)).cache).toContain(`fwd=${way}`);
+  });
+
   test.each([400, 401, 500])("is what visitors get if the origin answers fills with %i", async (status) => {
     const world = new TwoTiers({}, (seen) => (isFill(seen) ? { status } : { fields: PAGE }));
     const all = [...(await crowd(world)), ...(await crowd(world))];
