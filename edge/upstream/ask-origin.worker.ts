@@ -233,7 +233,7 @@ function addressed(
     isPassed: context.passes,
     signal: request.signal,
     client: clientToCharge(context),
-    rank: rankOf(context.demand),
+    rank: rankOf(request),
     wants: wantedBy(request),
     urgency: request.urgency,
     until: epochMillis(Date.now() + context.budgetMillis),

@@ -23,14 +23,20 @@ export function withDemand<Asked extends { readonly request: TierRequest }>(
 /** The use count that a new response starts with: popularity outlasts one response, but fades. */
 export const inheritedUses = (demand: Demand | undefined): number => Math.floor((demand?.uses ?? 0) / 2);
 
+/** Puts a visitor before a possible crawler, and after every response that was used more. */
+const VISITOR_RANK = 0.25;
+
 /**
- * The rank of a request at its origin's gate: 0 or more if a client waits, negative if none does; higher for what is
- * used more.
+ * The rank of a request for a connection, and at its origin's gate: 0 or more if a client waits, negative if none does;
+ * higher for what is used more.
  */
-export function rankOf(demand: Demand | undefined): number {
+export function rankOf(request: UpstreamRequest): number {
+  const { demand } = request.context;
+  // mutant: crawlers-take-the-connections, with 0
+  const least = wantedBy(request) === "anything" ? 0 : VISITOR_RANK;
   // mutant: no-demand-ranks
-  if (demand === undefined) return 0;
-  return demand.waits ? demand.uses : -1 / (1 + demand.uses);
+  if (demand === undefined) return least;
+  return demand.waits ? least + demand.uses : -1 / (1 + demand.uses);
 }
 
 /** Whether a fetch is for a page. A file takes no worker, and a script's call may be a long poll. */

@@ -24,6 +24,8 @@ const USUAL = {
   onPost: 0,
   rare: 0.03,
   consent: 0,
+  /** What the crawler sends. */
+  crawler: { "user-agent": "ExampleBot/1.0", accept: "*/*" } as BrowserFields,
   /** Whether the crawled pages forbid caching, as many shops' searches do. */
   isSearchPrivate: false,
   /** When a view is late, and when its visitor or a crawler leaves. */
@@ -33,6 +35,7 @@ const USUAL = {
   /** Meridian's settings. */
   shards: 4,
   origin: {},
+  route: {},
 };
 export type Day = Partial<typeof USUAL>;
 
@@ -133,7 +136,7 @@ export const varnish: Front = async (day) => {
 export const meridian =
   (script: StartIsolate): Front =>
   async (day) => {
-    const site = await SlowSite.start(script, { ...day, route: { ttl: TTL }, pageAt: () => ({}) });
+    const site = await SlowSite.start(script, { ...day, route: { ttl: TTL, ...day.route }, pageAt: () => ({}) });
     const pool = new Pool(site.time, day);
     async function origin({ url, method, headers, signal }: Request): Promise<Response> {
       const status = await unlessAborted(signal, pool.ask());
@@ -198,10 +201,7 @@ export async function playDay(front: Front, changes: Day): Promise<DayResult> {
     return true;
   }
   const crawl = (visitor: number): Promise<boolean> =>
-    isAnswered(
-      { method: "GET", path: `/shop?size=${visitor}`, fields: { "user-agent": "ExampleBot/1.0", accept: "*/*" } },
-      visitor,
-    );
+    isAnswered({ method: "GET", path: `/shop?size=${visitor}`, fields: day.crawler }, visitor);
   async function percentOf(perSecond: number, act: (visitor: number) => Promise<boolean>): Promise<number> {
     const arrive = () => waited(time, chance.between(0, 1_000 * day.seconds)).then(() => act(++visitors));
     const results = await Promise.all(Array.from({ length: Math.round(perSecond * day.seconds) }, arrive));

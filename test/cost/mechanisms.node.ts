@@ -414,14 +414,25 @@ export const MECHANISMS: readonly Mechanism[] = [
     },
   },
   {
-    name: "visitors before crawlers",
+    name: "known pages before new URLs",
     mutant: "pages-in-order",
-    situation: "a crawler and visitors ask for new URLs, with one slot in each shard",
+    situation: "visitors open purged pages beside a crawler with a browser's headers, with one slot in each shard",
     counts: "the percentage of views that take over three seconds",
-    atMost: 10,
+    atMost: 0,
     async play(script) {
-      const day = { crawls: 15, views: 1.5, seconds: 12, origin: { maxConcurrent: 1 } };
-      return 100 - (await shortDay(script, day)).goodViews;
+      const day: Day = { pages: 15, rare: 0, begins: "purged", views: 1.5, seconds: 12, origin: { maxConcurrent: 1 } };
+      return 100 - (await shortDay(script, { ...day, crawls: 15, crawler: navigationFields() })).goodViews;
+    },
+  },
+  {
+    name: "buyers before crawlers at a shard's connections",
+    mutant: "crawlers-take-the-connections",
+    situation: "a crawler asks for 20 new URLs a second on a route with residency, whose checkouts pass the shards",
+    counts: "the percentage of checkouts that fail",
+    atMost: 0,
+    async play(script) {
+      const day = { crawls: 15, checkouts: 0.5, seconds: 20, shards: 1, route: { residency: ["enam", "weur"] } };
+      return 100 - (await shortDay(script, day)).checkouts;
     },
   },
   {

@@ -1657,6 +1657,7 @@ export const SPEED_MUTANTS: readonly Mutation[] = [
   { name: "no-page-ceiling", change: { part: "value" } },
   { name: "crawlers-fill-the-ceiling", change: { part: "value" } },
   { name: "crawled-paths-predicted", change: { part: "condition" } },
+  { name: "crawlers-take-the-connections", change: { part: "value" } },
   { name: "start-of-four-shards", change: { part: "value" } },
   { name: "slow-pages-throttled", change: { part: "value" } },
   { name: "hanging-pages-count", change: { part: "value" } },

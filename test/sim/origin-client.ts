@@ -59,7 +59,7 @@ export class GatedOrigin {
       fields: [],
       holdSlot: context.passes ? "header" : "body",
       signal,
-      rank: rankOf(context.demand),
+      rank: rankOf(request),
       wants: wantedBy(request),
       urgency,
       until: addMillis(this.#clock.now(), context.budgetMillis),

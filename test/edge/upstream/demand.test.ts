@@ -21,7 +21,7 @@ function worldBeforeGate(): ShardWorld {
     { now: () => world.now, after: (delay, act) => world.after(delay, act), count: () => undefined },
   );
   const gated: Upstream = async (request) => {
-    const admission = await slots.take(undefined, rankOf(request.context.demand));
+    const admission = await slots.take(undefined, rankOf(request));
     if (admission.kind !== "admitted") throw new Error(admission.kind);
     const answer = await world.asking(request);
     admission.leave();
@@ -109,7 +109,7 @@ test("more use means a higher rank, also among background refreshes", () => {
     undefined,
     { uses: 1, waits: true },
     { uses: 9, waits: true },
-  ].map(rankOf);
+  ].map((demand) => rankOf({ fields: new Fields(), context: { url: "https://shop.example/tea", demand } }));
   expect(ranks).toEqual([...ranks].sort((one, other) => one - other));
   expect(new Set(ranks).size).toBe(5);
 });
