@@ -31,7 +31,7 @@ export function guessFrom(path: KnownPath | undefined, url: string, request: Fie
     return { ...NOTHING_KNOWN, fills: { kind: "scouted", scout: path.outline } };
   }
   if (path.kind !== "private" || path.urls < PRIVATE_URLS_OF_PATH) return NOTHING_KNOWN;
-  // mutant: crawled-paths-predicted, with false
+  // mutant: crawled-paths-predicted
   if (path.isHtml && request.get("sec-fetch-site") !== "same-origin") return NOTHING_KNOWN;
   const { reason, at } = path;
   return { ...NOTHING_KNOWN, markers: [{ reason, at, group: GUESTS, weight: "success", isConfirmed: true }] };

@@ -1656,7 +1656,7 @@ export const SPEED_MUTANTS: readonly Mutation[] = [
   { name: "gate-ignores-lent-slots", change: { part: "value", to: "undefined" } },
   { name: "no-page-ceiling", change: { part: "value" } },
   { name: "crawlers-fill-the-ceiling", change: { part: "value" } },
-  { name: "crawled-paths-predicted", change: { part: "condition" } },
+  { name: "crawled-paths-predicted", change: { part: "condition", to: "false" } },
   { name: "crawlers-take-the-connections", change: { part: "value" } },
   { name: "start-of-four-shards", change: { part: "value" } },
   { name: "slow-pages-throttled", change: { part: "value" } },

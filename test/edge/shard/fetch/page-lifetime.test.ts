@@ -98,8 +98,9 @@ test("a link reaches the origin once although its edge has sent it, after others
     fields: { ...HTML, ...(!path.endsWith("=valid") && { "cache-control": "no-store" }) },
     body: "<p>Thank you",
   }));
-  for (const id of [1, 2, 3]) await cdn.get(`/confirm?id=${id}`, BROWSER);
-  expect((await cdn.get("/confirm?id=valid", BROWSER)).cache).toContain("meridian-edge;fwd=bypass");
+  const fromSite = { ...BROWSER, "sec-fetch-site": "same-origin" };
+  for (const id of [1, 2, 3]) await cdn.get(`/confirm?id=${id}`, fromSite);
+  expect((await cdn.get("/confirm?id=valid", fromSite)).cache).toContain("meridian-edge;fwd=bypass");
   expect(cdn.seen).toHaveLength(4);
 });
 
