@@ -1,7 +1,8 @@
 // Reads each page that would get its lifetime from `ttl.pageSeconds`, and marks those with a form's token or a nonce as
 // not to be shared. That setting covers pages which nobody has seen yet, and their origin never expected a cache. Only the
 // tier that asks the origin reads a page. In doubt it is marked: a page that is too long or too slow stays uncached.
-// A page that breaks off is a failure of the origin, and so is a refresh that stalls or is blank: the stored page stays.
+// A page that breaks off is a failure of the origin, and so is a refresh that stalls, is blank or cannot be decoded:
+// the stored page stays.
 
 import { MiB, millis } from "../../../config/runtime/units.ts";
 import { hasFormToken } from "../../advice/form-token.ts";
@@ -31,21 +32,24 @@ export function onceRead(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer
   const { status, fields, body, facts, madeOf, responseAt: bornAt } = answer;
   const isWhole = status === 200 && request.method === "GET" && madeOf !== "header";
   if (facts !== undefined || (body.kind === "none" && !isWhole)) return undefined;
-  if (!hasPageLifetime({ status: wholeStatus(status), fields, bornAt }, policy, url)) return undefined;
   // mutant: troubled-refresh-deletes
   const isRefresh = (): boolean => isWhole && fetch.own === undefined && hasUsablePage(ports, fetch);
+  // A program that dies before its first byte may not even name a type.
+  const typed =
+    !fields.has("content-type") && isRefresh() ? Fields.from([...fields, ["content-type", "text/html"]]) : fields;
+  if (!hasPageLifetime({ status: wholeStatus(status), fields: typed, bornAt }, policy, url)) return undefined;
   const patience = millis(isRefresh() ? REFRESH_MILLIS : SHARD_LIMITS.contentMillis);
   const mayGather = body.kind === "stream" && (body.length ?? 0) <= READ_BYTES;
   return Promise.resolve<Gathered>(mayGather ? gathered(body, READ_BYTES, patience, ports.after) : body).then(
     (body) => {
       const text = textOf(ports, body, fields);
-      const isBlank = text !== undefined && !TAG.test(text);
-      if (body.stoppedBy === "failure" || ((isBlank || body.stoppedBy === "time") && isRefresh())) {
+      const isPage = text !== undefined && TAG.test(text);
+      const isTroubled = body.kind === "stream" ? body.stoppedBy === "time" : !isPage;
+      if (body.stoppedBy === "failure" || (isTroubled && isRefresh())) {
         discard(body);
         return ORIGIN_FAILURES.pageBroken;
       }
-      if (text !== undefined && !isBlank && !hasFormToken(text, fetch.route) && !hasNonceInMeta(text))
-        return { ...answer, body };
+      if (isPage && !hasFormToken(text, fetch.route) && !hasNonceInMeta(text)) return { ...answer, body };
       return { ...answer, body, fields: Fields.from([...fields, [FORM_TOKEN_FIELD, "?1"]]) };
     },
   );

@@ -5,6 +5,7 @@
 import { hash32 } from "../../../config/runtime/hash.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
+import { isHtml } from "../../http/freshness.ts";
 import { isListedError, isOriginError } from "../../http/store.ts";
 import { ttlOf } from "../../http/terms.ts";
 import { expectedOf, type Known } from "../../sharing/known.ts";
@@ -31,9 +32,14 @@ export function wouldReplaceByError(ports: Ports, asked: Asked, status: number):
   );
 }
 
-/** Whether a stored 200 could still answer if the origin failed. */
+/** Whether a stored page could still answer if the origin failed. */
 export const hasUsablePage = (ports: Ports, asked: Asked): boolean =>
-  goodEntries(ports, asked).some((entry) => entry.response.status === 200 && canAnswer(entry, ports.now()));
+  goodEntries(ports, asked).some(
+    (entry) =>
+      entry.response.status === 200 &&
+      isHtml(entry.response.fields.get("content-type")) &&
+      canAnswer(entry, ports.now()),
+  );
 
 const goodEntries = ({ store, knowledge }: Ports, asked: Asked): Entry[] =>
   [asked.confirm ?? [], store.variantsOf(asked).map(({ entry }) => entry)]

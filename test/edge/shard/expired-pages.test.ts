@@ -1,5 +1,6 @@
 // `ttl.pageStaleSeconds`: an expired page is served while it is refreshed, by its shard and by its shield.
 
+import { gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
 import { type Said, TwoTiers } from "../../fixtures/two-tiers.ts";
 
@@ -68,6 +69,11 @@ describe.each([
     ["breaks off", { rest: () => Promise.reject(new Error("reset")) }],
     ["stalls", { rest: () => new Promise<never>(() => undefined) }],
     ["is empty", { body: "" }],
+    ["is empty and has no type", { body: "", fields: {} }],
+    [
+      "ends within its compressed bytes",
+      { body: gzipSync("<p>new").subarray(0, 14), fields: { ...HTML, "content-encoding": "gzip" } },
+    ],
     ["has only a message", { body: "No database" }],
   ])("a refresh that %s leaves the page in place, and costs one request", async (_, next) => {
     const cdn = await storedAgo(6, HTML, TTL, next);
