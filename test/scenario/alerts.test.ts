@@ -104,6 +104,20 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
     expect((await cdn.ask(cdn.cluster.addresses.admin + path, { method: "POST", headers })).status).toBe(200);
   };
 
+  /** The same as `expectAlerts`, for a fault of `meridian chaos`. */
+  const expectAlertsOf = async (name: string, expected: readonly string[], possible: readonly string[] = []) => {
+    const links = [...cdn.cluster.cables.links.keys()];
+    const parsed = parseFault(name, { regions: REGIONS, links });
+    if (parsed.kind === "invalid") throw new Error(parsed.detail);
+    const { begin, end } = parsed.fault;
+    await expectAlerts(
+      expected,
+      () => Promise.all(begin.map(admin)),
+      () => Promise.all(end.map(admin)),
+      possible,
+    );
+  };
+
   beforeAll(async () => {
     plain = await startPlainOrigin();
     const fields = { "cache-control": "no-store", "x-cache": "HIT" };
@@ -145,6 +159,10 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
     expect(await firing()).toEqual([]);
   });
 
+  // No purge exists yet. The faster rules would call one unapplied that waits two seconds for the lost region.
+  test("a lost region causes MeridianRegionDown, which ends with it", () =>
+    expectAlertsOf("kill:apac", ["MeridianRegionDown"]));
+
   test("a purge that most regions cannot store causes MeridianPurgeUnapplied", async () => {
     const each = (action: string) =>
       Promise.all(["enam", "apac"].map((region) => admin(`/regions/${region}/${action}`)));
@@ -153,30 +171,16 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
       await cdn.api("/v1/purges", { tags: ["product-1"], wait: "accepted" });
     };
     await expectAlerts(["MeridianPurgeUnapplied", "MeridianRegionDown"], begin, () => each("start"));
-    // A late scrape ends an alert too. The purge must not still be under way when the next fault stops a region.
-    await expect
-      .poll(async () => (await cdn.api("/v1/purges")).json, WAIT)
-      .toMatchObject({ purges: [{ state: "complete" }] });
+    // A late scrape ends an alert too, and the next one can bring it back. So Prometheus itself must see the purge end.
+    await expect.poll(() => prometheus.query("max(meridian_purges_incomplete) == 0"), WAIT).toHaveLength(1);
   });
 
   // The origins fail last. A breaker that has opened causes one more failover when its isolate is next asked, however late.
   test.each([
-    ["kill:apac", ["MeridianRegionDown"], []],
     ["origin-down:shop", ["MeridianOriginFailover"], []],
     // One origin may fail before the others, or be back before them, and then answers in their place.
     ["origin-down", ["MeridianErrors", "MeridianOriginBreakerOpen"], ["MeridianOriginFailover"]],
-  ])("the fault %s causes %j, which end with it", async (name, expected, possible) => {
-    const links = [...cdn.cluster.cables.links.keys()];
-    const parsed = parseFault(name, { regions: REGIONS, links });
-    if (parsed.kind === "invalid") throw new Error(parsed.detail);
-    const { begin, end } = parsed.fault;
-    await expectAlerts(
-      expected,
-      () => Promise.all(begin.map(admin)),
-      () => Promise.all(end.map(admin)),
-      possible,
-    );
-  });
+  ])("the fault %s causes %j, which end with it", expectAlertsOf);
 
   test("clients that request what no cache has cause MeridianHitRatioDrop", async () => {
     await expect.poll(prometheus.firing, WAIT).not.toContain("MeridianHitRatioDrop");
