@@ -12,7 +12,6 @@ export const LONG_FILES: readonly string[] = [
   "test/sim/exhaustive.test.ts",
   "test/cost/mechanisms.test.ts",
   "test/cost/current.test.ts",
-  "test/scenario/alerts.test.ts",
   "test/scenario/memory.test.ts",
   "test/platform/downloads.test.ts",
   "test/package/install.test.ts",
