@@ -122,29 +122,29 @@ describe("another deployment", () => {
 });
 
 describe("a saved run", () => {
-  const saveAndCompare = async (slow: boolean, args: string[]) => {
+  /** Milliseconds beyond what any machine measures, so that its load cannot decide a comparison. */
+  const [AN_HOUR, A_MICROSECOND] = [3_600_000, 0.001];
+
+  /** Compares a run with a saved one in which every response took `time`. */
+  const saveAndCompare = async (time: number, args: string[]) => {
     const { cdn } = await deployment.start({ places: false });
     const file = join(home, "before.json");
     await latency(["--url", cdn, "--save", file, "--samples", "12"]);
     const saved = JSON.parse(readFileSync(file, "utf8"));
-    if (slow) {
-      // As if the earlier run had been a hundred times as fast.
-      for (const { series } of saved.places)
-        for (const kind of ["cold", "warm"]) series[kind].times = series[kind].times.map((time: number) => time / 100);
-    }
+    for (const { series } of saved.places) for (const kind of ["cold", "warm"]) series[kind].times.fill(time);
     writeFileSync(file, JSON.stringify({ ...saved, machineBusy: 1 }));
     return { file, run: await latency(["--url", cdn, "--compare", file, "--samples", "12", ...args]) };
   };
 
-  it("is compared with a later one, and equal ones pass the gate", async () => {
-    const { file, run } = await saveAndCompare(false, ["--fail-if", "p50+900%", "warm:p90+500ms"]);
+  it("is compared with a later one, and a faster one passes the gate", async () => {
+    const { file, run } = await saveAndCompare(AN_HOUR, ["--fail-if", "p50+10%", "warm:p90+5ms"]);
     expect(run.exit).toBe(0);
     expect(run.out).toContain(`Compared with ${file}`);
-    expect(run.out).toMatch(/here +cold +p50 +[\d.]+ +[\d.]+ +[+-]?\d+ % +-?\d+ % to /);
+    expect(run.out).toMatch(/here +cold +p50 +3600000 +[\d.]+ +-\d+ % +-\d+ % to -\d+ % +faster/);
   });
 
   it("makes the command fail if this one is certainly slower", async () => {
-    const { run } = await saveAndCompare(true, ["--json", "--fail-if", "p50+100%"]);
+    const { run } = await saveAndCompare(A_MICROSECOND, ["--json", "--fail-if", "p50+100%"]);
     const report = JSON.parse(run.out);
     expect(report.comparison.changes[0]).toMatchObject({
       place: "here",
