@@ -171,6 +171,9 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
       await cdn.api("/v1/purges", { tags: ["product-1"], wait: "accepted" });
     };
     await expectAlerts(["MeridianPurgeUnapplied", "MeridianRegionDown"], begin, () => each("start"));
+    await expect
+      .poll(async () => (await cdn.api("/v1/purges")).json, WAIT)
+      .toMatchObject({ purges: [{ state: "complete" }] });
     // A late scrape ends an alert too, and the next one can bring it back. So Prometheus itself must see the purge end.
     await expect.poll(() => prometheus.query("max(meridian_purges_incomplete) == 0"), WAIT).toHaveLength(1);
   });
