@@ -143,6 +143,11 @@ describe("a saved run", () => {
     expect(run.out).toMatch(/here +cold +p50 +3600000 +[\d.]+ +-\d+ % +-\d+ % to -\d+ % +faster/);
   });
 
+  it("lets a slower one pass the gate within its limit", async () => {
+    const { run } = await saveAndCompare(A_MICROSECOND, ["--fail-if", "p50+9999ms"]);
+    expect(run).toMatchObject({ exit: 0, out: expect.stringMatching(/here +cold +p50 .* slower/) });
+  });
+
   it("makes the command fail if this one is certainly slower", async () => {
     const { run } = await saveAndCompare(A_MICROSECOND, ["--json", "--fail-if", "p50+100%"]);
     const report = JSON.parse(run.out);
