@@ -126,11 +126,21 @@ export async function startIsolate(shards: number): Promise<Isolate> {
     const { usedSize, embedderHeapUsedSize, backingStorageSize } = await inspector.call("Runtime.getHeapUsage");
     return usedSize + embedderHeapUsedSize + backingStorageSize;
   };
+  const flightBytes = async (): Promise<number> => {
+    const { body } = await pool.request({ path: "/flights", method: "GET" });
+    return Number(await body.text());
+  };
+  // The runtime collects only after the isolate has next run some code, which an idle isolate never does.
+  const collectGarbage = async (): Promise<void> => {
+    const collected = inspector.call("HeapProfiler.collectGarbage").then(() => true);
+    while (!(await Promise.race([collected, flightBytes().then(() => false)])));
+  };
   const closeOpen = (): void => {
     for (const socket of open.splice(0)) socket.resetAndDestroy();
   };
   return {
     closeOpen,
+    flightBytes,
     async get(paths, onBytes) {
       const statuses = await Promise.all(paths.map((path) => get(path, onBytes)));
       return statuses.filter((status) => status === 200).length;
@@ -139,10 +149,6 @@ export async function startIsolate(shards: number): Promise<Isolate> {
       const answer = await pool.request({ path, method: "POST", body: JSON.stringify(body) });
       await answer.body.text();
       return answer.statusCode;
-    },
-    async flightBytes() {
-      const { body } = await pool.request({ path: "/flights", method: "GET" });
-      return Number(await body.text());
     },
     leaveOpen: (paths, fields = "") =>
       Promise.all(
@@ -161,7 +167,7 @@ export async function startIsolate(shards: number): Promise<Isolate> {
       if (withGarbage < enough) return withGarbage;
       let least = Number.POSITIVE_INFINITY;
       for (let readings = 0; readings < 5 && least >= enough; readings++) {
-        await inspector.call("HeapProfiler.collectGarbage");
+        await collectGarbage();
         least = Math.min(least, await heapBytes());
       }
       return least;
