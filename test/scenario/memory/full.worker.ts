@@ -1,15 +1,14 @@
 // The deployed script with paths that fill what requests cannot fill within seconds: rates of many clients, and the
 // edge's copies with the list of their URLs.
 
-import { LIMITS } from "../../../config/limits.ts";
 import type { Environment } from "../../../config/node/environment.worker.ts";
 import { bytes, epochMillis, millis } from "../../../config/runtime/units.ts";
-import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { CopyList } from "../../../edge/changes/copy-list.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
+import { setWaits } from "../../../edge/local/patience.ts";
 import { edgeOf } from "../../../edge/serve/isolate.worker.ts";
 import { EntryStore } from "../../../edge/store/entries.ts";
 import type { Entry } from "../../../edge/store/entry.ts";
@@ -17,11 +16,8 @@ import edge from "../../../edge/worker.ts";
 
 export { Hub, Meter, Shard } from "../../../edge/worker.ts";
 
-// Thousands of requests at once can keep the isolate from answering its own probes. Those that then fail hold no memory.
-Object.assign(LIMITS, { aliveProbeAfterMillis: 600_000, aliveProbeTimeoutMillis: 600_000 });
-Object.assign(EDGE_LIMITS, { queuedMillis: 600_000, slowProbeMillis: 600_000 });
-// On a busy machine the hub would send each large purge to each shard four times.
-Object.assign(HUB_LIMITS, { applyTimeoutMillis: 600_000 });
+// On a busy machine the isolate's nodes answer each other late. Requests that then fail would hold no memory.
+setWaits("endless");
 
 const copies = new EntryStore(bytes(EDGE_LIMITS.copiesBytes));
 
