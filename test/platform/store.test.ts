@@ -67,7 +67,9 @@ describe("a data centre's store", () => {
       { name: "keyed", origin: "site", match: { paths: ["/keyed/*"] }, key: { cookies: ["user"] } },
     ],
   });
-  const puts = async () => (await site.platform.cacheCalls()).filter(({ method }) => method === "put").length;
+  /** Each record counts once, because edges write that of the version again from time to time. */
+  const records = async () =>
+    new Set((await site.platform.cacheCalls()).filter(({ method }) => method === "put").map(({ url }) => url));
 
   test.each(KINDS)("gives a new isolate the %s without a request to a shard", async (kind, size) => {
     const { get } = objectAt(site, `/new/${kind}`, size);
@@ -137,7 +139,8 @@ describe("a data centre's store", () => {
   });
 
   test("gets nothing that is personal, resident or excluded", async () => {
-    const before = await puts();
+    await untilStored(site, objectAt(site, "/public", SIZES.page).get);
+    const before = await records();
     for (const [kind, size] of KINDS) {
       for (const route of ["never", "resident", "keyed"]) {
         const { get } = objectAt(site, `/${route}/${kind}`, size);
@@ -146,7 +149,7 @@ describe("a data centre's store", () => {
         expect([await get(asking), await get(asking)]).toEqual(Array(2).fill(expect.stringContaining(";hit")));
       }
     }
-    expect(await puts()).toBe(before);
+    expect(await records()).toEqual(before);
   });
 
   test("is a named cache on the site's host, which no client can read", async () => {
