@@ -57,6 +57,16 @@ async function write(page: string, target = page, method = "POST"): Promise<stri
   return cacheStatusOf(await cdn.ask(cdn.cluster.frontDoor + target, { method, headers }));
 }
 
+/**
+ * Repeats a write until its `Cache-Status` has a detail. An edge finds a shield lost only after a response: at first, and
+ * whenever it tries that shield again.
+ */
+async function writeUntilDetail(page: string): Promise<string> {
+  let status = "";
+  await expect.poll(async () => (status = await write(page)), PATIENTLY).toContain("detail");
+  return status;
+}
+
 /** Stores pages in every region. */
 async function store(...pages: string[]): Promise<void> {
   for (const edge of Object.values(cdn.cluster.edges)) {
@@ -114,9 +124,7 @@ test("many writes while the shield is stopped take few purges, and none is undon
   const stoppedAt = performance.now();
   // The fallback shield had the old page, too.
   expect((await read("/before")).text).toBe("new");
-  // The edge finds the shield lost only after a response.
-  await expect.poll(() => write("/any"), PATIENTLY).toContain("detail=invalidation-delayed");
-  for (const page of pages) expect(await write(page)).toContain("detail=invalidation-delayed");
+  for (const page of pages) expect(await writeUntilDetail(page)).toContain("detail=invalidation-delayed");
   expect((await read("/many/29")).text).toBe("new");
   const { length } = await purges();
   expect(length).toBeLessThanOrEqual(OWED_BURST + 1 + (OWED_PER_SECOND * (performance.now() - stoppedAt)) / 1000);
