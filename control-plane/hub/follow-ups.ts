@@ -17,10 +17,9 @@ const REPEAT_AFTER_MILLIS = [10_000, 120_000] as const;
 export const REPEATED_WEBHOOKS = 16;
 const OTHERS = "*";
 
-/** A shared purge is due when the saves have paused this long, and at the latest this long after the previous purge. */
-const SAVES_PAUSE_MILLIS = 5_000;
+/** A shared purge is due this long after the previous purge. */
 const SAVES_INTERVAL_MILLIS = 30_000;
-/** The saves that purge at once. A shared purge empties the bucket, so it does not fill while an editor types. */
+/** The saves that purge at once. Only a whole interval without a purge allows another one. */
 const SAVES_RATE: Rate = { burst: 10, perSecond: 1000 / SAVES_INTERVAL_MILLIS };
 /** Hosts whose saves are counted. Those of further hosts have the pace of other changes. */
 export const PACED_HOSTS = 64;
@@ -37,7 +36,7 @@ export interface Series extends Pick<OwedChange, "by" | "scopes"> {
 const timesOf = ({ calledAt, saves }: Series): number[] =>
   saves === undefined
     ? REPEAT_AFTER_MILLIS.map((after) => calledAt + after)
-    : [Math.min(calledAt + SAVES_PAUSE_MILLIS, saves.bucket.at + SAVES_INTERVAL_MILLIS)];
+    : [saves.bucket.at + SAVES_INTERVAL_MILLIS];
 
 /** When the purges are due that a series still owes. */
 const owedTimesOf = (series: Series): number[] => timesOf(series).slice(series.made);
@@ -47,13 +46,20 @@ const isActive = (series: Series, now: EpochMillis): boolean =>
   owedTimesOf(series).length > 0 ||
   takeFrom(series.saves?.bucket, SAVES_RATE, now, SAVES_RATE.burst).kind === "refused";
 
+/** If the clock was set back, a series' times count from now. */
+const notAfter = ({ calledAt, saves, ...rest }: Series, now: EpochMillis): Series => ({
+  ...rest,
+  calledAt: epochMillis(Math.min(calledAt, now)),
+  saves: saves && { ...saves, bucket: { ...saves.bucket, at: epochMillis(Math.min(saves.bucket.at, now)) } },
+});
+
 /** The list after a change, and those of its scopes that do not wait in the list. */
 export function afterChange(
   before: readonly Series[],
   { by, scopes, isRepeated }: OwedChange,
   now: EpochMillis,
 ): { list: readonly Series[]; immediate: readonly Scope[] } {
-  const list = before.filter((series) => isActive(series, now));
+  const list = before.map((series) => notAfter(series, now)).filter((series) => isActive(series, now));
   if (isRepeated) return { list: afterWebhook(list, by, scopes, now), immediate: scopes };
   const byHost = new Map(list.flatMap((series) => (series.saves ? [[series.saves.host, series]] : [])));
   const immediate: Scope[] = [];
@@ -73,8 +79,8 @@ export function afterChange(
 /** A save's purge counts as made at once, unless the bucket is empty or an earlier save still waits. */
 function afterSave(earlier: Series | undefined, host: string, now: EpochMillis): Pick<Series, "made" | "saves"> {
   const { kind, bucket } = takeFrom(earlier?.saves?.bucket, SAVES_RATE, now);
-  const mustWait = kind === "refused" || earlier?.made === 0;
-  return mustWait ? { made: 0, saves: earlier?.saves } : { made: 1, saves: { host, bucket } };
+  if (kind === "refused" || earlier?.made === 0) return { made: 0, saves: earlier?.saves };
+  return { made: 1, saves: { host, bucket: { left: Math.floor(bucket.left), at: now } } };
 }
 
 function afterWebhook(list: readonly Series[], name: string, scopes: readonly Scope[], now: EpochMillis): Series[] {
@@ -88,8 +94,7 @@ function afterWebhook(list: readonly Series[], name: string, scopes: readonly Sc
 
 /** The series whose purges are due, and the list afterwards. After a long outage, one purge stands for all that it missed. */
 export function takeDue(list: readonly Series[], now: EpochMillis): { due: Series[]; rest: Series[] } {
-  // If the clock was set back, the times count from now.
-  const dated = list.map((one) => ({ ...one, calledAt: epochMillis(Math.min(one.calledAt, now)) }));
+  const dated = list.map((one) => notAfter(one, now));
   const due = dated.filter((one) => owedTimesOf(one).some((at) => at <= now));
   const purged = (one: Series): Series => ({
     ...one,

@@ -67,10 +67,10 @@ export function typing(chance: Chance): Partial<Plan> {
     (_, index): Step => ({ at: BEGINS + 400 * index, kind: "edit", region, object: 0 }),
   );
   const ends = BEGINS + 400 * edits.length;
-  const restart: Step = { at: ends + chance.between(0, 5_000), kind: "crash-hub", region, for: 300 };
+  const restart: Step = { at: ends + chance.between(0, 30_000), kind: "crash-hub", region, for: 300 };
   return {
     objects: ["article"],
-    lasts: ends + 7_000,
+    lasts: ends + 32_000,
     steps: inOrder([
       ...FIRST_VISITS,
       ...edits,

@@ -68,7 +68,8 @@ async function expectNewAfter(path: string, text: string, save: () => Promise<un
   await cached(path);
   expect((await read(path)).text).not.toContain(text);
   await save();
-  await expect.poll(async () => (await read(path)).text, { timeout: 15_000 }).toContain(text);
+  // From the eleventh save, a purge may wait for 30 seconds.
+  await expect.poll(async () => (await read(path)).text, { timeout: 40_000 }).toContain(text);
 }
 
 /** Opens the block editor, and returns the function that saves another title. */

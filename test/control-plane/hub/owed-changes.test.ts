@@ -222,8 +222,8 @@ async function afterTyping(saves: number): Promise<Network> {
 
 test.each([
   [10, []],
-  [11, [25]],
-  [50, [48, 78, 103]],
+  [11, [48]],
+  [50, [48, 78, 108]],
 ])("of %i saves, ten purge at once, and the others at %j seconds, also across a restart", async (saves, later) => {
   const network = await afterTyping(saves);
   network.kill("weur");
@@ -247,7 +247,8 @@ test("while saves wait, other changes, webhooks and other hosts' saves do not", 
 
 test.each([
   [10_000, 0],
-  [40_000, 1],
+  [50_000, 0],
+  [60_000, 1],
   [6 * MINUTE, 10],
 ])("after a rest of %i ms, %i saves purge at once again", async (rest, count) => {
   const network = await afterTyping(11);
