@@ -18,6 +18,15 @@ export function backOfficesAt(routes: readonly Route[], url: string): Route[] {
     .map(({ route }) => route);
 }
 
+/**
+ * The back offices in whose folders a page lies: they also cover everything below it. A single path, such as a shop's
+ * order, and a route with `methods` only say where writes go. Customers may use the pages there.
+ */
+function backOfficesOfPage(routes: readonly Route[], page: string): Route[] {
+  const below = backOfficesAt(routes, page.replace(/\?.*|$/, "/*"));
+  return backOfficesAt(routes, page).filter((route) => route.match.methods === undefined && below.includes(route));
+}
+
 /** Whether the owner has put `route` before a back office to exempt this URL's writes, as for WordPress's heartbeat. */
 export function isExempted(routes: readonly Route[], route: Route, url: string): boolean {
   if (route.invalidation === "site" || route.match.paths === undefined) return false;
@@ -33,14 +42,14 @@ export function purgingRouteOf(answered: AnsweredRequest, { config, place }: Adm
   if (!isLink && (!isWrite(answered) || isExempted(config.routes, route, url))) return undefined;
   const page = urlOnSite(request.get("referer"), url, config);
   if (page === undefined || isLoggingIn(answered)) return undefined;
-  return backOfficesAt(config.routes, page).find((office) => {
+  return backOfficesOfPage(config.routes, page).find((office) => {
     const { mode, match } = office;
     if (match.when && !meets(match.when, { fields: request, country: place.country })) return false;
     const inOffice = { ...answered, route: office };
     const sender = senderKindOf(inOffice);
     // Guests may read the pages of a route that caches, such as `/wiki/*`.
     if (mode === "cache" && sender !== "member") return false;
-    return isLink ? sender !== "guest" : isEdit(inOffice);
+    return sender !== "guest" && (isLink || isEdit(inOffice));
   });
 }
 

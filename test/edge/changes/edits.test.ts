@@ -100,6 +100,7 @@ test.each([
   ["PATCH /api/pages/tea", EDITOR, {}, true],
   ["POST /upload", { ...EDITOR, ...from("/admin") }, {}, true],
   ["POST /upload", from("/admin"), {}, false],
+  ["POST /upload", { ...EDITOR, ...STRANGER }, {}, false],
   ["POST /upload", EDITOR, { status: 403 }, false],
   ["POST /upload", { ...EDITOR, ...from("/administration?from=/admin/") }, {}, false],
   ["POST /upload", { ...EDITOR, referer: "http://other.test/admin/" }, {}, false],
@@ -140,6 +141,25 @@ test.each([
   const routes = wordPressRoutes([""]).map(({ route }) => route);
   const fields = { ...MEMBER, ...from(page), accept: line.startsWith("GET") ? "text/html" : "application/json" };
   expect(await purgedHosts(routes, line, fields, said)).toHaveLength(times);
+});
+
+const MIXED = { paths: ["/admin", "/admin/*", "/checkout/confirm"] };
+
+test.each([
+  [{ paths: ["/checkout/confirm"] }, "/checkout/confirm", 0],
+  [{ paths: ["/checkout/confirm", "/checkout/confirm/"] }, "/checkout/confirm", 0],
+  [{ paths: ["*/confirm"] }, "/checkout/confirm", 0],
+  [{ paths: ["/checkout/*"], methods: ["POST"] }, "/checkout/confirm", 0],
+  [MIXED, "/checkout/confirm?step=2", 0],
+  [MIXED, "/admin?page=2", 1],
+  [MIXED, "/admin/", 1],
+  [{ paths: ["/admin*"] }, "/admin.php", 1],
+])("with %j, a write to %s purges, and what that page sends elsewhere purges %i times", async (match, page, times) => {
+  const routes = [{ name: "saves", match, mode: "bypass", invalidation: "site" }];
+  const fields = { ...MEMBER, ...from(page) };
+  expect(await purgedHosts(routes, `POST ${page}`, fields, {})).toHaveLength(1);
+  expect(await purgedHosts(routes, "POST /cart/coupon", fields, {})).toHaveLength(times);
+  expect(await purgedHosts(routes, "GET /cart/remove/7", fields, redirect(302, "/cart"))).toHaveLength(times);
 });
 
 test("a link purges on a route with residency too", async () => {
