@@ -68,6 +68,8 @@ export type Observation =
   | { readonly kind: "fill-fails" }
   /** The cache that this one asks has stopped sending fills for this URL. */
   | { readonly kind: "refused"; readonly reason: Disagreement }
+  /** All pages of the host were purged, as after an editor's save. Most of them are unchanged. */
+  | { readonly kind: "saved" }
   | { readonly kind: "purged" };
 
 export function learn(known: Known, observation: Observation, now: EpochMillis): Known {
@@ -100,6 +102,9 @@ export function learn(known: Known, observation: Observation, now: EpochMillis):
       return withFills(known, afterFailedFill(fills));
     case "refused":
       return "scout" in fills ? withFills(known, refused(fills.scout, observation.reason)) : known;
+    case "saved":
+      // As after a refresh, traits stay cleared unless the next fill brings new content. Private pages stay private.
+      return { ...afterPurge(known), comparisons, markers };
     case "purged":
       return afterPurge(known);
   }

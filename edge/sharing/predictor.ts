@@ -12,6 +12,7 @@ import type { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import { coversAll, type Vector } from "../../control-plane/purge/vector.ts";
 import { ownNames, variantKey } from "../http/vary.ts";
+import { purgeTagsOf } from "../request/purge-tags.ts";
 import { contentFields } from "../request/withheld.ts";
 import type { CacheKey, TierRequest } from "../tier/tier.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
@@ -20,6 +21,7 @@ import { expectedOf, type Known, NOTHING_KNOWN } from "./known.ts";
 import { learn, type Observation } from "./learn.ts";
 import { withoutContent } from "./outline.ts";
 import { guessFrom, type KnownPath, learnOfPath, longPollPath } from "./paths.ts";
+import { headOf } from "./suitability.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
 /** Enough for two to five thousand URLs. It is taken from the memory for entries. */
@@ -168,7 +170,7 @@ export class Predictor {
     const kept = own ?? this.#read<Known>([...item.records.values()].at(-1));
     if (kept === undefined || present.now - kept.at >= KNOWN_MILLIS) return NOTHING_KNOWN;
     // mutant: markers-for-ever, with kept.value
-    const known = isPurged(kept, request, present) ? learn(kept.value, { kind: "purged" }, present.now) : kept.value;
+    const known = afterPurges(kept, request, present);
     if (own !== undefined) return known;
     // A new variant, such as French after English, needs no scout. A redirect does: each language may have its own
     // target.
@@ -217,6 +219,16 @@ const variantOf = ({ selecting }: Pick<Item, "selecting">, { route, request }: P
 /** Compares the vectors first, because building a purge target is costly. */
 const isPurged = ({ seen, tags }: Kept<unknown>, { url }: Predicted, { purges }: Present): boolean =>
   !coversAll(seen, purges.heard) && purges.verdict(purgeTarget(url, tags), seen) !== "alive";
+
+/** Applies the purges since a record was made. A save purges by tags that Meridian adds to those of the origin. */
+function afterPurges(kept: Kept<Known>, request: Predicted, present: Present): Known {
+  const known = kept.value;
+  if (coversAll(kept.seen, present.purges.heard)) return known;
+  if (isPurged(kept, request, present)) return learn(known, { kind: "purged" }, present.now);
+  const outline = known.page ?? expectedOf(known);
+  const isSaved = outline && isPurged({ ...kept, tags: purgeTagsOf(request.url, headOf(outline)) }, request, present);
+  return isSaved ? learn(known, { kind: "saved" }, present.now) : known;
+}
 
 function withVary(earlier: Item | undefined, route: Route, named?: readonly string[]): Item {
   const item: Item = earlier ?? { ...NO_FIELDS, records: new Map() };
