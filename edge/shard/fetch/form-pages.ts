@@ -2,9 +2,9 @@
 // not to be shared. That setting covers pages which nobody has seen yet, and their origin never expected a cache. Only the
 // tier that asks the origin reads a page. In doubt it is marked: a page that is too long or too slow stays uncached.
 // A page that breaks off is a failure of the origin, and so is a refresh that stalls, is blank or cannot be decoded:
-// the stored page stays.
+// the stored page stays. A blank one may be meant, like a withdrawn notice, so it is believed after `staleIfErrorSeconds`.
 
-import { MiB, millis } from "../../../config/runtime/units.ts";
+import { MiB, millis, toMillis } from "../../../config/runtime/units.ts";
 import { hasFormToken } from "../../advice/form-token.ts";
 import { type Body, discard } from "../../body/source.ts";
 import { type Gathered, gathered } from "../../body/whole-body.ts";
@@ -44,7 +44,9 @@ export function onceRead(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer
     (body) => {
       const text = textOf(ports, body, fields);
       const isPage = text !== undefined && TAG.test(text);
-      const isTroubled = body.kind === "stream" ? body.stoppedBy === "time" : !isPage;
+      const isMeant = (): boolean =>
+        text !== undefined && !hasUsablePage(ports, fetch, toMillis(policy.staleIfErrorSeconds));
+      const isTroubled = body.kind === "stream" ? body.stoppedBy === "time" : !isPage && !isMeant();
       if (body.stoppedBy === "failure" || (isTroubled && isRefresh())) {
         discard(body);
         return ORIGIN_FAILURES.pageBroken;

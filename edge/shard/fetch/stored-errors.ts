@@ -4,7 +4,7 @@
 
 import { hash32 } from "../../../config/runtime/hash.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
-import type { EpochMillis } from "../../../config/runtime/units.ts";
+import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import { isHtml } from "../../http/freshness.ts";
 import { isListedError, isOriginError } from "../../http/store.ts";
 import { ttlOf } from "../../http/terms.ts";
@@ -32,12 +32,13 @@ export function wouldReplaceByError(ports: Ports, asked: Asked, status: number):
   );
 }
 
-/** Whether a stored page could still answer if the origin failed. */
-export const hasUsablePage = (ports: Ports, asked: Asked): boolean =>
+/** Whether a stored page could still answer if the origin failed, and has been expired for less than `staleFor`. */
+export const hasUsablePage = (ports: Ports, asked: Asked, staleFor = millis(Infinity)): boolean =>
   goodEntries(ports, asked).some(
     (entry) =>
       entry.response.status === 200 &&
       isHtml(entry.response.fields.get("content-type")) &&
+      ttlOf(entry.response.terms, ports.now()) + staleFor > 0 &&
       canAnswer(entry, ports.now()),
   );
 

@@ -94,6 +94,28 @@ describe.each([
     expect([await twoVisits(cdn), cdn.seen.length]).toEqual([["new", "new"], 1]);
   });
 
+  test.each([
+    [9, 300, { body: "" }, "old"],
+    [10, 300, { body: "" }, ""],
+    [10, 300, { body: "", fields: {} }, ""],
+    [10, 300, { body: "No notice" }, "No notice"],
+    [6, 0, { body: "" }, ""],
+    [30, 1_800, { body: "" }, "old"],
+  ])(
+    "after %i minutes with staleIfErrorSeconds %i, a refresh with %j leaves %j",
+    async (minutes, staleIfErrorSeconds, next, text) => {
+      expect(await twoVisits(await visited(minutes, HTML, { ...TTL, staleIfErrorSeconds }, next))).toEqual([
+        "old",
+        text,
+      ]);
+    },
+  );
+
+  test("a refresh that breaks off leaves the page in place beyond staleIfErrorSeconds", async () => {
+    const cdn = await visited(30, HTML, TTL, { rest: () => Promise.reject(new Error("reset")) });
+    expect(await twoVisits(cdn)).toEqual(["old", "old"]);
+  });
+
   test("a page that has become empty is sent so once the old one is purged", async () => {
     const cdn = await visited(6, HTML, TTL, { body: "" });
     cdn.purge({ kind: "everything" });
