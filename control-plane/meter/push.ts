@@ -40,6 +40,8 @@ const topCounts = z.object({
   latest: z.object({ at: instant, status: z.int(), content: z.enum(LABEL_VALUES.content) }).exactOptional(),
   clientErrors: z.object({ count: z.number().min(0), at: instant, status: z.int() }).exactOptional(),
   failedInRow: z.number().min(0).exactOptional(),
+  served: z.number().min(0).exactOptional(),
+  refused: z.number().min(0).exactOptional(),
   recent: z.number().min(0).exactOptional(),
   isShared: z.literal(true).exactOptional(),
 });

@@ -2,8 +2,9 @@
 // day, so a name has no query, only a `?` if the cache key has one. There is no sample: the counts are exact until a
 // list is full (tops.ts).
 
+import { addressesIn, type ClientSet, clientSetOf } from "../../config/runtime/metrics/client-set.ts";
 import type { Content } from "../../config/runtime/metrics/metric-catalogue.ts";
-import { addTop, type TopCounts, type Tops, trimPaths } from "../../config/runtime/metrics/tops.ts";
+import { addTop, isRefusal, type TopCounts, type Tops, trimPaths } from "../../config/runtime/metrics/tops.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
 import type { Admitted } from "../request/admit.ts";
 import { sharingOf } from "./popular-url.ts";
@@ -19,6 +20,8 @@ interface PathSum extends TopCounts {
   latest: NonNullable<TopCounts["latest"]>;
   clientErrors?: NonNullable<TopCounts["clientErrors"]>;
   failedInRow?: number;
+  served?: ClientSet;
+  refused?: ClientSet;
   isShared?: true;
 }
 
@@ -49,6 +52,7 @@ export class PathSums {
     // A waiting room answers with 503, which is no failure.
     const isError = status >= 500 ? answered?.outcome !== "refused" : status >= 400;
     sum.failedInRow = isError ? (sum.failedInRow ?? 0) + 1 : 0;
+    addClient(sum, record);
     if (isError && status >= 500) {
       const causes = cause === undefined ? {} : { [cause]: 1 };
       const failure = { requests: 1, causes, before: 0, latest, ...(sum.isShared && { isShared: sum.isShared }) };
@@ -64,6 +68,18 @@ export class PathSums {
     for (const [name, sum] of this.#sums) addTop(this.#tops, "paths", name, sum);
     this.#sums.clear();
     trimPaths(this.#tops);
+  }
+}
+
+/** Notes who was served or refused, so that one robot's refusals are not taken for a fault of the site. */
+function addClient(sum: PathSum, { request: { admitted, received }, response }: RequestRecord): void {
+  if (admitted.kind === "refused") return;
+  const client = clientSetOf(admitted.client.address, received.fields.get("user-agent"));
+  if (sum.failedInRow === 0) {
+    sum.served = (sum.served ?? 0) | client;
+    sum.refused = 0;
+  } else if (isRefusal(response.status)) {
+    sum.refused = (sum.refused ?? 0) | (response.given === undefined ? addressesIn(client) : client);
   }
 }
 

@@ -64,6 +64,8 @@ const names = {
     "latest?": latest,
     "clientErrors?": { count: "number", at: "instant", status: "number" },
     "failedInRow?": "number",
+    "served?": "number",
+    "refused?": "number",
     "recent?": "number",
     "isShared?": true,
   },

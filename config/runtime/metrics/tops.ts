@@ -10,6 +10,7 @@
 // earlier releases have sent or stored are masked too, because they are read by adding them to a new list.
 
 import type { EpochMillis } from "../units.ts";
+import type { ClientSet } from "./client-set.ts";
 import { MASK, maskedUrl } from "./masked-url.ts";
 import type { Content } from "./metric-catalogue.ts";
 import { joinMisses, type Miss } from "./miss.ts";
@@ -42,11 +43,18 @@ export interface TopCounts {
   readonly clientErrors?: { readonly count: number; readonly at: EpochMillis; readonly status: number };
   /** In the list `paths`: how many of the latest responses in a row were errors. */
   readonly failedInRow?: number;
+  /** In the list `paths`: the clients that were served. */
+  readonly served?: ClientSet;
+  /** In the list `paths`: the clients of the refusals among `failedInRow`. Meridian's own refusals add only addresses. */
+  readonly refused?: ClientSet;
   /** In the list `paths`: `recentRequestsOf` at the time of the latest response. Absent if that equals `requests`. */
   readonly recent?: number;
   /** A response for this URL was for all visitors, so the URL is no secret. */
   readonly isShared?: true;
 }
+
+/** Whether an error may be meant for one client only, like 403 and 429. */
+export const isRefusal = (status: number): boolean => status >= 400 && status < 500 && status !== 404;
 
 /**
  * What each list counts:
@@ -147,13 +155,18 @@ export const recentRequestsOf = ({ requests, recent = requests, latest }: TopCou
   recent / 2 ** (Math.max(0, at - (latest?.at ?? at)) / RECENT_HALVED_MILLIS);
 
 /** What two counts of a path together say about its last minutes. */
-function joinRecent(known: TopCounts, added: TopCounts): Pick<TopCounts, "failedInRow" | "recent"> {
+function joinRecent(known: TopCounts, added: TopCounts): Pick<TopCounts, "failedInRow" | "refused" | "recent"> {
   const [first, last] = later(known.latest, added.latest) === added.latest ? [known, added] : [added, known];
   const { failedInRow: own = 0, requests, latest } = last;
   const failedInRow = own + (own === requests ? (first.failedInRow ?? 0) : 0);
+  const refused = (last.refused ?? 0) | (own === requests ? (first.refused ?? 0) : 0);
   const at = latest?.at ?? 0;
   const recent = Math.round(10 * (recentRequestsOf(first, at) + recentRequestsOf(last, at))) / 10;
-  return { ...(failedInRow > 0 && { failedInRow }), ...(recent < first.requests + requests && { recent }) };
+  return {
+    ...(failedInRow > 0 && { failedInRow }),
+    ...(refused > 0 && { refused }),
+    ...(recent < first.requests + requests && { recent }),
+  };
 }
 
 const NO_REQUESTS: TopCounts = { requests: 0, causes: {}, before: 0 };
@@ -184,6 +197,7 @@ export function addTop(tops: GrowingTops, list: TopList, name: string, counts: T
   const latest = later(known?.latest, counts.latest);
   const refusal = later(known?.clientErrors, counts.clientErrors);
   const count = (known?.clientErrors?.count ?? 0) + (counts.clientErrors?.count ?? 0);
+  const served = (known?.served ?? 0) | (counts.served ?? 0);
   names[key] = {
     requests,
     causes,
@@ -192,6 +206,7 @@ export function addTop(tops: GrowingTops, list: TopList, name: string, counts: T
     ...(millis > 0 && { millis }),
     ...(latest && { latest }),
     ...(refusal && { clientErrors: { ...refusal, count } }),
+    ...(served > 0 && { served }),
     ...(list === "paths" && joinRecent(known ?? NO_REQUESTS, counts)),
     ...((known?.isShared ?? counts.isShared) && { isShared: true }),
   };

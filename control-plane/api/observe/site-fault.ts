@@ -1,11 +1,12 @@
 // Decides for each host whether it fails for its visitors now, although every region is well: its first page fails, or
 // most requests do. A URL weighs as much as its requests of the last minutes, and its latest responses say on which
 // side. So a good morning hides no fault, and a repair ends one with the next visits. A scanner's 404s alone are no
-// fault, however many they are.
+// fault, however many they are, and neither are one client's refusals.
 
 import { explainCause } from "../../../config/runtime/causes.ts";
+import { addressesIn, type ClientSet, hasOneAddress } from "../../../config/runtime/metrics/client-set.ts";
 import { MASK } from "../../../config/runtime/metrics/masked-url.ts";
-import { mainCauseOf, recentRequestsOf, type TopCounts } from "../../../config/runtime/metrics/tops.ts";
+import { isRefusal, mainCauseOf, recentRequestsOf, type TopCounts } from "../../../config/runtime/metrics/tops.ts";
 import { pathStart } from "../../../config/runtime/spelling/normal-url.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 
@@ -46,24 +47,41 @@ interface Row extends NonNullable<TopCounts["latest"]> {
   readonly recent: number;
   readonly weight: number;
   readonly failedInRow: number;
+  readonly served: ClientSet;
+  readonly refused: ClientSet;
   readonly hasWorked: boolean;
   readonly cause: string | undefined;
 }
 
 function rowOf([url, counts]: SiteFacts["paths"][number], now: EpochMillis): Row | undefined {
-  const { latest, requests, recent = requests, failedInRow = 0, clientErrors } = counts;
+  const { latest, requests, recent = requests, failedInRow = 0, served = 0, refused = 0, clientErrors } = counts;
   const [site, path] = [url.slice(0, pathStart(url)), url.slice(pathStart(url))];
   const hasWorked = requests > Math.max(failedInRow, clientErrors?.count ?? 0);
   const [weight, cause] = [recentRequestsOf(counts, now), mainCauseOf(counts)];
-  return latest && { ...latest, site, path, recent, weight, failedInRow, hasWorked, cause };
+  return latest && { ...latest, site, path, recent, weight, failedInRow, served, refused, hasWorked, cause };
 }
 
 const sumOf = (rows: readonly Row[], amountOf: (row: Row) => number): number =>
   rows.reduce((sum, row) => sum + amountOf(row), 0);
 const errorsOf = ({ failedInRow, recent }: Row): number => Math.min(failedInRow, Math.ceil(recent));
 const isWorkingPage = ({ hasWorked, content }: Row): boolean => hasWorked && content === "page";
-/** Other errors, such as 401 and 429, may be meant for one client only. */
-const failsForAll = ({ status }: Row): boolean => status === 404 || status >= 500;
+const failsForAll = ({ status }: Row): boolean => !isRefusal(status);
+/** The weight of a URL's errors. A broken URL would fail its earlier visitors too, but a refusal counts only once. */
+const failedOf = (row: Row): number =>
+  row.weight * (failsForAll(row) && row.failedInRow >= REPEATED ? 1 : Math.min(1, errorsOf(row) / row.recent));
+const servedOf = (row: Row): number => (row.failedInRow > 0 && failsForAll(row) ? 0 : row.weight - failedOf(row));
+
+/** A host's URLs without the refusals of its most refused client, unless the origin has refused its only visitor. */
+function withoutOneClient(rows: readonly Row[]): readonly Row[] {
+  const lone = rows.filter(({ status, refused }) => isRefusal(status) && hasOneAddress(refused));
+  const clients = [...Map.groupBy(lone, ({ refused }) => addressesIn(refused)).values()];
+  const [worst = []] = clients.sort((a, b) => sumOf(b, failedOf) - sumOf(a, failedOf));
+  const client = worst.reduce((all, { refused }) => all | refused, 0);
+  const isByOrigin = client !== addressesIn(client);
+  if (isByOrigin && rows.every(({ served }) => (served | client) === client)) return rows;
+  const excused = new Set(worst);
+  return rows.map((row) => (excused.has(row) ? { ...row, weight: servedOf(row), failedInRow: 0 } : row));
+}
 
 /** Meridian's own reason is worth naming. Why an origin's error was not cached is not. */
 const answerOf = ({ site, path, status, cause }: Row): string =>
@@ -87,8 +105,7 @@ function failingMajority(rows: readonly Row[], servedPerListed: number, now: Epo
   // An error page still loads its files, and those would outweigh it.
   const judged = rows.filter(({ at, content }) => now - at < JUDGED_MILLIS && !(hasPages && content === "file"));
   const failing = failingForVisitors(judged, hasPages);
-  const failedOf = (row: Row): number => row.weight * (row.failedInRow < REPEATED ? errorsOf(row) / row.recent : 1);
-  const served = servedPerListed * sumOf(judged, ({ failedInRow, weight }) => (failedInRow === 0 ? weight : 0));
+  const served = servedPerListed * sumOf(judged, servedOf);
   if (sumOf(failing, errorsOf) < LEAST_ERRORS || sumOf(failing, failedOf) <= served) return [];
   return failing.sort((a, b) => failedOf(b) - failedOf(a));
 }
@@ -107,7 +124,8 @@ export function siteFaultOf(
 ): SiteFault | undefined {
   const all = paths.flatMap((path) => rowOf(path, now) ?? []);
   const working = new Set(all.filter(({ hasWorked }) => hasWorked).map(({ site }) => site));
-  for (const [site, rows] of Map.groupBy(all, (row) => row.site)) {
+  for (const [site, ofSite] of Map.groupBy(all, (row) => row.site)) {
+    const rows = withoutOneClient(ofSite);
     const isOwn = working.size === 0 || working.has(site) || configured.includes(site.replace(/:\d+$/, ""));
     const [worst, ...others] = failingMajority(rows, servedPerListed, now);
     // A client can send any host. So an unknown one needs a route, and visitors at several URLs.

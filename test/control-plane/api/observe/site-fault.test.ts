@@ -1,11 +1,11 @@
 // When a site counts as broken, by the requests that an edge has counted.
 
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { mergeTops, type Tops } from "../../../../config/runtime/metrics/tops.ts";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import { siteFaultOf } from "../../../../control-plane/api/observe/site-fault.ts";
 import { PathSums } from "../../../../edge/observe/path-sums.ts";
-import { given, recorded } from "../../../edge/observe/recorded.ts";
+import { given, recorded, type SentRequest } from "../../../edge/observe/recorded.ts";
 
 const [SITE, SECOND] = ["https://shop.example", "https://blog.example"];
 const [MOST, FIRST] = ["Most requests fail", "The first page fails"];
@@ -13,9 +13,19 @@ const PAGES = "/a /b /c /d";
 const PRODUCTS = "/p/sony-wh1000xm5-black /p/4006381333931";
 const list = (end: string): string => Array.from({ length: 30 }, (_, index) => `/${index}${end}`).join(" ");
 
+/** Who sends a URL's request in each turn. `isGuarded`: Meridian itself answers. */
+type From = (turn: number) => SentRequest & { readonly isGuarded?: true };
+const OWNER: From = () => ({});
+const VISITORS: From = (turn) => ({ address: `198.51.100.${turn % 250}` });
+const ROBOT: From = (turn) => ({ address: `2001:db8::${turn + 1}`, fields: { "user-agent": `Robot/${turn}` } });
+const SCRIPT: From = () => ({ fields: { "user-agent": "curl/8" } });
+const guarded =
+  (from: From): From =>
+  (turn) => ({ ...from(turn), isGuarded: true });
+
 /** Requests for each of some URLs, or a pause in minutes. */
-type Step = readonly [urls: string, times: number, status: number] | number;
-const get = (urls: string, times: number, status = 200): Step => [urls, times, status];
+type Step = readonly [urls: string, times: number, status: number, from: From] | number;
+const get = (urls: string, times: number, status = 200, from = OWNER): Step => [urls, times, status, from];
 
 function faultAfter(steps: readonly Step[], servedPerListed = 1) {
   const tops: Tops = {};
@@ -23,13 +33,15 @@ function faultAfter(steps: readonly Step[], servedPerListed = 1) {
   for (const step of steps) {
     now += typeof step === "number" ? step * 60_000 : 10;
     if (typeof step === "number") continue;
-    const [urls, times, status] = step;
+    const [urls, times, status, from] = step;
     const pushed: Tops = {};
     const sums = new PathSums(pushed);
     for (const url of urls.split(" ")) {
-      const record = recorded({ url: new URL(url, SITE).href, arrivedAt: now }, { ...given({}), status });
       const content = url.endsWith(".css") ? "file" : url.includes("/api/") ? "other" : "page";
-      for (let turn = 0; turn < times; turn += 1) sums.add(record, content);
+      for (let turn = 0; turn < times; turn += 1) {
+        const sent = { url: new URL(url, SITE).href, arrivedAt: now, ...from(turn) };
+        sums.add(recorded(sent, { ...(!sent.isGuarded && given({})), status }), content);
+      }
     }
     sums.flush();
     mergeTops(tops, pushed, Infinity);
@@ -72,6 +84,41 @@ test.each([
   ["a scanner sends another host", [get("/", 5), get("http://203.0.113.7/", 90, 404)]],
   ["only a scanner came", [get(list(""), 1, 404)]],
 ])("a site has no fault when %s", (_, steps) => expect(faultAfter(steps)).toBeUndefined());
+
+describe.each([401, 403, 429])("refusals with %i", (status) => {
+  const visits = get(`/ ${PAGES}`, 6, 200, VISITORS);
+  const refuse = (urls: string, times: number, from: From): Step => get(urls, times, status, from);
+
+  test.each([
+    ["a few visitors", [get("/", 30, 200, VISITORS), refuse("/", 5, guarded(VISITORS))]],
+    ["a robot at one URL", [visits, refuse("/", 500, ROBOT)]],
+    ["a robot at all URLs", [visits, refuse(`/ ${PAGES} ${list("")}`, 20, ROBOT)]],
+    ["a robot that was served at first", [visits, get(PAGES, 5, 200, ROBOT), refuse(PAGES, 99, guarded(ROBOT))]],
+    ["a robot before any visitor", [refuse(`/ ${PAGES}`, 99, guarded(ROBOT))]],
+    ["a robot at night", [visits, 30, refuse(PAGES, 99, ROBOT)]],
+    ["a robot at an unvisited first page", [get(PAGES, 6, 200, VISITORS), refuse("/", 9, ROBOT)]],
+    ["a robot, and a few visitors elsewhere", [visits, refuse("/staff", 6, VISITORS), refuse(PAGES, 99, ROBOT)]],
+    ["a robot after a repair", [refuse(PAGES, 9, VISITORS), visits, refuse(PAGES, 99, ROBOT)]],
+    ["one client of an API", [get("/api/a", 9, 200, VISITORS), refuse("/api/a", 99, ROBOT)]],
+    ["an owner who tries a guard", [get("/", 9), refuse("/", 99, guarded(OWNER))]],
+    ["a script at the owner's address", [get("/", 9), refuse("/", 99, SCRIPT)]],
+  ])("are no fault for %s", (_, steps) => expect(faultAfter(steps)).toBeUndefined());
+
+  test.each([
+    ["everybody", [visits, refuse(PAGES, 9, VISITORS)]],
+    ["everybody, by a guard", [visits, refuse(PAGES, 9, guarded(VISITORS))]],
+    ["everybody, and last a robot", [visits, refuse(PAGES, 9, VISITORS), refuse(PAGES, 99, ROBOT)]],
+    [
+      "everybody, each at another URL",
+      [visits, 9, ...[1, 2, 3, 4, 5].map((one) => refuse(`/${one}`, 3, () => VISITORS(one)))],
+    ],
+    ["the origin's only visitor", [get("/", 9), refuse("/", 20, OWNER)]],
+  ])("are a fault for %s", (_, steps) => expect(faultAfter(steps)?.title).toBe(MOST));
+
+  test("of a robot hide no outage", () => {
+    expect(faultAfter([visits, get(PAGES, 3, 502), refuse("/x", 500, ROBOT)])?.title).toBe(MOST);
+  });
+});
 
 test("a fault names the worst URL, unless a large site's unlisted URLs outweigh it", () => {
   const steps = [get("/", 10), get("/a", 5, 404), get("/b", 9, 502)];

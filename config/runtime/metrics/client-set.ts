@@ -1,0 +1,22 @@
+// A set of clients in one number, which shows whether a URL's requests came from one client or from several. A client
+// sets one of 16 bits for its address, and one of 14 for its User-Agent. That is far too coarse to identify anybody.
+// Sets are joined with `|`. Two addresses may look like one, but one never looks like two.
+
+import { hash32 } from "../hash.ts";
+import { clientNetwork } from "../world/ip-network.ts";
+
+const ADDRESS_BITS = 16;
+const AGENT_BITS = 14;
+
+/** Nodes exchange and store these, so the bits must keep their meaning. */
+export type ClientSet = number;
+
+/** The set of one client. */
+export const clientSetOf = (address = "", agent = ""): ClientSet =>
+  (1 << (hash32(clientNetwork(address)) % ADDRESS_BITS)) | (1 << (ADDRESS_BITS + (hash32(agent) % AGENT_BITS)));
+
+/** A set without its User-Agents, which a robot may change with each request. */
+export const addressesIn = (clients: ClientSet): ClientSet => clients % 2 ** ADDRESS_BITS;
+
+/** Whether a set has exactly one address. */
+export const hasOneAddress = (clients: ClientSet): boolean => Number.isInteger(Math.log2(addressesIn(clients)));
