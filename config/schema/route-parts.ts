@@ -27,6 +27,11 @@ export const ttlSchema = z.strictObject({
    */
   fileSeconds: durationSeconds.optional(),
   /**
+   * The lifetime of scripts, images and other files if the origin gives none, or `max-age=0`. Unlike `fileSeconds`, it
+   * needs a file server's `ETag` or `Last-Modified`, and never applies to HTML, JSON, XML or a playlist.
+   */
+  assetSeconds: durationSeconds.optional(),
+  /**
    * The lifetime of HTML pages if the origin gives none, or `max-age=0`. It leaves out pages with a form's token or a
    * nonce, previews, and paths such as `/cart`, `/account` and `/health`.
    */

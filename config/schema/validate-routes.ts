@@ -109,6 +109,7 @@ function checkTimes({ ttl }: Route, { maxRetentionSeconds: longest }: Config, re
   check(ttl.maxSeconds, "maxSeconds");
   check(ttl.defaultSeconds, "defaultSeconds");
   check(ttl.fileSeconds, "fileSeconds");
+  check(ttl.assetSeconds, "assetSeconds");
   check(ttl.pageSeconds, "pageSeconds");
   for (const [status, seconds] of Object.entries(ttl.byStatus)) check(seconds, "byStatus", status);
 }

@@ -13,12 +13,12 @@ import { FILE_ENDINGS, isFile } from "../site/page-links.ts";
 import { cookieNamesOf, htmlOf, pathOnly, variesBy } from "../site/response.ts";
 import { isFromZoneCache, ZONE_SIGNS } from "../site/zone-signs.ts";
 import { isAmongPages, patternsOf } from "./editors.ts";
+import { FILE_NOTES, fileSettingFor } from "./file-lifetime.ts";
 import { isPrivate, isPurgedByItself, purgeWarnings, saysHowLong } from "./lifetimes.ts";
 import type { MobileTheme } from "./mobile-theme.ts";
 import { type OriginAdvice, originAdvice } from "./origin-advice.ts";
 import { type Recognized, recognize } from "./programs.ts";
 import { type Answers, PRICE_OF_PAGES } from "./questions.ts";
-import { recheckedPaths } from "./rechecked-files.ts";
 import { listed, type Seen } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
 import { type AdvisedRoute, wordPressFolderOf, wordPressFolders, wordPressRoutes } from "./wordpress.ts";
@@ -38,7 +38,6 @@ export const routesInUse = ({ routes }: Advice): Route[] =>
 
 /** Short enough for a site that does not purge yet. */
 const SHORT_LIFE_SECONDS = 300;
-/** A path does not prove a file: `/chart.js` may be JSON. The cache applies this lifetime by each response. */
 const FOR_FILES = { fileSeconds: SHORT_LIFE_SECONDS } as const;
 const FOR_PAGES = { ttl: { pageSeconds: SHORT_LIFE_SECONDS, pageStaleSeconds: 3600 } } as const;
 const FOR_WORDPRESS = { ttl: { defaultSeconds: SHORT_LIFE_SECONDS } } as const;
@@ -181,20 +180,19 @@ function routesFor(
       "The TTL of pages does not suit these.",
     );
   }
-  const rechecked = cachePages ? recheckedPaths(seen) : [];
-  if (rechecked.length > 0) {
-    add(
-      { name: "assets", match: { paths: rechecked }, ...common, ...preset, ttl: { edgeSeconds: SHORT_LIFE_SECONDS } },
-      "The site sends these files with max-age=0. edgeSeconds caches everything here for five minutes, so keep pages out of these paths.",
-    );
-  }
-  if (hasSilentFiles || translated.length > 0 || mobileTheme !== undefined) {
+  const setting = fileSettingFor(seen, { cachePages, hasSilentFiles });
+  if (setting !== undefined || translated.length > 0 || mobileTheme !== undefined) {
     const built = framework === "next" ? ["/_next/static/*", "/_next/image"] : [];
     const paths = [...built, ...FILE_ENDINGS.map((ending) => `*.${ending}`)];
     add(
-      { name: "files", match: { paths }, ...common, ...preset, ...(hasSilentFiles && { ttl: FOR_FILES }) },
-      hasSilentFiles &&
-        "Files without a TTL are shared for five minutes, so a personal one needs Cache-Control: private. If you purge after each change, raise fileSeconds.",
+      {
+        name: "files",
+        match: { paths },
+        ...common,
+        ...preset,
+        ...(setting && { ttl: { [setting]: SHORT_LIFE_SECONDS } }),
+      },
+      setting !== undefined && FILE_NOTES[setting],
       translated.length > 0 && "Files are stored once for all languages.",
       mobileTheme !== undefined && "Files are stored once for all devices.",
     );

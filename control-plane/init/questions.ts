@@ -28,7 +28,8 @@ export async function askOwner(given: Answers, survey: SiteSurvey, dialogue: Dia
 }
 
 async function askForPages({ say, ask }: Dialogue): Promise<boolean | undefined> {
-  say("\nMay guests share pages for five minutes? Logged-in visitors always get their own.");
+  say("\nMay guests share pages for five minutes? Visitors with a common session cookie get their own.");
+  say("  If your login cookie has an unusual name, add it to bypassCookies.");
   for (const line of PRICE_OF_PAGES) say(`  ${line}`);
   say("  Static files with max-age=0 are cached for five minutes too.");
   for (;;) {

@@ -11,8 +11,8 @@ const LONG_SECONDS = 2 * HOUR_SECONDS;
 /** A query with a number, or a word that looks like a hash: `?ver=6.4`, `app.3f2a9c1b.js`, `index-BxKqLmNo.js`. */
 const VERSION = /\?.*\d|(?=\w*(?:\d|[A-Z]\w*[A-Z]))\w{8,}|[@/]v?\d+\.\d+\.\d+/;
 
-/** A script's or style sheet's name that changes with each build. Its group is the path before the hash. */
-export const HASHED_NAME = /^([^?]*?[/.-])(?=[\w-]{0,7}[\dA-Z])(?:\w{8,}|[\w-]{8})(?:\.\w+)?\.(?:m?js|css)(?:\?|$)/;
+/** A script's or style sheet's name that changes with each build. */
+export const HASHED_NAME = /^[^?]*?[/.-](?=[\w-]{0,7}[\dA-Z])(?:\w{8,}|[\w-]{8})(?:\.\w+)?\.(?:m?js|css)(?:\?|$)/;
 
 /** Whether a change would stay unseen for long, if the response for `path` is cached for so many seconds. */
 export function staysOldForLong(path: string, response: SeenResponse, seconds: number): boolean {

@@ -33,6 +33,7 @@ import {
   isForPaths,
   isSetting,
   isToConfirm,
+  isUncheckedFile,
   mended,
   missesIn,
   type RemediedMisses,
@@ -121,7 +122,7 @@ function draftAdvice(group: RemediedMisses, surroundings: Surroundings): DraftAd
   const prices = new Set(told.toReversed().flatMap(({ remedy, own }) => remedy.price?.(own, evidence) ?? []));
   const findings = [...new Set(told.flatMap(({ remedy, own }) => remedy.finding(own, evidence) ?? []))].join("; ");
   const atOrigin = told.flatMap(({ remedy, own }) => (isAtOrigin(remedy) ? remedy.step(own) : []));
-  const [paths, isShop, needsConfirmation] = [pathsOf(misses), givesSessions(group), isToConfirm(group)];
+  const [paths, isShop, needsConfirmation] = [pathsOf(misses), givesSessions(group), isToConfirm(group, evidence)];
   const isListed = atOrigin.length > 0 && !isShop && paths.length > HEADING_PATHS;
   const cachesPages = shares && misses.some(({ miss }) => isRendered(miss));
   if (shares) prices.add(renewalOf(misses[0], cachesPages ? "pages" : "files", evidence));
@@ -147,7 +148,7 @@ function draftAdvice(group: RemediedMisses, surroundings: Surroundings): DraftAd
 }
 
 const CONFIRM_LIVE_DATA: AdviceStep = {
-  text: "These may be live data, such as a health check. Leave out those that are, and uncomment the rest.",
+  text: "These may be live data, such as a health check or a captcha. Leave out those that are, and uncomment the rest.",
   lines: [],
 };
 
@@ -170,7 +171,7 @@ function routeSteps(group: RemediedMisses, changed: Route, surroundings: Surroun
   const [misses, remedies] = [missesIn(group), remediesOf(group)];
   const { route } = misses[0];
   const isForAllPages = remedies.includes(PAGE_LIFETIME) || givesSessions(group);
-  const paths = !isForAllPages && remedies.some(isForPaths) ? ownPaths(misses, remedies, surroundings) : undefined;
+  const paths = !isForAllPages && remedies.some(isForPaths) ? ownPaths(group, surroundings) : undefined;
   const added = paths && { ...changed, name: freeName(nameFor(paths), names), match: { ...route.match, paths } };
   const target = added ?? changed;
   names.add(target.name);
@@ -182,13 +183,14 @@ function routeSteps(group: RemediedMisses, changed: Route, surroundings: Surroun
   const steps = added ? additionSteps(route, added) : changeSteps(before, target);
   if (exceptions === undefined || steps === undefined) return undefined;
   // If the lifetime comes from the origin, the route only guards it, and must never be left out.
-  const isComment = isToConfirm(group) && !remedies.some(isAtOrigin);
+  const isComment = isToConfirm(group, evidence) && !remedies.some(isAtOrigin);
   const confirmation = cookies.length > 0 ? [confirmationStep(target, cookies.slice(0, MOST_COOKIES))] : [];
   return [...exceptions, ...(isComment ? asComments(steps) : steps), ...confirmation];
 }
 
 /** The paths of a new route for these misses; undefined if their present route matches no others. */
-function ownPaths(misses: Misses, remedies: readonly Remedy[], { evidence }: Surroundings): string[] | undefined {
+function ownPaths(group: RemediedMisses, { evidence }: Surroundings): string[] | undefined {
+  const [misses, remedies] = [missesIn(group), remediesOf(group)];
   const { route } = misses[0];
   const { routes, hitUrls, hazards } = evidence;
   const wanted = pathsOf(misses);
@@ -199,8 +201,9 @@ function ownPaths(misses: Misses, remedies: readonly Remedy[], { evidence }: Sur
     .filter((path) => !wanted.includes(path));
   // `variantHeaders` harms no path, so it may cover a whole folder.
   const isHarmless = remedies.filter(isForPaths).every((remedy) => remedy === VARIANT_HEADERS);
-  // No rule tells the page `/shop/7` from the cart at `/shop/warenkorb`.
-  const widen = misses.some(({ miss }) => isHtml(miss)) ? (): string[] => [] : patternsLike;
+  // No rule tells the page `/shop/7` from the cart at `/shop/warenkorb`, and a handler may lie beside a file.
+  const isExact = group.some((member) => isHtml(member.one.miss) || isUncheckedFile(member));
+  const widen = isExact ? (): string[] => [] : patternsLike;
   const patterns = patternsFor(wanted, others, route, isHarmless ? folderPatterns : widen);
   return route.match.paths?.every(matcherOf(patterns)) ? undefined : patterns;
 }

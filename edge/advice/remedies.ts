@@ -11,7 +11,7 @@ import { isListable } from "../../config/schema/rules.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { kindOfField } from "../http/credentials.ts";
 import { Fields } from "../http/fields.ts";
-import { isStaticFile } from "../http/freshness.ts";
+import { isAsset, isStaticFile } from "../http/freshness.ts";
 import { parseHttpDate } from "../http/http-date.ts";
 import { streamPartOf } from "../http/stream-parts.ts";
 import { OWN_TARGETED_FIELD } from "../http/targeted.ts";
@@ -19,6 +19,7 @@ import { targetsOf } from "../http/terms.ts";
 import { hasUnsharedQuery } from "../http/unshared-paths.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { commonRoleOf, roleOf } from "../request/cookies.ts";
+import { namesFile } from "../request/static-files.ts";
 import { isNeverSent } from "../request/withheld.ts";
 import { anyOf } from "../route/match-route.ts";
 import { isDeletion } from "../sharing/guest-cookies.ts";
@@ -110,6 +111,15 @@ export function mayBeLiveData({ miss, path }: RoutedMiss): boolean {
   return isRendered(miss) && !isHtml(miss) && !isFeed;
 }
 
+const holdsAsset = (miss: Miss): boolean => isAsset(responseOf(miss, []));
+
+/** Whether a response has only a file's type, like a captcha, while the site's files have validators or a lifetime. */
+export function isUnlikeAssets({ miss, route }: RoutedMiss, { misses, hitUrls, routes }: Evidence): boolean {
+  if (isRendered(miss) || holdsAsset(miss) || "last-modified" in miss.fields) return false;
+  const hasCachedFiles = hitUrls.some(namesFile) && routes.every(({ ttl }) => ttl.fileSeconds === undefined);
+  return route.ttl.assetSeconds !== undefined || hasCachedFiles || misses.some((other) => holdsAsset(other.miss));
+}
+
 /** Whether the origin keeps the response out on purpose: by Meridian's own header, or only for visitors with cookies. */
 const isKeptOut = ({ miss }: RoutedMiss, { hitUrls }: Evidence): boolean =>
   /no-store|private/.test(miss.fields[OWN_TARGETED_FIELD] ?? "") ||
@@ -156,16 +166,21 @@ function lifetimePrice(misses: Misses, seconds = LIFETIME_SECONDS, stale = ""): 
 
 /** The lifetime that the owner has given to the route's other responses of this kind. A new setting would replace it. */
 function ownersSeconds({ route, miss }: RoutedMiss, { misses, hitUrls }: Evidence): number | undefined {
-  const { byStatus, defaultSeconds, fileSeconds } = route.ttl;
+  const { byStatus, defaultSeconds, fileSeconds, assetSeconds } = route.ttl;
   const isPageFile = (other: Miss): boolean =>
     other.route === route.name && other.status === 200 && isHtml(other) && isStaticFile(responseOf(other, []));
   const hasFiles = isHtml(miss)
     ? misses.some((other) => isPageFile(other.miss)) || hitUrls.some((url) => /\.html?$/.test(url))
     : !isRendered(miss);
-  return byStatus[200] ?? defaultSeconds ?? (hasFiles ? fileSeconds : undefined);
+  return (
+    byStatus[200] ??
+    defaultSeconds ??
+    (hasFiles ? fileSeconds : undefined) ??
+    (isRendered(miss) ? undefined : assetSeconds)
+  );
 }
 
-type LifetimeSetting = "edgeSeconds" | "defaultSeconds" | "fileSeconds" | "pageSeconds";
+type LifetimeSetting = "edgeSeconds" | "defaultSeconds" | "fileSeconds" | "assetSeconds" | "pageSeconds";
 
 /** No other setting may cache a page that `pageSeconds` leaves out. Only a short lifetime of the origin's is replaced. */
 function suits(setting: LifetimeSetting, one: RoutedMiss): boolean {
@@ -203,9 +218,19 @@ function lifetime(setting: LifetimeSetting): SettingRemedy {
 /** It applies to HTML only, so it is set on the present route, and covers pages that nobody has requested yet. */
 export const PAGE_LIFETIME = lifetime("pageSeconds");
 
+/** These apply to every response of their route, be it a file, JSON or a form with a token. */
+export const BLANKET_LIFETIMES: readonly Remedy[] = [lifetime("edgeSeconds"), lifetime("defaultSeconds")];
+
 /** Whether the response's lifetime is a default that the owner has set on the route. */
 function hasRouteLifetime(one: RoutedMiss): boolean {
-  const { defaultSeconds, fileSeconds, pageSeconds } = one.route.ttl;
+  const { defaultSeconds, fileSeconds, assetSeconds, pageSeconds } = one.route.ttl;
+  if (
+    assetSeconds !== undefined &&
+    holdsAsset(one.miss) &&
+    one.miss.cause === "stale" &&
+    !/no-cache/i.test(lifetimeHeader(one) ?? "")
+  )
+    return true;
   if (pageSeconds !== undefined && isHtml(one.miss) && one.miss.cause === "stale") return true;
   const isOfFile = fileSeconds !== undefined && one.miss.cause === "stale";
   return lifetimeHeader(one) === undefined && (defaultSeconds !== undefined || isOfFile);
@@ -445,9 +470,9 @@ export const REMEDIES: readonly Remedy[] = [
   ORIGIN_VARY,
   ORIGIN_LIFETIME,
   IGNORE_UNKNOWN_COOKIES,
-  lifetime("edgeSeconds"),
-  lifetime("defaultSeconds"),
+  ...BLANKET_LIFETIMES,
   lifetime("fileSeconds"),
+  lifetime("assetSeconds"),
   PAGE_LIFETIME,
   BYPASS_SESSIONS,
   VARIANT_HEADERS,

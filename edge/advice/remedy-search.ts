@@ -5,9 +5,11 @@
 import type { Route } from "../../config/schema/schema.ts";
 import type { Evidence } from "./evidence.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
-import { isHtml, mayBeSession } from "./miss.ts";
+import { isHtml, isRendered, mayBeSession } from "./miss.ts";
 import {
+  BLANKET_LIFETIMES,
   guarded,
+  isUnlikeAssets,
   type Misses,
   mayBeLiveData,
   type OriginRemedy,
@@ -86,9 +88,15 @@ export function withRemedies(one: RoutedMiss, evidence: Evidence): RemediedMiss 
   return fewest && { one, remedies: guarded(fewest, one, evidence) };
 }
 
+/** Whether a response with a file's type needs a setting that does not check whether it is a file. */
+export const isUncheckedFile = ({ one, remedies }: RemediedMiss): boolean =>
+  !isRendered(one.miss) && remedies.some((remedy) => BLANKET_LIFETIMES.includes(remedy));
+
 /** Whether these misses would get a lifetime that only the owner can vouch for. */
-export const isToConfirm = (remedied: RemediedMisses): boolean =>
-  remedied.some(({ one, remedies }) => remedies.some(({ shares }) => shares) && mayBeLiveData(one));
+export const isToConfirm = (remedied: RemediedMisses, evidence: Evidence): boolean =>
+  remedied
+    .filter(({ remedies }) => remedies.some(({ shares }) => shares))
+    .some((member) => mayBeLiveData(member.one) || isUncheckedFile(member) || isUnlikeAssets(member.one, evidence));
 
 /** Whether pages miss because the origin gives every guest a session. */
 export const givesSessions = (remedied: RemediedMisses): boolean =>
@@ -110,7 +118,7 @@ export function groupsOf(remedied: RemediedMisses, evidence: Evidence): Remedied
       () => misses,
       evidence,
     );
-    return JSON.stringify([findings, settings, isToConfirm(ofPath)]);
+    return JSON.stringify([findings, settings, isToConfirm(ofPath, evidence)]);
   };
   const ofPaths = [...Map.groupBy(remedied, ({ one }) => one.path).values()].map(asMostNeed).map(pagesAlone);
   return [...Map.groupBy(ofPaths, keyOf).values()].map((alike) => alike.flat());

@@ -101,6 +101,9 @@ function givenLifetime(response: DatedResponse, selected: Selected, policy: Poli
   if (policy.pageSeconds !== undefined && !explicit && isSharedPage(response, selected, url)) {
     return { freshFor: toMillis(policy.pageSeconds), source: "page" };
   }
+  if (policy.assetSeconds !== undefined && !explicit && isSharedAsset(response, selected, url)) {
+    return { freshFor: toMillis(policy.assetSeconds), source: "route" };
+  }
   if (explicit !== undefined) {
     const freshFor = fields.get("x-nextjs-cache") === "STALE" ? atMost(RENDERING_FOR, explicit) : explicit;
     return { freshFor: atMost(policy.maxSeconds, freshFor), source: "origin" };
@@ -117,12 +120,28 @@ function givenLifetime(response: DatedResponse, selected: Selected, policy: Poli
   return { freshFor: atMost(STREAM_PART_FOR, freshFor), source: "stream" };
 }
 
-/** Whether a response is an HTML page that nothing marks as personal. A zero for CDNs alone is meant as it says. */
-function isSharedPage({ status, fields }: DatedResponse, { directives, targeted }: Selected, url = ""): boolean {
-  if (status !== 200 || !isHtml(fields.get("content-type"))) return false;
-  if (directives.noCache || directives.noStore || directives.private) return false;
-  if (targeted || directives.sMaxAge !== undefined || /\bno-cache\b/i.test(fields.get("pragma") ?? "")) return false;
+/** Whether the origin says more against caching than a server's default does. A zero for CDNs alone is meant as it says. */
+function refusesLifetime(fields: Fields, { directives, targeted }: Selected): boolean {
+  if (directives.noCache || directives.noStore || directives.private) return true;
+  return targeted || directives.sMaxAge !== undefined || /\bno-cache\b/i.test(fields.get("pragma") ?? "");
+}
+
+/** Whether a response is an HTML page that nothing marks as personal. */
+function isSharedPage({ status, fields }: DatedResponse, selected: Selected, url = ""): boolean {
+  if (status !== 200 || !isHtml(fields.get("content-type")) || refusesLifetime(fields, selected)) return false;
   return !hasNonce(fields) && !hasUnsharedName(url) && !hasUnsharedQuery(url);
+}
+
+/** A younger file may have been written for this request. Dates have whole seconds, so one would be too few. */
+const SETTLED_MILLIS = 2_000;
+
+/** Whether a response is an asset that existed before its request, and that nothing marks as personal or live. */
+function isSharedAsset(response: DatedResponse, selected: Selected, url: string | undefined): boolean {
+  const { status, fields } = response;
+  if (!isSuccess(status) || !isAsset(fields) || refusesLifetime(fields, selected)) return false;
+  const modifiedAt = parseHttpDate(fields.get("last-modified"));
+  if (modifiedAt !== undefined && between(modifiedAt, dateOf(response)) < SETTLED_MILLIS) return false;
+  return streamPartOf(fields, url) !== "playlist";
 }
 
 /** Whether a `Content-Type` is that of a page. */
@@ -168,6 +187,15 @@ export function isStaticFile(fields: Fields): boolean {
   return !RENDERED_TYPES.test(fields.get("content-type") ?? "") && !hasRenderedTag(fields);
 }
 
+/**
+ * Whether a response is neither a page nor data, and has a file's validators. A type is no evidence: a captcha has an
+ * image's. Netlify sends only a strong tag. If a program sends one, its fill differs from the visitor's own response.
+ */
+export function isAsset(fields: Fields): boolean {
+  if (RENDERED_TYPES.test(fields.get("content-type") ?? "")) return false;
+  return isFileOnDisk(fields) || (fields.has("etag") && !hasRenderedTag(fields));
+}
+
 const isFileOnDisk = (fields: Fields): boolean => Boolean(plainFacts(fields)?.file) || isFromFileServer(fields);
 
 /** Express and Rails add a weak tag to each body that they render, such as a user's avatar. A file has a date too. */
@@ -188,7 +216,7 @@ export const hasExplicitLifetime = (
 /** Whether a response would be fresh for some time if its route set no lifetime. */
 export function isFreshWithoutRoute(response: DatedResponse, policy: Policy, url: string): boolean {
   const unset = { edgeSeconds: undefined, defaultSeconds: undefined, fileSeconds: undefined, pageSeconds: undefined };
-  const plain = { ...policy, ...unset, byStatus: {} };
+  const plain = { ...policy, ...unset, assetSeconds: undefined, byStatus: {} };
   return lifetimeOf(response, selectDirectives(response.fields, policy.targets), plain, url).freshFor > 0;
 }
 

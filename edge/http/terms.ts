@@ -57,6 +57,8 @@ export interface Policy {
   readonly defaultSeconds?: Seconds | undefined;
   /** The same for static files only. */
   readonly fileSeconds?: Seconds | undefined;
+  /** The same for files with a file server's validators, which also replaces `max-age=0`. */
+  readonly assetSeconds?: Seconds | undefined;
   /** The same for HTML pages only, which also replaces a lifetime of zero. */
   readonly pageSeconds?: Seconds | undefined;
   /** How long such a page is served while it is refreshed, by shields too. */
@@ -92,13 +94,14 @@ export const targetsOf = (route: Route): readonly string[] => [
 export function policyOf(route: Route, maxRetentionSeconds: number): Policy {
   const known = policies.get(route);
   if (known !== undefined) return known;
-  const { edgeSeconds, maxSeconds, defaultSeconds, fileSeconds, pageSeconds, byStatus } = route.ttl;
+  const { edgeSeconds, maxSeconds, defaultSeconds, fileSeconds, assetSeconds, pageSeconds, byStatus } = route.ttl;
   const { pageStaleSeconds, staleWhileRevalidateSeconds, staleIfErrorSeconds } = route.ttl;
   const policy: Policy = {
     edgeSeconds: edgeSeconds === undefined ? undefined : seconds(edgeSeconds),
     maxSeconds: maxSeconds === undefined ? undefined : seconds(maxSeconds),
     defaultSeconds: defaultSeconds === undefined ? undefined : seconds(defaultSeconds),
     fileSeconds: fileSeconds === undefined ? undefined : seconds(fileSeconds),
+    assetSeconds: assetSeconds === undefined ? undefined : seconds(assetSeconds),
     pageSeconds: pageSeconds === undefined ? undefined : seconds(pageSeconds),
     pageStaleSeconds: pageStaleSeconds === undefined ? undefined : seconds(pageStaleSeconds),
     namesPlaylists: route.match.paths?.some(namesPlaylist),

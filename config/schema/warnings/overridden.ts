@@ -36,6 +36,9 @@ function checkLifetimes(route: Route, report: Report): void {
   if (ttl.fileSeconds !== undefined && ttl[first] !== undefined && ttl[first] !== ttl.fileSeconds) {
     report(`${first} applies to files too; remove it, or give the files a route of their own`, "fileSeconds");
   }
+  if (ttl.assetSeconds !== undefined && ttl.edgeSeconds !== undefined && ttl.edgeSeconds !== ttl.assetSeconds) {
+    report("edgeSeconds applies to assets too; remove one of the two", "assetSeconds");
+  }
   if (ttl.pageSeconds !== undefined && ttl.edgeSeconds !== undefined) {
     report("edgeSeconds applies to pages too; remove one of the two", "pageSeconds");
   }

@@ -265,6 +265,7 @@ describe("fields that contradict each other", () => {
       /^routes\[0\]\.ttl\.edgeSeconds: .*which is 60/,
     ],
     [{ ...withRoute({ ttl: { maxSeconds: 61 } }), maxRetentionSeconds: 60 }, /^routes\[0\]\.ttl\.maxSeconds: /],
+    [{ ...withRoute({ ttl: { assetSeconds: 61 } }), maxRetentionSeconds: 60 }, /^routes\[0\]\.ttl\.assetSeconds: /],
     [{ ...withRoute({ ttl: { fileSeconds: 61 } }), maxRetentionSeconds: 60 }, /^routes\[0\]\.ttl\.fileSeconds: /],
     [{ ...withRoute({ ttl: { defaultSeconds: 61 } }), maxRetentionSeconds: 60 }, /^routes\[0\]\.ttl\.defaultSeconds: /],
     [

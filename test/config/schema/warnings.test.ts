@@ -119,6 +119,7 @@ test.each<[string, object, string]>([
   ["match.when.cookies.a[0]", { match: { when: { cookies: { a: ["^(1|on)$"] } } } }, '"1" and "on"'],
   ["ttl", { mode: "bypass", ttl: { edgeSeconds: 5 } }, "caches nothing"],
   ["ttl", { match: { methods: ["POST"] }, ttl: { edgeSeconds: 5 } }, "safePost"],
+  ["ttl.assetSeconds", { ttl: { edgeSeconds: 5, assetSeconds: 600 } }, "applies to assets too"],
   ["ttl.fileSeconds", { ttl: { defaultSeconds: 5, fileSeconds: 600 } }, "a route of their own"],
   ["ttl.staleIfErrorSeconds", { ttl: { maxStaleSeconds: 0, staleIfErrorSeconds: 600 } }, "maxStaleSeconds"],
   ["ttl.pageStaleSeconds", { ttl: { pageStaleSeconds: 600 } }, "from pageSeconds"],

@@ -11,6 +11,7 @@ import { settingWarnings } from "../../../config/schema/warnings/warnings.ts";
 import { register } from "../../../control-plane/cli/commands/init.node.ts";
 import { parseEditors } from "../../../control-plane/init/editors.ts";
 import { matchRoute } from "../../../edge/route/match-route.ts";
+import { decide, policyWith } from "../../edge/http/exchange.ts";
 import { runCommand } from "../cli/run-command.ts";
 
 test.each([
@@ -97,15 +98,22 @@ describe("the first answer", () => {
       "/app.3fa9c1d2.css": zero,
       "/blog/print.css": zero,
       "/me/theme.css": { ...zero, etag: 'W/"rendered"' },
+      "/css/mine.css": { "content-type": "text/css" },
       "/built/a.css": { ...zero, "cache-control": "max-age=31536000, immutable" },
     };
     const links = Object.keys(files).map((path) => `<link rel="stylesheet" href="${path}">`);
     const express: Site = (path) => ({ fields: files[path], body: `<a href="/blog/tea">Tea</a>${links.join("")}` });
-    const { routes, err } = await init(express, "--cache-pages");
-    expect(routes[0]?.ttl.edgeSeconds).toBe(300);
-    expect(routes[0]?.match.paths?.toSorted()).toEqual(["/app.*", "/blog/print.css", "/css/*"]);
+    const { routeOf, err } = await init(express, "--cache-pages");
+    const secondsOf = (path: string, fields: Record<string, string>): number => {
+      const decision = decide(fields, { policy: policyWith({ ttl: routeOf("GET", path).ttl }) });
+      return decision.kind === "store" ? decision.terms.freshFor / 1000 : 0;
+    };
+    for (const path of ["/css/site.css", "/app.77aa01bc.css", "/new/a.css"]) expect(secondsOf(path, zero)).toBe(300);
+    expect(secondsOf("/css/start", { "content-type": "application/json" })).toBe(0);
+    expect(secondsOf("/css/captcha.png", { "content-type": "image/png" })).toBe(0);
+    expect(secondsOf("/css/theme.css", { ...zero, etag: 'W/"rendered"' })).toBe(0);
     expect(err).toMatch(/After each deployment, run: +npx meridian purge --everything --keep-immutable/);
-    expect(JSON.stringify((await init(express, "")).routes)).not.toContain("edgeSeconds");
+    expect(JSON.stringify((await init(express, "")).routes)).not.toMatch(/(?:edge|asset)Seconds/);
   });
 
   test("keeps languages apart", async () => {

@@ -147,6 +147,43 @@ describe("a lifetime", () => {
     expect(printed(probed(responses, options))).toBe("");
   });
 
+  const SCRIPT = { "content-type": "text/javascript", ...control("public, max-age=0") };
+  test("for files with max-age=0 is one that leaves their folder's handlers alone", () => {
+    expect(linesOf(probed({ "/chat/a.js": SCRIPT, "/chat/b.js": SCRIPT }))).toBe(
+      '{ name: "chat", match: { paths: ["/chat/*"] }, origin: "shop", ttl: { assetSeconds: 300 } },',
+    );
+  });
+
+  test.each([SCRIPT, { "content-type": "text/javascript" }])(
+    "for rendered scripts with %j is a comment, which names no folder",
+    (fields) => {
+      const rendered = { ...fields, etag: 'W/"1"' };
+      const text = printed(probed({ "/chat/a.js": rendered, "/chat/b.js": rendered }));
+      expect(followed([ALL], text)).toEqual([ALL]);
+      expect(followed([ALL], uncommented(text))[0].match.paths).toEqual(["/chat/a.js", "/chat/b.js"]);
+    },
+  );
+
+  test("for an image without validators is a comment if the site's files have some", () => {
+    const [captcha, ttl] = [{ "/code.png": { "content-type": "image/png" } }, { assetSeconds: 300 }];
+    const routes = followed([ALL], printed(probed({ ...captcha, "/a.js": SCRIPT })));
+    expect(routes.map((route) => route.ttl)).toEqual([ttl, undefined]);
+    expect(followed([{ ...ALL, ttl }], printed(probed(captcha, { route: { ttl } })))).toEqual([{ ...ALL, ttl }]);
+  });
+
+  test("for an image without validators is a comment if the site's other files are hits", async () => {
+    const cdn = new TwoTiers([ALL], ({ path }) => ({
+      fields: { "content-type": "image/png", ...(path.includes("logo") && control("max-age=600")) },
+    }));
+    for (const path of ["/logo.png", "/code.png"]) for (const _ of [1, 2, 3, 4]) await cdn.get(path, BROWSER);
+    const text = printed(adviceOn(cdn));
+    expect([text, followed([ALL], text)]).toEqual([expect.stringContaining("captcha"), [ALL]]);
+  });
+
+  test("for assets that the owner has chosen is not replaced", () => {
+    expect(probed({ "/a.js": SCRIPT }, { route: { ttl: { assetSeconds: 5 } }, cause: "stale" })).toEqual([]);
+  });
+
   test("is advised for an icon, whatever its name", () => {
     const icon = { "content-type": "image/svg+xml" };
     expect(linesOf(probed({ "/icons/status.svg": icon, "/icons/cart.svg": icon }))).toBe(

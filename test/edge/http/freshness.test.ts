@@ -56,6 +56,41 @@ describe("a static file gets a guessed lifetime", () => {
   });
 });
 
+describe("assetSeconds", () => {
+  const SCRIPT = { "content-type": "text/javascript", "cache-control": "public, max-age=0" };
+  const ON_DISK = { ...SCRIPT, ...DATED, "accept-ranges": "bytes" };
+
+  test.each<Sent>([
+    ON_DISK,
+    { ...SCRIPT, etag: '"a"' },
+    { ...SCRIPT, ...DATED, etag: 'W/"a"' },
+    { "content-type": "text/css", etag: '"a"' },
+  ])("applies to a file with %j, in every coding", (fields) => {
+    const encoded = Object.fromEntries(fieldsInCoding(identityFields(fieldsOf(fields)), "br"));
+    for (const stored of [fields, encoded]) expect(freshSeconds(stored, { assetSeconds: 300 })).toBe(300);
+  });
+
+  test.each<[string, Sent, number?]>([
+    ["a generated script", SCRIPT],
+    ["a script that Express renders", { ...SCRIPT, etag: 'W/"a"' }],
+    ["a captcha without headers", { "content-type": "image/png" }],
+    ["an invoice with only a date", { ...SCRIPT, ...DATED, "content-type": "application/pdf" }],
+    ["a file that was written for its request", { ...ON_DISK, "last-modified": dateIn(-1) }],
+    ["a page", { ...ON_DISK, ...HTML }],
+    ["JSON", { ...ON_DISK, "content-type": "application/json" }],
+    ["a playlist", { ...ON_DISK, "content-type": "application/vnd.apple.mpegurl" }],
+    ["a zero for shared caches", { ...ON_DISK, "cache-control": "s-maxage=0" }],
+    ["a file with its own lifetime", { ...ON_DISK, "cache-control": "max-age=7" }],
+    ["an error", ON_DISK, 404],
+  ])("changes nothing for %s", (_, fields, status = 200) => {
+    expect(freshSeconds(fields, { assetSeconds: 300 }, status)).toBe(freshSeconds(fields, {}, status));
+  });
+
+  test("is not implied by the settings for files and pages", () => {
+    expect(freshSeconds(ON_DISK, { fileSeconds: 300, pageSeconds: 300 })).toBe(0);
+  });
+});
+
 describe("what an application renders gets a lifetime only from defaultSeconds", () => {
   test.each<[string, Sent]>([
     ["a page of Rails", { ...HTML, etag: 'W/"0f343b0931126a20f133d67c2b018a3b"', "cache-control": "public" }],

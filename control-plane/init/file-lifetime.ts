@@ -1,0 +1,30 @@
+// Chooses the lifetime of the route for files. A path does not prove a file: `/chart.js` may be JSON, and `/code.png` a
+// captcha. So the route gets only settings that the cache applies by each response, and never `edgeSeconds`.
+
+import { isAsset } from "../../edge/http/freshness.ts";
+import { isFile } from "../site/page-links.ts";
+import { fieldsOf } from "../site/response.ts";
+import { isPrivate, ownSeconds } from "./lifetimes.ts";
+import type { Seen } from "./seen.ts";
+
+/** The comment on a route with each setting. */
+export const FILE_NOTES = {
+  assetSeconds:
+    "Static files without a TTL, or with max-age=0, are shared for five minutes. One that a program picks for each visitor needs Cache-Control: private. If you purge after each change, raise assetSeconds.",
+  fileSeconds:
+    "Files without a TTL are shared for five minutes, so a personal one needs Cache-Control: private. If you purge after each change, raise fileSeconds.",
+} as const;
+
+/**
+ * The setting, if files need one. `assetSeconds` overrules `max-age=0`, so it needs the owner's answer. It would give no
+ * hits to a site whose files have no validators.
+ */
+export function fileSettingFor(
+  seen: readonly Seen[],
+  { cachePages, hasSilentFiles }: { readonly cachePages: boolean | undefined; readonly hasSilentFiles: boolean },
+): keyof typeof FILE_NOTES | undefined {
+  const assets = seen.filter((one) => one.status === 200 && isFile(one.path) && isAsset(fieldsOf(one)));
+  const isRechecked = (one: Seen): boolean => ownSeconds(one) === 0 && !isPrivate(one);
+  if (cachePages && assets.length > 0 && (hasSilentFiles || assets.some(isRechecked))) return "assetSeconds";
+  return hasSilentFiles ? "fileSeconds" : undefined;
+}
