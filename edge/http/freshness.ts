@@ -17,6 +17,7 @@ import {
   seconds,
   toMillis,
 } from "../../config/runtime/units.ts";
+import { parseCacheControl } from "./cache-control.ts";
 import { originTag, plainFacts } from "./compression.ts";
 import { isWeak } from "./entity-tag.ts";
 import type { Fields } from "./fields.ts";
@@ -189,11 +190,13 @@ export function isStaticFile(fields: Fields): boolean {
 
 /**
  * Whether a response is neither a page nor data, and has a file's validators. A type is no evidence: a captcha has an
- * image's. Netlify sends only a strong tag. If a program sends one, its fill differs from the visitor's own response.
+ * image's. Nor is a tag by itself, which Django adds to what it renders. Netlify's files have no date, but are `public`.
  */
 export function isAsset(fields: Fields): boolean {
   if (RENDERED_TYPES.test(fields.get("content-type") ?? "")) return false;
-  return isFileOnDisk(fields) || (fields.has("etag") && !hasRenderedTag(fields));
+  if (isFileOnDisk(fields)) return true;
+  if (!fields.has("etag") || hasRenderedTag(fields)) return false;
+  return fields.has("last-modified") || parseCacheControl(fields.get("cache-control")).public;
 }
 
 const isFileOnDisk = (fields: Fields): boolean => Boolean(plainFacts(fields)?.file) || isFromFileServer(fields);

@@ -64,7 +64,7 @@ describe("assetSeconds", () => {
     ON_DISK,
     { ...SCRIPT, etag: '"a"' },
     { ...SCRIPT, ...DATED, etag: 'W/"a"' },
-    { "content-type": "text/css", etag: '"a"' },
+    { ...DATED, "content-type": "text/css", etag: '"a"' },
   ])("applies to a file with %j, in every coding", (fields) => {
     const encoded = Object.fromEntries(fieldsInCoding(identityFields(fieldsOf(fields)), "br"));
     for (const stored of [fields, encoded]) expect(freshSeconds(stored, { assetSeconds: 300 })).toBe(300);
@@ -74,6 +74,7 @@ describe("assetSeconds", () => {
     ["a generated script", SCRIPT],
     ["a script that Express renders", { ...SCRIPT, etag: 'W/"a"' }],
     ["a captcha without headers", { "content-type": "image/png" }],
+    ["a captcha with a strong tag", { "content-type": "image/png", "cache-control": "max-age=0", etag: '"a"' }],
     ["an invoice with only a date", { ...SCRIPT, ...DATED, "content-type": "application/pdf" }],
     ["a file that was written for its request", { ...ON_DISK, "last-modified": dateIn(-1) }],
     ["a page", { ...ON_DISK, ...HTML }],
