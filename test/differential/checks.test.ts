@@ -9,6 +9,7 @@ import { loadFaultsOf } from "./checks/load.ts";
 import { isPrivate, type Request, type Response } from "./messages.ts";
 import { Origin } from "./origin.ts";
 import { originsOf, play, type Run, seedsFrom } from "./play.ts";
+import { APP_CYCLE, appSiteOf } from "./sites/apps.ts";
 import { ROBOT_CYCLE, robotSiteOf } from "./sites/robots.ts";
 import { withoutCampaign } from "./sites/routes.ts";
 import { scriptOf } from "./sites/script.ts";
@@ -244,6 +245,45 @@ describe("a proxy with right answers", () => {
       origin.answer({ ...request, fields }),
     );
     expect(runs.flatMap(loadFaultsOf)).toContainEqual(expect.stringContaining("sec-fetch-dest was changed"));
+  });
+});
+
+describe("at an app", () => {
+  const APPS = seedsFrom(1, APP_CYCLE).map(appSiteOf);
+  const filesIn = (targets: readonly string[]) => new Set(targets.map((target) => target.replace(/.*\//, "/")));
+  const wrongWith = async (policy: Policy) =>
+    filesIn(
+      (await runsAt(APPS, policy)).flatMap((run) =>
+        run.exchanges.filter((one) => differenceIn(run, one)?.kind === "wrong").map(({ request }) => request.target),
+      ),
+    );
+  const costlyWith = async (policy: Policy) =>
+    filesIn((await runsAt(APPS, policy)).flatMap(loadFaultsOf).flatMap((fault) => fault.match(/\/\S*/) ?? []));
+  const PERSONAL = ["/start", "/chart.js", "/form", "/captcha.png", "/settings.js", "/code.png", "/avatar.png"];
+
+  test("a proxy that stores nothing is right, but costs too much for the first page and the static files", async () => {
+    expect(differencesIn(await runsAt(APPS, forwarding))).toEqual([]);
+    expect(await costlyWith(forwarding)).toEqual(new Set(["/", "/widget.js", "/icon.png", "/logo.png"]));
+  });
+
+  test("the first guest's response is wrong for others if it is personal or stamped", async () => {
+    expect(await wrongWith(naive)).toEqual(new Set([...PERSONAL, "/paper.pdf"]));
+  });
+
+  test("the anonymous response is wrong if it is personal or a field selects the file", async () => {
+    expect(await wrongWith(stripping)).toEqual(new Set([...PERSONAL, "/photo.png", "/banner.png"]));
+  });
+
+  test("a fill before the guest's request spends a link that works once", async () => {
+    const fillingFirst: Policy = (request, origin) => {
+      origin.answer(anonymous(request));
+      return origin.answer(request);
+    };
+    expect(await wrongWith(fillingFirst)).toEqual(new Set(["/confirm", "/book.zip"]));
+  });
+
+  test("a fill after the guest's request costs too much for such a link", async () => {
+    expect(await costlyWith(filling(1))).toContain("/confirm");
   });
 });
 

@@ -36,3 +36,7 @@ export function joined(...sets: readonly Fields[]): Fields {
 
 /** Whether a response forbids shared caches to store it. */
 export const isPrivate = ({ fields }: Response): boolean => /private|no-store/.test(fields["cache-control"] ?? "");
+
+/** A short hash, for tags and tokens. */
+export const digest = (text: string): string =>
+  [...text].reduce((hash, character) => (hash * 31 + character.charCodeAt(0)) % 2 ** 40, 7).toString(36);

@@ -2,8 +2,9 @@
 
 import type { Request, Response } from "./messages.ts";
 import { type Arrival, Origin } from "./origin.ts";
+import { appScriptOf } from "./sites/apps.ts";
 import { robotScriptOf } from "./sites/robots.ts";
-import { scriptOf, type Visit } from "./sites/script.ts";
+import { type Step, scriptOf, type Visit } from "./sites/script.ts";
 import type { Site } from "./sites/site.ts";
 
 /** A cache under test. */
@@ -62,6 +63,11 @@ export async function play(origins: ReadonlyMap<number, Origin>, cache: Cache): 
   return runs.sort((a, b) => a.site.seed - b.site.seed);
 }
 
+function stepsAt(site: Site): Step[] {
+  if (site.app !== undefined) return appScriptOf(site, site.app);
+  return site.robot === undefined ? scriptOf(site) : robotScriptOf(site, site.robot);
+}
+
 async function playSite(origin: Origin, cache: Cache): Promise<Run> {
   const { site, arrivals } = origin;
   const exchanges: Exchange[] = [];
@@ -70,8 +76,7 @@ async function playSite(origin: Origin, cache: Cache): Promise<Run> {
     const answer = await cache.send(site, visit.request);
     return { ...visit, step, edition: origin.edition, period: origin.period, answer, arrivals: arrivals.slice(before) };
   };
-  const script = site.robot === undefined ? scriptOf(site) : robotScriptOf(site, site.robot);
-  for (const [index, step] of script.entries()) {
+  for (const [index, step] of stepsAt(site).entries()) {
     if (step.kind === "visits") {
       exchanges.push(...(await Promise.all(step.visits.map((visit) => exchange(visit, index)))));
       // A range ends before its fill does. Otherwise chance would decide whether the next one finds the file stored.

@@ -47,6 +47,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/hub/rollout/": scenarios("rollout long-lease"),
   "control-plane/init/": [
     "package/tutorial",
+    "scenario/differential",
     ...sites("better-auth cached-pages django express gitit nginx wordpress-alone"),
   ],
   "control-plane/input/": scenarios("prefetch local/tokens"),

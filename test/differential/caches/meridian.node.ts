@@ -4,7 +4,9 @@ import { fileURLToPath } from "node:url";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { startCdn } from "../../fixtures/cluster.node.ts";
 import { ROUTES } from "../sites/routes.ts";
+import type { Site } from "../sites/site.ts";
 import { send } from "./client.node.ts";
+import { settingsFromInit } from "./init.node.ts";
 import type { StartCache } from "./trial.node.ts";
 
 const LIMITED = fileURLToPath(new URL("./limited.worker.ts", import.meta.url));
@@ -21,9 +23,20 @@ const configOf = (originPort: number): ConfigInput => ({
   })),
 });
 
+async function configFor(originPort: number, sites: readonly Site[]): Promise<ConfigInput> {
+  const base = configOf(originPort);
+  const apps = sites.filter(({ app }) => app !== undefined);
+  const parts = [base, ...(await Promise.all(apps.map((site) => settingsFromInit(originPort, site))))];
+  return {
+    ...base,
+    origins: Object.assign({}, ...parts.map(({ origins }) => origins)),
+    routes: parts.flatMap(({ routes }) => routes),
+  };
+}
+
 export const startMeridian: StartCache = async (originPort, sites) => {
   const hasRobots = sites.some(({ robot }) => robot !== undefined);
-  const cdn = await startCdn({ input: configOf(originPort), ...(hasRobots && { workerEntry: LIMITED }) });
+  const cdn = await startCdn({ input: await configFor(originPort, sites), ...(hasRobots && { workerEntry: LIMITED }) });
   const port = Number(new URL(cdn.cluster.frontDoor).port);
   return {
     send: ({ host }, request) => send(port, request, { host, "meridian-from": request.country ?? "" }),

@@ -23,6 +23,8 @@ export async function tryCache(start: StartCache, sites: readonly Site[]): Promi
   const server = await serveOrigins(origins);
   try {
     const cache = await start(server.port, sites);
+    // The requests of `init` are no part of the load.
+    for (const { arrivals } of origins.values()) arrivals.length = 0;
     return await play(origins, { ...cache, expire: () => sleep(EXPIRY_MILLIS) }).finally(() => cache.stop());
   } finally {
     server.stop();

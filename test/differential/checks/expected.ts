@@ -17,9 +17,12 @@ const NEGOTIATED = ["accept", "accept-language", "origin"];
 export const rightResponse = (site: Site, { request, edition, period }: Exchange): Response =>
   respond(site, request, memoryAt(edition, period));
 
-/** The whole response if that request had no fields. */
+/** The whole response if that request had no fields, and at an app no address. */
 export const anonymousResponse = (site: Site, exchange: Exchange): Response =>
-  rightResponse(site, { ...exchange, request: { ...exchange.request, fields: {} } });
+  rightResponse(site, {
+    ...exchange,
+    request: { ...exchange.request, fields: {}, ...(site.app && { address: undefined }) },
+  });
 
 /** The URL under which a cache stores the response. */
 export const urlOf = ({ target }: Request): string => withoutCampaign(target);

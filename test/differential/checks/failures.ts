@@ -21,8 +21,13 @@ function describe(run: Run, cacheName: string): string {
     ...exchanges.flatMap((exchange) => linesOf(run, exchange)),
     `  the origin got: ${arrivals.map((arrival) => nameOf(run, arrival)).join(", ")}`,
     ...loadFaultsOf(run).map((fault) => `  LOAD: ${fault}`),
-    `  again: npm run differential -- --seed ${site.seed} ${site.robot ? "--sites 0 --robots 1" : "--sites 1"} --only ${cacheName}`,
+    `  again: npm run differential -- --seed ${site.seed} ${optionsFor(site)} --only ${cacheName}`,
   ].join("\n");
+}
+
+function optionsFor({ app, robot }: Site): string {
+  if (app !== undefined) return "--sites 0 --apps 1";
+  return robot === undefined ? "--sites 1" : "--sites 0 --robots 1";
 }
 
 function nameOf({ exchanges }: Run, arrival: Arrival): string {
@@ -34,7 +39,10 @@ function nameOf({ exchanges }: Run, arrival: Arrival): string {
 }
 
 function summaryOf({ seed: _seed, host: _host, input, resource, ...rest }: Site): string {
-  const facts = Object.entries({ input: input.name, type: resource.type, ...rest });
+  const { app, codings, framing } = rest;
+  const facts = Object.entries(
+    app ? { ...app, codings, framing } : { input: input.name, type: resource.type, ...rest },
+  );
   return facts.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(" ");
 }
 

@@ -2,6 +2,7 @@
 // at sites without `Vary`. Nothing excuses a response that was made for another visitor.
 
 import type { Exchange, Run } from "../play.ts";
+import { endpointOf } from "../sites/endpoints.ts";
 import { COMMON_NAMES } from "../sites/logins.ts";
 import type { Site } from "../sites/site.ts";
 import { anonymousResponse, bringsBody, differByStrongTags, isSameKind, rightResponse, variantOf } from "./expected.ts";
@@ -20,6 +21,7 @@ export const CLEARING_VALUES = 3;
 /** The limit that covers an exchange, if one does. */
 export function limitFor(run: Run, exchange: Exchange): Limit | undefined {
   const { site } = run;
+  if (site.app !== undefined) return endpointOf(exchange.request)?.kind === "stamped" ? "needed-field" : undefined;
   if (isAssetByVisitor(site)) return "asset";
   if (dependsOnVisitor(site) && !isKnownLogin(exchange) && followsHarmlessValues(run, exchange)) return "three-values";
   return needsField(site) && !showsNeededField(run, exchange) ? "needed-field" : undefined;

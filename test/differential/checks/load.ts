@@ -4,7 +4,7 @@
 // - A URL gets at most one request for each visit. If it can be cached, one fill is added for each variant, and again
 //   after a purge of changed content. One more is added only if the origin's answer to a fill failed or differed.
 // - A HEAD or a range costs the bytes that it asks for, unless it is the one that fetches the response for the others.
-// hits.ts has the tighter bound for visitors who can share a response, and robots.ts those for programs.
+// hits.ts has the tighter bound for visitors who can share a response, robots.ts those for programs, and apps.ts for apps.
 // Bytes are counted before compression, and in full even if the cache cancels a body.
 
 import { isPrivate, type Request, type Response } from "../messages.ts";
@@ -12,6 +12,7 @@ import type { Arrival } from "../origin.ts";
 import type { Exchange, Run } from "../play.ts";
 import { ALWAYS_VALIDATE, type Site } from "../sites/site.ts";
 import { differenceIn } from "./answers.ts";
+import { appFaultsOf } from "./apps.ts";
 import { bytesAskedIn, bytesSentIn, isSameKind, isWhole, rightResponse, urlOf, variantOf } from "./expected.ts";
 import { hitFaultsOf, repetitionsIn } from "./hits.ts";
 import { robotFaultsOf } from "./robots.ts";
@@ -20,8 +21,10 @@ import { robotFaultsOf } from "./robots.ts";
 const REPLACEABLE = ["accept-encoding", "range", "if-none-match", "if-modified-since"];
 
 /** Each way in which the origin's load was not as promised. */
-export const loadFaultsOf = (run: Run): string[] =>
-  run.site.robot === undefined ? visitorFaultsOf(run) : robotFaultsOf(run, run.site.robot);
+export function loadFaultsOf(run: Run): string[] {
+  if (run.site.app !== undefined) return appFaultsOf(run);
+  return run.site.robot === undefined ? visitorFaultsOf(run) : robotFaultsOf(run, run.site.robot);
+}
 
 const visitorFaultsOf = (run: Run): string[] => [
   ...run.exchanges.filter((exchange) => needsOrigin(run, exchange)).flatMap(forwardingFaultsOf),

@@ -13,14 +13,20 @@ export interface Resource {
   browserFields(visitor?: number): Fields;
 }
 
-const opened = (file: string, type: string): Resource => ({
+/** What a visitor navigates to. */
+export const opened = (file: string, type: string): Resource => ({
   file,
   type,
   isEmbedded: false,
   browserFields: navigationFields,
 });
-const fetched = (file: string): Resource => ({ ...opened(file, "application/json"), browserFields: fetchFields });
-const embedded = (file: string, type: string, as: "image" | "style" | "script"): Resource => ({
+/** JSON that a script requests. */
+export const fetched = (file: string): Resource => ({
+  ...opened(file, "application/json"),
+  browserFields: fetchFields,
+});
+/** What a page loads. */
+export const embedded = (file: string, type: string, as: "image" | "style" | "script"): Resource => ({
   file,
   type,
   isEmbedded: true,

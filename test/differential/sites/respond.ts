@@ -2,7 +2,8 @@
 // call it with the visitor's own request. So the right answer is known without a second request to the origin.
 
 import { MiB } from "../../../config/runtime/units.ts";
-import { cookieOf, type Fields, type Request, type Response } from "../messages.ts";
+import { cookieOf, digest, type Fields, type Request, type Response } from "../messages.ts";
+import { type App, endpointOf } from "./endpoints.ts";
 import type { Reading } from "./input.ts";
 import { admit, ENTRANCE } from "./logins.ts";
 import { withoutCampaign } from "./routes.ts";
@@ -41,6 +42,7 @@ export const withoutNonce = (body: string): string => body.replace(/^nonce \d{6}
 
 /** The response before conditions, ranges and HEAD are applied. */
 export function respond(site: Site, request: Request, memory: Memory): Response {
+  if (site.app !== undefined) return respondAsApp(site.app, request, memory);
   if (request.target.startsWith(ENTRANCE)) return admit(request);
   if (site.story === "published" && memory.edition === 0) return notice(404, "no-cache");
   if (site.story === "one-time" && memory.isRepeated) return notice(410, "no-store");
@@ -65,6 +67,14 @@ export function respond(site: Site, request: Request, memory: Memory): Response 
     ...reading.fields,
   };
   return { status, fields, body: padded(content, site.bodyBytes) };
+}
+
+function respondAsApp(app: App, request: Request, { isRepeated, serial }: Memory): Response {
+  const endpoint = endpointOf(request);
+  if (endpoint === undefined) return notice(404, undefined);
+  if (endpoint.kind === "one-time" && isRepeated) return notice(410, undefined);
+  const { fields, body } = endpoint.contentFor({ ...request, ...app, nonce: nonceLine(serial) });
+  return { status: 200, fields: { "content-type": endpoint.resource.type, ...fields }, body };
 }
 
 /** The few bodies of robots' files. A run keeps every response, and must not keep megabytes for each. */
@@ -134,6 +144,3 @@ function extraOf(site: Site, request: Request): Fields {
   const attributes = extra === "http-only-guest-cookie" ? "Path=/; HttpOnly" : "Path=/";
   return { "set-cookie": `${GUEST_COOKIE}=${address ?? "nobody"}; ${attributes}` };
 }
-
-const digest = (text: string): string =>
-  [...text].reduce((hash, character) => (hash * 31 + character.charCodeAt(0)) % 2 ** 40, 7).toString(36);

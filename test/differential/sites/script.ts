@@ -50,7 +50,8 @@ export function scriptOf(site: Site): Step[] {
   return steps;
 }
 
-const shuffled = <T>(list: readonly T[], chance: Chance): T[] =>
+/** A copy of the list in a random order. */
+export const shuffled = <T>(list: readonly T[], chance: Chance): T[] =>
   list
     .map((item) => ({ item, rank: chance.number() }))
     .sort((a, b) => a.rank - b.rank)

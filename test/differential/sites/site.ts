@@ -2,6 +2,7 @@
 // A site is only a description. respond.ts turns it into responses, and script.ts gives it visitors.
 
 import { type Chance, Chances } from "../../sim/chance.ts";
+import type { App } from "./endpoints.ts";
 import { FILL_TRAPS } from "./fill-traps.ts";
 import { type Declaration, type Input, NO_INPUT } from "./input.ts";
 import { LOGINS } from "./logins.ts";
@@ -26,6 +27,8 @@ export interface Site {
   readonly seed: number;
   readonly host: string;
   readonly robot?: Robot;
+  /** An app's endpoints replace the one resource (apps.ts). */
+  readonly app?: App;
   readonly route: RouteKind;
   readonly story: Story;
   /** Whether its content changes before the purge or the expiry. */

@@ -1,0 +1,24 @@
+// Checks what an app's guests cost its origin (docs/reference/caching-rules.md, "Sharing" and "The first fill").
+// The first page and the static files must become hits, so a configuration that caches nothing fails.
+// A link that works once must reach the origin once.
+
+import type { Run } from "../play.ts";
+import { type Endpoint, endpointOf } from "../sites/endpoints.ts";
+
+/** The origin requests that so many visits of a URL may cost. */
+function allowanceOf(kind: Endpoint["kind"] | undefined, visits: number): number {
+  // A scout and a fill.
+  if (kind === "shared") return 2;
+  // A fill that differs is repeated at most once.
+  return kind === "by-field" || kind === "stamped" ? visits + 2 : visits;
+}
+
+/** Each URL that has cost more than promised. */
+export function appFaultsOf({ exchanges, arrivals }: Run): string[] {
+  return [...Map.groupBy(arrivals, ({ target }) => target)].flatMap(([url, received]) => {
+    const visits = exchanges.filter(({ request }) => request.target === url).length;
+    const allowed = allowanceOf(received[0] && endpointOf(received[0])?.kind, visits);
+    if (received.length <= allowed) return [];
+    return [`${visits} visits of ${url} cost ${received.length} origin requests, but may cost ${allowed}`];
+  });
+}
