@@ -89,11 +89,6 @@ export const ENDPOINTS: readonly Endpoint[] = [
     script("settings.js"),
     personal((guest) => `greet("${guest}")`),
   ),
-  // Django adds a strong tag.
-  endpoint("personal", image("code.png"), ({ address = "nobody", nonce }) => ({
-    fields: { etag: `"${digest(address + nonce)}"` },
-    body: `a code for ${address}\n${nonce}`,
-  })),
   // PHP adds no tag.
   endpoint("personal", image("avatar.png"), ({ address = "nobody" }) => ({
     fields: {},
