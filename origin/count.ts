@@ -4,9 +4,10 @@
 import { BREAKER_STATES, type LABEL_VALUES } from "../config/runtime/metrics/metric-catalogue.ts";
 import type { Tally } from "../config/runtime/metrics/tally.ts";
 import { type ReadableFields, signOfCache } from "../config/runtime/sign-of-cache.ts";
+import type { Millis } from "../config/runtime/units.ts";
 import type { OriginError } from "./failure.ts";
 import type { OriginState } from "./origin.ts";
-import type { BreakerTransition, OriginMetric } from "./ports.ts";
+import type { BreakerTransition, OriginMetric, OriginRequest } from "./ports.ts";
 
 type FailureLabel = (typeof LABEL_VALUES.failure)[number];
 
@@ -54,6 +55,17 @@ export function countReply(tally: Tally, origin: string, status: number, fields:
 export function countFailure(tally: Tally, origin: string, error: OriginError): void {
   const failure = LABELS[error];
   if (failure !== undefined) tally.count("meridian_origin_failures_total", { origin, failure });
+}
+
+/** Nobody minds a shorter wait at the gate. */
+const HELD_MILLIS = 1_000;
+
+/** Counts a request that the gate has held back. */
+export function countWait(tally: Tally, origin: string, wait: Millis, wants: OriginRequest<unknown>["wants"]): void {
+  if (wait < HELD_MILLIS) return;
+  const labels = { origin, crawler: wants === "crawl" ? "yes" : "no" } as const;
+  tally.count("meridian_origin_held_requests_total", labels);
+  tally.count("meridian_origin_held_seconds_total", labels, wait / 1_000);
 }
 
 const TRANSITIONS: Readonly<Record<BreakerTransition, (typeof BREAKER_STATES)[number]>> = {

@@ -277,6 +277,8 @@ const sampleSchema = z.strictObject({
   timeToFirstByteMillis: timeToFirstByteMillis.optional().meta({ description: "Absent without requests" }),
 });
 
+const heldSchema = z.strictObject({ requests: count, waitMillis: count.meta({ description: "The mean wait" }) });
+
 export const statsSchema = z
   .strictObject({
     at: instant,
@@ -286,6 +288,10 @@ export const statsSchema = z
       .array(z.strictObject({ origin: z.string(), pageMillis: count, usualPageMillis: count }))
       .optional()
       .meta({ description: "Origins whose pages took much longer in the last minute than usual; absent without any" }),
+    heldOrigins: z
+      .array(z.strictObject({ origin: z.string(), visitors: heldSchema, crawlers: heldSchema }))
+      .optional()
+      .meta({ description: "Origins whose requests were held back in the last minute; absent without any" }),
     regions: z.array(
       z.strictObject({
         region,

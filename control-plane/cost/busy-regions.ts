@@ -29,9 +29,9 @@ export interface BusyRegion {
 /** The regions that need more shards. One that lacks still more for its connections is listed for both reasons. */
 export function busyRegions(
   regions: readonly { readonly id: RegionId; readonly shards: number }[],
-  stats: Pick<Stats, "at" | "regions" | "total" | "slowOrigins">,
+  stats: Pick<Stats, "at" | "regions" | "total" | "slowOrigins" | "heldOrigins">,
 ): readonly BusyRegion[] {
-  if (stats.slowOrigins !== undefined) return [];
+  if (stats.slowOrigins !== undefined || stats.heldOrigins !== undefined) return [];
   // More connections cannot help while an origin fails, or while shards hold back its requests.
   const isOriginStrained = stats.regions.some(
     ({ origins = [], breakers }) =>

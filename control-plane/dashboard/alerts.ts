@@ -10,6 +10,7 @@ import {
   findingsOf,
   type HealthFacts,
   type HealthFinding,
+  heldTexts,
   regionsBehind,
   verdictsOf,
 } from "../api/observe/findings.ts";
@@ -52,6 +53,7 @@ export interface AlertFacts {
   /** Of the regions that answered. */
   readonly reports: readonly RegionReport[];
   readonly slowOrigins?: HealthFacts["slowOrigins"];
+  readonly heldOrigins?: HealthFacts["heldOrigins"];
   readonly purges: readonly Purge[];
   /** The cluster's traffic, in spans without gaps, oldest first. */
   readonly series: readonly Span[];
@@ -61,11 +63,11 @@ export interface AlertFacts {
 
 /** All alerts at `now`: `bad` before `warn`, each in the order of the regions or purges. */
 export function alertsOf(facts: AlertFacts, now: EpochMillis): readonly Alert[] {
-  const { reports, slowOrigins, ...network } = facts;
+  const { reports, slowOrigins, heldOrigins, ...network } = facts;
   const alerts = [
     ...findingsOf(network).map((finding) => alertOf(finding, now)),
     ...purgeAlerts(facts.purges, now),
-    ...findingsOf({ reports, slowOrigins }).map((finding) => alertOf(finding, now)),
+    ...findingsOf({ reports, slowOrigins, heldOrigins }).map((finding) => alertOf(finding, now)),
     ...originAlerts(facts),
     ...errorAlerts(facts.series),
     ...(facts.fault ? [{ id: "site", severity: "bad", ...facts.fault, action: SEE_REQUESTS } as const] : []),
@@ -163,6 +165,14 @@ function alertOf(finding: HealthFinding, now: EpochMillis): Alert {
         action: `Look for the reason in the log of the origin "${origin}". This alert ends half a minute after the errors.`,
       };
     }
+    case "held":
+      return {
+        id: `held:${finding.origin}`,
+        severity: "warn",
+        ...heldTexts(finding, formatMillis),
+        action:
+          "Check the origin's load and its maxConcurrent. The view Caching shows which requests reach it, and why.",
+      };
     case "slow": {
       const { origin, pageMillis, usualPageMillis } = finding;
       return {

@@ -229,7 +229,8 @@ function currentAlerts(state: PageState): readonly Alert[] {
   const reports = sample?.regions.filter(({ reachable }) => reachable) ?? [];
   const series = sample?.total.series ?? [];
   const facts = { regions, lostRegions, cutLinks, expiringWebhooks, rates, reports, purges, series, hubsDifferSince };
-  return alertsOf({ ...facts, slowOrigins: sample?.slowOrigins, fault: trafficIn(state)?.fault }, nowOf(state));
+  const { slowOrigins, heldOrigins } = sample ?? {};
+  return alertsOf({ ...facts, slowOrigins, heldOrigins, fault: trafficIn(state)?.fault }, nowOf(state));
 }
 
 /** The site's traffic, once it is known. */

@@ -6,9 +6,17 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { gone, type PopularUrl } from "../../config/runtime/metrics/popular-urls.ts";
-import type { MeterPush, MeterSample, MeterTotals, PageWaits, SeriesKey } from "../../config/runtime/metrics/tally.ts";
+import type {
+  HeldSpan,
+  MeterPush,
+  MeterSample,
+  MeterTotals,
+  PageWaits,
+  SeriesKey,
+} from "../../config/runtime/metrics/tally.ts";
 import { halveTops, mergeTops, type Tops } from "../../config/runtime/metrics/tops.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
+import { addHeld } from "./held-requests.ts";
 import { endOfKeeping, extendQuarter, type Quarter, quarterToStore } from "./history.ts";
 import { METER_LIMITS } from "./limits.ts";
 import { addPageWaits } from "./page-waits.ts";
@@ -33,6 +41,7 @@ export interface StoredLedger {
   /** Spans with traffic, oldest first. */
   readonly samples: MeterSample[];
   readonly pageWaits?: readonly PageWaits[];
+  readonly held?: readonly HeldSpan[];
   /** What was requested most, and when the counts were last halved. */
   readonly tops?: { readonly names: Tops; readonly halvedAt: EpochMillis };
   /** The latest quarter of the history. */
@@ -84,6 +93,8 @@ export class MeterLedger {
     this.#state = { ...this.#state, quarter: extendQuarter(this.#state.quarter, { counts, tops: push.tops }, now) };
     const pageWaits = addPageWaits(this.#state.pageWaits ?? [], push.deltas, now);
     if (pageWaits.length > 0) this.#state = { ...this.#state, pageWaits };
+    const held = addHeld(this.#state.held ?? [], push.deltas, now);
+    if (held.length > 0 || this.#state.held) this.#state = { ...this.#state, held };
     if (push.tops !== undefined) this.#addTops(push.tops, now);
     if (push.popular !== undefined) this.#popularity.add(push.popular, now);
     return { kind: "counted" };
@@ -98,6 +109,7 @@ export class MeterLedger {
       totals: this.#state.totals,
       samples: withoutGaps(this.#state.samples, now),
       ...(this.#state.pageWaits && { pageWaits: this.#state.pageWaits }),
+      ...(this.#state.held && { held: this.#state.held }),
     };
   }
 

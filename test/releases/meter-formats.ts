@@ -32,6 +32,13 @@ export const measurements = {
   distributions: { "[text]": distribution },
   gauges: numbers,
 } as const;
+export const heldSpan = {
+  at: "instant",
+  origin: text,
+  isCrawler: "boolean",
+  requests: "number",
+  seconds: "number",
+} as const;
 export const pageWaits = {
   origin: text,
   recent: [{ at: "instant", times: distribution }],

@@ -23,6 +23,8 @@ export const LABEL_VALUES = {
   content: ["page", "file", "other"],
   /** Whether the outcome was `hit`, `stale` or `collapsed`. */
   hit: ["yes", "no"],
+  /** Whether the request was a crawler's. */
+  crawler: ["yes", "no"],
   /** The source of a body's bytes: this region's store, or a fetch. */
   source: ["stored", "fetched"],
   status: ["1xx", "2xx", "3xx", "4xx", "5xx"],
@@ -136,6 +138,16 @@ export const METRICS = {
     kind: "histogram",
     labels: ["origin"],
     help: "Time that clients waited for a page from their route's origin, including its queue and late errors.",
+  },
+  meridian_origin_held_requests_total: {
+    kind: "counter",
+    labels: ["origin", "crawler"],
+    help: "Requests that waited a second or more in the queue for an origin, even if they then left or were refused.",
+  },
+  meridian_origin_held_seconds_total: {
+    kind: "counter",
+    labels: ["origin", "crawler"],
+    help: "The sum of the waits of meridian_origin_held_requests_total.",
   },
   meridian_coalesced_followers_total: {
     kind: "counter",

@@ -127,6 +127,15 @@ export interface PageWaits {
   readonly usual: { readonly meanMillis: number; readonly pages: number; readonly at: EpochMillis };
 }
 
+/** Requests that a region's gates held back, and the sum of their waits (control-plane/meter/held-requests.ts). */
+export interface HeldSpan {
+  readonly at: EpochMillis;
+  readonly origin: string;
+  readonly isCrawler: boolean;
+  readonly requests: number;
+  readonly seconds: number;
+}
+
 /** The meter's answer to `GET /totals`. The last sample may still be growing. */
 export interface MeterTotals {
   readonly v: 1;
@@ -135,6 +144,7 @@ export interface MeterTotals {
   readonly totals: Measurements;
   readonly samples: readonly MeterSample[];
   readonly pageWaits?: readonly PageWaits[];
+  readonly held?: readonly HeldSpan[];
 }
 
 /** The key of a series. Characters that would break it or the exposition become `_`; long values are truncated. */

@@ -3,7 +3,9 @@
 // are imported from the schemas, so the dashboard's page contains no schema library.
 
 import type { z } from "zod";
+import { formatPlural } from "../../../config/runtime/wording.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { Held, HeldOrigin } from "../../meter/held-requests.ts";
 import type { SlowOrigin } from "../../meter/page-waits.ts";
 import { countOf, join, type Vector } from "../../purge/vector.ts";
 import type { regionListSchema, statsSchema } from "../schemas.ts";
@@ -23,6 +25,7 @@ export interface HealthFacts {
   readonly expiringWebhooks?: readonly ExpiringWebhook[] | undefined;
   readonly reports?: readonly RegionReport[] | undefined;
   readonly slowOrigins?: readonly SlowOrigin[] | undefined;
+  readonly heldOrigins?: readonly HeldOrigin[] | undefined;
 }
 
 /** One region's verdict on an origin (control-plane/meter/origin-health.ts). */
@@ -41,7 +44,8 @@ export type HealthFinding =
   | ({ readonly kind: "cut" } & CutLink)
   | ({ readonly kind: "expiring" } & ExpiringWebhook)
   | FailingOrigin
-  | ({ readonly kind: "slow" } & SlowOrigin);
+  | ({ readonly kind: "slow" } & SlowOrigin)
+  | ({ readonly kind: "held" } & HeldOrigin);
 
 /** All that is wrong: with regions, with links and webhooks, then with origins. */
 export function findingsOf({
@@ -51,6 +55,7 @@ export function findingsOf({
   expiringWebhooks = [],
   reports = [],
   slowOrigins = [],
+  heldOrigins = [],
 }: HealthFacts): readonly HealthFinding[] {
   const ofRegion = (region: Region): HealthFinding[] => {
     const lost = lostRegions.find((one) => one.region === region.id);
@@ -68,6 +73,7 @@ export function findingsOf({
     ...failingOrigins("down", reports),
     ...failingOrigins("errors", reports),
     ...slowOrigins.map((slow) => ({ kind: "slow" as const, ...slow })),
+    ...heldOrigins.map((held) => ({ kind: "held" as const, ...held })),
   ];
 }
 
@@ -76,6 +82,20 @@ export const expiryTexts = ({ name, expiresAt }: ExpiringWebhook): { finding: st
   finding: `webhook ${name} expires on ${expiresAt.slice(0, 10)}`,
   remedy: `Give its CMS a new address: npx meridian token rotate --overlap 24h --expires 366d ${name.startsWith("-") ? "-- " : ""}${name}`,
 });
+
+/** The words for requests that are held back. `duration` words a time in milliseconds. */
+export function heldTexts(
+  { origin, visitors, crawlers }: HeldOrigin,
+  duration: (millis: number) => string,
+): { title: string; detail: string } {
+  const waitsOf = (who: string, { requests, waitMillis }: Held): string[] =>
+    requests === 0 ? [] : [`${formatPlural(requests, "request")} of ${who} waited ${duration(waitMillis)}`];
+  const waits = [...waitsOf("visitors", visitors), ...waitsOf("crawlers", crawlers)];
+  return {
+    title: `${visitors.requests === 0 ? "Only crawlers' requests" : "Requests"} to the origin ${origin} are held back`,
+    detail: `In the last minute, ${waits.join(" and ")} on average.`,
+  };
+}
 
 /** The hits among all requests. Releases up to 0.10.0 report only those among the cacheable ones. */
 export const hitShareOf = (counts: Pick<RegionReport, "hitRatio" | "hitShare"> | undefined): number | null =>

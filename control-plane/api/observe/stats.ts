@@ -14,6 +14,7 @@ import {
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { instant } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { heldOriginsOf } from "../../meter/held-requests.ts";
 import { healthOf } from "../../meter/origin-health.ts";
 import { slowOriginsOf } from "../../meter/page-waits.ts";
 import { breakersOf, quantileOf, ratio, type SampleCounts, summarise, sumSamples } from "../../meter/summary.ts";
@@ -37,6 +38,8 @@ export function statsAnswer(regions: readonly RegionTotals[], now: EpochMillis):
   );
   const waits = measured.flatMap(({ pageWaits = [] }) => pageWaits);
   const slowOrigins = slowOriginsOf(waits, now);
+  const heldSpans = measured.flatMap(({ held = [] }) => held);
+  const heldOrigins = heldOriginsOf(heldSpans, now);
   return {
     at: instant(now),
     sampleSeconds: LIMITS.meterSampleMillis / 1000,
@@ -45,6 +48,7 @@ export function statsAnswer(regions: readonly RegionTotals[], now: EpochMillis):
       series: seriesOf(samples.slice(-LIMITS.meterSamples)),
     },
     ...(slowOrigins.length > 0 && { slowOrigins }),
+    ...(heldOrigins.length > 0 && { heldOrigins }),
     regions: regions.map(({ region, totals }) => ({
       region,
       reachable: totals !== undefined,

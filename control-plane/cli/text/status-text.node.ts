@@ -4,7 +4,14 @@
 import type { z } from "zod";
 import { bytes, millis } from "../../../config/runtime/units.ts";
 import { formatPlural } from "../../../config/runtime/wording.ts";
-import { expiryTexts, findingsOf, type HealthFacts, hitShareOf, regionsBehind } from "../../api/observe/findings.ts";
+import {
+  expiryTexts,
+  findingsOf,
+  type HealthFacts,
+  heldTexts,
+  hitShareOf,
+  regionsBehind,
+} from "../../api/observe/findings.ts";
 import type { receiptPageSchema, regionListSchema, statsSchema } from "../../api/schemas.ts";
 import { type BusyRegion, busyRegions } from "../../cost/busy-regions.ts";
 import type { RegionStatus } from "../../local/admin.node.ts";
@@ -78,7 +85,8 @@ export function statusText(status: Status, now: number, terminal: Terminal): str
   for (const region of regions.regions) if (region.reason !== undefined) lines.push(`${region.id}: ${region.reason}`);
   for (const region of regions.regions) if (region.ring?.next ?? region.ring?.before) lines.push(ringText(region));
   lines.push(...findingLines(regions, now, terminal), ...localLines(local, terminal));
-  lines.push(...findingLines({ reports: traffic?.regions, slowOrigins: traffic?.slowOrigins }, now, terminal));
+  const { regions: reports, slowOrigins, heldOrigins } = traffic ?? {};
+  lines.push(...findingLines({ reports, slowOrigins, heldOrigins }, now, terminal));
   for (const busy of traffic ? busyRegions(regions.regions, traffic) : []) {
     // A local run has no limit of connections.
     if (busy.kind === "requests" || cdn === "deployment") lines.push(terminal.colours.yellow(busyText(busy)));
@@ -128,6 +136,10 @@ export function findingLines(facts: HealthFacts, now: number, { colours }: Termi
         return colours.yellow(
           `The origin ${finding.origin} is slow: its pages took ${formatDuration(millis(finding.pageMillis))} in the last minute, and usually take ${formatDuration(millis(finding.usualPageMillis))}.`,
         );
+      case "held": {
+        const { title, detail } = heldTexts(finding, (wait) => formatDuration(millis(wait)));
+        return colours.yellow(`${title}. ${detail}`);
+      }
       default:
         // The table of regions shows which are unreachable or joining.
         return [];

@@ -84,6 +84,16 @@ describe("meridian status", () => {
     );
   });
 
+  it.each([
+    [0, "Only crawlers' requests to the origin api are held back. In the last minute, 40 requests of crawlers"],
+    [12, "Requests to the origin api are held back. In the last minute, 12 requests of visitors waited 2.00 s and 40"],
+  ])("says who is held back if %i visitors are, and gives no advice to add shards", async (requests, text) => {
+    const held = { visitors: { requests, waitMillis: 2_000 }, crawlers: { requests: 40, waitMillis: 9_000 } };
+    const out = await withManyMisses({}, { heldOrigins: [{ origin: "api", ...held }] });
+    expect(out).toContain(text);
+    expect(out).not.toContain("add shards");
+  });
+
   it("gives the times of a slow origin, and no advice to add shards", async () => {
     const out = await withManyMisses(
       {},

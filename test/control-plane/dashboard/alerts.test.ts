@@ -183,6 +183,11 @@ describe("alerts", () => {
     expect(ids({ slowOrigins: [{ origin: "shop", pageMillis: 17_000, usualPageMillis: 500 }] })).toEqual(["slow:shop"]);
   });
 
+  it("names an origin whose requests are held back", () => {
+    const held = { requests: 40, waitMillis: 9_000 };
+    expect(ids({ heldOrigins: [{ origin: "api", visitors: held, crawlers: held }] })).toEqual(["held:api"]);
+  });
+
   it("name a region for which another origin answers", () => {
     expect(ids({ rates: { enam: { ...CALM, originFailoversPerSecond: 0.1 } } })).toEqual(["failover:enam"]);
   });

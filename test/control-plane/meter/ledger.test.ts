@@ -21,6 +21,7 @@ import {
 import { PATH_CHARACTERS, PATH_LISTS, TOP_CAUSES, TOP_NAME_CHARACTERS } from "../../../config/runtime/metrics/tops.ts";
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import { ROW_BYTES } from "../../../control-plane/hub/log/parts.worker.ts";
+import { HELD_SPANS } from "../../../control-plane/meter/held-requests.ts";
 import {
   GAUGE_MILLIS,
   MeterLedger,
@@ -238,7 +239,14 @@ test("a meter with full lists and the most series of any metric fits into one ro
   const largestFirst = (Object.keys(METRICS) as MetricName[])
     .flatMap((name) => [METER_SERIES + 5, SERIES_BESIDE_ADVICE].map((count) => filledWith(name, count)))
     .sort((one, other) => other.size - one.size);
-  const busy = busyLedger();
+  const span = {
+    at: T0,
+    origin: "o".repeat(METRIC_LABEL_CHARACTERS),
+    isCrawler: false,
+    requests: number,
+    seconds: number,
+  };
+  const busy = { ...busyLedger(), held: Array.from({ length: HELD_SPANS }, () => span) };
   // The lists take the same room beside every metric, so the largest one decides.
   for (const keepsLists of [true, false]) {
     const { name, sent } = largestFirst.find((one) => one.keepsLists === keepsLists) ?? expect.unreachable();

@@ -1,0 +1,68 @@
+// Finds origins whose requests are held back, by the waits that the shards' gates have measured (origin/count.ts). That
+// needs no usual time, and so covers any kind of request, and an origin that was overloaded from the start. Each meter
+// keeps the last minute, and all regions are judged together.
+
+import { type HeldSpan, type Measurements, parseSeriesKey, seriesKey } from "../../config/runtime/metrics/tally.ts";
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
+
+const SPAN_MILLIS = 10_000;
+const RECENT_MILLIS = 60_000;
+/** A short burst can fall into two spans, but not into three. */
+const LEAST = { spans: 3, requests: 10 } as const;
+/** Spans that a meter remembers: a whole minute of eight origins, or of sixteen without crawlers. */
+export const HELD_SPANS = 96;
+
+/** Requests that were held back in the last minute, and their mean wait. */
+export interface Held {
+  readonly requests: number;
+  readonly waitMillis: number;
+}
+
+/** An origin with a lasting queue. `visitors` are all clients but crawlers. */
+export interface HeldOrigin {
+  readonly origin: string;
+  readonly visitors: Held;
+  readonly crawlers: Held;
+}
+
+const lastMinuteOf = (spans: readonly HeldSpan[], now: EpochMillis): HeldSpan[] =>
+  spans.filter(({ at }) => now - at < RECENT_MILLIS);
+
+/** What a meter knows after a push. */
+export function addHeld(
+  before: readonly HeldSpan[],
+  { counters }: Pick<Measurements, "counters">,
+  now: EpochMillis,
+): readonly HeldSpan[] {
+  const at = epochMillis(now - (now % SPAN_MILLIS));
+  let spans = lastMinuteOf(before, now);
+  for (const [key, requests] of Object.entries(counters)) {
+    const series = parseSeriesKey(key);
+    if (series?.name !== "meridian_origin_held_requests_total") continue;
+    const seconds = counters[seriesKey("meridian_origin_held_seconds_total", series.labels)] ?? 0;
+    if (![requests, seconds].every((value) => value > 0 && Number.isFinite(value))) continue;
+    const { origin = "", crawler } = series.labels;
+    const isCrawler = crawler === "yes";
+    const open = spans.find((span) => span.at === at && span.origin === origin && span.isCrawler === isCrawler);
+    const sums = { requests: requests + (open?.requests ?? 0), seconds: seconds + (open?.seconds ?? 0) };
+    spans = [...spans.filter((span) => span !== open), { at, origin, isCrawler, ...sums }];
+  }
+  return spans.slice(-HELD_SPANS);
+}
+
+function heldIn(spans: readonly HeldSpan[]): Held {
+  const sum = (name: "requests" | "seconds"): number => spans.reduce((all, span) => all + span[name], 0);
+  const requests = sum("requests");
+  return { requests, waitMillis: requests === 0 ? 0 : Math.round((1_000 * sum("seconds")) / requests) };
+}
+
+/** Judges the spans of all regions. */
+export function heldOriginsOf(spans: readonly HeldSpan[], now: EpochMillis): HeldOrigin[] {
+  return [...Map.groupBy(lastMinuteOf(spans, now), ({ origin }) => origin)]
+    .filter(([, own]) => new Set(own.map(({ at }) => at)).size >= LEAST.spans && heldIn(own).requests >= LEAST.requests)
+    .map(([origin, own]) => ({
+      origin,
+      visitors: heldIn(own.filter(({ isCrawler }) => !isCrawler)),
+      crawlers: heldIn(own.filter(({ isCrawler }) => isCrawler)),
+    }));
+}
