@@ -42,6 +42,7 @@ import {
 import { needsWholeBody } from "../sharing/agreement.ts";
 import { clearanceOf } from "../sharing/comparisons.ts";
 import type { SharingDecision, Wait } from "../sharing/decide.ts";
+import { needsGate } from "../sharing/gated.ts";
 import type { Known } from "../sharing/known.ts";
 import type { Entry } from "../store/entry.ts";
 import { FAILURES } from "../tier/failures.ts";
@@ -341,11 +342,8 @@ export class CachedRequest {
     const shardRequest = this.#request;
     const { context } = shardRequest.request;
     if (wantsOnlyStored(shardRequest)) return this.#fail(FAILURES.notCached);
-    // A shield refers nothing, because the shard below must see the response to learn from it. A request with a
-    // standby stays here too: if the origin fails, the edge would have nothing to serve.
-    const isReferable = context.referable && context.tier === "shard" && !this.#hasStandby(round);
     // mutant: no-referrals
-    if (sharing.kind === "private" && isReferable && sharing.reason !== "fill-fails") {
+    if (sharing.kind === "private" && this.#isReferable(round) && sharing.reason !== "fill-fails") {
       flights.observer.observe(shardRequest, { kind: "referred", visitor: shardRequest.visitor });
       return done(releaser.referral(shardRequest, sharing.reason));
     }
@@ -366,6 +364,16 @@ export class CachedRequest {
     });
     if (joined === undefined) return this.#staleOrFail(round, stored, joinFailure(shardRequest));
     return { ...phase, at: "header", joined, isHeadAsGet, left };
+  }
+
+  /** Whether the edge may forward this request itself, if it is private. */
+  #isReferable(round: Round): boolean {
+    const { visitor, request } = this.#request;
+    // mutant: crawled-paths-predicted
+    if (needsGate(this.#known, visitor, request.fields)) return false;
+    // A shield refers nothing, because the shard below must see the response to learn from it. A request with a
+    // standby stays here too: if the origin fails, the edge would have nothing to serve.
+    return request.context.referable === true && request.context.tier === "shard" && !this.#hasStandby(round);
   }
 
   /** Waits for the header of the flight's response. */

@@ -26,6 +26,7 @@ export const GUESTS = "guests";
 export interface PrivateResponse {
   readonly reason: PrivateReason;
   readonly weight: "status" | "success" | "held";
+  readonly isHtml?: boolean;
   /** The response was private for setting these cookies, so the marker spares visitors who already have them. */
   readonly unless?: readonly string[] | undefined;
 }

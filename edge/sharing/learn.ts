@@ -27,8 +27,13 @@ import type { VisitorFacts } from "./visitor.ts";
 const MOST_SAMPLES = 10;
 
 export type Observation =
-  /** The headers of a visitor's own response show that it is cacheable. */
-  | { readonly kind: "cacheable"; readonly visitor: VisitorFacts; readonly outline: ResponseOutline }
+  /** The headers of a visitor's own response show that it is cacheable. `hasOnlyTag`: see suitability.ts. */
+  | {
+      readonly kind: "cacheable";
+      readonly visitor: VisitorFacts;
+      readonly outline: ResponseOutline;
+      readonly hasOnlyTag?: boolean;
+    }
   /** The body of that response has ended. The sample has its digest, if one could be computed. */
   | { readonly kind: "content"; readonly sample: Sample }
   /** A visitor's own response is private. `blamed`: the traits that may be the reason. */
@@ -119,7 +124,8 @@ const refused = (scout: ResponseOutline, reason: Disagreement): Fills => ({ kind
 const withFills = (known: Known, fills: Fills): Known =>
   fills === known.fills ? known : { ...known, fills, isFillDue: fills.kind === "scouted" && known.spareFills > 0 };
 
-function afterCacheable(known: Known, { visitor, outline }: Observed<"cacheable">, now: EpochMillis): Known {
+function afterCacheable(known: Known, observed: Observed<"cacheable">, now: EpochMillis): Known {
+  const { visitor, outline, hasOnlyTag = false } = observed;
   const { fills, page, retryAfter } = known;
   const isLikeGuest = uncleared(known, visitor, headOf(outline), now).length === 0;
   const counted = { ...known, markers: unmarked(known.markers, visitor, isLikeGuest), passed: known.passed + 1 };
@@ -145,7 +151,7 @@ function afterCacheable(known: Known, { visitor, outline }: Observed<"cacheable"
         fills: withScout({ ...fills, cookies: fills.cookies?.filter((name) => cookies.includes(name)) }, outline),
       };
     case "doubted":
-      return withFills(counted, afterSecondScout(fills, scouted, isLikeGuest));
+      return withFills(counted, afterSecondScout(fills, scouted, { isLikeGuest, hasOnlyTag }));
     case "refused":
       return counted;
   }
@@ -164,7 +170,7 @@ function withScout(fills: Fills & { readonly kind: "scouted" }, scout: ResponseO
 function afterSecondScout(
   doubt: Fills & { readonly kind: "doubted" },
   scouted: Fills & { readonly kind: "scouted" },
-  isLikeGuest: boolean,
+  { isLikeGuest, hasOnlyTag }: { readonly isLikeGuest: boolean; readonly hasOnlyTag: boolean },
 ): Fills {
   const { scout: first, fill } = doubt;
   const second = scouted.scout;
@@ -175,7 +181,8 @@ function afterSecondScout(
   }
   if (!first.isGuests || !agrees(first, fill) || !haveOtherTags(first, fill) || second.etag === fill.etag) return again;
   if (!second.isGuests) return doubt;
-  return second.etag === first.etag ? refused(first, "fill-differs") : again;
+  // Three requests with three tags may be a webcam's image or a captcha. Only a lifetime says that it is for everybody.
+  return second.etag === first.etag || hasOnlyTag ? refused(first, "fill-differs") : again;
 }
 
 function afterContent(before: Known, sample: Sample, now: EpochMillis): Known {
@@ -211,12 +218,12 @@ function withSample(known: Known, sample: Sample, now: EpochMillis): Known {
 }
 
 function afterPrivate(known: Known, observed: Observed<"private">, now: EpochMillis): Known {
-  const { visitor, response, blamed, sentAt } = observed;
+  const { visitor, response, isHtml, blamed, sentAt } = observed;
   const { fills } = known;
   const isLikeFill = fills.kind === "doubted" && response.unless === undefined && visitor.traits.length === 0;
   return {
     ...(isLikeFill ? withFills(known, UNKNOWN) : known),
-    markers: marked(known.markers, visitor, response, now),
+    markers: marked(known.markers, visitor, { ...response, isHtml }, now),
     comparisons: differed(known.comparisons, blamed, sentAt, now),
   };
 }

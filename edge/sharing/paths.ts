@@ -1,8 +1,6 @@
 // Predicts a new URL from others with the same path. Long polls and beacons never repeat a URL, so each request would
 // be a scout. If /poll?t=1, ?t=2 and ?t=3 were private, /poll?t=4 goes straight to the origin. One ordinary cacheable
 // URL turns this off for its path.
-// **Decided: a path of pages is predicted only for the site's own links and forms.** A crawler never repeats a URL of
-// /search either, and only as scouts do its requests wait at the origin's gate.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Fields } from "../http/fields.ts";
@@ -23,18 +21,23 @@ export type KnownPath = { readonly at: EpochMillis } & (
   | { readonly kind: "cacheable" }
 );
 
-/** The initial record of a new URL with this path, for a request with these fields. */
-export function guessFrom(path: KnownPath | undefined, url: string, request: Fields, now: EpochMillis): Known {
+/** The initial record of a new URL with this path. */
+export function guessFrom(
+  path: KnownPath | undefined,
+  url: string,
+  { fields, hasOwnCookie }: { readonly fields: Fields; readonly hasOwnCookie: boolean },
+  now: EpochMillis,
+): Known {
   // mutant: no-path-predictor
   if (path === undefined || now - path.at >= PRIVATE_IDLE_MILLIS) return NOTHING_KNOWN;
   if (path.kind === "held" && path.names === namesOf(url)) {
     return { ...NOTHING_KNOWN, fills: { kind: "scouted", scout: path.outline } };
   }
   if (path.kind !== "private" || path.urls < PRIVATE_URLS_OF_PATH) return NOTHING_KNOWN;
-  // mutant: crawled-paths-predicted
-  if (path.isHtml && request.get("sec-fetch-site") !== "same-origin") return NOTHING_KNOWN;
-  const { reason, at } = path;
-  return { ...NOTHING_KNOWN, markers: [{ reason, at, group: GUESTS, weight: "success", isConfirmed: true }] };
+  // A crawler with a browser's headers and cookies looks like a member (gated.ts). As a scout, it waits at the gate.
+  if (path.isHtml && hasOwnCookie && fields.get("sec-fetch-site") !== "same-origin") return NOTHING_KNOWN;
+  const { reason, at, isHtml } = path;
+  return { ...NOTHING_KNOWN, markers: [{ reason, at, isHtml, group: GUESTS, weight: "success", isConfirmed: true }] };
 }
 
 /** What is known of a path after an observation at one of its URLs. `before`: what was known of that URL. */

@@ -100,7 +100,8 @@ export class Predictor {
     const item = this.#items.get(idOf(request, present));
     if (item !== undefined) return { known: this.#knownIn(item, request, present), vary: item.vary };
     const path = this.#pathOf(request, present);
-    return { known: guessFrom(path, request.url, request.request.fields, present.now), vary: [] };
+    const sender = { fields: request.request.fields, hasOwnCookie: request.visitor.hasOwnCookie };
+    return { known: guessFrom(path, request.url, sender, present.now), vary: [] };
   }
 
   /** Records an observation, and returns what is known afterwards. Without `evidence`, it comes from no response. */

@@ -259,7 +259,7 @@ describe("at an app", () => {
     );
   const costlyWith = async (policy: Policy) =>
     filesIn((await runsAt(APPS, policy)).flatMap(loadFaultsOf).flatMap((fault) => fault.match(/\/\S*/) ?? []));
-  const PERSONAL = ["/start", "/chart.js", "/form", "/captcha.png", "/settings.js", "/avatar.png"];
+  const PERSONAL = ["/start", "/chart.js", "/form", "/captcha.png", "/settings.js", "/code.png", "/avatar.png"];
 
   test("a proxy that stores nothing is right, but costs too much for the first page and the static files", async () => {
     expect(differencesIn(await runsAt(APPS, forwarding))).toEqual([]);

@@ -3,7 +3,7 @@
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { isHtml } from "../../http/freshness.ts";
-import { isOriginError } from "../../http/store.ts";
+import { isOriginError, type StoreResponse } from "../../http/store.ts";
 import { tagsOf } from "../../http/tags.ts";
 import { hashedTrait } from "../../sharing/comparisons.ts";
 import { isDeletion } from "../../sharing/guest-cookies.ts";
@@ -12,7 +12,14 @@ import type { Known } from "../../sharing/known.ts";
 import type { Observation } from "../../sharing/learn.ts";
 import { outlineOf } from "../../sharing/outline.ts";
 import type { Evidence } from "../../sharing/predictor.ts";
-import { doubtedTraits, equalsFill, headOf, type Shareability, shareabilityOf } from "../../sharing/suitability.ts";
+import {
+  doubtedTraits,
+  equalsFill,
+  hasOnlyTag,
+  headOf,
+  type Shareability,
+  shareabilityOf,
+} from "../../sharing/suitability.ts";
 import { asFill, type VisitorFacts } from "../../sharing/visitor.ts";
 import { FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
@@ -29,11 +36,15 @@ export const LONG_POLL_MILLIS = 2_000;
 
 type Asked = Pick<ShardRequest, "visitor" | "policy">;
 
+const dated = (answer: UpstreamAnswer): StoreResponse => ({
+  ...answer,
+  bornAt: bornAtOfAnswer(answer),
+  receivedAt: answer.responseAt,
+});
+
 /** What an answer shows about sharing its URL with visitors like that of the request. */
 export const shareabilityOfAnswer = ({ visitor, policy }: Asked, answer: UpstreamAnswer): Shareability =>
-  answer.facts?.answered.by === "none"
-    ? { kind: "nothing" }
-    : shareabilityOf({ ...answer, bornAt: bornAtOfAnswer(answer), receivedAt: answer.responseAt }, visitor, policy);
+  answer.facts?.answered.by === "none" ? { kind: "nothing" } : shareabilityOf(dated(answer), visitor, policy);
 
 export const isLongPoll = ({ timings }: UpstreamAnswer): boolean => (timings.origin ?? 0) >= LONG_POLL_MILLIS;
 
@@ -56,7 +67,10 @@ export function ofOwnAnswer(
   const shareability = shareabilityOfAnswer(request, answer);
   if (isErrorOfOrigin(answer) && (isTransient || shareability.kind !== "shareable")) return { kind: "error" };
   if (shareability.kind === "nothing" || CLIENT_FAULTS.has(answer.status)) return undefined;
-  if (shareability.kind === "shareable") return cacheable(visitor, outlineOf(answer, visitor.parameters));
+  if (shareability.kind === "shareable") {
+    const observed = cacheable(visitor, outlineOf(answer, visitor.parameters));
+    return { ...observed, hasOnlyTag: hasOnlyTag(dated(answer), visitor, request.policy) };
+  }
   // No cookie is blamed for a 404 where no shared page is known, or for a response that sets a cookie the visitor
   // lacks.
   const isBlamed = (shareability.unless ?? []).every(isDeletion) && (answer.status < 400 || known.page !== undefined);

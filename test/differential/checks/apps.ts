@@ -9,6 +9,8 @@ import { type Endpoint, endpointOf } from "../sites/endpoints.ts";
 function allowanceOf(kind: Endpoint["kind"] | undefined, visits: number): number {
   // A scout and a fill.
   if (kind === "shared") return 2;
+  // Its headers are those of a file that can be revalidated, so only the first fill shows that it is personal.
+  if (kind === "tagged") return visits + 1;
   // A fill that differs is repeated at most once.
   return kind === "by-field" || kind === "stamped" ? visits + 2 : visits;
 }

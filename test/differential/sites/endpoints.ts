@@ -31,9 +31,9 @@ export interface Endpoint {
   /**
    * `shared`: the same for everybody. `personal`: made for one guest. `one-time`: each guest has a link that works once.
    * `by-field`: a request field selects the file, as its strong tag shows. `stamped`: a filter writes the guest's address
-   * into the file, and leaves its tag.
+   * into the file, and leaves its tag. `tagged`: personal, with a new strong tag for each response.
    */
-  readonly kind: "shared" | "personal" | "one-time" | "by-field" | "stamped";
+  readonly kind: "shared" | "personal" | "tagged" | "one-time" | "by-field" | "stamped";
   readonly resource: Resource;
   contentFor(context: Context): Content;
 }
@@ -89,6 +89,11 @@ export const ENDPOINTS: readonly Endpoint[] = [
     script("settings.js"),
     personal((guest) => `greet("${guest}")`),
   ),
+  // Django adds a strong tag.
+  endpoint("tagged", image("code.png"), ({ address = "nobody", nonce }) => ({
+    fields: { etag: `"${digest(address + nonce)}"` },
+    body: `a code for ${address}\n${nonce}`,
+  })),
   // PHP adds no tag.
   endpoint("personal", image("avatar.png"), ({ address = "nobody" }) => ({
     fields: {},

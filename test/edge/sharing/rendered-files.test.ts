@@ -19,3 +19,26 @@ test.each([{}, { ttl: { fileSeconds: 300 } }])(
     expect(seen).toEqual(["guest", "guest", "ada", "bob", "guest"]);
   },
 );
+
+/** What six guests get for an image whose strong tag changes with each request, and what that costs the origin. */
+async function withNewTags(more: Record<string, string>, route: object) {
+  const world: TwoTiers = new TwoTiers(route, ({ fields }) => ({
+    fields: { "content-type": "image/png", etag: `"${world.seen.length}"`, ...more },
+    body: fields.get("user-agent"),
+  }));
+  const texts: string[] = [];
+  for (const agent of "abcdef") texts.push((await world.get("/code.png", { "user-agent": agent })).text);
+  return { texts, requests: world.seen.length };
+}
+
+test.each<Record<string, string>>([{}, { "cache-control": "no-cache" }, { "cache-control": "max-age=0" }])(
+  "each guest gets their own captcha, with a strong tag and %j",
+  async (fields) => expect(await withNewTags(fields, {})).toEqual({ texts: [..."abcdef"], requests: 7 }),
+);
+
+test.each([
+  ["the origin", { "cache-control": "max-age=5" }, {}],
+  ["the route", {}, { ttl: { fileSeconds: 5 } }],
+])("a webcam's image is shared if %s gives it a TTL", async (_, fields, route) => {
+  expect((await withNewTags(fields, route)).requests).toBe(4);
+});

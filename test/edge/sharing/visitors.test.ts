@@ -95,7 +95,7 @@ describe("a crowd on a cacheable page", () => {
 
 describe("a private page", () => {
   test.each([
-    ["no-store", PRIVATE],
+    ["no-store", { ...PRIVATE, "content-type": "application/json" }],
     ["no-freshness", { etag: '"a"' }],
     ["no-freshness", { etag: '"a"', "cache-control": "public, max-age=0, must-revalidate" }],
   ])("is requested once by each visitor, past the queue after the first (%s)", async (reason, fields) => {
@@ -147,15 +147,36 @@ describe("a private page", () => {
     }
   });
 
+  const link = { ...navigationFields(1), "sec-fetch-site": "same-origin" };
+  const robot = { accept: "*/*", "user-agent": "Googlebot/2.1" };
   test.each([
-    ["the site's own search form", "text/html", { ...navigationFields(1), "sec-fetch-site": "same-origin" }, "bypass"],
+    ["a guest", "text/html", link, "uri-miss"],
+    ["a customer", "text/html", withCookie(link, "cart=1"), "bypass"],
+    ["a guest's beacons", "text/html", fetchFields(1), "bypass"],
+    ["a guest's downloads", "application/zip", link, "bypass"],
+    ["a named crawler", "application/json", robot, "uri-miss"],
+    ["a named crawler with cookies", "application/json", { ...robot, cookie: "cart=1" }, "uri-miss"],
+    ["a robot with a login", "text/html", { ...robot, cookie: "PHPSESSID=1" }, "bypass"],
+    ["a robot with a key", "application/json", { ...robot, authorization: "Bearer 1" }, "bypass"],
+    ["a crawler with a browser's headers and cookies", "text/html", visitor(1, "cart=1"), "uri-miss"],
     ["a program's calls", "application/json", { accept: "*/*" }, "bypass"],
     ["a crawler", "text/html", { accept: "*/*" }, "uri-miss"],
     ["a crawler with a browser's headers", "text/html", navigationFields(), "uri-miss"],
-  ])("with ever new queries from %s, as %s, passes the shield only if it is crawled", async (_, type, fields, way) => {
-    const world = new TwoTiers({}, () => ({ fields: { ...PRIVATE, "content-type": type } }));
-    for (let q = 0; q < PRIVATE_URLS_OF_PATH; q += 1) await world.get(`/search?q=${q}`, fields);
-    expect((await world.get("/search?q=new", fields)).cache).toContain(`fwd=${way}`);
+  ])(
+    "with ever new queries from %s, as %s, passes the shield only if it may be crawled",
+    async (_, type, fields, way) => {
+      const world = new TwoTiers({}, () => ({ fields: { ...PRIVATE, "content-type": type } }));
+      for (let q = 0; q < PRIVATE_URLS_OF_PATH; q += 1) await world.get(`/search?q=${q}`, fields);
+      expect((await world.get("/search?q=new", fields)).cache).toContain(`fwd=${way}`);
+    },
+  );
+
+  test("of guests is requested once by each of them, through the shield", async () => {
+    const world = new TwoTiers({}, (seen) => ({ fields: PRIVATE, body: cookieOf(seen) }));
+    const all = await crowd(world);
+    expect(all.map(({ text }) => text)).toEqual(all.map((_, number) => visitor(number).cookie));
+    expect(world.seen).toHaveLength(all.length);
+    for (const { cache } of all) expect(cache).toContain("meridian-shield;fwd=");
   });
 
   test.each([400, 401, 500])("is what visitors get if the origin answers fills with %i", async (status) => {
@@ -398,7 +419,7 @@ test("whatever visitors send and the origin answers, each response is made from 
 
 test("URLs that clients make up push old hints out, instead of filling the memory", async () => {
   const world = new TwoTiers({}, () => ({ fields: PRIVATE }));
-  const cacheOfKnown = async () => (await world.get("/known", visitor(1))).cache;
+  const cacheOfKnown = async () => (await world.get("/known", fetchFields(1))).cache;
   await cacheOfKnown();
   await cacheOfKnown();
   expect(await cacheOfKnown()).toContain("fwd=bypass");

@@ -93,14 +93,17 @@ test.each([
   expect(cdn.seen.map(({ path }) => path)).toEqual(links);
 });
 
-test("a link reaches the origin once although its edge has sent it, after others of its path were private", async () => {
+test.each([
+  ["edge", { cookie: "cart=1" }],
+  ["shield", {}],
+])("a link reaches the origin once from its %s, after others of its path were private", async (tier, cookies) => {
   const cdn = new TwoTiers(ROUTE, ({ path }) => ({
     fields: { ...HTML, ...(!path.endsWith("=valid") && { "cache-control": "no-store" }) },
     body: "<p>Thank you",
   }));
-  const fromSite = { ...BROWSER, "sec-fetch-site": "same-origin" };
+  const fromSite = { ...BROWSER, ...cookies, "sec-fetch-site": "same-origin" };
   for (const id of [1, 2, 3]) await cdn.get(`/confirm?id=${id}`, fromSite);
-  expect((await cdn.get("/confirm?id=valid", fromSite)).cache).toContain("meridian-edge;fwd=bypass");
+  expect((await cdn.get("/confirm?id=valid", fromSite)).cache).toContain(`meridian-${tier};fwd=`);
   expect(cdn.seen).toHaveLength(4);
 });
 
