@@ -18,7 +18,7 @@ export const TAGS = { "surrogate-key": "product-7 category-2" } as const;
 
 const PAGE = { "content-type": "text/html", "cache-control": "public, max-age=0" };
 /** What Vercel and Netlify send with a file that has been in their own cache for a day. */
-const HOSTED = { "cache-control": "public, max-age=0, must-revalidate", age: "86400" };
+const HOSTED = { "cache-control": "public, max-age=0, must-revalidate", age: "86400", etag: '"4f2a"' };
 
 /** A site that gives nothing a TTL, except one page that has the guide's headers. */
 function siteAnswer({ method, url = "", headers }: IncomingMessage): Answer {
