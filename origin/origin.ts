@@ -9,8 +9,10 @@
 import { isEventStream } from "../config/runtime/event-stream.ts";
 import { epochMillis, type Millis, millis, type Seconds, seconds, toMillis } from "../config/runtime/units.ts";
 import type { Origin } from "../config/schema/schema.ts";
-import { Admission, showsOverload, type Turn } from "./admission.ts";
-import { Beginnings } from "./beginnings.ts";
+import { Admission, showsOverload, type Turn } from "./admission/admission.ts";
+import { Beginnings } from "./admission/beginnings.ts";
+import type { Connections } from "./admission/connections.ts";
+import type { SlotOutcome } from "./admission/slots.ts";
 import {
   type Approval,
   Breaker,
@@ -22,7 +24,6 @@ import {
   partOf,
   type Readiness,
 } from "./breaker.ts";
-import type { Connections } from "./connections.ts";
 import { errorOfReply, FAILURES, type OriginError, originFailure } from "./failure.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 import type {
@@ -35,7 +36,6 @@ import type {
   OriginResponse,
 } from "./ports.ts";
 import { sendInTime } from "./send-in-time.ts";
-import type { SlotOutcome } from "./slots.ts";
 
 /**
  * How long an answer proves that an origin works. Afterwards, a request that must not be repeated is preceded by a

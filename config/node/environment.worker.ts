@@ -14,7 +14,7 @@ export interface Environment {
   readonly VERSION?: WorkerVersionMetadata;
   /** The control API's host in this environment of wrangler.toml, if that is not `controlHost`. */
   readonly MERIDIAN_CONTROL_HOST?: string;
-  /** `unlimited` lifts the limit of six connections for each shard (origin/connections.ts). */
+  /** `unlimited` lifts the limit of six connections for each shard (origin/admission/connections.ts). */
   readonly MERIDIAN_CONNECTIONS?: string;
   /** Set by `meridian deploy`: this environment's routes (config/deployment/public-routes.ts). */
   readonly MERIDIAN_ROUTES?: string;

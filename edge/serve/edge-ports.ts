@@ -3,7 +3,7 @@
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import type { SlotReport } from "../../origin/lent-slots.ts";
+import type { SlotReport } from "../../origin/admission/lent-slots.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import type { BeforePorts } from "../action/before.ts";
 import type { Body } from "../body/source.ts";

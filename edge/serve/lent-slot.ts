@@ -1,9 +1,9 @@
-// An edge's origin request under a slot that a shard has lent to it (origin/lent-slots.ts). The edge renews the slot for as
+// An edge's origin request under a slot that a shard has lent to it (origin/admission/lent-slots.ts). The edge renews the slot for as
 // long as the shard would have kept it: usually until the body has ended. It reports the response's header. From that the
 // shard learns what a scout would have shown, so the visitors who wait there share one fill.
 
 import { millis } from "../../config/runtime/units.ts";
-import type { SlotReport } from "../../origin/lent-slots.ts";
+import type { SlotReport } from "../../origin/admission/lent-slots.ts";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 import { waitFor } from "../body/in-flight.ts";
 import { discard } from "../body/source.ts";

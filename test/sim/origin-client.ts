@@ -8,7 +8,7 @@ import { discard } from "../../edge/body/source.ts";
 import { originFailed } from "../../edge/tier/failures.ts";
 import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
 import { rankOf, wantedBy } from "../../edge/upstream/demand.ts";
-import { Connections } from "../../origin/connections.ts";
+import { Connections } from "../../origin/admission/connections.ts";
 import { OriginClient } from "../../origin/origin.ts";
 import type { OriginReply, Sending } from "../../origin/ports.ts";
 import type { LoadChecks } from "./checks/load.ts";

@@ -60,7 +60,7 @@ import type {
 } from "../../edge/tier/wire.ts";
 import type { Patience } from "../../edge/upstream/only-once.ts";
 import { KnownVersions } from "../../edge/version/known-versions.ts";
-import type { SlotReport } from "../../origin/lent-slots.ts";
+import type { SlotReport } from "../../origin/admission/lent-slots.ts";
 import { platformOptions } from "../../origin/resolve-origin.ts";
 import type { FetchChecks } from "./checks/fetches.ts";
 import type { LoadChecks } from "./checks/load.ts";

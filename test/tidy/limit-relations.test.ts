@@ -29,7 +29,7 @@ import { VERSION_LATE_MILLIS } from "../../edge/shard/shard-versions.ts";
 import { STORE_CALLS } from "../../edge/store/cache-api-store.worker.ts";
 import { STORE_RECORD_BYTES } from "../../edge/store/data-centre-store.ts";
 import { ENTRY_HEAD_BYTES, MOST_VARIANTS } from "../../edge/store/entries.ts";
-import { CONNECTION_QUEUE } from "../../origin/connections.ts";
+import { CONNECTION_QUEUE } from "../../origin/admission/connections.ts";
 import { ORIGIN_HEADER_BYTES } from "../../origin/failure.ts";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 

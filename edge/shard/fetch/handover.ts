@@ -1,4 +1,4 @@
-// Ranks the fetches that compete for a shard's few connections (origin/connections.ts). A fetch that gets none is
+// Ranks the fetches that compete for a shard's few connections (origin/admission/connections.ts). A fetch that gets none is
 // *handed over*: its visitor's edge asks the origin, and nothing is stored. That costs a scout nothing, because its
 // response is not stored anyway. But a fill with 100 waiting visitors would become 100 origin requests.
 //

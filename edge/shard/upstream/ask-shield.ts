@@ -7,7 +7,7 @@ import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { PurgeNews } from "../../../control-plane/purge/wire.ts";
-import type { Connections } from "../../../origin/connections.ts";
+import type { Connections } from "../../../origin/admission/connections.ts";
 import { discard } from "../../body/source.ts";
 import { routeOfRequest } from "../../request/cache-key.ts";
 import { KnownRings, type ShardId } from "../../ring/known-rings.ts";

@@ -7,7 +7,7 @@ import { millis } from "../../../config/runtime/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import type { Upstream } from "../../../edge/tier/tier.ts";
 import { clientToCharge, rankOf, wantedBy } from "../../../edge/upstream/demand.ts";
-import { Slots } from "../../../origin/slots.ts";
+import { Slots } from "../../../origin/admission/slots.ts";
 import { fetchFields, navigationFields, subresourceFields } from "../../fixtures/browser-fields.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";
 

@@ -3,7 +3,7 @@
 // Only plans with the production client of the origin have such a limit (origin-client.ts).
 
 import type { Handover } from "../../../edge/tier/wire.ts";
-import { LENT_SLOT_LAPSES_MILLIS } from "../../../origin/lent-slots.ts";
+import { LENT_SLOT_LAPSES_MILLIS } from "../../../origin/admission/lent-slots.ts";
 import { ORIGIN_LIMITS } from "../../../origin/limits.ts";
 import type { OriginState } from "../../../origin/origin.ts";
 import type { Findings } from "../findings.ts";

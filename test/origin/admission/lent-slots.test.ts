@@ -1,8 +1,8 @@
 // When a slot returns that a shard has lent to an edge.
 
 import { expect, test } from "vitest";
-import { LENT_SLOT_LAPSES_MILLIS, LentSlots } from "../../origin/lent-slots.ts";
-import { World } from "./world.ts";
+import { LENT_SLOT_LAPSES_MILLIS, LentSlots } from "../../../origin/admission/lent-slots.ts";
+import { World } from "../world.ts";
 
 const header = { status: 200, fields: [] };
 

@@ -8,7 +8,7 @@
 // exceeded; a request waits only while all slots, or one of its shares, are taken; every arrival is admitted, refused
 // or cancelled, once.
 
-import { addMillis, type EpochMillis, epochMillis, type Millis } from "../config/runtime/units.ts";
+import { addMillis, type EpochMillis, epochMillis, type Millis } from "../../config/runtime/units.ts";
 
 /** The limits of a gate; `maxQueued` may be 0. */
 export interface GateLimits {

@@ -3,8 +3,8 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { epochMillis } from "../../config/runtime/units.ts";
-import { ConcurrencyLimit } from "../../origin/concurrency.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
+import { ConcurrencyLimit } from "../../../origin/admission/concurrency.ts";
 import { LoadedSite, pool, refusing, thrashing, UNLIMITED } from "./loaded-site.ts";
 
 const MOST = 96;

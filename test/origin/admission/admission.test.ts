@@ -1,8 +1,8 @@
 // Which pages one shard sends to an origin, and in which order. test/cost/mechanisms.node.ts has their effect on a site.
 
 import { expect, test } from "vitest";
-import { get, setUp, start } from "./one-origin.ts";
-import { answer } from "./world.ts";
+import { get, setUp, start } from "../one-origin.ts";
+import { answer } from "../world.ts";
 
 function siteWith(settings = {}) {
   const { world, client } = setUp({ headerTimeoutSeconds: 90, ...settings });

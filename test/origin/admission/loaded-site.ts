@@ -1,9 +1,9 @@
 // An origin whose speed may depend on its load, and the four shards of a shield in front of it, in virtual time. Each
 // shard has a client of its own, and sees only its own requests.
 
-import { originSchema } from "../../config/schema/origin-schema.ts";
-import { OriginClient } from "../../origin/origin.ts";
-import { answer, type FakeBody, type Received, World } from "./world.ts";
+import { originSchema } from "../../../config/schema/origin-schema.ts";
+import { OriginClient } from "../../../origin/origin.ts";
+import { answer, type FakeBody, type Received, World } from "../world.ts";
 
 /** The speed of a request, from 0 to 1, by its place among `all` at the origin. `refused` is a 503. */
 export type Capacity = (place: number, all: number) => number | "refused";

@@ -2,14 +2,14 @@
 // origin's answers. One is for all requests (concurrency.ts), and a ceiling is for pages (page-ceiling.ts). Without a
 // queue neither applies: what the gate otherwise delays, it would then refuse. It sends nothing.
 
-import { type Millis, millis, seconds, toMillis } from "../config/runtime/units.ts";
-import type { Origin } from "../config/schema/schema.ts";
-import { isFailureStatus, partOf } from "./breaker.ts";
+import { type Millis, millis, seconds, toMillis } from "../../config/runtime/units.ts";
+import type { Origin } from "../../config/schema/schema.ts";
+import { isFailureStatus, partOf } from "../breaker.ts";
+import { ORIGIN_LIMITS } from "../limits.ts";
+import type { OriginPorts, OriginRequest, Urgency } from "../ports.ts";
 import { ConcurrencyLimit, type EndAttempt } from "./concurrency.ts";
 import type { Rank, Share } from "./gate.ts";
-import { ORIGIN_LIMITS } from "./limits.ts";
 import { type EndPage, PageCeiling } from "./page-ceiling.ts";
-import type { OriginPorts, OriginRequest, Urgency } from "./ports.ts";
 import { type SlotOutcome, Slots } from "./slots.ts";
 
 /** Without `queueTimeoutSeconds`, waiting requests are refused once none has got a slot for this long. */

@@ -4,7 +4,7 @@
 // The ceiling holds from the first request, while concurrency.ts needs many answers, but can go lower. It reads no clock.
 // **Decided: the slower answers set the standard.** One quick page would otherwise throttle a healthy origin.
 
-import type { EpochMillis } from "../config/runtime/units.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 
 /** The starting number of all shards together: three seconds of work for five workers. */
 const STARTING_PAGES = 24;

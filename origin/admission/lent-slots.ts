@@ -2,9 +2,9 @@
 // send the request. That request keeps its slot, so `maxConcurrent` still limits what the origin gets. The platform may
 // end an edge's request at any time, so a slot lapses unless the edge renews it. Invariant: each slot is returned once.
 
-import { millis } from "../config/runtime/units.ts";
-import { ORIGIN_LIMITS } from "./limits.ts";
-import type { LentSlot, OriginPorts, ResponseHeader } from "./ports.ts";
+import { millis } from "../../config/runtime/units.ts";
+import { ORIGIN_LIMITS } from "../limits.ts";
+import type { LentSlot, OriginPorts, ResponseHeader } from "../ports.ts";
 
 /** One renewal may be lost, and the next may be late. */
 export const LENT_SLOT_LAPSES_MILLIS = 2.5 * ORIGIN_LIMITS.lentSlotRenewedMillis;

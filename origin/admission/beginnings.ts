@@ -3,10 +3,10 @@
 // **Decided:** an upload that fails or is too slow before it has a slot is the client's fault (408, RFC 9110 section
 // 15.5.9).
 
-import { LIMITS } from "../config/limits.ts";
-import { millis } from "../config/runtime/units.ts";
-import type { OriginError } from "./failure.ts";
-import type { OriginPorts, OriginRequest } from "./ports.ts";
+import { LIMITS } from "../../config/limits.ts";
+import { millis } from "../../config/runtime/units.ts";
+import type { OriginError } from "../failure.ts";
+import type { OriginPorts, OriginRequest } from "../ports.ts";
 import { Slots } from "./slots.ts";
 
 /**

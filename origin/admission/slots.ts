@@ -1,9 +1,9 @@
 // Lets requests wait for the gate's decisions: a promise for each request, one timer for the queue, and a way to
 // cancel. It decides nothing itself. Invariant: an admitted request returns its slot exactly once.
 
-import { between, millis } from "../config/runtime/units.ts";
+import { between, millis } from "../../config/runtime/units.ts";
+import type { CancelSignal, OriginPorts } from "../ports.ts";
 import { Gate, type GateEvent, type GateLimits, type Rank, type Share } from "./gate.ts";
-import type { CancelSignal, OriginPorts } from "./ports.ts";
 
 export type SlotOutcome =
   /** `leave` returns the slot. */

@@ -2,8 +2,8 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { type EpochMillis, epochMillis, millis } from "../../config/runtime/units.ts";
-import { Gate, type GateEffect, type GateEvent, type Share } from "../../origin/gate.ts";
+import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
+import { Gate, type GateEffect, type GateEvent, type Share } from "../../../origin/admission/gate.ts";
 
 const at = (time: number) => epochMillis(time);
 

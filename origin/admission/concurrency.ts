@@ -6,8 +6,8 @@
 // **Decided: among the requests that were sent among few, the slow ones count.** Quick files then set no standard for
 // slow pages, in whatever order or mix they come, and no table of paths is needed.
 
-import type { EpochMillis } from "../config/runtime/units.ts";
-import { ORIGIN_LIMITS } from "./limits.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import { ORIGIN_LIMITS } from "../limits.ts";
 
 /**
  * The fewest and the most answers of a round, after which the limit may move. With fewer, one slow page would look like

@@ -1,8 +1,8 @@
 // How an object's connections are shared, with a simulated clock.
 
 import { describe, expect, test } from "vitest";
-import { Connections } from "../../origin/connections.ts";
-import { World } from "./world.ts";
+import { Connections } from "../../../origin/admission/connections.ts";
+import { World } from "../world.ts";
 
 function setUp() {
   const world = new World();

@@ -5,12 +5,12 @@
 // Invariants: a connection is left for the hub; no origin, and not all shields together, take all the others; and each
 // priority leaves a connection to the next higher one.
 
-import { LIMITS } from "../config/limits.ts";
-import { millis } from "../config/runtime/units.ts";
+import { LIMITS } from "../../config/limits.ts";
+import { millis } from "../../config/runtime/units.ts";
+import { ORIGIN_LIMITS } from "../limits.ts";
+import type { CancelSignal, Connect, OriginPorts, Urgency } from "../ports.ts";
 import type { Share } from "./gate.ts";
 import { LentSlots } from "./lent-slots.ts";
-import { ORIGIN_LIMITS } from "./limits.ts";
-import type { CancelSignal, Connect, OriginPorts, Urgency } from "./ports.ts";
 import { type Place, type SlotOutcome, Slots } from "./slots.ts";
 
 /** Requests that wait for a connection: as many as a shard has flights. */
