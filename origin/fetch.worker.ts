@@ -48,16 +48,14 @@ export const createOriginClient = (
   environment: Environment,
   name: string,
   origin: Origin,
-  { count, after }: Pick<OriginPorts<WorkerBody, WebSocket>, "count" | "after">,
+  ports: Pick<OriginPorts<WorkerBody, WebSocket>, "count" | "waited" | "after">,
   connections?: Connections,
-  shards?: number,
 ): WorkerOriginClient =>
   new OriginClient(
     name,
     origin,
-    { now, gather: gatherUpload, send: originSender(environment, name, origin, after), after, count },
+    { now, gather: gatherUpload, send: originSender(environment, name, origin, ports.after), ...ports },
     connections,
-    shards,
   );
 
 /**

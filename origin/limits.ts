@@ -5,8 +5,6 @@ export const ORIGIN_LIMITS = {
   checkMillis: 5_000,
   /** The part of the slots and of the queue that one page, one client or all uploads may take. */
   largestShare: 3 / 4,
-  /** The shortest round of answers by which the concurrency limit moves: one pause must not look like a slow origin. */
-  latencyRoundMillis: 250,
   /** How often an edge tells a shard that it still uses a lent slot. Most responses end sooner. */
   lentSlotRenewedMillis: 2_000,
   /** Response headers that the platform may let a Durable Object wait for at once. */

@@ -9,7 +9,7 @@
 import { isEventStream } from "../config/runtime/event-stream.ts";
 import { epochMillis, type Millis, millis, type Seconds, seconds, toMillis } from "../config/runtime/units.ts";
 import type { Origin } from "../config/schema/schema.ts";
-import { Admission, showsOverload, type Turn } from "./admission/admission.ts";
+import { Admission, type Turn } from "./admission/admission.ts";
 import { Beginnings } from "./admission/beginnings.ts";
 import type { Connections } from "./admission/connections.ts";
 import type { SlotOutcome } from "./admission/slots.ts";
@@ -100,13 +100,13 @@ export class OriginClient<Body, Socket = never> {
   /** Responses below the minimum rate that continue without a slot. */
   #dripping = 0;
 
-  /** `connections`: those of the Durable Object, if the client belongs to one. `shards`: those of its region. */
-  constructor(name: string, origin: Origin, ports: OriginPorts<Body, Socket>, connections?: Connections, shards = 1) {
+  /** `connections`: those of the Durable Object, if the client belongs to one. */
+  constructor(name: string, origin: Origin, ports: OriginPorts<Body, Socket>, connections?: Connections) {
     this.name = name;
     this.#origin = origin;
     this.#ports = ports;
     this.#connections = connections;
-    this.#admission = new Admission(origin, ports, shards);
+    this.#admission = new Admission(origin, ports);
     this.#beginnings = new Beginnings(ports);
     const breakerLimits = { failures: origin.breakerFailures, openFor: toMillis(seconds(origin.breakerOpenSeconds)) };
     this.#breaker = new Breaker(breakerLimits);
@@ -172,7 +172,9 @@ export class OriginClient<Body, Socket = never> {
     if (begun.kind === "failed")
       return this.#fail(begun.error, begun.error === "uploads-full" ? millis(1000) : undefined);
     const { request } = begun;
+    const arrivedAt = this.#ports.now();
     const turn = await this.#admission.enter(request);
+    this.#ports.waited?.(millis(Math.max(0, this.#ports.now() - arrivedAt)), request.wants);
     if (turn.kind !== "admitted") return this.#refuse(turn.kind);
     const outcome = this.#sendInTurn(request, turn);
     // An edge has no queue. It waits for a cancelled fetch, because it must then return the slot that it was lent.
@@ -194,6 +196,7 @@ export class OriginClient<Body, Socket = never> {
         const lent = urgency?.().lendsSlot ? this.#connections?.lent.lend() : undefined;
         // mutant: lent-slots-uncounted
         if (lent !== undefined) holder = lent.returned;
+        // mutant: gate-ignores-lent-slots
         if (lent !== undefined) void this.#measureLent(lent, turn);
         return { ...originFailure("no-free-connection"), slot: lent };
       }
@@ -201,9 +204,9 @@ export class OriginClient<Body, Socket = never> {
       if (request.until !== undefined && this.#ports.now() >= request.until)
         return this.#fail("connection_limit_reached", millis(1000));
       turn.sent();
-      const result = await this.#attemptTwice({ ...request, connect: connection?.connect });
+      const result = await this.#attemptTwice({ ...request, connect: connection?.connect, mayBeHeld: turn.mayBeHeld });
+      if (result.kind === "answered" || FAILURES[result.error].breaker !== undefined) turn.answered();
       if (result.kind === "failed") return this.#fail(result.error, result.retryIn, result.bucketRegion);
-      turn.answered(result.outcome.status, contentTypeOf(result.outcome.fields));
       if (!holdsSlotAfterHeader(request, result.outcome)) return result.outcome;
       holder = this.#busyUntil(result.busy);
       return { ...result.outcome, busy: holder };
@@ -220,11 +223,8 @@ export class OriginClient<Body, Socket = never> {
   /** Measures an edge's request like an attempt. A shard's own connections are too few to overload an origin. */
   async #measureLent(lent: LentSlot, turn: Turn): Promise<void> {
     turn.sent();
-    // mutant: gate-ignores-lent-slots
-    const endAttempt = this.#admission.measure();
     const header = await lent.header;
-    if (header !== undefined) turn.answered(header.status, contentTypeOf(header.fields));
-    endAttempt?.(header === undefined ? "abandoned" : showsOverload(header.status) ? "failed" : "answered");
+    if (header !== undefined) turn.answered();
   }
 
   #refuse(reason: Exclude<SlotOutcome["kind"], "admitted">): OriginOutcome<Socket> {
@@ -261,9 +261,6 @@ export class OriginClient<Body, Socket = never> {
     let result: BreakerResult = "abandoned";
     let evidence: Evidence = "section";
     const requestAt = this.#ports.now();
-    // The client determines how long an upload takes.
-    const isMeasured = !request.isCheck && (request.body === undefined || request.body === null);
-    const endAttempt = isMeasured ? this.#admission.measure() : undefined;
     let status: number | undefined;
     try {
       const { reply, upload, cancel } = await sendInTime(request, {
@@ -291,8 +288,6 @@ export class OriginClient<Body, Socket = never> {
       const outcome = { ...answer, kind: "response", requestAt, responseAt, retried: attempt === 2 } as const;
       return { kind: "answered", outcome, busy: { ended, resting, dripping, cancel } };
     } finally {
-      const hasFailed = result === "failure" || (status !== undefined && showsOverload(status));
-      endAttempt?.(hasFailed ? "failed" : result === "abandoned" ? result : "answered");
       const part = request.isCheck ? undefined : partOf(evidence, request.path);
       this.#settle(approval, result, part);
       this.#note(standing, result, { isErrorPage: status !== undefined && this.#isErrorPage(request, status), part });

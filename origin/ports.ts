@@ -76,6 +76,8 @@ export interface OriginRequest<Body> {
   readonly isPassed?: boolean | undefined;
   /** For a team's `fetchOrigin`, which may make several calls at once. Absent if nothing limits them. */
   readonly connect?: Connect | undefined;
+  /** Whether it seems to be a long poll by now. If it is cancelled, it then need not keep its slot. */
+  readonly mayBeHeld?: (() => boolean) | undefined;
   /** The client, if known: an address or a network. All its requests share a limited part of the origin's slots. */
   readonly client?: string | undefined;
   /** It is an `OriginCheck`, so its failure is evidence against the whole origin. */
@@ -93,10 +95,10 @@ export interface OriginRequest<Body> {
   /** Requests that wait for a slot are admitted by rank, highest first; 0 if absent. */
   readonly rank?: number | undefined;
   /**
-   * A page, which takes one of the origin's workers (page-ceiling.ts). `known-page`: it has been cacheable before.
-   * `anything`: its client is no browser, and does not say. Absent for a file or a script's call.
+   * Its kind, so that no other kind blocks it under the origin's ceiling (admission/places.ts). `data`: the call of a
+   * script or an app. `crawl`: a crawler's request. Absent if the ceiling does not apply, as for a checkout.
    */
-  readonly wants?: "known-page" | "page" | "anything" | undefined;
+  readonly wants?: "page" | "data" | "file" | "crawl" | undefined;
   /** It is a function because more visitors may come while the request waits. Absent: `normal`. */
   readonly urgency?: (() => Urgency) | undefined;
 }
@@ -164,6 +166,8 @@ export interface OriginPorts<Body, Socket> {
   readonly after: After;
   /** Counts one event, for metrics. */
   count(metric: OriginMetric): void;
+  /** Takes a request's time at the gate, whether it was admitted, was refused or left. Absent without a queue. */
+  waited?(wait: Millis, wants: OriginRequest<Body>["wants"]): void;
 }
 
 export interface OriginResponse<Socket> {

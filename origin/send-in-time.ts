@@ -1,7 +1,7 @@
 // Sends one request and waits for the header of its response: for a limited time, until the caller cancels, or until
 // the origin turns out to answer nothing at all. Then it aborts the request. It does not know the breaker or the gate.
 // **Decided: a cancelled fetch still waits for its header.** A worker goes on after its client has gone. If an abort
-// freed the slot, impatient clients would drain the gate's whole queue into the origin.
+// freed the slot, impatient clients would drain the gate's whole queue into the origin. But a long poll has no worker.
 
 import { addMillis, between, epochMillis, type Millis, millis } from "../config/runtime/units.ts";
 import { errorOfReply, type OriginError } from "./failure.ts";
@@ -10,6 +10,8 @@ import type { OriginBody, OriginPorts, OriginReply, OriginRequest, UploadState }
 
 /** A cancelled fetch is aborted at this age. The platform ends an edge's request 30 seconds after its client has gone. */
 const CANCELLED_FETCH_MILLIS = 25_000;
+/** At each multiple of this age, a cancelled fetch is aborted if it seems to be a long poll. */
+const CANCELLED_POLL_MILLIS = 3_000;
 
 interface Sent<Socket> {
   readonly reply: OriginReply<Socket>;
@@ -49,7 +51,7 @@ export function sendInTime<Body, Socket>(
     let body: OriginBody | null = null;
     // mutant: aborts-free-slots, with false
     const isFetch = request.holdSlot !== "header" && !request.body;
-    const abortAt = ports.now() + CANCELLED_FETCH_MILLIS;
+    const sentAt = ports.now();
     const finish = (reply: OriginReply<Socket>) => {
       isWaiting = false;
       cancelTimer();
@@ -65,8 +67,10 @@ export function sendInTime<Body, Socket>(
       body?.cancel();
     };
     const onAbort = () => {
-      const left = isWaiting && isFetch ? abortAt - ports.now() : 0;
-      if (left > 0) cancelAbort = ports.after(millis(left), () => giveUp("cancelled"));
+      const age = Math.max(0, ports.now() - sentAt);
+      const isPoll = age >= CANCELLED_POLL_MILLIS && request.mayBeHeld?.();
+      const left = Math.min(CANCELLED_FETCH_MILLIS - age, CANCELLED_POLL_MILLIS - (age % CANCELLED_POLL_MILLIS));
+      if (isWaiting && isFetch && !isPoll && left > 0) cancelAbort = ports.after(millis(left), onAbort);
       else giveUp("cancelled");
     };
     const timeOut = () => giveUp(sending.waitsForHook?.() ? "hook-timeout" : "http_response_timeout");

@@ -14,8 +14,9 @@ export function needsGate(known: Known, visitor: VisitorFacts, fields: Fields): 
   if (visitor.wants === "events" || visitor.unkeyed === "credentials") return false;
   // PHP labels its answers to polls and beacons as HTML too. Only browsers send a destination.
   if (fields.has("sec-fetch-dest") && fields.get("sec-fetch-mode") !== "navigate") return false;
+  if (deviceOf(fields) === "bot") return true;
   const markers = markersFor(known.markers, visitor);
   // An overloaded origin's page is as slow as a long poll, but a poll does not ask for HTML.
   if (markers.some(({ weight }) => weight === "held") && !/html/i.test(fields.get("accept") ?? "")) return false;
-  return deviceOf(fields) === "bot" || (!visitor.hasOwnCookie && markers.some(({ isHtml }) => isHtml));
+  return !visitor.hasOwnCookie && markers.some(({ isHtml }) => isHtml);
 }

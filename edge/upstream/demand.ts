@@ -5,6 +5,7 @@
 
 import { clientNetwork } from "../../config/runtime/world/ip-network.ts";
 import type { OriginRequest } from "../../origin/ports.ts";
+import { deviceOf } from "../request/device.ts";
 import { purposeOf } from "../request/static-files.ts";
 import type { TierRequest, UpstreamRequest } from "../tier/tier.ts";
 import type { Demand, RequestContext } from "../tier/wire.ts";
@@ -23,7 +24,7 @@ export function withDemand<Asked extends { readonly request: TierRequest }>(
 /** The use count that a new response starts with: popularity outlasts one response, but fades. */
 export const inheritedUses = (demand: Demand | undefined): number => Math.floor((demand?.uses ?? 0) / 2);
 
-/** Puts a visitor before a possible crawler, and after every response that was used more. */
+/** Puts a visitor before a crawler, and after every response that was used more. */
 const VISITOR_RANK = 0.25;
 
 /**
@@ -33,21 +34,22 @@ const VISITOR_RANK = 0.25;
 export function rankOf(request: UpstreamRequest): number {
   const { demand } = request.context;
   // mutant: crawlers-take-the-connections, with 0
-  const least = wantedBy(request) === "anything" ? 0 : VISITOR_RANK;
+  const least = wantedBy(request) === "crawl" ? 0 : VISITOR_RANK;
   // mutant: no-demand-ranks
   if (demand === undefined) return least;
   return demand.waits ? least + demand.uses : -1 / (1 + demand.uses);
 }
 
-/** Whether a fetch is for a page. A file takes no worker, and a script's call may be a long poll. */
+/** The kind of a fetch at its origin's gate. */
 export function wantedBy({ fields, context, stored }: UpstreamRequest): OriginRequest<never>["wants"] {
-  if (context.passes || context.content !== undefined || purposeOf(context.url, fields) !== "page") return undefined;
+  if (context.passes) return undefined;
+  // Crawlers avoid the whole site while they cannot read this file (RFC 9309 section 2.3.1.4).
+  if (deviceOf(fields) === "bot") return context.url.endsWith("/robots.txt") ? "file" : "crawl";
+  const purpose = purposeOf(context.url, fields);
+  if (purpose !== "page" && purpose !== "events") return "file";
+  // A fill lacks the browser's fields.
   const type = context.fill?.like?.type ?? stored?.get("content-type");
-  if (type !== undefined) return /html/i.test(type) ? "known-page" : undefined;
-  const mode = fields.get("sec-fetch-mode");
-  // Node's `fetch` sends a mode too, but only browsers send a destination.
-  if (mode === "navigate" || fields.has("sec-fetch-dest")) return mode === "navigate" ? "page" : undefined;
-  return /html|^\*\/\*/i.test(fields.get("accept") ?? "*/*") ? "anything" : undefined;
+  return (type === undefined ? fields.get("sec-fetch-mode") === "navigate" : /html/i.test(type)) ? "page" : "data";
 }
 
 /**

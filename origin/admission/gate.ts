@@ -2,7 +2,7 @@
 // that after a purge of everything the most wanted responses return soonest; but every fourth slot goes to the longest
 // waiter, so that no request starves. A full queue refuses the lowest rank. Requests with a common property (client,
 // page, upload) are limited to a share of the slots and of the queue, so that one slow page, one client or many uploads
-// leave slots for all others. A share may also have a ceiling that changes.
+// leave slots for all others. A share may also have a condition, such as room under a ceiling.
 // It does not look at requests, keeps no timer and reads no clock: `step` takes an event
 // and the time, and returns which requests are admitted and refused. Invariants: the limit and the shares are never
 // exceeded; a request waits only while all slots, or one of its shares, are taken; every arrival is admitted, refused
@@ -29,8 +29,8 @@ export interface Share {
   readonly most: number;
   /** The length of the queue. */
   readonly mostWaiting: number;
-  /** Its most slots at present, whatever the limit. A `limit` event admits waiters after this has risen. */
-  readonly ceiling?: () => number;
+  /** A further condition for a slot. A `recheck` event admits waiters after it has changed. */
+  readonly hasRoom?: () => boolean;
 }
 
 /** Any number but NaN. A function is for a rank that changes while the request waits. */
@@ -40,21 +40,22 @@ const present = (rank: Rank): number => (typeof rank === "number" ? rank : rank(
 
 /**
  * `rank`: 0 if absent; of equal ranks the first to arrive goes first. `leave` returns an admitted request's slot.
- * `cancel` removes a waiting request and ignores any other id. `limit` changes the number of slots, at least 1, and
- * the shares in proportion; requests that hold one keep it.
+ * `cancel` removes a waiting request and ignores any other id. `release` returns some shares of a request that keeps
+ * its slot; it admits nobody.
  */
 export type GateEvent =
   | { readonly kind: "arrive"; readonly id: number; readonly rank?: Rank; readonly shares?: readonly Share[] }
   | { readonly kind: "leave"; readonly id: number }
   | { readonly kind: "cancel"; readonly id: number }
-  | { readonly kind: "limit"; readonly limit: number }
-  | { readonly kind: "tick" };
+  | { readonly kind: "release"; readonly id: number; readonly shares: readonly Share[] }
+  | { readonly kind: "recheck" | "tick" };
 
 export type GateEffect =
   | { readonly kind: "admit"; readonly id: number }
   | { readonly kind: "refuse"; readonly id: number; readonly reason: "queue-full" | "queue-timeout" };
 
 interface Waiting {
+  readonly id: number;
   readonly until: EpochMillis;
   readonly rank: Rank;
   readonly shares: readonly Share[];
@@ -80,8 +81,6 @@ class GateTally {
 /** A limit on concurrent requests, with a queue. Each id is used for one arrival only. */
 export class Gate {
   readonly #limits: GateLimits;
-  /** The limit now, at least 1. */
-  #limit: number;
   readonly #running = new Map<number, readonly Share[]>();
   /** A Map keeps the order of arrival and removes a cancelled waiter at once. */
   readonly #waiting = new Map<number, Waiting>();
@@ -95,7 +94,6 @@ export class Gate {
 
   constructor(limits: GateLimits) {
     this.#limits = limits;
-    this.#limit = limits.maxConcurrent;
   }
 
   /** Number of requests that hold a slot. */
@@ -111,6 +109,11 @@ export class Gate {
   /** Number of slots that a share holds. */
   held(share: Share): number {
     return this.#turnsHeld.of(share);
+  }
+
+  /** Number of waiters with a share. */
+  queued(share: Share): number {
+    return this.#waitingByShare.of(share);
   }
 
   /** When the next waiter times out and a `tick` is due; undefined while the queue is empty. */
@@ -138,8 +141,10 @@ export class Gate {
       case "cancel":
         this.#forget(event.id);
         break;
-      case "limit":
-        this.#limit = event.limit;
+      case "release":
+        this.#release(event.id, event.shares);
+        break;
+      case "recheck":
         effects.push(...this.#next());
         break;
       case "tick":
@@ -151,7 +156,8 @@ export class Gate {
   }
 
   #arrive(id: number, rank: Rank, shares: readonly Share[], now: EpochMillis): GateEffect[] {
-    if (this.#mayRun(shares)) return [this.#admit(id, shares)];
+    const hasSlot = this.#running.size < this.#limits.maxConcurrent;
+    if (hasSlot && shares.every((share) => this.#hasRoom(share))) return [this.#admit(id, shares)];
     const refused: GateEffect = { kind: "refuse", id, reason: "queue-full" };
     if (shares.some((share) => this.#waitingByShare.of(share) >= share.mostWaiting)) return [refused];
     const effects: GateEffect[] = [];
@@ -169,32 +175,38 @@ export class Gate {
     // next.
     const deadline = addMillis(now, this.#limits.queueTimeout);
     this.#latestDeadline = epochMillis(Math.max(deadline, this.#waiting.size === 0 ? 0 : this.#latestDeadline));
-    this.#waiting.set(id, { until: this.#latestDeadline, rank, shares });
+    this.#waiting.set(id, { id, until: this.#latestDeadline, rank, shares });
     this.#waitingByShare.add(shares, 1);
     return effects;
   }
 
-  #mayRun(shares: readonly Share[]): boolean {
-    if (this.#running.size >= this.#limit) return false;
-    // A smaller limit leaves smaller shares, so that one slow page still cannot take all slots.
-    const part = this.#limit / this.#limits.maxConcurrent;
-    return shares.every((share) => {
-      const held = this.#turnsHeld.of(share);
-      if (share.ceiling !== undefined && held >= share.ceiling()) return false;
-      return held < Math.max(1, Math.floor(share.most * part));
-    });
+  #release(id: number, shares: readonly Share[]): void {
+    const held = this.#running.get(id);
+    if (held === undefined) return;
+    const kept = held.filter((share) => !shares.includes(share));
+    this.#turnsHeld.add(held, -1);
+    this.#admit(id, kept);
+  }
+
+  #hasRoom(share: Share): boolean {
+    return this.#turnsHeld.of(share) < share.most && (share.hasRoom?.() ?? true);
   }
 
   /** The waiter that gets the slot that has become free, if one may have it. */
   #next(): GateEffect[] {
-    if (this.#running.size >= this.#limit) return [];
+    if (this.#running.size >= this.#limits.maxConcurrent) return [];
     let chosen: { readonly id: number; readonly rank: number; readonly shares: readonly Share[] } | undefined;
     const isByAge = this.#byRank >= SLOTS_BY_RANK;
-    for (const [id, waiter] of this.#waiting) {
-      if (!this.#mayRun(waiter.shares)) continue;
-      const rank = present(waiter.rank);
-      if (chosen === undefined || rank > chosen.rank) chosen = { id, rank, shares: waiter.shares };
-      if (isByAge) break;
+    // Most waiters of a long queue have the same first share, so that is looked at only once.
+    const full = new Set<string | undefined>();
+    for (const { id, shares, rank: own } of this.#waiting.values()) {
+      if (full.has(shares[0]?.name)) continue;
+      const rank = present(own);
+      if (chosen !== undefined && rank <= chosen.rank) continue;
+      const lacking = shares.find((share) => !this.#hasRoom(share));
+      if (lacking !== undefined) full.add(lacking.name);
+      else chosen = { id, rank, shares };
+      if (isByAge && chosen !== undefined) break;
     }
     if (chosen === undefined) return [];
     this.#byRank = isByAge ? 0 : this.#byRank + 1;

@@ -6,8 +6,8 @@ import type { CancelSignal, OriginPorts } from "../ports.ts";
 import { Gate, type GateEvent, type GateLimits, type Rank, type Share } from "./gate.ts";
 
 export type SlotOutcome =
-  /** `leave` returns the slot. */
-  | { readonly kind: "admitted"; readonly leave: () => void }
+  /** `leave` returns the slot, and `release` only some of its shares. */
+  | { readonly kind: "admitted"; readonly leave: () => void; readonly release: (shares: readonly Share[]) => void }
   | { readonly kind: "cancelled" | "queue-full" | "queue-timeout" };
 
 /** A request that has asked for a slot. */
@@ -43,9 +43,13 @@ export class Slots {
     return this.#gate.held(share);
   }
 
-  /** Changes the number of concurrent slots, which is at least 1. */
-  limit(limit: number): void {
-    this.#step({ kind: "limit", limit });
+  queued(share: Share): number {
+    return this.#gate.queued(share);
+  }
+
+  /** Admits the waiters whose shares have room by now. */
+  recheck(): void {
+    this.#step({ kind: "recheck" });
   }
 
   /**
@@ -70,7 +74,8 @@ export class Slots {
       this.#waiters.delete(id);
       signal?.removeEventListener("abort", withdraw);
       const leave = () => this.#step({ kind: "leave", id });
-      resolve(decided === "admitted" ? { kind: decided, leave } : { kind: decided });
+      const release = (shares: readonly Share[]): void => this.#step({ kind: "release", id, shares });
+      resolve(decided === "admitted" ? { kind: decided, leave, release } : { kind: decided });
     });
     if (signal?.aborted) withdraw();
     else this.#step({ kind: "arrive", id, rank, shares });

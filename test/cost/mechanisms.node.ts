@@ -321,20 +321,12 @@ export const MECHANISMS: readonly Mechanism[] = [
     play: async (script) => (await overload(script, SLOWDOWN, 1)).atOnce,
   },
   {
-    name: "the ceiling for pages",
-    mutant: "no-page-ceiling",
+    name: "the ceiling",
+    mutant: "no-ceiling",
     situation: "a crawler asks five workers for 30 new URLs a second, and waits for no answer",
     counts: "the most requests at the origin",
     atMost: 80,
     play: async (script) => (await shortDay(script, { crawls: 30, seconds: 6, leavesMillis: 300 })).mostAtOnce,
-  },
-  {
-    name: "a lower ceiling for crawlers",
-    mutant: "crawlers-fill-the-ceiling",
-    situation: "a crawler asks two workers for six new URLs a second",
-    counts: "the most requests at the origin",
-    atMost: 22,
-    play: async (script) => (await shortDay(script, { workers: 2, shards: 1, crawls: 6, seconds: 15 })).mostAtOnce,
   },
   {
     name: "a ceiling for private pages with new queries",
@@ -343,31 +335,6 @@ export const MECHANISMS: readonly Mechanism[] = [
     counts: "the most requests at the origin",
     atMost: 60,
     play: async (script) => (await shortDay(script, { crawls: 20, seconds: 10, isSearchPrivate: true })).mostAtOnce,
-  },
-  {
-    name: "one starting ceiling for all shards",
-    mutant: "start-of-four-shards",
-    situation: "20 new pages of two seconds are opened at once, behind one shard",
-    counts: "the longest wait",
-    atMost: 2_500,
-    async play(script) {
-      const site = await SlowSite.start(script, { shards: 1, pageAt: () => ({ takes: 2_000 }) });
-      return longestWait(await visits(site, 20, (one) => site.visit(`/${one}`)));
-    },
-  },
-  {
-    name: "a ceiling that grows with slow pages",
-    mutant: "slow-pages-throttled",
-    situation: "a large origin takes eight seconds for each of five new pages a second",
-    counts: "the longest wait after half a minute",
-    atMost: 8_500,
-    async play(script) {
-      const site = await SlowSite.start(script, {
-        route: { ttl: { pageSeconds: 300 } },
-        pageAt: () => ({ ...SILENT_PAGE, takes: 8_000 }),
-      });
-      return longestWait((await visits(site, 170, (one) => site.visit(`/${one}`, { after: 200 * one }))).slice(150));
-    },
   },
   {
     name: "room beside pages that hang",
@@ -381,25 +348,6 @@ export const MECHANISMS: readonly Mechanism[] = [
       });
       for (let one = 0; one < 25; one += 1) void site.visit(`/report-${one}`);
       return longestWait(await visits(site, 1, () => site.visit("/news", { after: 10_000 })));
-    },
-  },
-  {
-    name: "no ceiling for programs' calls",
-    mutant: "any-client-wants-pages",
-    situation: "40 programs that accept any type begin a long poll of 20 seconds",
-    counts: "the longest wait",
-    atMost: 20_500,
-    async play(script) {
-      const site = await siteOf(script, (path) =>
-        path === "/poll" ? { takes: 20_000, streams: "application/json" } : {},
-      );
-      const poll = (one: number) =>
-        site.platform.serve(site.edge("IAD", 0), `poll?client=${one}`, {
-          fields: { accept: "*/*", "user-agent": "curl/8" },
-        });
-      const began = site.time.now;
-      await site.until(Promise.all(Array.from({ length: 40 }, (_, one) => poll(one))));
-      return site.time.now - began;
     },
   },
   {

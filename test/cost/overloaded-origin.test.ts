@@ -12,6 +12,7 @@ test.each([1, 2])("with 32 slots and seed %i, it gets few requests, none twice, 
   expect(visits.filter(({ status }) => status !== 200)).toEqual([]);
   expect(atOnce).toBeLessThan(10);
   expect(requests).toBeLessThan(1.02 * visits.length);
+  expect(metered.held).toContainEqual(expect.objectContaining({ origin: "site" }));
   expect(slowOriginsOf(metered.pageWaits ?? [], metered.samples.at(-1).at)).toMatchObject([{ origin: "site" }]);
 });
 

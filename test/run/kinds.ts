@@ -23,6 +23,7 @@ const PATTERNS = {
     "test/cost/{counts,current,fallback,frequent-edits,mechanisms,overloaded-origin,quiet-site,round-trips,slow-objects}.test.ts",
     "test/{bench/log/{log,wait},differential/checks,fuzz/fuzz}.test.ts",
     "test/edge/{advice/closed-loop,serve/frameworks,shard/fetch/selection,sharing/{learn,visitors}}.test.ts",
+    "test/origin/admission/generated-origins.test.ts",
     "test/control-plane/hub/{folded,lease,speed}.test.ts",
   ],
   /** Units that need a process of their own: they replace globals and leave timers behind, or measure the heap. */

@@ -60,6 +60,7 @@ describe("after quick files, the origin gets at once", () => {
   });
 
   test.each([
+    [200, "cold pages", "/pages/", navigationFields(1)],
     [100, "cold images of one path", "/_next/image?url=", subresourceFields("image", 1)],
     [100, "long polls of one path", "/poll?session=", fetchFields(1)],
     [1_000, "long polls that go straight from the edge", "/live/poll?session=", fetchFields(1)],
@@ -69,16 +70,6 @@ describe("after quick files, the origin gets at once", () => {
     await expect.poll(() => held.length).toBe(count);
     for (const path of [`/other-${prefix.length}`, "/live/cart"])
       expect(await visit(path, navigationFields(2))).toBe(200);
-    release();
-    expect(await statuses).toEqual([200]);
-  });
-
-  test("the first of 200 cold pages, still serves other pages, and gets the rest once it answers", async () => {
-    holding = "/pages/";
-    const statuses = statusesOf(200, (index) => visit(`/pages/${index}`, navigationFields(1)));
-    await expect.poll(() => held.length).toBeGreaterThanOrEqual(24);
-    for (const path of ["/other", "/live/cart"]) expect(await visit(path, navigationFields(2))).toBe(200);
-    expect(held.length).toBeLessThan(200);
     release();
     expect(await statuses).toEqual([200]);
   });

@@ -130,15 +130,16 @@ test.each([
 
 test.each([
   ["a navigation", "page", "/tea", navigationFields(1), undefined],
-  ["the fill of a page", "known-page", "/tea", {}, "text/html"],
-  ["a crawler's request", "anything", "/tea", { accept: "text/html,*/*" }, undefined],
-  ["a request of Node's fetch", "anything", "/tea", { accept: "*/*", "sec-fetch-mode": "cors" }, undefined],
-  ["a download", undefined, "/tea.pdf", navigationFields(1), undefined],
-  ["an image", undefined, "/picture", subresourceFields("image"), undefined],
-  ["a script's call", undefined, "/poll", fetchFields(), undefined],
-  ["a program's call", undefined, "/api", { accept: "application/json, */*" }, undefined],
-  ["the fill of an API's response", undefined, "/api", {}, "application/json"],
-])("for the ceiling of pages, %s wants %s", (_, wanted, path, fields, type) => {
+  ["the fill of a page", "page", "/tea", {}, "text/html"],
+  ["a crawler's request", "crawl", "/tea", { "user-agent": "ExampleBot/1.0" }, undefined],
+  ["a crawler in a browser", "crawl", "/tea", { ...navigationFields(1), "user-agent": "a crawler" }, undefined],
+  ["a crawler's look at its rules", "file", "/robots.txt", { "user-agent": "ExampleBot/1.0" }, undefined],
+  ["an app's call", "data", "/tea", { accept: "*/*", "user-agent": "okhttp/4.12.0" }, undefined],
+  ["a download", "file", "/tea.pdf", navigationFields(1), undefined],
+  ["an image", "file", "/picture", subresourceFields("image"), undefined],
+  ["a script's call", "data", "/poll", fetchFields(), undefined],
+  ["the fill of an API's response", "data", "/api", {}, "application/json"],
+])("at the gate, %s is of the kind %s", (_, wanted, path, fields, type) => {
   const context = { url: `https://shop.example${path}`, fill: type && { like: { type } } };
   expect(wantedBy({ fields: Fields.from(Object.entries(fields)), context })).toBe(wanted);
 });

@@ -1,4 +1,4 @@
-// Which pages one shard sends to an origin, and in which order. test/cost/mechanisms.node.ts has their effect on a site.
+// Which requests one shard sends to an origin, and in which order. test/cost/mechanisms.node.ts has their effect on a site.
 
 import { expect, test } from "vitest";
 import { get, setUp, start } from "../one-origin.ts";
@@ -9,66 +9,112 @@ function siteWith(settings = {}) {
   const ask = (path, more = {}) => start(world, client, { ...get(path), wants: "page", ...more });
   return {
     world,
+    client,
     ask,
     sent: () => world.received.map(({ request }) => request.path),
     async burst(count, folder, more = {}) {
       for (let one = 0; one < count; one += 1) await ask(`${folder}/${one}`, more);
     },
-    async answer(index, status = 200, type = "text/html") {
-      world.at(index).answer(answer(status, null, [["content-type", type]]).reply);
+    async answer(index, status = 200, body = null) {
+      world.at(index).answer(answer(status, body).reply);
       await world.settle();
     },
   };
 }
 
+/** An origin with one worker that takes a second, after it has answered a burst of eight. */
+async function behind(more = {}, status = 200) {
+  const site = siteWith();
+  await site.burst(8, "/shop", more);
+  for (let index = 0; index < 8; index += 1) {
+    await site.world.advance(1_000);
+    await site.answer(index, status);
+  }
+  site.world.received.length = 0;
+  return site;
+}
+
 test.each([
-  [{}, 24],
+  [{}, 60],
   [{ maxConcurrent: 10 }, 10],
-  [{ maxConcurrent: 200 }, 50],
-  [{ maxQueued: 10 }, 60],
-])("with %j, an origin gets %i of 60 pages at once", async (settings, count) => {
+])("with %j, an origin gets %i of its first 60 pages at once", async (settings, count) => {
   const site = siteWith(settings);
   await site.burst(60, "/shop");
   expect(site.sent()).toHaveLength(count);
 });
 
-test("a file and another section's page pass pages that wait", async () => {
-  const site = siteWith();
+test.each([
+  ["page", 200],
+  ["data", 200],
+  ["file", 200],
+  ["crawl", 503],
+])("an origin that is behind with the kind %s and the status %i gets a few seconds of work", async (wants, status) => {
+  const site = await behind({ wants }, status);
+  await site.burst(60, "/shop", { wants });
+  expect(site.sent()).toHaveLength(6);
+});
+
+test("a ceiling ends after five seconds without a late answer or a queue", async () => {
+  const site = await behind();
+  await site.world.advance(5_000);
+  await site.burst(60, "/shop");
+  expect(site.sent()).toHaveLength(60);
+});
+
+test("a file, a checkout and another folder's page pass pages that wait", async () => {
+  const site = await behind();
   await site.burst(30, "/shop");
-  await site.ask("/news");
-  await site.ask("/shop/logo.png", { wants: undefined });
-  expect(site.sent().slice(24)).toEqual(["/news", "/shop/logo.png"]);
+  await site.ask("/news/today");
+  await site.ask("/shop/logo.png", { wants: "file" });
+  await site.ask("/shop/checkout", { wants: undefined });
+  expect(site.sent().slice(6)).toEqual(["/news/today", "/shop/logo.png", "/shop/checkout"]);
+});
+
+test("downloads keep no place once they have begun", async () => {
+  const site = await behind();
+  await site.burst(60, "/download");
+  for (let index = 0; index < 60; index += 1) await site.answer(index, 200, "a long file");
+  expect(site.client.state).toMatchObject({ running: 60, waiting: 0 });
+});
+
+test("a crawler of one page leaves slots to that page's visitors", async () => {
+  const site = siteWith({ maxConcurrent: 4 });
+  await site.burst(20, "/search?q=", { wants: "crawl" });
+  await site.ask("/search?q=tea");
+  expect(site.sent()).toContain("/search?q=tea");
 });
 
 test.each([
-  [200, 2],
-  [503, 1],
-])("an answer with %i lets in %i more", async (status, more) => {
+  ["page", 11],
+  ["data", 40],
+])("an origin that is silent about ten requests of the kind %s gets %i of 40", async (wants, count) => {
   const site = siteWith();
-  await site.burst(30, "/shop");
-  await site.answer(0, status);
-  expect(site.sent()).toHaveLength(24 + more);
+  await site.burst(10, "/shop", { wants });
+  await site.world.advance(6_000);
+  await site.burst(30, "/shop", { wants });
+  expect(site.sent()).toHaveLength(count);
 });
 
-test("pages that a much later one has overtaken no longer count", async () => {
+test("pages that a much later one has overtaken keep no place", async () => {
   const site = siteWith();
-  await site.burst(24, "/reports");
-  await site.world.advance(4_000);
-  await site.ask("/news");
+  await site.burst(24, "/shop/reports");
+  await site.world.advance(6_000);
+  await site.ask("/shop/news");
   await site.answer(24);
-  await site.burst(24, "/shop");
-  expect(site.sent()).toHaveLength(49);
+  await site.burst(2, "/shop");
+  expect(site.sent()).toHaveLength(27);
 });
 
 test.each([
-  ["text/html", 26],
-  ["application/json", 40],
-])("after two answers in %s, an origin gets %i of 40 requests from programs", async (type, count) => {
-  const site = siteWith();
-  await site.burst(2, "/first", { wants: "anything" });
-  for (const index of [0, 1]) await site.answer(index, 200, type);
-  await site.burst(40, "/more", { wants: "anything" });
-  expect(site.sent()).toHaveLength(2 + count);
+  ["a call, which may be a long poll, frees", "data", siteWith, 0],
+  ["a page keeps", "page", siteWith, 1],
+  ["a call to an origin that is behind keeps", "data", behind, 1],
+])("three seconds after its client has left, %s its slot", async (_, wants, setUpSite, running) => {
+  const [site, client] = [await setUpSite(), new AbortController()];
+  await site.ask("/updates/1", { wants, signal: client.signal });
+  client.abort();
+  await site.world.advance(3_000);
+  expect(site.client.state.running).toBe(running);
 });
 
 test("a crowd's page goes first, then a known one, then a new one, and then one that has waited long", async () => {
@@ -76,8 +122,8 @@ test("a crowd's page goes first, then a known one, then a new one, and then one 
   let visitors = 1;
   for (const path of ["/first", "/old"]) await site.ask(path);
   await site.world.advance(5_000);
-  await site.ask("/new");
-  await site.ask("/known", { wants: "known-page" });
+  await site.ask("/new", { urgency: () => ({ priority: "low" }) });
+  await site.ask("/known");
   await site.ask("/crowd", { urgency: () => ({ priority: "low", visitors }) });
   visitors = 5;
   for (const index of [0, 1, 2, 3]) await site.answer(index);

@@ -176,24 +176,18 @@ describe("a gate", () => {
   });
 });
 
-test("a lower limit admits nothing until enough requests have left, and a higher one admits at once", () => {
-  const gate = gateOf(4, 10);
-  for (const id of [1, 2, 3, 4, 5, 6, 7]) gate.take({ kind: "arrive", id }, at(0));
-  expect(gate.take({ kind: "limit", limit: 2 }, at(1))).toEqual([]);
-  expect([1, 2, 3].map(() => gate.take({ kind: "leave" }, at(2)))).toEqual([[], [], [admit(5)]]);
-  expect(gate.take({ kind: "limit", limit: 4 }, at(3))).toEqual([admit(6), admit(7)]);
-});
-
 describe("shares of a gate", () => {
   const share = (name: string, most: number, mostWaiting = 10): Share => ({ name, most, mostWaiting });
   const slow = [share("page /slow", 3)];
 
-  test("shrink with the limit, so that a slow page still leaves a slot for others", () => {
+  test("can be released by a request that keeps its slot, and are not returned twice", () => {
     const gate = gateOf(4, 10);
-    gate.step({ kind: "limit", limit: 2 }, at(0));
-    expect(gate.step({ kind: "arrive", id: 1, shares: slow }, at(0))).toEqual([admit(1)]);
-    expect(gate.step({ kind: "arrive", id: 2, shares: slow }, at(0))).toEqual([]);
-    expect(gate.step({ kind: "arrive", id: 3, shares: [share("page /a", 3)] }, at(0))).toEqual([admit(3)]);
+    const shares = [share("place", 1)];
+    for (const id of [1, 2, 3]) gate.step({ kind: "arrive", id, shares }, at(0));
+    gate.step({ kind: "release", id: 1, shares }, at(1));
+    expect(gate.step({ kind: "recheck" }, at(1))).toEqual([admit(2)]);
+    expect(gate.running).toBe(2);
+    expect(gate.step({ kind: "leave", id: 1 }, at(2))).toEqual([]);
   });
 
   test("requests of a page at its share wait while others are admitted", () => {
@@ -231,7 +225,7 @@ describe("shares of a gate", () => {
 
   test("no share is exceeded, and no waiter is left while a slot is available to it, in any sequence", () => {
     const event = fc.record({
-      kind: fc.constantFrom("arrive", "arrive", "arrive", "leave", "leave", "cancel", "tick", "limit"),
+      kind: fc.constantFrom("arrive", "arrive", "arrive", "leave", "leave", "cancel", "tick", "recheck"),
       pick: fc.nat(),
       rank: fc.constantFrom(-1, 0, 2),
       names: fc.subarray(["page", "client", "uploads"]),
@@ -241,11 +235,12 @@ describe("shares of a gate", () => {
       fc.property(fc.array(event, { maxLength: 150 }), (history) => {
         const gate = new Gate({ maxConcurrent: 4, maxQueued: 6, queueTimeout: millis(100) });
         const most: Record<string, number> = { page: 2, client: 3, uploads: 1 };
-        const sharesOf = (names: readonly string[]) => names.map((name) => share(name, most[name] ?? 0, 3));
+        let closed: string | undefined;
+        const sharesOf = (names: readonly string[]) =>
+          names.map((name) => ({ ...share(name, most[name] ?? 0, 3), hasRoom: () => name !== closed }));
         const running = new Map<number, readonly string[]>();
         const waiting = new Map<number, readonly string[]>();
         let now = 0;
-        let limit = 4;
         for (const [index, { kind, pick, rank, names, pass }] of history.entries()) {
           now += pass;
           const id = index + 1;
@@ -262,9 +257,9 @@ describe("shares of a gate", () => {
             const gone = [...waiting.keys()][pick % Math.max(1, waiting.size)] ?? 0;
             effects = gate.step({ kind, id: gone }, at(now));
             if (!effects.some((effect) => effect.id === gone)) waiting.delete(gone);
-          } else if (kind === "limit") {
-            limit = 1 + (pick % 4);
-            effects = gate.step({ kind, limit }, at(now));
+          } else if (kind === "recheck") {
+            closed = Object.keys(most)[pick % 4];
+            effects = gate.step({ kind }, at(now));
           } else effects = gate.step({ kind }, at(now));
           for (const effect of effects) {
             const had = waiting.get(effect.id);
@@ -275,13 +270,11 @@ describe("shares of a gate", () => {
           expect([gate.running, gate.waiting]).toEqual([running.size, waiting.size]);
           const held = (name: string) => [...running.values()].filter((of) => of.includes(name)).length;
           const admitted = effects.filter((effect) => effect.kind === "admit");
-          if (admitted.length > 0) expect(running.size).toBeLessThanOrEqual(limit);
+          expect(running.size).toBeLessThanOrEqual(4);
           for (const [name, all] of Object.entries(most)) expect(held(name)).toBeLessThanOrEqual(all);
-          const mostNow = (name: string) => Math.max(1, Math.floor(((most[name] ?? 0) * limit) / 4));
-          for (const { id: last } of admitted.slice(-1))
-            for (const name of running.get(last) ?? []) expect(held(name)).toBeLessThanOrEqual(mostNow(name));
-          const couldRun = (of: readonly string[]) => of.every((name) => held(name) < mostNow(name));
-          if (running.size < limit) expect([...waiting.values()].some(couldRun)).toBe(false);
+          for (const { id: one } of admitted) expect(running.get(one)).not.toContain(closed);
+          const couldRun = (of: readonly string[]) => of.every((name) => name !== closed && held(name) < most[name]);
+          if (running.size < 4) expect([...waiting.values()].some(couldRun)).toBe(false);
         }
       }),
     );

@@ -5,8 +5,8 @@ import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { OriginClient } from "../../../origin/origin.ts";
 import { answer, type FakeBody, type Received, World } from "../world.ts";
 
-/** The speed of a request, from 0 to 1, by its place among `all` at the origin. `refused` is a 503. */
-export type Capacity = (place: number, all: number) => number | "refused";
+/** The speed of a request, from 0 to 1, by its place among `all` at the origin. */
+export type Capacity = (place: number, all: number) => number;
 
 export const UNLIMITED: Capacity = () => 1;
 /** Workers that take requests in order. */
@@ -19,16 +19,18 @@ export const thrashing =
   (workers: number): Capacity =>
   (_, all) =>
     Math.min(1, workers / all) / (1 + 0.005 * Math.max(0, all - workers));
-/** Workers without a queue. */
-export const refusing =
-  (workers: number): Capacity =>
-  (place) =>
-    place < workers ? 1 : "refused";
 
 const TICK_MILLIS = 10;
 
 /** What happened in a span of time. `atATime` is the mean at the origin, `slowest` the longest wait of a client. */
-const newSpan = () => ({ answered: 0, failed: 0, slowest: 0, atATime: 0, leastLimit: Number.POSITIVE_INFINITY });
+const newSpan = () => ({
+  answered: 0,
+  failed: 0,
+  slowest: 0,
+  atATime: 0,
+  mostWaiting: 0,
+  leastLimit: Number.POSITIVE_INFINITY,
+});
 
 export class LoadedSite {
   capacity: Capacity;
@@ -55,7 +57,7 @@ export class LoadedSite {
   ask(count: number, work: number): void {
     for (let sent = 0; sent < count; sent += 1) {
       const askedAt = this.#world.now;
-      const request = { method: "GET", path: `/page?${work}`, fields: [], client: "192.0.2.1" };
+      const request = { method: "GET", path: `/page?${work}`, fields: [], client: "192.0.2.1", wants: "data" as const };
       void this.#shards[Math.floor(this.random() * 4)]?.request(request).then((outcome) => {
         this.#span[outcome.kind === "response" && outcome.status === 200 ? "answered" : "failed"] += 1;
         this.#span.slowest = Math.max(this.#span.slowest, this.#world.now - askedAt);
@@ -75,6 +77,7 @@ export class LoadedSite {
       await this.#world.advance(TICK_MILLIS);
       this.#work();
       span.atATime += this.#jobs.length / ticks;
+      span.mostWaiting = Math.max(span.mostWaiting, ...this.#shards.map(({ state }) => state.waiting));
       span.leastLimit = Math.min(span.leastLimit, ...this.#shards.map(({ state }) => state.limit));
     }
     await this.#world.settle();
@@ -86,8 +89,8 @@ export class LoadedSite {
       this.#jobs.push({ received, left: Number(received.request.path.split("?")[1]) });
     this.#jobs = this.#jobs.filter((job, place, all) => {
       const speed = this.capacity(place, all.length);
-      job.left = speed === "refused" ? 0 : job.left - TICK_MILLIS * speed;
-      if (job.left <= 0) job.received.answer(answer(speed === "refused" ? 503 : 200, null).reply);
+      job.left -= TICK_MILLIS * speed;
+      if (job.left <= 0) job.received.answer(answer(200, null).reply);
       return job.left > 0;
     });
   }

@@ -1,0 +1,57 @@
+// An origin's latest answers to one shard, and the load that they amount to. They cover as long a time as the slowest of
+// them took, because a queue returns a shard's answers in bursts. Figures go by time and not by number, so a thousand
+// quick files hide no slow page. It decides nothing, and reads no clock.
+
+import type { EpochMillis } from "../../config/runtime/units.ts";
+
+/** The fewest and the most answers that are kept. */
+const KEPT_ANSWERS = { least: 12, most: 512 } as const;
+/** The shortest time that they cover: one pause must not look like a slow origin. */
+const LEAST_SPAN_MILLIS = 1_000;
+
+/** A response's header, or the failure to get one. `took` is in milliseconds. */
+export interface Answer {
+  readonly at: EpochMillis;
+  readonly took: number;
+}
+
+export class Answers {
+  readonly #kept: Answer[] = [];
+  /** The longest time that one of them took; 0 without any. */
+  slowest = 0;
+
+  add(answer: Answer): void {
+    const kept = this.#kept;
+    kept.push(answer);
+    const old = kept.findIndex(({ at }) => answer.at - at <= this.#span);
+    kept.splice(0, Math.max(kept.length - KEPT_ANSWERS.most, Math.min(old, kept.length - KEPT_ANSWERS.least)));
+    this.slowest = kept.reduce((most, { took }) => Math.max(most, took), 0);
+  }
+
+  /** When the latest one came; 0 without any. */
+  get latestAt(): number {
+    return this.#kept.at(-1)?.at ?? 0;
+  }
+
+  /** The shortest time that one of them took; 0 without any. */
+  get quickest(): number {
+    return this.#kept.reduce((least, { took }) => Math.min(least, took), this.slowest);
+  }
+
+  /** How many took longer than so many milliseconds. */
+  slowerThan(millis: number): number {
+    return this.#kept.filter(({ took }) => took > millis).length;
+  }
+
+  /** The mean number of requests at the origin, by Little's law, if each stays there for the time that `stayOf` gives. */
+  loadAt(now: EpochMillis, stayOf: (took: number) => number): number {
+    const [oldest] = this.#kept;
+    const isFull = oldest !== undefined && this.#kept.length === KEPT_ANSWERS.most;
+    const span = isFull ? Math.max(1, Math.min(this.#span, now - oldest.at)) : this.#span;
+    return this.#kept.reduce((sum, { at, took }) => sum + (now - at <= span ? stayOf(took) : 0), 0) / span;
+  }
+
+  get #span(): number {
+    return Math.max(LEAST_SPAN_MILLIS, this.slowest);
+  }
+}

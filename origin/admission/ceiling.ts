@@ -1,0 +1,199 @@
+// How many of a shard's requests may wait for an origin's headers at a time. An origin that keeps up has no ceiling. It is
+// *behind* when its headers take much longer than its own time (own-time.ts). It then gets a few
+// requests, and as many more as it has answered in the last seconds. By Little's law its queue stays that many seconds
+// long, whatever its size. While requests wait, trials (trial.ts) check the diagnosis. If fewer requests are answered
+// sooner, the origin's queue is shortened further. If they take as long, that time is its own, and the ceiling ends.
+// It keeps no timer and reads no clock.
+
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import { type Answer, Answers } from "./answers.ts";
+import { FEW, OwnTime } from "./own-time.ts";
+import { Trial } from "./trial.ts";
+
+/** An answer is late if it takes this many times the own time, and so much longer. One late answer shows nothing. */
+const LATE = { times: 1.5, millis: 300, answers: 2 } as const;
+/** No ceiling begins while even the late answers take less. */
+const HARMLESS_MILLIS = 2_000;
+/** The stay at the origin that a ceiling aims at: so many own times, and a least time, which is long until a trial has helped. */
+const STAY = { times: 2, millis: 300, unprovenMillis: 5_000 } as const;
+/** An answer counts for at most this many times its own duration, so quick files make no room for slow pages. */
+const GROWTH = 4;
+/** An origin that answers nothing for so long is behind. A ceiling also outlasts its queue by this time. */
+export const SILENCE_MILLIS = 5_000;
+/** A call that has waited so long may be a long poll. */
+const POLL_MILLIS = 10_000;
+/** The round times of trials: at first, after one that has helped, and after one that has not. Each divides the next. */
+const TRIAL_EVERY_MILLIS = { open: 10_000, helps: 30_000, useless: 300_000 } as const;
+/** How long the gate's queue must have lasted for a trial, and for all other shards to be taking part. */
+const QUEUED_MILLIS = { forTrial: 3_000, forAll: 10_000 } as const;
+/** A trial sends a quarter of the earlier requests, and at most so many. */
+const TRIAL_MOST = 4;
+
+/** A request whose header is awaited. `release` frees its place, if it turns out not to wait for a worker. */
+interface Sent {
+  readonly at: EpochMillis;
+  readonly mayBePoll: boolean;
+  readonly release: () => void;
+}
+
+interface Running {
+  readonly run: Trial<Sent>;
+  /** Whether all other shards with a queue are taking part. */
+  readonly isJoint: boolean;
+}
+
+/** Ends the measurement of a request. Only the first call counts. */
+export type EndWait = (result: "answered" | "abandoned", now: EpochMillis) => void;
+
+/** One shard's ceiling for one origin. */
+export class Ceiling {
+  readonly #answers = new Answers();
+  /** Oldest first. */
+  readonly #pending = new Set<Sent>();
+  readonly #own = new OwnTime();
+  #behindUntil = 0;
+  #sentAt = 0;
+  #lookedAt = 0;
+  #queuedSince: EpochMillis | undefined;
+  #trial: Running | undefined;
+  #verdict: keyof typeof TRIAL_EVERY_MILLIS = "open";
+
+  isBehind(now: EpochMillis): boolean {
+    return now < this.#behindUntil;
+  }
+
+  /** Whether the origin may well have been working on a request for so many milliseconds. */
+  explains(waited: number, now: EpochMillis): boolean {
+    return this.isBehind(now) || waited < STAY.times * this.#answers.quickest;
+  }
+
+  get isInTrial(): boolean {
+    return this.#trial !== undefined;
+  }
+
+  /** The most requests at a time, or infinity. Call it several times a second while requests are `waiting` at the gate. */
+  update(now: EpochMillis, waiting: number): number {
+    this.#queuedSince = waiting > 0 ? (this.#queuedSince ?? now) : undefined;
+    // A ceiling lasts while the gate has a queue, or all of that would go at once.
+    if ((waiting > 0 && this.isBehind(now)) || this.#isSilent(now)) this.#behindUntil = now + SILENCE_MILLIS;
+    if (this.#verdict === "helps" && !this.isBehind(now)) this.#verdict = "open";
+    this.#advanceTrial(now);
+    // mutant: hanging-pages-count, with 0
+    const probe = now - this.#sentAt >= SILENCE_MILLIS ? this.#pending.size + this.#probes(now) : 0;
+    return Math.max(probe, this.#trial?.run.most ?? this.#byAnswers(now));
+  }
+
+  /** Records that a request is sent. */
+  begin(request: Sent): EndWait {
+    const among = this.#pending.add(request).size;
+    // A shard under its ceiling may have few requests, while the other shards fill the origin's queue.
+    const shownAbove = this.isBehind(request.at)
+      ? Number.POSITIVE_INFINITY
+      : this.#own.shownAbove(among, this.#answers.slowest);
+    this.#sentAt = request.at;
+    this.#trial?.run.sent(request, request.at);
+    return (result, now) => {
+      if (!this.#pending.has(request)) return;
+      const took = Math.max(1, now - request.at);
+      if (result === "abandoned") return this.#forget(request, 0);
+      if (this.#isHeld(request, now, this.#answers.slowest)) return this.#release(request);
+      this.#forget(request, took);
+      this.#learn({ at: now, took }, shownAbove);
+      this.#releaseOvertakenBy(request, now);
+    };
+  }
+
+  #byAnswers(now: EpochMillis): number {
+    if (!this.isBehind(now)) return Number.POSITIVE_INFINITY;
+    const least = this.#verdict === "helps" ? STAY.millis : STAY.unprovenMillis;
+    const stay = Math.max(least, STAY.times * this.#own.millis);
+    const more = this.#answers.loadAt(now, (took) => Math.min(GROWTH * took, stay));
+    return FEW + Math.floor(more);
+  }
+
+  get #lateAbove(): number {
+    return Math.max(LATE.times * this.#own.millis, this.#own.millis + LATE.millis);
+  }
+
+  #learn(answer: Answer, shownAbove: number): void {
+    const { at: now, took } = answer;
+    const answers = this.#answers;
+    answers.add(answer);
+    this.#own.add(answer, { shownAbove, slowest: answers.slowest });
+    if (took <= this.#lateAbove || answers.slowerThan(this.#lateAbove) < LATE.answers) return;
+    if (took >= HARMLESS_MILLIS || this.isBehind(now)) this.#behindUntil = now + SILENCE_MILLIS;
+    if (this.#verdict === "useless" && this.isBehind(now)) this.#verdict = "open";
+  }
+
+  /** One more request now and then shows whether only the others hang. Unknown long polls may be many, and need more. */
+  #probes(now: EpochMillis): number {
+    const arePolls =
+      now - this.#answers.latestAt >= SILENCE_MILLIS && [...this.#pending].every(({ mayBePoll }) => mayBePoll);
+    return arePolls ? FEW + 1 : 1;
+  }
+
+  #isSilent(now: EpochMillis): boolean {
+    const since = now - Math.max(SILENCE_MILLIS, STAY.times * this.#own.millis);
+    if (this.#answers.latestAt >= since) return false;
+    return [...this.#pending].filter(({ at, mayBePoll }) => at < since && !mayBePoll).length > FEW;
+  }
+
+  /** Requests that a much later one has overtaken wait for no worker, and must not block the rest of the site. */
+  #releaseOvertakenBy({ at }: Sent, now: EpochMillis): void {
+    for (const request of this.#pending) {
+      const margin = SILENCE_MILLIS + (this.#isHeld(request, now, 0) ? 0 : 2 * this.#answers.slowest);
+      if (at - request.at > margin) this.#release(request);
+    }
+  }
+
+  /** Whether a call has waited too long for a queue in which others took `slowest`. In an overload, nobody can tell. */
+  #isHeld({ at, mayBePoll }: Sent, now: EpochMillis, slowest: number): boolean {
+    const isOverloaded = this.isBehind(now) && this.#queuedSince !== undefined;
+    return mayBePoll && !isOverloaded && now - at > POLL_MILLIS + 2 * slowest;
+  }
+
+  #release(request: Sent): void {
+    this.#forget(request, 0);
+    request.release();
+  }
+
+  #forget(request: Sent, took: number): void {
+    this.#pending.delete(request);
+    this.#trial?.run.ended(request, took);
+  }
+
+  #advanceTrial(now: EpochMillis): void {
+    const every = TRIAL_EVERY_MILLIS[this.#verdict];
+    const isRoundTime = Math.floor(now / every) > Math.floor(this.#lookedAt / every);
+    this.#lookedAt = now;
+    if (this.#queuedSince === undefined) this.#trial = undefined;
+    else if (this.#trial?.run.isOver(now)) this.#endTrial(this.#trial, now);
+    else if (isRoundTime) this.#trial ??= this.#newTrial(now - this.#queuedSince, now);
+  }
+
+  /** An origin that shares its cores delays the first requests of a burst like the others. Only a lasting queue shows that. */
+  #newTrial(queuedFor: number, now: EpochMillis): Running | undefined {
+    const isJoint = queuedFor >= QUEUED_MILLIS.forAll;
+    const isLimited = this.#byAnswers(now) <= this.#pending.size + FEW;
+    const isLate = this.isBehind(now) && (this.#verdict === "helps" || this.#answers.slowest > this.#lateAbove);
+    const isDue = isLate
+      ? queuedFor >= QUEUED_MILLIS.forTrial
+      : isJoint && !isLimited && this.#pending.size > TRIAL_MOST;
+    if (!isDue) return undefined;
+    const most = Math.max(FEW, Math.min(TRIAL_MOST, this.#pending.size >> 2));
+    return { run: new Trial(this.#pending, { most, before: this.#answers.slowest }), isJoint };
+  }
+
+  #endTrial({ run: { slowest, before }, isJoint }: Running, now: EpochMillis): void {
+    this.#trial = undefined;
+    if (slowest > 0 && LATE.times * slowest < before) {
+      this.#verdict = "helps";
+      this.#own.millis = Math.min(this.#own.millis, slowest);
+      this.#behindUntil = now + SILENCE_MILLIS;
+    } else if (this.#verdict === "helps") this.#verdict = "open";
+    else if (isJoint) {
+      this.#verdict = "useless";
+      this.#own.millis = Math.max(this.#own.millis, slowest);
+    }
+  }
+}

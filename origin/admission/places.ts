@@ -1,0 +1,60 @@
+// Who gets the places under an origin's ceiling. A request holds one from its admission until its header arrives.
+// Visitors do not count the places of crawlers, so a crawler delays only crawlers. And no part of a site stops the
+// others: each kind of request always has one place, and a folder without any may exceed the ceiling by one.
+
+import type { OriginRequest } from "../ports.ts";
+import type { Share } from "./gate.ts";
+import { FEW } from "./own-time.ts";
+import type { Slots } from "./slots.ts";
+
+/** The least number of places for visitors while crawlers cause the ceiling: room for a few who come at once. */
+const BESIDE_CRAWLERS = 8;
+
+type Kind = NonNullable<OriginRequest<never>["wants"]>;
+
+const counted = (name: string): Share => ({
+  name: `places of ${name}`,
+  most: Number.POSITIVE_INFINITY,
+  mostWaiting: Number.POSITIVE_INFINITY,
+});
+const [ALL, CRAWLERS] = [counted("all"), counted("crawl")];
+
+export class Places {
+  #ceiling = Number.POSITIVE_INFINITY;
+  #forVisitors = 0;
+  readonly #slots: Slots;
+
+  constructor(slots: Slots) {
+    this.#slots = slots;
+  }
+
+  get ceiling(): number {
+    return this.#ceiling;
+  }
+
+  heldBy(kind: Kind): number {
+    return this.#slots.held(counted(kind));
+  }
+
+  /** While only crawlers have a queue, visitors may have as many places as they do, and a trial takes none of those. */
+  limit(ceiling: number, { isInTrial }: { readonly isInTrial: boolean }): void {
+    const slots = this.#slots;
+    const isCrawled = slots.queued(CRAWLERS) > 0 && slots.queued(ALL) - slots.queued(CRAWLERS) <= FEW;
+    this.#ceiling = ceiling;
+    if (!isCrawled) this.#forVisitors = 0;
+    else if (!isInTrial) this.#forVisitors = Math.max(BESIDE_CRAWLERS, ceiling, slots.held(CRAWLERS));
+  }
+
+  /** The shares that make up a request's place. */
+  sharesOf(kind: Kind, path: string): Share[] {
+    const [ofKind, ofFolder] = [counted(kind), counted(`${kind} in ${/^\/[^/?]*\//.exec(path) ?? "/"}`)];
+    const held = (share: Share): number => this.#slots.held(share);
+    const hasRoom = (): boolean => {
+      if (held(ALL) < this.#ceiling || held(ofKind) === 0) return true;
+      if (kind === "crawl") return false;
+      const most = Math.max(this.#ceiling, this.#forVisitors) + (held(ofFolder) === 0 ? 1 : 0);
+      return held(ALL) - held(CRAWLERS) < most;
+    };
+    return [{ ...ofFolder, hasRoom }, ofKind, ALL];
+  }
+}
