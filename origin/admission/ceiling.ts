@@ -127,9 +127,9 @@ export class Ceiling {
 
   /** One more request now and then shows whether only the others hang. Unknown long polls may be many, and need more. */
   #probes(now: EpochMillis): number {
-    const arePolls =
-      now - this.#answers.latestAt >= SILENCE_MILLIS && [...this.#pending].every(({ mayBePoll }) => mayBePoll);
-    return arePolls ? FEW + 1 : 1;
+    const { latestAt, slowest } = this.#answers;
+    const hasStopped = now - latestAt >= SILENCE_MILLIS && slowest < SILENCE_MILLIS;
+    return hasStopped && [...this.#pending].every(({ mayBePoll }) => mayBePoll) ? FEW + 1 : 1;
   }
 
   #isSilent(now: EpochMillis): boolean {

@@ -68,8 +68,8 @@ describe("imports between the top-level folders", () => {
   });
 
   test.each([
-    ["origin/admission/gate.ts", "../edge/http/fields.ts"],
-    ["origin/admission/gate.ts", "../control-plane/purge/vector.ts"],
+    ["origin/origin.ts", "../edge/http/fields.ts"],
+    ["origin/origin.ts", "../control-plane/purge/vector.ts"],
     ["control-plane/api/purge.ts", "../../edge/serve/serve.worker.ts"],
     ["control-plane/api/purge.ts", "../../origin/origin.ts"],
     ["edge/serve/serve.worker.ts", "../../control-plane/hub/hub.worker.ts"],
@@ -118,7 +118,7 @@ describe("imports between runtimes", () => {
     ["control-plane/dashboard/app.browser.ts", "browser"],
     ["control-plane/client/client.web.ts", "web"],
     ["control-plane/dashboard/view/map.tsx", "pure"],
-    ["test/origin/admission/gate.test.ts", "test"],
+    ["test/origin/gate.test.ts", "test"],
   ])("take %s to run as %s", (path, runtime) => {
     expect(runtimeOf(path)).toBe(runtime);
   });
