@@ -51,23 +51,18 @@ export function locate(input: LocateInput): Place | NoPlace {
 }
 
 /** Undefined for an address that the database does not contain; the next source is then used. */
-function placeFrom(text: string, database: Database): Place | NoPlace | undefined {
+function placeFrom(text: string, input: LocateInput): Place | NoPlace | undefined {
   const from = parseMeridianFrom(text);
-  switch (from.kind) {
-    case "coordinates":
-      return { coordinates: from.coordinates, source: "meridian-from" };
-    case "address":
-      return placeOfAddress(from.address, database, "meridian-from");
-    case "country":
-      return (
-        placeOfCountry(from.country, "meridian-from") ?? {
-          kind: "invalid",
-          detail: `Meridian-From: ${from.country} is not the code of a country (ISO 3166)`,
-        }
-      );
-    case "invalid":
-      return from;
+  const source = "meridian-from";
+  if (from.kind === "invalid") return from;
+  if (from.kind === "address") return placeOfAddress(from.address, input, source);
+  const { country = "XX" } = from;
+  const known = placeOfCountry(country, source);
+  if (known === undefined && country !== "XX") {
+    return { kind: "invalid", detail: `Meridian-From: ${country} is not the code of a country (ISO 3166)` };
   }
+  if (from.kind === "coordinates") return { ...known, coordinates: from.coordinates, source };
+  return known ?? placeOfRegion(input.region);
 }
 
 function placeOfCf(cf: CfPlace | undefined): Place | undefined {

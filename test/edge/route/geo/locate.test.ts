@@ -18,6 +18,7 @@ describe("Meridian-From", () => {
     ["203.0.113.7", { country: "JP", continent: "AS" }],
     ["2001:DB8:0::1", { country: "BR", continent: "SA" }],
     ["35.68,139.69", { coordinates: { latitude: 35.68, longitude: 139.69 } }],
+    ["47.61,-122.33 us", { coordinates: { latitude: 47.61, longitude: -122.33 }, country: "US", continent: "NA" }],
   ])("%s wins over everything else", (from, expected) => {
     expect(at({ from, cf: CF, address: "198.51.100.1" })).toMatchObject({ ...expected, source: "meridian-from" });
   });
@@ -29,8 +30,13 @@ describe("Meridian-From", () => {
     });
   });
 
-  test.each(["", "Japan", "ZZ", "91,0", "1.2.3", "JP,DE"])("%j is refused", (from) => {
+  test.each(["", "Japan", "ZZ", "91,0", "1.2.3", "JP,DE", "1,2 ZZ", "1,2 USA"])("%j is refused", (from) => {
     expect(at({ from })).toMatchObject({ kind: "invalid", detail: expect.stringMatching(/Meridian-From|latitude/) });
+  });
+
+  test("XX is a client of no known country, whatever its address says", () => {
+    expect(at({ from: "XX", cf: CF, address: "198.51.100.1" })).toEqual(at({}));
+    expect(at({ from: "1,2 XX" })).toEqual(at({ from: "1,2" }));
   });
 
   test("for an address that the database does not contain, the next source is used", () => {
