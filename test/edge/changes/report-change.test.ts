@@ -158,8 +158,8 @@ describe("a change", () => {
   test("reaches the shields and the residency of the routes that serve its URLs", async () => {
     const edge = new Edge();
     await edge.post("/a", { location: "/blog/1", "content-location": "/account/1" });
-    expect(edge.notifiedOf("/a")).toEqual(["enam", "wnam", "apac", "oc"]);
-    expect(edge.notifiedOf("/blog/1")).toEqual(["weur", "eeur", "apac", "oc"]);
+    expect(edge.notifiedOf("/a")).toEqual(["apac", "enam", "wnam", "apac", "oc"]);
+    expect(edge.notifiedOf("/blog/1")).toEqual(["apac", "weur", "eeur", "apac", "oc"]);
     expect(edge.notifiedOf("/account/1")).toEqual(["eeur"]);
   });
 
@@ -176,6 +176,28 @@ describe("a change", () => {
     const edge = new Edge();
     expect(await edge.post("/a", {}, "everywhere")).toBeUndefined();
     expect(edge.sent).toBe("apac(first) apac(purge for all) | enam wnam apac(back) oc");
+  });
+});
+
+describe("a change of a URL whose routes have different shields", () => {
+  const german = { name: "german", origin: "blog", match: { when: { countries: ["DE"] } } };
+  const input = { ...INPUT, routes: [german, { name: "pages", origin: "shop" }] };
+
+  test("waits for one report to the client's region, which returns to its shields after all of them", async () => {
+    const edge = new Edge("apac", input);
+    expect([await edge.post("/a"), edge.sent]).toEqual([
+      undefined,
+      "apac(first) | weur enam eeur wnam apac(back) oc oc",
+    ]);
+  });
+
+  test.each(["enam", "weur"] as const)("stays unshielded while %s is lost, and then avoided", async (shield) => {
+    const edge = new Edge("apac", input);
+    edge.lost = [shield];
+    for (const failure of [undefined, "invalidation-delayed"]) {
+      expect(await edge.post("/a")).toBe(failure);
+      expect(edge.sent).not.toContain("(back)");
+    }
   });
 });
 
