@@ -129,6 +129,10 @@ export interface EdgeTier {
   readonly text: string;
 }
 
+/** What a visitor's country can decide. */
+export const COUNTRY_RULES = ["route", "access", "key"] as const;
+export type CountryRule = (typeof COUNTRY_RULES)[number];
+
 export interface Explanation {
   /** The normalized URL. */
   readonly url: string;
@@ -177,6 +181,8 @@ export interface Explanation {
    * origin.
    */
   readonly shield?: { readonly region: RegionId; readonly index: number };
+  /** What the client's country decides for this URL; absent if nothing. */
+  readonly byCountry?: readonly CountryRule[];
   /** The origin that is asked first. */
   readonly origin: { readonly name: string; readonly url: string };
   /** Path and query for the origin; absent unless the route rewrites them. */

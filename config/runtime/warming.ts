@@ -47,6 +47,8 @@ export type Warmed =
       readonly cause?: string;
       /** The only Accept-Language that was warmed, if the URL varies by that field. */
       readonly onlyLanguage?: string;
+      /** The query named no country, and visitors who have one get another cached response. */
+      readonly lacksCountry?: true;
       /** The response varies by a field that did not select the query's `variant`, so visitors need another one. */
       readonly variesMore?: true;
       /** The absolute target, if the response is a redirect. */

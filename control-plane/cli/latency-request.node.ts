@@ -31,6 +31,7 @@ export interface LatencyOptions extends CommonOptions {
   readonly samples?: number;
   readonly path?: string;
   readonly url?: string;
+  readonly host?: string;
   readonly direct?: string;
   readonly html?: string;
   readonly concurrency: number;
@@ -82,6 +83,10 @@ export async function readLatencyRequest(command: Command, terminal: Terminal): 
   if (options.html !== undefined && options.save !== undefined && resolve(options.html) === resolve(options.save)) {
     usage("--html and --save need a file each");
   }
+  const { host } = options;
+  if (host !== undefined && !(/^[\w.-]+(:\d+)?$/.test(host) && URL.canParse(`http://${host}`)))
+    usage(`--host takes a host such as shop.example, not "${host}"`);
+  if (host !== undefined && options.probes !== undefined) usage("--probes takes its host from --url, not from --host");
   const named = options.places === undefined ? undefined : parsePlaces(options.places);
   if (named?.kind === "invalid") return usage(named.detail);
   if (options.failIf !== undefined && options.compare === undefined) {

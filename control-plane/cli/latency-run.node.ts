@@ -7,12 +7,21 @@ import { compareRuns } from "../latency/compare/compare.ts";
 import { exceeding, isChecked, isMachineToBlame } from "../latency/compare/slowdown-limit.ts";
 import { historyLine } from "../latency/history/history.ts";
 import { appendToHistory, historyFile } from "../latency/history/history-file.node.ts";
-import { type MeasureOptions, measure } from "../latency/measure.node.ts";
+import { type MeasureOptions, measure, measuredUrl } from "../latency/measure.node.ts";
 import { completeness } from "../latency/notes.ts";
+import type { ComparedRun } from "../latency/page.ts";
 import { HERE } from "../latency/places.ts";
 import { measureByGlobalping } from "../latency/probes/globalping.node.ts";
 import type { LatencyReport } from "../latency/report.ts";
-import { defaultPlaces, locate, notesOnOrigin, notesOnPlaces } from "../latency/run-places.node.ts";
+import {
+  defaultPlaces,
+  type ExplainedPlace,
+  explainPlaces,
+  isTurnedAway,
+  notesOnCountries,
+  notesOnOrigin,
+  notesOnPlaces,
+} from "../latency/run-places.node.ts";
 import { inspectTarget } from "../latency/target.node.ts";
 import { DEFAULT_CONFIG } from "../local/prepare/configuration.node.ts";
 import type { ApiClient } from "../operations/client.node.ts";
@@ -42,10 +51,17 @@ export async function runLatency(request: LatencyRequest, client: ApiClient, ter
     if (measured.kind === "refused") return refuse("globalping", measured.detail, EXIT.failed);
     return conclude(await noted(measured.report), request, terminal, refuse);
   }
-  const target = await inspectTarget(url.origin, path);
+  const { host } = options;
+  const wanted = request.places ?? defaultPlaces(run);
+  const explain = (): Promise<ExplainedPlace[]> =>
+    explainPlaces(wanted, measuredUrl(url.origin, path, host), client, run ? "local-run" : "other");
+  const target = await inspectTarget(url.origin, path, undefined, { places: run ? wanted : request.places, host });
   if (target.kind === "unusable") {
     const fault = describeTargetFault(new URL(`${url.origin}${path}`), target.failure);
-    return refuse(fault.code, fault.detail, fault.exit);
+    const { status } = target.failure;
+    const hints = run && status ? notesOnCountries(await explain()) : [];
+    if (run && status === 404 && host === undefined) hints.push("If the routes name hosts, give one: --host HOST");
+    return refuse(fault.code, [fault.detail, ...hints].join("\n"), fault.exit);
   }
   // A local run accepts places even if it has a single region, which looks like one that does not.
   const clients = run === undefined ? target.kind : "placed";
@@ -53,12 +69,22 @@ export async function runLatency(request: LatencyRequest, client: ApiClient, ter
     const detail = `${url.origin} does not accept a place that a client names: omit --places to measure from here.`;
     return refuse("not-placed", detail, EXIT.failed);
   }
-  const places = clients === "here" ? [HERE] : await locate(request.places ?? defaultPlaces(run), url, client);
+  const explained: ExplainedPlace[] = clients === "here" ? [{ place: HERE }] : await explain();
+  const ofCountries = notesOnCountries(explained);
+  if (explained.every(isTurnedAway)) return refuse("status", ofCountries.join("\n"), EXIT.failed);
+  const places = explained
+    .filter((one) => request.places !== undefined || !isTurnedAway(one))
+    .map(({ place, served }) =>
+      served && options.direct === undefined
+        ? { ...place, origin: { name: served.origin.name, path: served.originPath } }
+        : place,
+    );
 
   const report = await measureWatched(
     {
       origin: url.origin,
       directOrigin: request.direct?.origin,
+      host,
       path,
       places,
       clients,
@@ -68,7 +94,7 @@ export async function runLatency(request: LatencyRequest, client: ApiClient, ter
     },
     terminal,
   );
-  return conclude(await noted(report), request, terminal, refuse);
+  return conclude(await noted({ ...report, notes: [...report.notes, ...ofCountries] }), request, terminal, refuse);
 }
 
 /** Writes and prints a report, and compares it with the earlier run. */
@@ -81,19 +107,17 @@ async function conclude(
   const { options, baseline, limits } = request;
   const complete = completeness(report.places);
   if (complete === "none") return refuse("no-answers", `No probe was answered. ${report.notes[0] ?? ""}`, EXIT.failed);
-  await writeFiles(report, request, terminal);
+  const comparison = baseline && compareRuns(baseline, report, comparedPercentiles(limits));
+  const where = baseline?.url === report.url ? "" : ` at another address, ${baseline?.url}`;
+  const before = baseline ? `${options.compare}, measured ${new Date(baseline.startedAt).toISOString()}${where}` : "";
+  await writeFiles(report, comparison && { ...comparison, before }, request, terminal);
   const isInHistory = await addToHistory(report, terminal);
 
-  const comparison = baseline && compareRuns(baseline, report, comparedPercentiles(limits));
   if (options.json) {
     terminal.out(JSON.stringify(comparison === undefined ? report : { ...report, comparison }));
   } else {
     terminal.out(latencyText(report, terminal));
-    if (comparison) {
-      const where = baseline.url === report.url ? "" : ` at another address, ${baseline.url}`;
-      const before = `${options.compare}, measured ${new Date(baseline.startedAt).toISOString()}${where}`;
-      terminal.out(`\n${comparisonText(comparison, before, terminal)}`);
-    }
+    if (comparison) terminal.out(`\n${comparisonText(comparison, before, terminal)}`);
   }
   if (baseline && comparison) {
     const slower = limits.flatMap((limit) => {
@@ -132,11 +156,16 @@ async function measureWatched(options: Omit<MeasureOptions, "onProgress">, termi
   return report;
 }
 
-async function writeFiles(report: LatencyReport, { options }: LatencyRequest, terminal: Terminal): Promise<void> {
+async function writeFiles(
+  report: LatencyReport,
+  compared: ComparedRun | undefined,
+  { options }: LatencyRequest,
+  terminal: Terminal,
+): Promise<void> {
   if (options.html !== undefined) {
     // Imported here only: it loads a bundler, which no other command should wait for.
     const { reportHtml } = await import("../latency/report-html.node.ts");
-    await writeFile(options.html, await reportHtml(report));
+    await writeFile(options.html, await reportHtml(report, compared));
     terminal.err(`Wrote ${options.html}.`);
   }
   if (options.save !== undefined) {

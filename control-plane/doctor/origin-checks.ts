@@ -12,10 +12,16 @@ import { type CheckResult, ok, problem, warning } from "./check-result.ts";
 export interface OriginFacts {
   readonly name: string;
   readonly url: string;
+  readonly replicas?: readonly string[] | undefined;
   /** Why it cannot be reached, or the fields of its answers to repeated requests, by lower-case name. */
   readonly answers:
     | { readonly fault: string; readonly advice?: string }
-    | { readonly fields: readonly Readonly<Record<string, string>>[]; readonly zoneSigns?: readonly ZoneSign[] };
+    | {
+        readonly fields: readonly Readonly<Record<string, string>>[];
+        readonly zoneSigns?: readonly ZoneSign[];
+        /** Of its first page. */
+        readonly status?: number | undefined;
+      };
 }
 
 /** What to do about an origin that gives no response. */
@@ -36,8 +42,32 @@ export const checkOrigins = (origins: readonly OriginFacts[], routes: readonly P
     const ofZone = signs.map((sign) => checkZone(origin, sign));
     // A challenge shows nothing of the server.
     if (signs.includes("challenge")) return ofZone;
-    return [checkOwnHost(origin, routes) ?? checkOrigin(origin), ...checkFields(origin), ...ofZone];
+    return [
+      checkOwnHost(origin, routes) ?? checkOrigin(origin),
+      ...checkFields(origin),
+      ...checkReplicas(origin, origins),
+      ...ofZone,
+    ];
   });
+
+const statusOf = ({ answers }: OriginFacts): number | undefined => ("fault" in answers ? undefined : answers.status);
+
+/** A visit from this machine reaches only the nearest server, so it cannot show that another one serves something else. */
+function checkReplicas(primary: OriginFacts, all: readonly OriginFacts[]): CheckResult[] {
+  return all
+    .filter(({ name }) => primary.replicas?.includes(name))
+    .flatMap((replica) => {
+      const [own, expected, check] = [statusOf(replica), statusOf(primary), `origin ${replica.name} replica`];
+      if (own === undefined || expected === undefined) return [];
+      const answer = `${replica.url} answers / with ${own}`;
+      if (own === expected) return ok(check, `${answer}, like its primary ${primary.name}`);
+      return warning(
+        check,
+        `${answer}, but its primary ${primary.name} with ${expected}`,
+        `Both must serve the same site. Check both servers, and url and host in origins.${replica.name}`,
+      );
+    });
+}
 
 const checkZone = ({ name, url }: OriginFacts, sign: ZoneSign): CheckResult =>
   warning(`origin ${name} ${sign}`, `${url}: ${ZONE_SIGNS[sign].finding}`, ZONE_SIGNS[sign].advice);

@@ -18,7 +18,12 @@ export const originFacts = (origins: Config["origins"]): Promise<OriginFacts[]> 
   Promise.all(
     Object.entries(origins)
       .filter(([, origin]) => !isExampleOrigin(origin))
-      .map(async ([name, origin]) => ({ name, url: origin.url, answers: await askOrigin(origin) })),
+      .map(async ([name, origin]) => ({
+        name,
+        url: origin.url,
+        replicas: origin.replicas,
+        answers: await askOrigin(origin),
+      })),
   );
 
 /**
@@ -51,7 +56,11 @@ async function askOrigin({ url, host = "client", s3 }: Origin): Promise<OriginFa
       return { response, hosts: [site.host] };
     },
   });
-  return { fields: responses.map(({ fields }) => fields), zoneSigns: [...new Set(responses.flatMap(zoneSignsOf))] };
+  return {
+    status: probed.get("/")?.status,
+    fields: responses.map(({ fields }) => fields),
+    zoneSigns: [...new Set(responses.flatMap(zoneSignsOf))],
+  };
 }
 
 const redirectFault = (region: string | undefined): OriginFacts["answers"] => ({

@@ -33,7 +33,9 @@ export interface MeasureOptions {
   readonly origin: string;
   /** The same for the origin, without the CDN. */
   readonly directOrigin?: string;
-  /** Path with optional query, the same on both. */
+  /** The `Host` for the CDN, if not that of `origin`. */
+  readonly host?: string | undefined;
+  /** Path with optional query. */
   readonly path: string;
   readonly places: readonly ProbePlace[];
   /** `placed`: requests name a place; `here`: `places` has only `HERE`. */
@@ -54,7 +56,7 @@ export interface MeasureOptions {
 
 /** Measures. Failed probes are part of the report; it never rejects for them. */
 export async function measure(options: MeasureOptions): Promise<LatencyReport> {
-  const { origin, directOrigin, path, perSecond, clock = processClock() } = options;
+  const { origin, directOrigin, host, path, perSecond, clock = processClock() } = options;
   const kinds: ProbeKind[] = directOrigin === undefined ? ["cold", "warm"] : ["cold", "warm", "direct"];
   const plan = planProbes({ places: options.places.length, kinds, samples: options.samples, random: Math.random });
   const collector = new Collector(options.places);
@@ -76,10 +78,7 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
   let done = 0;
   let total = plan.length;
   const make = async (probe: Probe, dueAt?: Millis): Promise<void> => {
-    const from = options.places[probe.place]?.from;
-    const headers: Record<string, string> = { ...MEASURING_HEADERS };
-    if (options.clients === "placed" && from !== undefined) headers["meridian-from"] = from;
-    const target = probe.kind === "cold" ? coldPath(path, `${run}-${probe.sequence}`) : path;
+    const { target, headers } = requestOf(probe, run, options);
     const result = await (probe.kind === "direct" ? direct : cdn).lend(async (connection) => {
       // Otherwise the pace of the rounds would decide whether the edge still has a lease. Another connection may reach
       // another isolate, which has its own.
@@ -113,12 +112,14 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
     );
   }
   await Promise.all([...toCdn, ...toOrigin].map((connection) => connection.close()));
-  const url = new URL(`${origin}${path}`);
-  const newConnection = await measureNewConnections(url);
+  const newConnection = await measureNewConnections(new URL(`${origin}${path}`), {
+    ...MEASURING_HEADERS,
+    ...(host && { host }),
+  });
 
   const report = {
     v: 1 as const,
-    url: url.href,
+    url: measuredUrl(origin, path, host),
     directUrl: directOrigin === undefined ? undefined : new URL(`${directOrigin}${path}`).href,
     startedAt,
     tookMillis: millis(Date.now() - startedAt),
@@ -131,6 +132,26 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
     places: collector.reports(),
   };
   return { ...report, notes: notesOn(report) };
+}
+
+/** The URL as the CDN sees it. */
+export const measuredUrl = (origin: string, path: string, host = new URL(origin).host): string =>
+  new URL(`${new URL(origin).protocol}//${host}${path}`).href;
+
+function requestOf(
+  { kind, place, sequence }: Probe,
+  run: string,
+  options: MeasureOptions,
+): { readonly target: string; readonly headers: Record<string, string> } {
+  const { path, host = new URL(options.origin).host } = options;
+  const { from, origin } = options.places[place] ?? {};
+  const headers = { ...MEASURING_HEADERS, ...(options.clients === "placed" && from && { "meridian-from": from }) };
+  if (kind !== "direct")
+    return { target: kind === "cold" ? coldPath(path, `${run}-${sequence}`) : path, headers: { ...headers, host } };
+  return {
+    target: origin?.path ?? path,
+    headers: { ...headers, ...(origin && { host, "meridian-origin": origin.name }) },
+  };
 }
 
 /** Makes the probes in their order, so many at a time. */

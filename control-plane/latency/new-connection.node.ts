@@ -20,10 +20,13 @@ type PhaseTimes = Partial<Record<keyof Omit<ConnectionPhases, "count">, Millis>>
  * Requests `url` over several new connections, one after another, and returns each phase's median. Undefined if all
  * fail.
  */
-export async function measureNewConnections(url: URL): Promise<ConnectionPhases | undefined> {
+export async function measureNewConnections(
+  url: URL,
+  headers: Readonly<Record<string, string>> = MEASURING_HEADERS,
+): Promise<ConnectionPhases | undefined> {
   const all: PhaseTimes[] = [];
   for (let made = 0; made < NEW_CONNECTIONS; made++) {
-    const times = await connectOnce(url);
+    const times = await connectOnce(url, headers);
     // Whatever fails here fails for the table's probes too, which report it.
     if (times === undefined) break;
     all.push(times);
@@ -43,7 +46,7 @@ export async function measureNewConnections(url: URL): Promise<ConnectionPhases 
   };
 }
 
-function connectOnce(url: URL): Promise<PhaseTimes | undefined> {
+function connectOnce(url: URL, headers: Readonly<Record<string, string>>): Promise<PhaseTimes | undefined> {
   return new Promise((resolve) => {
     const times: PhaseTimes = {};
     let last = performance.now();
@@ -55,7 +58,7 @@ function connectOnce(url: URL): Promise<PhaseTimes | undefined> {
     const options = {
       // No agent: neither a connection nor a TLS session of an earlier request is used again.
       agent: false,
-      headers: { ...MEASURING_HEADERS },
+      headers,
       timeout: LATENCY_LIMITS.probeTimeoutMillis,
     };
     const request = (url.protocol === "https:" ? https : http).get(url, options, (response) => {

@@ -54,6 +54,10 @@ export function notesOn(report: Omit<LatencyReport, "notes">): string[] {
   if (report.directUrl === undefined && report.clients !== "globalping") {
     notes.push("The origin was not measured without the CDN: give its address with --direct URL.");
   }
+  if (new Set(report.places.flatMap(({ origin }) => origin?.name ?? [])).size > 1) {
+    const pairs = report.places.flatMap(({ name, origin }) => (origin ? `${origin.name} for ${name}` : []));
+    notes.push(`Direct probes went to the origin that serves each place: ${pairs.join(", ")}.`);
+  }
   if (report.clients === "here") {
     notes.push(
       "All probes come from this machine: only a local Meridian accepts a place from the client (Meridian-From), a deployed one " +

@@ -3,15 +3,30 @@
 
 import { millis } from "../../config/runtime/units.ts";
 import { formatPlural } from "../../config/runtime/wording.ts";
+import type { RunComparison } from "./compare/compare.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
 import { drawMap, type Outline, SPEED_BOUNDS, speedOf } from "./map.ts";
 import { completeness } from "./notes.ts";
 import { PROBE_KINDS, type ProbeKind } from "./plan.ts";
 import type { LatencyReport, PlaceReport, Series } from "./report.ts";
-import { escapeHtml, formatHits, formatMillis, formatSources, formatTimings, middleOf } from "./text.ts";
+import {
+  escapeHtml,
+  formatHits,
+  formatMillis,
+  formatSources,
+  formatTimings,
+  middleOf,
+  percent,
+  rangeOf,
+  summaryOf,
+} from "./text.ts";
+
+/** A comparison, with the earlier run's file and date in `before`. */
+export type ComparedRun = RunComparison & { readonly before: string };
 
 /** The page's parts, besides the report. */
 export interface PageParts {
+  readonly compared?: ComparedRun | undefined;
   readonly style: string;
   readonly outline: Outline;
   /** The size of the box that `outline` was drawn for. */
@@ -51,6 +66,7 @@ ${report.places.some((place) => place.place) ? mapSection(report, parts, unplace
     )}<span class="parts"><i class="part-50"></i>to p50 <i class="part-90"></i>to p90 <i class="part-99"></i>to p99</span></p>
 ${chart(report)}
 </section>
+${parts.compared ? comparisonSection(parts.compared) : ""}
 <section>
 <h2>Numbers</h2>
 <div class="scroll">${table(report)}</div>
@@ -91,6 +107,32 @@ function tiles(report: LatencyReport): string {
     shown.push(tile("ratio", `${ratio.toFixed(1)}<small> &times;</small>`, `${word} warm than direct`));
   }
   return `<div class="tiles">${shown.join("")}</div><p class="small">p50 of the median place.</p>`;
+}
+
+function comparisonSection({ changes, lost, before }: ComparedRun): string {
+  const rows = changes.map((change, index) => {
+    const { place, kind, percentile, verdict } = change;
+    const times = [change.before, change.after].map((time) => formatMillis(millis(time)));
+    const numbers = [...times, percent(change.after / change.before), rangeOf(change)];
+    return (
+      `<tr${place === changes[index - 1]?.place ? "" : ' class="first"'}><th scope="row">${escapeHtml(place)}</th>` +
+      `<td class="kind"><i class="${kind}"></i>${kind} p${percentile}</td><td>${verdict === "unclear" ? "" : `<strong>${verdict}</strong>`}</td>` +
+      `${numbers.map((text) => `<td class="number">${text}</td>`).join("")}</tr>`
+    );
+  });
+  const heads = ["Place", "Series", "Verdict", "Before", "Now", "Change", "Between"].map(
+    (text) => `<th scope="col">${text}</th>`,
+  );
+  const sentences = [
+    `Compared with ${before}.`,
+    ...(rows.length === 0 ? ["The runs have no place in common."] : summaryOf(changes)),
+    ...lost.map(({ place, kind }) => `${place} ${kind} has no times in this run.`),
+  ];
+  return `<section>
+<h2>Comparison</h2>
+<p>${escapeHtml(sentences.join(" "))}</p>
+${rows.length === 0 ? "" : `<div class="scroll"><table><thead><tr>${heads.join("")}</tr></thead><tbody>${rows.join("")}</tbody></table></div>`}
+</section>`;
 }
 
 function mapSection(report: LatencyReport, parts: PageParts, unplaced: readonly PlaceReport[]): string {

@@ -12,14 +12,16 @@ export interface ProbePlace {
   readonly from?: string;
   readonly name: string;
   readonly place?: Coordinates;
+  /** The local run's origin that serves the measured URL here, and the path that it gets if the route rewrites it. */
+  readonly origin?: { readonly name: string; readonly path?: string | undefined };
 }
 
 /** The measuring machine, for deployments that place clients by their real address. */
 export const HERE: ProbePlace = { name: "here" };
 
-const city = (name: string, latitude: number, longitude: number): ProbePlace => ({
+const city = (name: string, country: string, latitude: number, longitude: number): ProbePlace => ({
   name,
-  from: `${latitude},${longitude}`,
+  from: `${latitude},${longitude} ${country}`,
   place: { latitude, longitude },
 });
 
@@ -28,17 +30,17 @@ const city = (name: string, latitude: number, longitude: number): ProbePlace => 
  * represent its clients.
  */
 export const PLACE_OF_REGION: Readonly<Record<RegionId, ProbePlace>> = {
-  wnam: city("Seattle", 47.61, -122.33),
-  enam: city("Toronto", 43.65, -79.38),
-  sam: city("Buenos Aires", -34.6, -58.38),
-  weur: city("London", 51.51, -0.13),
-  eeur: city("Kyiv", 50.45, 30.52),
-  apac: city("Sapporo", 43.06, 141.35),
-  oc: city("Auckland", -36.85, 174.76),
-  afr: city("Nairobi", -1.29, 36.82),
-  me: city("Mumbai", 19.08, 72.88),
-  "apac-ne": city("Taipei", 25.03, 121.57),
-  "apac-se": city("Jakarta", -6.21, 106.85),
+  wnam: city("Seattle", "US", 47.61, -122.33),
+  enam: city("Toronto", "CA", 43.65, -79.38),
+  sam: city("Buenos Aires", "AR", -34.6, -58.38),
+  weur: city("London", "GB", 51.51, -0.13),
+  eeur: city("Kyiv", "UA", 50.45, 30.52),
+  apac: city("Sapporo", "JP", 43.06, 141.35),
+  oc: city("Auckland", "NZ", -36.85, 174.76),
+  afr: city("Nairobi", "KE", -1.29, 36.82),
+  me: city("Mumbai", "IN", 19.08, 72.88),
+  "apac-ne": city("Taipei", "TW", 25.03, 121.57),
+  "apac-se": city("Jakarta", "ID", -6.21, 106.85),
 };
 
 /** The result of parsing a list of places. */

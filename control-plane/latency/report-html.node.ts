@@ -3,13 +3,13 @@
 import { readFile } from "node:fs/promises";
 import { worldOutline } from "../../config/runtime/world/world-outline.node.ts";
 import { packageFile } from "../package/locations.node.ts";
-import { drawPage } from "./page.ts";
+import { type ComparedRun, drawPage } from "./page.ts";
 import type { LatencyReport } from "./report.ts";
 
 const MAP = { width: 1060, height: 500 };
 
 /** The report as one self-contained HTML page. */
-export async function reportHtml(report: LatencyReport): Promise<string> {
+export async function reportHtml(report: LatencyReport, compared?: ComparedRun): Promise<string> {
   const style = await readFile(packageFile("control-plane/latency/page.css"), "utf8");
-  return drawPage(report, { style, outline: worldOutline(MAP.width, MAP.height), map: MAP });
+  return drawPage(report, { style, outline: worldOutline(MAP.width, MAP.height), map: MAP, compared });
 }

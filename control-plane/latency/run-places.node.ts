@@ -2,6 +2,7 @@
 
 import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
 import { isRegionId, REGION_IDS, REGIONS } from "../../config/runtime/world/regions.ts";
+import type { ApiExplanation } from "../api/observe/explanation.ts";
 import { ROUTES } from "../api/routes.ts";
 import { missingPlaces } from "../deploy/checks/missing-place.ts";
 import { loadConfiguration } from "../local/prepare/configuration.node.ts";
@@ -13,22 +14,55 @@ import { PLACE_OF_REGION, type ProbePlace } from "./places.ts";
 export const defaultPlaces = (run: RunRecord | undefined): ProbePlace[] =>
   REGION_IDS.filter((id) => run === undefined || run.regions[id] !== undefined).map((id) => PLACE_OF_REGION[id]);
 
-/**
- * Looks up coordinates of places given by country or address, as the deployment's `explain` reports them. Without
- * an answer they stay unknown, and the map omits them.
- */
-export async function locate(places: readonly ProbePlace[], url: URL, client: ApiClient): Promise<ProbePlace[]> {
-  const located: ProbePlace[] = [];
-  for (const place of places) {
-    if (place.place !== undefined || place.from === undefined) {
-      located.push(place);
-      continue;
-    }
-    const answer = await client.ask(ROUTES.explain, { query: { url: url.origin, from: place.from } });
-    const isLocated = answer.kind === "answer" && answer.value.client.source !== "region";
-    located.push(isLocated ? { ...place, place: answer.value.client.coordinates } : place);
-  }
-  return located;
+/** Explanations that are requested at once. Each waits for all regions. */
+const CONCURRENT_EXPLANATIONS = 6;
+
+/** A place, and how the measured URL is served there, if the control API has said so. */
+export interface ExplainedPlace {
+  readonly place: ProbePlace;
+  readonly served?: ApiExplanation;
+}
+
+/** Asks `explain` about each place. Without an answer a country has no coordinates, and the map omits it. */
+export async function explainPlaces(
+  places: readonly ProbePlace[],
+  url: string,
+  client: ApiClient,
+  target: "local-run" | "other",
+): Promise<ExplainedPlace[]> {
+  const explain = async (place: ProbePlace): Promise<ExplainedPlace> => {
+    if (target === "other" && place.place !== undefined) return { place };
+    const answer = await client.ask(ROUTES.explain, { query: { url, from: place.from } });
+    if (answer.kind === "failed") return { place };
+    const { source, coordinates } = answer.value.client;
+    const located = source === "region" ? place : { place: coordinates, ...place };
+    // The control API may belong to another CDN than the one that is measured.
+    return target === "other" ? { place: located } : { place: located, served: answer.value };
+  };
+  const explained: ExplainedPlace[] = [];
+  for (let at = 0; at < places.length; at += CONCURRENT_EXPLANATIONS)
+    explained.push(...(await Promise.all(places.slice(at, at + CONCURRENT_EXPLANATIONS).map(explain))));
+  return explained;
+}
+
+/** Whether Meridian refuses or redirects a place's visitors, and may serve those of another country. */
+export const isTurnedAway = ({ served }: ExplainedPlace): boolean =>
+  served?.edgeAnswer !== undefined && served.byCountry?.some((rule) => rule !== "key") === true;
+
+/** The places whose times say nothing about real visitors, because of rules by country. */
+export function notesOnCountries(places: readonly ExplainedPlace[]): string[] {
+  const names = (test: (one: ExplainedPlace) => unknown): string =>
+    places
+      .filter(test)
+      .map(({ place }) => place.name)
+      .join(", ");
+  const away = names(isTurnedAway);
+  const without = names(({ served }) => served?.byCountry && served.client.country === undefined);
+  return [
+    away &&
+      `This URL has rules by country, and Meridian refuses or redirects ${away}. Name the countries that it serves with --places.`,
+    without && `This URL has rules by country, but no country is known for ${without}. Name countries with --places.`,
+  ].filter((note) => note !== "");
 }
 
 /** What the times of a local run assume about its origin's distance. */

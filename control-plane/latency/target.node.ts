@@ -3,6 +3,7 @@
 
 import { MEASURING_HEADERS } from "../../config/runtime/metrics/measuring-agent.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
+import type { ProbePlace } from "./places.ts";
 import { Prober } from "./probe.node.ts";
 import type { ProbeFailure } from "./summary.ts";
 
@@ -22,19 +23,20 @@ export type MeasurementTarget =
 const FAR_APART = ["35.68,139.69", "-26.2,28.05", "39.04,-77.49"];
 
 /**
- * Probes `path` from three places. If they are answered from different regions, the deployment accepts places. One with
- * a single region cannot be distinguished from one that uses addresses, and counts as `here`.
+ * Probes `path` from three places and from `places`. If they are answered from different regions, or only some are
+ * refused, the deployment accepts places. Otherwise one with a single region counts as `here`.
  */
 export async function inspectTarget(
   origin: string,
   path: string,
   timeoutMillis: number = INSPECT_TIMEOUT_MILLIS,
+  { places = [], host }: { readonly places?: readonly ProbePlace[]; readonly host?: string | undefined } = {},
 ): Promise<MeasurementTarget> {
   // At once, so that a silent target is reported after one timeout.
   const results = await Promise.all(
-    FAR_APART.map(async (from) => {
+    [...places.flatMap(({ from }) => from ?? []), ...FAR_APART].map(async (from) => {
       const prober = new Prober(origin, { ...LATENCY_LIMITS, probeTimeoutMillis: timeoutMillis });
-      const result = await prober.probe(path, { ...MEASURING_HEADERS, "meridian-from": from });
+      const result = await prober.probe(path, { ...MEASURING_HEADERS, ...(host && { host }), "meridian-from": from });
       await prober.close();
       return result;
     }),
@@ -43,5 +45,5 @@ export async function inspectTarget(
   const failure = results.find((result) => result.kind === "failed");
   if (answered.length === 0 && failure !== undefined) return { kind: "unusable", failure };
   const regions = new Set(answered.flatMap(({ observation }) => observation.region ?? []));
-  return { kind: regions.size > 1 ? "placed" : "here" };
+  return { kind: regions.size > 1 || failure?.status === 403 ? "placed" : "here" };
 }

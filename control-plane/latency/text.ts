@@ -2,6 +2,7 @@
 
 import { HIT_SOURCES } from "../../config/runtime/metrics/hit-source.ts";
 import type { Millis } from "../../config/runtime/units.ts";
+import type { QuantileChange } from "./compare/compare.ts";
 import { hitShare } from "./notes.ts";
 import type { ProbeKind } from "./plan.ts";
 import type { LatencyReport, Series } from "./report.ts";
@@ -50,4 +51,29 @@ function median(values: readonly number[]): number | undefined {
   const upper = Math.floor(sorted.length / 2);
   const lower = sorted.length % 2 === 0 ? upper - 1 : upper;
   return ((sorted[lower] as number) + (sorted[upper] as number)) / 2;
+}
+
+/** What a comparison has found, in sentences. */
+export function summaryOf(changes: readonly QuantileChange[]): string[] {
+  // Without any range a great change would look the same as none.
+  if (changes.every(({ least, most }) => least === null && most === null)) {
+    return ["The runs have too few samples to tell a change from chance: measure both with more (--samples)."];
+  }
+  const clear = changes.filter(({ verdict }) => verdict !== "unclear").length;
+  return [
+    clear === 0 ? "No clear change." : `${clear} of ${changes.length} changes are clear.`,
+    "All true changes are within their ranges with a probability of 95 %, if nothing but chance differs between the runs.",
+  ];
+}
+
+/** `-3 % to +12 %`; a missing end is `?`. */
+export function rangeOf({ least, most }: QuantileChange): string {
+  const [from, to] = [least, most].map((end) => (end === null ? "?" : percent(end.after / end.before)));
+  return `${from} to ${to}`;
+}
+
+/** The ratio 1.12 as `+12 %`. */
+export function percent(ratio: number): string {
+  const change = Math.round((ratio - 1) * 100);
+  return `${change > 0 ? "+" : ""}${change} %`;
 }

@@ -457,7 +457,7 @@ async function openDoors(run: Launched, findAddress: Awaited<ReturnType<typeof o
     if (handed.kind !== "abandoned") plan.options.onActivity?.(activityOf(request, handed, took));
     run.recheck?.(handed);
   });
-  const origin = (): DirectOrigin => directOrigin(run.plan.config);
+  const origin = (name?: string, host?: string): DirectOrigin => directOrigin(run.plan.config, name, host);
   cluster.addresses = {
     frontDoor: await open(frontDoor, plan.ports.frontDoor, "front door"),
     control: await open(createControlDoor(surroundings, cluster.hearControl), plan.ports.control, "control API"),
@@ -477,11 +477,12 @@ function activityOf(
   return { kind: "request", method, target, status: handed.status, took, cacheStatus, code };
 }
 
-/** The origin that the direct door leads to: that of the last route, which should match everything. */
-function directOrigin(config: Config): DirectOrigin & EmulatedOrigin {
-  const origin = config.origins[config.routes.at(-1)?.origin ?? ""] ?? Object.values(config.origins)[0];
+/** The origin that the direct door leads to: by default that of the last route, which should match everything. */
+function directOrigin(config: Config, name = "", clientHost?: string): DirectOrigin & EmulatedOrigin {
+  const chosen = Object.hasOwn(config.origins, name) ? name : config.routes.at(-1)?.origin;
+  const origin = config.origins[chosen ?? ""] ?? Object.values(config.origins)[0];
   if (origin === undefined) throw new CannotLaunch(2, "the configuration has no origin");
-  const host = origin.host === "client" ? undefined : origin.host;
+  const host = origin.host === "client" ? clientHost : origin.host;
   return { url: new URL(origin.url), host, ...emulatedOrigin(config, origin) };
 }
 

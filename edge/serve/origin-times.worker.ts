@@ -10,7 +10,7 @@ import type { OriginTimes, RegionTimes } from "../../config/node/probe-facts.ts"
 import { now } from "../../config/runtime/timers.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { originBinding } from "../../config/schema/origin-binding.ts";
-import { shieldedOrigins } from "../../config/schema/places.ts";
+import { isServerOf, shieldedOrigins } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { shieldRegions } from "../route/shields.ts";
 import { WorkerPorts } from "./ports.worker.ts";
@@ -74,9 +74,9 @@ async function takeTurns(
 }
 
 /** A host of the deployment whose visitors reach this origin. Another origin's host must not get this one's secret. */
-function siteOf(name: string, { routes }: Config, sites: readonly string[]): string | undefined {
+function siteOf(name: string, { routes, origins }: Config, sites: readonly string[]): string | undefined {
   const originOf = (site: string): string | undefined =>
     routes.findLast(({ match }) => match.hosts?.some((host) => coversHost({ pattern: host }, site)))?.origin ??
     routes.findLast(({ match }) => match.hosts === undefined)?.origin;
-  return sites.find((site) => !site.startsWith("*") && originOf(site) === name);
+  return sites.find((site) => !site.startsWith("*") && isServerOf(originOf(site) ?? "", name, { origins }));
 }

@@ -1,7 +1,7 @@
 // The answer of `GET /v1/explain`: where and how a request would be served, and what each region has stored for it.
 
 import * as z from "zod";
-import { NOT_COPIED_BECAUSE } from "../../../config/runtime/explanation.ts";
+import { COUNTRY_RULES, NOT_COPIED_BECAUSE } from "../../../config/runtime/explanation.ts";
 import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { EXAMPLES } from "../examples.ts";
 import { adviceListSchema } from "./advice-schema.ts";
@@ -133,6 +133,10 @@ export const explanationSchema = z
       description:
         "The only node that contacts the origin for this key; absent if the edge sends the request straight to the origin",
     }),
+    byCountry: z
+      .array(z.enum(COUNTRY_RULES))
+      .optional()
+      .meta({ description: "What the client's country decides for this URL; absent if nothing" }),
     origin: namedOrigin,
     originPath: z
       .string()

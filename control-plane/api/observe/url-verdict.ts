@@ -44,6 +44,14 @@ export const isFailing = (row: Row): boolean => failuresOf(row) > (row.status >=
 
 /** The verdict. `formatSeconds` words a length of time. */
 export function urlVerdictOf(explanation: ApiExplanation, formatSeconds: (seconds: number) => string): UrlVerdict {
+  const verdict = verdictForClient(explanation, formatSeconds);
+  const { byCountry, client } = explanation;
+  if (byCountry === undefined) return verdict;
+  const where = client.country === undefined ? "without a country" : `in ${client.country}`;
+  return { ...verdict, sentence: `${verdict.sentence} (For a visitor ${where}.)` };
+}
+
+function verdictForClient(explanation: ApiExplanation, formatSeconds: (seconds: number) => string): UrlVerdict {
   const { edgeAnswer, regions, cause, mode, route, method, key, live, recentCause } = explanation;
   if (edgeAnswer !== undefined) {
     const { status, text } = edgeAnswer;

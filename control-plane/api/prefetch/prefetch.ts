@@ -84,12 +84,19 @@ export function lineOf({ url, region }: Visit, warmed: Warmed): PrefetchLine {
 }
 
 /** Why browsers may miss the cache after this visit; undefined if they get a hit. */
-function whyNotWarm({ stored, cause, onlyLanguage }: Extract<Warmed, { kind: "answered" }>): string | undefined {
+function whyNotWarm({
+  stored,
+  cause,
+  onlyLanguage,
+  lacksCountry,
+}: Extract<Warmed, { kind: "answered" }>): string | undefined {
   if (stored === false) {
     if (cause === undefined) return "no fresh response was stored";
     const { text, advice = "" } = explainCause(cause);
     return `not stored: ${text}. ${advice}`.trimEnd();
   }
+  if (lacksCountry)
+    return "it is cached by country, and was warmed for a visitor without one: repeat this for each country, as with --from DE";
   return onlyLanguage && `it varies by Accept-Language, and is warm only for browsers that send ${onlyLanguage}`;
 }
 

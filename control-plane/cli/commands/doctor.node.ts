@@ -5,6 +5,7 @@
 import type { Command } from "commander";
 import { allRoutes, openOrigins } from "../../../config/deployment/platform-settings.ts";
 import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
+import { countryPlace } from "../../../config/runtime/world/country-places.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import type { Diagnosis } from "../../api/observe/diagnosis.ts";
 import { ROUTES } from "../../api/routes.ts";
@@ -35,6 +36,7 @@ import { doctorText } from "../text/doctor-text.node.ts";
 interface DoctorOptions extends CommonOptions {
   readonly config?: string;
   readonly url?: string;
+  readonly from?: string;
   readonly cookie?: string;
   readonly verbose?: boolean;
 }
@@ -54,6 +56,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       .description("check this machine, the configuration and a running CDN, and compare the site with its origin")
       .option("--config <file>", `configuration file (default: ${CONFIG_NAME})`)
       .option("--url <url>", "the first page to compare, as a URL or a path (default: where init looked, or /)")
+      .option("--from <country>", "the visitors' country; for a deployment, the one that this machine is in")
       .option("--cookie <name=value>", "also compare as the user whose login cookie this is (default: MERIDIAN_COOKIE)")
       .option("--verbose", "also show what each check that is in order has found"),
   )
@@ -80,6 +83,9 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   if (page !== undefined && !/^\/(?![/\\])/.test(page) && !(/^https?:\/\//.test(page) && URL.canParse(page))) {
     command.error(`error: --url takes an http or https URL, or a path such as /shop/, not "${page}"`);
   }
+  const country = options.from?.toUpperCase();
+  if (country !== undefined && countryPlace(country) === undefined)
+    command.error(`error: --from takes a country's code, such as DE, not "${options.from}"`);
   const cookies = givenCookies(command, options, terminal);
   const client = connect(command, options, terminal);
   const begin = (what: string): void => {
@@ -111,7 +117,16 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const purges = [...(tops === undefined ? [] : checkRefusedPurges(tops)), ...webhooks];
   begin("the site with and without Meridian");
   const ownRun = run?.control === client.api ? run : undefined;
-  const sources = { client, configuration, run: ownRun, page, cookies, tops, environment: terminal.environment };
+  const sources = {
+    client,
+    configuration,
+    run: ownRun,
+    page,
+    country,
+    cookies,
+    tops,
+    environment: terminal.environment,
+  };
   const visited = answer.kind === "answer" ? await siteFacts(sources) : NO_CDN;
   const advice = adviceOnSite(visited);
   const site = checkSite(visited, advice);

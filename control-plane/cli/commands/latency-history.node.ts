@@ -4,12 +4,11 @@ import type { Command } from "commander";
 import { millis } from "../../../config/runtime/units.ts";
 import { type LatencyTrend, readHistory, trendsOf } from "../../latency/history/history.ts";
 import { historyFile, readHistoryFile } from "../../latency/history/history-file.node.ts";
-import { formatMillis } from "../../latency/text.ts";
+import { formatMillis, percent } from "../../latency/text.ts";
 import type { CommonOptions } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { wholeNumber } from "../option-values.node.ts";
 import type { Terminal } from "../terminal.node.ts";
-import { percent } from "../text/comparison-text.node.ts";
 import { drawTable, right } from "../text/table.node.ts";
 
 /** Runs in a line of the history: more than a wide terminal has columns. */

@@ -46,6 +46,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       )
       .option("--path <path>", "path and optional query to request (default: /)")
       .option("--url <url>", "the deployment to measure (default: the local run's front door, http://127.0.0.1:8787)")
+      .option("--host <host>", "the Host header, for a local run with routes by host")
       .option(
         "--direct <url>",
         "the origin without the CDN, for comparison (default: the local run's path to its origin)",

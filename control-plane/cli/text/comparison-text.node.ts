@@ -3,7 +3,7 @@
 import { millis } from "../../../config/runtime/units.ts";
 import type { QuantileChange, RunComparison } from "../../latency/compare/compare.ts";
 import type { SlowdownLimit } from "../../latency/compare/slowdown-limit.ts";
-import { formatMillis } from "../../latency/text.ts";
+import { formatMillis, percent, rangeOf, summaryOf } from "../../latency/text.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { drawTable, right } from "./table.node.ts";
 
@@ -37,30 +37,6 @@ export function comparisonText({ changes, lost }: RunComparison, before: string,
     ...summaryOf(changes),
     ...lost.map(({ place, kind }) => colours.yellow(`Note: ${place} ${kind} has no times in this run.`)),
   ].join("\n");
-}
-
-function summaryOf(changes: readonly QuantileChange[]): string[] {
-  // Without any range a great change would look the same as none.
-  if (changes.every(({ least, most }) => least === null && most === null)) {
-    return ["The runs have too few samples to tell a change from chance: measure both with more (--samples)."];
-  }
-  const clear = changes.filter(({ verdict }) => verdict !== "unclear").length;
-  return [
-    clear === 0 ? "No clear change." : `${clear} of ${changes.length} changes are clear.`,
-    "All true changes are within their ranges with a probability of 95 %, if nothing but chance differs between the runs.",
-  ];
-}
-
-/** `-3 % to +12 %`; a missing end is `?`. */
-function rangeOf({ least, most }: QuantileChange): string {
-  const [from, to] = [least, most].map((end) => (end === null ? "?" : percent(end.after / end.before)));
-  return `${from} to ${to}`;
-}
-
-/** The ratio 1.12 as `+12 %`. */
-export function percent(ratio: number): string {
-  const change = Math.round((ratio - 1) * 100);
-  return `${change > 0 ? "+" : ""}${change} %`;
 }
 
 /** Why the build fails: the limit, and what exceeds it. */

@@ -126,6 +126,10 @@ function wayOf(explanation: ApiExplanation, now: number, { colours }: Terminal):
 /** What may make the verdict wrong. */
 function caveatsOf(explanation: ApiExplanation, { colours }: Terminal): Step[] {
   const steps: Step[] = [];
+  if (explanation.byCountry && explanation.client.country === undefined) {
+    const what = `decides the ${explanation.byCountry.join(" and the ")}, and real visitors have one: name it, as in --from DE`;
+    steps.push(["country", colours.yellow(what)]);
+  }
   if (explanation.varyWithheld) {
     const fields = explanation.varyWithheld.join(", ");
     const what = `${fields}: responses of this route vary by it, but the origin does not receive it.`;

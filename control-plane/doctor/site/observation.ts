@@ -26,6 +26,8 @@ export interface UrlPlan {
   readonly originFields: Readonly<Record<string, string>>;
   /** Fields that its visitors send besides a browser's, with guessed values. One of them may be what fills lack. */
   readonly visitorFields?: Readonly<Record<string, string>>;
+  /** The country selects its route or key, and the doctor's visitors have none. */
+  readonly lacksCountry?: boolean | undefined;
   /** Why the origin is not asked directly, and how to change that. Without advice, there is nothing to compare. */
   readonly notDirect?: { readonly reason: string; readonly advice?: string };
 }
@@ -79,3 +81,9 @@ const LOOPBACK = ["localhost", "127.0.0.1", "[::1]", "0.0.0.0"];
 /** Whether another server than Meridian has answered at the site's address. */
 export const isServedElsewhere = ({ through: [[first]] }: ObservedUrl): boolean =>
   first !== undefined && first.fields["meridian-request-id"] === undefined;
+
+/** The codes with which the action `access` refuses a visitor. */
+export const ACCESS_REFUSALS: readonly string[] = ["not-allowed", "country-denied", "address-denied"];
+
+/** What to do if `access` refuses the doctor's visitors. */
+export const ACCESS_ADVICE = "Name an admitted country with --from. A deployment must also admit this machine";

@@ -24,7 +24,14 @@ import { hitAdvice, type KnownSite } from "./hit-advice.ts";
 import { longLifetimes } from "./lifetimes.ts";
 import { checkLogin, isLoginCompared, type LoginFacts } from "./login-checks.ts";
 import { adviceResult, hasHits, missesOf } from "./misses.ts";
-import { hostAtOrigin, hostsOfSite, isServedElsewhere, type ObservedUrl } from "./observation.ts";
+import {
+  ACCESS_ADVICE,
+  ACCESS_REFUSALS,
+  hostAtOrigin,
+  hostsOfSite,
+  isServedElsewhere,
+  type ObservedUrl,
+} from "./observation.ts";
 import { sharedTokens } from "./shared-tokens.ts";
 
 export type SiteFacts =
@@ -45,9 +52,18 @@ const isComparedPage = (observed: ObservedUrl): boolean =>
   isComparable(observed) &&
   observed.direct[0].slice(1).every(({ status }) => status < 300);
 
+const isRefused = ({ through }: ObservedUrl): boolean =>
+  through[0].some(({ fields }) => ACCESS_REFUSALS.includes(fields["meridian-error"] ?? ""));
+
+const WITHOUT_COUNTRY = warning(
+  "site country",
+  "the response depends on the country, and the comparison was made without one",
+  "Name the country, as in --from DE",
+);
+
 /** What was asked for and not compared: a page, or the login of a given cookie. Undefined if nothing is missing. */
 export function whatWasNotCompared(facts: SiteFacts): "page" | "login" | undefined {
-  if (facts.kind === "not-compared" || isServedElsewhere(facts.urls[0])) return "page";
+  if (facts.kind === "not-compared" || isServedElsewhere(facts.urls[0]) || isRefused(facts.urls[0])) return "page";
   // Guests may well be refused the page that the user has named.
   if (facts.login !== undefined) return isLoginCompared(facts.login) ? undefined : "login";
   return facts.urls.some(isComparedPage) ? undefined : "page";
@@ -69,7 +85,12 @@ export function checkSite(facts: SiteFacts, advice: readonly Advice[] = adviceOn
     const remedy = "Point its DNS record at the Worker, or name the site with --url";
     return [warning("site", `nothing was compared: ${urls[0].url.origin} is not served by Meridian`, remedy)];
   }
+  if (isRefused(urls[0])) {
+    const detail = `nothing was compared: the access rule of the route ${urls[0].plan.route.name} refuses this visitor`;
+    return [warning("site", detail, ACCESS_ADVICE)];
+  }
   const findings = grouped(urls, (observed) => [
+    ...(observed.plan.lacksCountry ? [WITHOUT_COUNTRY] : []),
     ...gapsOf(observed),
     ...loopFrom(observed, urls),
     ...originNamesIn(observed),
@@ -271,7 +292,7 @@ function deadEnd(observed: ObservedUrl, urls: readonly ObservedUrl[]): CheckResu
   const [last, target] = [through[0].at(-1), lastTarget(observed)];
   const isReported =
     observed.faults.direct !== undefined || [...differencesOf(observed), ...originNamesIn(observed)].length > 0;
-  if (last === undefined || isThrottled(last) || isReported) return [];
+  if (last === undefined || isThrottled(last) || isRefused(observed) || isReported) return [];
   const advice = `Check url and host in origins.${plan.route.origin}: the origin gets Host: ${hostAtOrigin(observed)}. Or choose another first page with --url`;
   if (target !== undefined && target.origin !== url.origin) {
     return [warning("site redirects", `the first page redirects to ${target.origin}, away from ${url.origin}`, advice)];

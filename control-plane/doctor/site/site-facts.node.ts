@@ -12,7 +12,7 @@ import { actionsSchema } from "../../../config/schema/action-schema.ts";
 import { withFramework } from "../../../config/schema/frameworks.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { type Config, type Origin, type Route, routeSchema } from "../../../config/schema/schema.ts";
-import { withSiteActions } from "../../../config/schema/site-actions.ts";
+import { layersOf, withSiteActions } from "../../../config/schema/site-actions.ts";
 import type { TopsAnswer } from "../../api/observe/top.ts";
 import { ROUTES } from "../../api/routes.ts";
 import type { RunRecord } from "../../local/state/state-files.ts";
@@ -24,7 +24,7 @@ import { firstPathOf } from "../first-path.ts";
 import type { LoginFacts } from "./login-checks.ts";
 import { withoutSecrets } from "./login-cookie.ts";
 import { checkForms } from "./login-origin.ts";
-import { isServedElsewhere, type ObservedUrl, type UrlPlan } from "./observation.ts";
+import { ACCESS_ADVICE, ACCESS_REFUSALS, isServedElsewhere, type ObservedUrl, type UrlPlan } from "./observation.ts";
 import type { SiteFacts } from "./site-checks.ts";
 import { visitorFieldsFor } from "./visitor-fields.ts";
 import { type WalkPorts, walkAsGuests, walkAsUser } from "./walk.ts";
@@ -36,6 +36,8 @@ export interface SiteSources {
   readonly run: RunRecord | undefined;
   /** The first page to request, as an absolute URL or a path. The default is a page of the last route's origin. */
   readonly page: string | undefined;
+  /** The visitors' country. Only a local run accepts it from a request. */
+  readonly country?: string | undefined;
   /** The cookies of a logged-in user, as `name=value` pairs. */
   readonly cookies?: readonly string[] | undefined;
   readonly environment: Readonly<NodeJS.ProcessEnv>;
@@ -63,11 +65,13 @@ export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
   // A local run has no TLS.
   if (door !== undefined) start.protocol = "http:";
   const { cookies } = sources;
+  const country = sources.country ?? (door && admittedCountry(await planOf(start, settings, sources)));
   const ports: WalkPorts = {
     cdn: door ?? start.origin,
-    plan: (url) => planOf(url, settings, sources),
+    plan: (url) => planOf(url, settings, { ...sources, country }),
     get: async (request) => {
-      const response = await fetchResponse(request);
+      const from = request.server === door && country !== undefined && { "meridian-from": country };
+      const response = await fetchResponse({ ...request, fields: { ...request.fields, ...from } });
       return "status" in response ? withoutSecrets(response, cookies ?? []) : response;
     },
     now: () => epochMillis(Date.now()),
@@ -84,6 +88,15 @@ export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
   const differingCookies = sources.tops?.cookies?.filter(({ different }) => different > 0);
   const routes = settings.routes.map(withFramework);
   return { kind: "observed", urls, login, routes, differingCookies, lastPurgeAt, forms, traffic: sources.tops };
+}
+
+/** A country that the route admits, if it admits only some. */
+function admittedCountry(plan: UrlPlan | undefined): string | undefined {
+  const { site, route } = plan ? layersOf(plan.route) : {};
+  const rules = [site, route].flatMap((actions) => actions?.access || []);
+  const isAdmitted = (code: string): boolean =>
+    rules.every(({ allow, deny }) => (!allow || allow.countries?.includes(code)) && !deny?.countries?.includes(code));
+  return rules.flatMap(({ allow }) => allow?.countries ?? []).find((code) => code !== "XX" && isAdmitted(code));
 }
 
 /** Requests the pages again as a logged-in user. `isKnown` says whether an origin is named on this machine too. */
@@ -178,7 +191,8 @@ async function planOf(
   { origins, routes }: RunningSettings,
   sources: SiteSources,
 ): Promise<UrlPlan | undefined> {
-  const answer = await sources.client.ask(ROUTES.explain, { query: { url: url.href } });
+  const { country } = sources;
+  const answer = await sources.client.ask(ROUTES.explain, { query: { url: url.href, from: country } });
   if (answer.kind === "failed") return undefined;
   const {
     edgeAnswer,
@@ -188,9 +202,17 @@ async function planOf(
   const [route, origin] = [routes.find((each) => each.name === answer.value.route), origins[name]];
   if (route === undefined || origin === undefined) return undefined;
   const visitorFields = visitorFieldsFor(url, sources.tops?.advice ?? []);
-  const plan = { route, origin, originPath, originFields: fieldsOfRoute(route, url), visitorFields };
+  const originFields = { ...fieldsOfRoute(route, url, country), ...(country && { "meridian-country": country }) };
+  const lacksCountry = country === undefined && answer.value.byCountry?.some((rule) => rule !== "access");
+  const plan = { route, origin, originPath, originFields, visitorFields, lacksCountry };
   const notDirect = (reason: string, advice?: string): UrlPlan => ({ ...plan, notDirect: { reason, advice } });
-  if (edgeAnswer !== undefined) return notDirect(`the route ${route.name} answers by itself (${edgeAnswer.reason})`);
+  if (edgeAnswer !== undefined) {
+    const isByCountry = answer.value.byCountry?.includes("access") && ACCESS_REFUSALS.includes(edgeAnswer.reason);
+    return notDirect(
+      `the route ${route.name} answers by itself (${edgeAnswer.reason})`,
+      isByCountry ? ACCESS_ADVICE : undefined,
+    );
+  }
   const { configuration } = sources;
   if (
     origin.s3 !== undefined ||
@@ -206,10 +228,13 @@ async function planOf(
   return notDirect(`the origin ${name} expects a secret`, advice);
 }
 
-/** The constant headers that a route adds, and `X-Forwarded-Proto` for an origin that leaves TLS to the CDN. */
-function fieldsOfRoute({ actions }: Route, { protocol }: URL): UrlPlan["originFields"] {
+/** The constants and the country that a route adds, and `X-Forwarded-Proto` for an origin that leaves TLS to the CDN. */
+function fieldsOfRoute({ actions }: Route, { protocol }: URL, country: string | undefined): UrlPlan["originFields"] {
   const added = Object.entries({ ...actions?.request?.add, ...actions?.request?.set });
-  const constant = added.flatMap(([name, value]) => (typeof value === "string" ? [[name.toLowerCase(), value]] : []));
+  const constant = added.flatMap(([name, value]) => {
+    const text = typeof value === "object" && "client" in value && value.client === "country" ? country : value;
+    return typeof text === "string" ? [[name.toLowerCase(), text]] : [];
+  });
   return { ...(protocol === "https:" && { "x-forwarded-proto": "https" }), ...Object.fromEntries(constant) };
 }
 

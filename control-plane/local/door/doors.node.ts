@@ -130,18 +130,22 @@ export interface DirectOrigin {
   readonly place: Coordinates | undefined;
 }
 
-/** The door to the origin without the CDN, at the client's own distance. */
-export function createDirectDoor(surroundings: Surroundings, origin: () => DirectOrigin): Server {
+/** The door to the origin without the CDN, at the client's own distance. `Meridian-Origin` may name the origin. */
+export function createDirectDoor(
+  surroundings: Surroundings,
+  origin: (name?: string, clientHost?: string) => DirectOrigin,
+): Server {
   return createDoor({
     name: "meridian-direct-door",
     choose: (request) => {
-      const { url, host = url.host, place } = origin();
+      const name = request.headers["meridian-origin"]?.toString();
+      const { url, host = url.host, place } = name ? origin(name, request.headers.host) : origin();
       const secure = url.protocol === "https:";
       const roundTrip = roundTripOf(surroundings, placeOf(request, surroundings), place);
       return {
         targets: [{ host: url.hostname, port: Number(url.port || (secure ? 443 : 80)), secure, roundTrip }],
         fields: [["Host", host]],
-        drop: [...INTERNAL, "meridian-from"],
+        drop: [...INTERNAL, "meridian-from", "meridian-origin"],
       };
     },
   });

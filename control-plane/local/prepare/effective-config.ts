@@ -88,7 +88,14 @@ function originsFor(
   const replaced = inRun.map(([name, whole]): readonly [string, Origin] => {
     if (addresses !== undefined && addresses[name] !== whole.url) return [name, whole];
     // Without `shadow`: that origin is replaced, too, and the site would get the copies of its own requests.
-    const { place: _place, balance: _balance, sticky: _sticky, shadow: _shadow, ...origin } = whole;
+    const {
+      place: _place,
+      balance: _balance,
+      replicas: _replicas,
+      sticky: _sticky,
+      shadow: _shadow,
+      ...origin
+    } = whole;
     return [name, { ...origin, url, backups }];
   });
   return Object.fromEntries([...replaced, ...added]);

@@ -31,7 +31,7 @@ export class FakeDeployment {
       const from = request.headers["meridian-from"]?.toString();
       const url = request.url ?? "";
       this.asked.push({ url, from });
-      const longitude = Number(from?.split(",")[1] ?? (from === "JP" ? 139 : 0));
+      const longitude = Number(from?.split(/[, ]/)[1] ?? (from === "JP" ? 139 : 0));
       const region = behaviour.places && longitude > 60 ? "apac" : "enam";
       const key = `${region} ${behaviour.keepsQuery === false ? url.split("?")[0] : url}`;
       const hit = this.#cached.has(key);

@@ -43,6 +43,10 @@ describe("the default places", () => {
     distances.sort((a, b) => a.away - b.away);
     expect(distances[0]?.other).toBe(id);
     expect(distances[0]?.away).toBeGreaterThan(200);
-    expect(parseMeridianFrom(from ?? "")).toEqual({ kind: "coordinates", coordinates: place });
+    expect(parseMeridianFrom(from ?? "")).toEqual({
+      kind: "coordinates",
+      coordinates: place,
+      country: expect.stringMatching(/^[A-Z]{2}$/),
+    });
   });
 });
