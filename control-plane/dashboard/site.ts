@@ -13,9 +13,17 @@ export interface Choices {
   readonly site: string;
   readonly search: string;
   readonly order: keyof typeof WORST_FIRST;
+  readonly countries: "first" | "all";
 }
 
-export const FIRST_CHOICES: Choices = { hours: "24", content: "all", site: "", search: "", order: "requests" };
+export const FIRST_CHOICES: Choices = {
+  hours: "24",
+  content: "all",
+  site: "",
+  search: "",
+  order: "requests",
+  countries: "first",
+};
 
 /** The highest value comes first. */
 const WORST_FIRST = {

@@ -1,8 +1,9 @@
-// A region's last day, in quarters of an hour: the figures of each minute, and the counts of paths. The present quarter
-// is a part of the ledger, and so costs no write of its own. A finished one gets a row: 96 written and 96 deleted a day.
-// Nothing here has a query or the secret of a link (config/runtime/metrics/tops.ts).
+// A region's last day, in quarters of an hour: the figures of each minute, and the counts of paths and countries. The
+// present quarter is a part of the ledger, and so costs no write of its own. A finished one gets a row: 96 written and 96
+// deleted a day. Nothing here has a query or the secret of a link (config/runtime/metrics/tops.ts).
 
-import type { MeterSample } from "../../config/runtime/metrics/tally.ts";
+import { type Countries, sumCountries } from "../../config/runtime/metrics/country-counts.ts";
+import type { MeterPush, MeterSample } from "../../config/runtime/metrics/tally.ts";
 import { fittingPaths, mergeTops, PATH_LISTS, rankedPaths, type Tops } from "../../config/runtime/metrics/tops.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { type SampleCounts, sumSamples } from "./summary.ts";
@@ -23,6 +24,7 @@ export interface Traffic {
   /** Only spans with a push, oldest first. */
   readonly samples: readonly MeterSample[];
   readonly tops: Pick<Tops, keyof typeof PATH_LISTS>;
+  readonly countries?: Countries;
 }
 
 /** The traffic from `at` on, with a sample for each minute. */
@@ -40,15 +42,19 @@ export const isOver = ({ at }: Quarter, now: EpochMillis): boolean => now >= at 
 /** The present quarter after a push. It changes the lists of `last`, unless that has ended. */
 export function extendQuarter(
   last: Quarter | undefined,
-  { counts, tops = {} }: { readonly counts: SampleCounts; readonly tops?: Tops | undefined },
+  { counts, tops = {}, countries }: { readonly counts: SampleCounts } & Pick<MeterPush, "tops" | "countries">,
   now: EpochMillis,
 ): Quarter {
-  const quarter =
+  const quarter: Quarter =
     last === undefined || isOver(last, now) ? { at: startOfHistory(now, 0), samples: [], tops: {} } : last;
   const { paths = {}, failures = {} } = tops;
   mergeTops(quarter.tops, { paths, failures }, PATH_LISTS.paths);
   const added = { ...counts, at: epochMillis(Math.max(now, quarter.at)) };
-  return { ...quarter, samples: sumSamples([...quarter.samples, added], MINUTE_MILLIS) };
+  return {
+    ...quarter,
+    ...sumCountries([quarter, { countries }]),
+    samples: sumSamples([...quarter.samples, added], MINUTE_MILLIS),
+  };
 }
 
 /** A quarter with as many of its most requested paths as a row has room for. `regulars` win among equals. */
@@ -83,5 +89,6 @@ export function sumTraffic(parts: readonly Traffic[], now: EpochMillis): Traffic
   return {
     samples: [...sumSamples(earlier, QUARTER_MILLIS), ...sumSamples(samples.filter(isRecent), MINUTE_MILLIS)],
     tops: { paths: Object.fromEntries(paths), failures },
+    ...sumCountries(parts),
   };
 }

@@ -90,7 +90,7 @@ export class MeterLedger {
     for (const key of Object.keys(push.deltas.gauges)) if (key in totals.gauges) gaugesAt[key] = now;
     const counts = summarise(push.deltas);
     this.#sample(counts, now);
-    this.#state = { ...this.#state, quarter: extendQuarter(this.#state.quarter, { counts, tops: push.tops }, now) };
+    this.#state = { ...this.#state, quarter: extendQuarter(this.#state.quarter, { ...push, counts }, now) };
     const pageWaits = addPageWaits(this.#state.pageWaits ?? [], push.deltas, now);
     if (pageWaits.length > 0) this.#state = { ...this.#state, pageWaits };
     const held = addHeld(this.#state.held ?? [], push.deltas, now);

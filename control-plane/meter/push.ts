@@ -47,6 +47,9 @@ const topCounts = z.object({
 });
 const topNames = z.record(z.string(), topCounts).exactOptional();
 
+const count = z.number().min(0);
+const countryCounts = z.object({ requests: count, hits: count, millis: count, atEdge: count });
+
 const popularUrl = z.object({
   url: z.string(),
   country: z.string().optional(),
@@ -105,6 +108,7 @@ const pushSchema = z.object({
       failures: topNames,
     })
     .exactOptional(),
+  countries: z.record(z.string(), countryCounts).exactOptional(),
   responses: z.array(edgeResponse).exactOptional(),
   popular: z.array(popularUrl).exactOptional(),
 });

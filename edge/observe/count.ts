@@ -1,6 +1,7 @@
 // What requests add to a tally: the metrics, and the lists of `meridian top`. tally.worker.ts sends it.
 
 import { isAdvised } from "../../config/runtime/causes.ts";
+import { addCountry } from "../../config/runtime/metrics/country-counts.ts";
 import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
 import { type Content, HIT_OUTCOMES } from "../../config/runtime/metrics/metric-catalogue.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
@@ -95,6 +96,12 @@ export class RequestSums {
     if (given?.facts?.confirmed) group.confirmed += 1;
     this.#tally.observe("meridian_time_to_first_byte_seconds", { tier: answered?.by ?? "none" }, toSeconds(took));
     const { admitted } = record.request;
+    addCountry(this.#tally.countries, admitted.kind === "admitted" ? admitted.place.country : undefined, {
+      requests: 1,
+      hits: HIT_OUTCOMES.has(answered?.outcome ?? "error") ? 1 : 0,
+      millis: Math.max(0, took),
+      atEdge: response.region === undefined ? 1 : 0,
+    });
     if (admitted.kind === "admitted" && hasWaitedForPage(record, content))
       this.#tally.observe("meridian_origin_page_wait_seconds", { origin: admitted.route.origin }, toSeconds(took));
   }

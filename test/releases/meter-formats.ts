@@ -125,5 +125,8 @@ export const sample = {
   "fetchedPageSeconds?": "number",
   "timeToFirstByte?": distribution,
 } as const;
-export const traffic = { samples: [sample], tops: paths } as const;
+export const countries = {
+  "[text]": { requests: "number", hits: "number", millis: "number", atEdge: "number" },
+} as const;
+export const traffic = { samples: [sample], tops: paths, "countries?": countries } as const;
 export const quarter = { ...traffic, at: "instant" } as const;

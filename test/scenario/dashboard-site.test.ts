@@ -139,6 +139,19 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     await page.getByRole("img", { name: `Origin requests over time: ${originRequests}, errors 4;` }).waitFor();
   });
 
+  it("shows the visitors' country and its region, beside the map", async () => {
+    const [hits, requests] = [sumOf("hits"), sumOf("requests")];
+    const cells = await page.getByRole("table", { name: "Countries" }).locator("tbody tr > *").allInnerTexts();
+    expect(cells).toEqual([
+      "Germany",
+      `${requests}`,
+      percent(hits, requests),
+      expect.stringMatching(/\d m?s$/),
+      "weur",
+    ]);
+    await page.getByRole("img", { name: /^World map with 1 region/ }).waitFor();
+  });
+
   it("keeps no query", async () => {
     expect(JSON.stringify(await traffic())).not.toMatch(/green|black|q=/);
   });

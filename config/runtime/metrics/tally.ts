@@ -8,6 +8,7 @@ import { setLatest } from "../set-latest.ts";
 import { RecentResponses, type TracedResponse } from "../traced-response.ts";
 import { type EpochMillis, KiB } from "../units.ts";
 import type { RegionId } from "../world/regions.ts";
+import { addCountry, type Countries, type CountryCounts } from "./country-counts.ts";
 import {
   type CounterName,
   type GaugeName,
@@ -36,6 +37,8 @@ const TALLY_SOURCES = 4_096;
 const TALLIED_POPULAR = { urls: 1_000, characters: 96 * KiB };
 /** Characters of popular URLs in a push, for each series that it may have. Twelve series leave room for the longest. */
 const POPULAR_CHARACTERS_PER_SERIES = 200;
+/** Countries in a push, likewise. An edge rarely sees 48 in a second, and they add 3 KB to a header. */
+const COUNTRIES_PER_SERIES = 4;
 
 /** One metric with one set of label values: the name, then the values in the catalogue's order, separated by `|`. */
 export type SeriesKey = string;
@@ -63,6 +66,7 @@ export interface MeterPush extends PushId {
   readonly deltas: Measurements;
   /** What was requested most. */
   readonly tops?: Tops;
+  readonly countries?: Countries;
   /** What a refill may fetch. */
   readonly popular?: readonly PopularUrl[];
   /** Responses of edges in which no shard took part. */
@@ -186,6 +190,7 @@ export class Tally {
   readonly region: RegionId;
   /** What was requested most since the last push. */
   readonly tops: Tops = {};
+  readonly countries = new Map<string, CountryCounts>();
   readonly popular = new PopularUrls(TALLIED_POPULAR);
   /** Responses of edges that wait for a push. They cause none of their own. */
   readonly responses = RecentResponses.byStatus(TALLIED_RESPONSES);
@@ -235,7 +240,7 @@ export class Tally {
   /** Whether a push is due. */
   get dirty(): boolean {
     const series = this.#counters.size + this.#distributions.size + this.#gauges.size;
-    const hasNames = Object.values(this.tops).some((names) => Object.keys(names).length > 0);
+    const hasNames = this.countries.size > 0 || Object.values(this.tops).some((names) => Object.keys(names).length > 0);
     return this.#unacknowledged !== undefined || series > 0 || hasNames || !this.popular.isEmpty;
   }
 
@@ -256,6 +261,7 @@ export class Tally {
     const tops = takeTops(this.tops, Math.ceil(most / 3));
     const responses = this.responses.take(Math.ceil(most / 3));
     const popular = this.popular.take(most * POPULAR_CHARACTERS_PER_SERIES);
+    const countries = taken(this.countries, most * COUNTRIES_PER_SERIES);
     const push: MeterPush = {
       v: 1,
       region: this.region,
@@ -267,6 +273,7 @@ export class Tally {
         gauges: Object.fromEntries(gauges),
       },
       ...(tops && { tops }),
+      ...(countries.length > 0 && { countries: Object.fromEntries(countries) }),
       ...(popular.length > 0 && { popular }),
       ...(responses.length > 0 && { responses }),
     };
@@ -290,10 +297,11 @@ export class Tally {
    * Adds an edge's push, unless it was added before. What is remembered of that ends with the isolate, like the counts
    * themselves.
    */
-  add({ source, sequence, deltas, tops = {}, popular = [], responses = [] }: MeterPush): void {
+  add({ source, sequence, deltas, tops = {}, countries = {}, popular = [], responses = [] }: MeterPush): void {
     if (sequence <= (this.#added.get(source) ?? 0)) return;
     setLatest(this.#added, source, sequence, TALLY_SOURCES);
     mergeTops(this.tops, tops, LIMITS.topNames);
+    for (const [code, counts] of Object.entries(countries)) addCountry(this.countries, code, counts);
     for (const url of popular) this.popular.add(url);
     for (const response of responses) this.responses.add(response);
     for (const [key, by] of Object.entries(deltas.counters)) {

@@ -1,6 +1,6 @@
-// The answer of `GET /v1/traffic`: the site's last hour or day, as totals, as a series, and by URL, with the times of
-// purges and versions. The figures are exact. The counts of a URL are exact on a site with a thousand of them in
-// use, and otherwise a little too low (config/runtime/metrics/tops.ts).
+// The answer of `GET /v1/traffic`: the site's last hour or day, as totals, as a series, by URL and by country, with the
+// times of purges and versions. The figures are exact. The counts of a URL are exact on a site with a thousand of
+// them in use, and otherwise a little too low (config/runtime/metrics/tops.ts).
 
 import * as z from "zod";
 import { explainCause } from "../../../config/runtime/causes.ts";
@@ -59,6 +59,19 @@ const urlSchema = z.strictObject({
   latestClientError: z.strictObject({ at, status: z.int() }).optional(),
 });
 
+const countrySchema = z.strictObject({
+  country: z
+    .string()
+    .regex(/^[A-Z]{2}$/)
+    .meta({ description: "ISO 3166 code, or XX if it is unknown" }),
+  requests: count,
+  hits: count,
+  meanMillis: count.meta({ description: "Time to first byte" }),
+  regions: z.array(z.strictObject({ region: z.enum(REGION_IDS), requests: count })).meta({
+    description: "The regions that served it, the busiest first. An edge's own redirects and refusals may have none",
+  }),
+});
+
 export const trafficSchema = z
   .strictObject({
     sites: z.array(z.string()).meta({
@@ -78,6 +91,7 @@ export const trafficSchema = z
     urls: z.array(urlSchema).meta({
       description: "The most requested first. A token limited to hosts gets only their URLs",
     }),
+    countries: z.array(countrySchema).optional().meta({ description: "Of all hosts, the most requests first" }),
     fault: z.strictObject({ title: z.string(), detail: z.string() }).optional().meta({
       description: "Present if a host's first page fails, or most of its visitors' requests in the last minutes",
     }),
@@ -86,6 +100,7 @@ export const trafficSchema = z
   .meta({ id: "Traffic", example: EXAMPLES.traffic });
 
 export type TrafficAnswer = z.output<typeof trafficSchema>;
+export type CountryTraffic = z.output<typeof countrySchema>;
 type UrlTraffic = TrafficAnswer["urls"][number];
 
 /** The times of a series. */
@@ -98,6 +113,7 @@ export interface Spans {
 export interface TrafficFacts {
   /** Of all regions together. */
   readonly traffic: Traffic;
+  readonly regions: readonly (Traffic & { readonly region: RegionId })[];
   readonly missing: readonly RegionId[];
   readonly purges: readonly EpochMillis[];
   readonly activations: readonly ActivationSummary[];
@@ -146,6 +162,7 @@ export function trafficAnswer(facts: TrafficFacts, token: TokenRecord, hours: nu
       .filter((one) => one.at >= from)
       .map((one) => ({ at: instant(one.at), version: one.version })),
     urls,
+    countries: countriesOf(facts),
     ...(fault && { fault }),
     missing: [...facts.missing],
   };
@@ -198,6 +215,25 @@ function urlsOf({ paths = {}, failures = {} }: Traffic["tops"]): UrlTraffic[] {
     return [{ ...row, latestError: { at: instant(failedAt), status, mainCause: causeOf(failed) } }];
   });
   return rows.sort((a, b) => b.requests - a.requests);
+}
+
+function countriesOf({ traffic, regions }: TrafficFacts): CountryTraffic[] {
+  const regionsServing = (country: string): CountryTraffic["regions"] =>
+    regions
+      .flatMap(({ region, countries }) => {
+        const { requests = 0, atEdge = 0 } = countries?.[country] ?? {};
+        return requests > atEdge ? [{ region, requests: requests - atEdge }] : [];
+      })
+      .sort((a, b) => b.requests - a.requests);
+  return Object.entries(traffic.countries ?? {})
+    .map(([country, { requests, hits, millis }]) => ({
+      country,
+      requests,
+      hits,
+      meanMillis: millis / Math.max(1, requests),
+      regions: regionsServing(country),
+    }))
+    .sort((a, b) => b.requests - a.requests || a.country.localeCompare(b.country));
 }
 
 function causeOf(counts: TopCounts): UrlTraffic["mainCause"] {

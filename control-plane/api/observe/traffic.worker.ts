@@ -15,7 +15,8 @@ export async function trafficFacts(ports: ControlPorts, hours: number): Promise<
   ]);
   const { bodies, missing } = answersIn(meters);
   const traffic = sumTraffic(bodies, ports.now());
-  const facts = { traffic, missing, sites: configuredSites(ports) };
+  const regions = meters.flatMap((meter) => (meter.kind === "answer" ? [{ ...meter.body, region: meter.region }] : []));
+  const facts = { traffic, regions, missing, sites: configuredSites(ports) };
   if (rollout.kind !== "answer") return { ...facts, purges: [], activations: [] };
   const { from, spanMillis } = spansOf(traffic, ports.now());
   const path = `/purge-times?from=${from}&spanMillis=${spanMillis}`;

@@ -1,12 +1,14 @@
-// `meridian top`: what is requested most, what misses the cache most, why, and what to do about it.
+// `meridian top`: what is requested most and from where, what misses the cache most, why, and what to do about it.
 
 import type { Command } from "commander";
 import { isAdvised } from "../../../config/runtime/causes.ts";
+import { millis } from "../../../config/runtime/units.ts";
 import { formatPlural } from "../../../config/runtime/wording.ts";
 import { COOKIE_VERDICT_TEXTS } from "../../api/observe/cookie-verdicts.ts";
+import { countryName, servedBy } from "../../api/observe/country-text.ts";
 import { failuresOf } from "../../api/observe/site-fault.ts";
 import type { Top, TopsAnswer } from "../../api/observe/top.ts";
-import type { TrafficAnswer } from "../../api/observe/traffic.ts";
+import type { CountryTraffic, TrafficAnswer } from "../../api/observe/traffic.ts";
 import { latestErrorOf } from "../../api/observe/url-verdict.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { addCommonOptions, callApi, done } from "../common-options.node.ts";
@@ -14,9 +16,12 @@ import { EXIT } from "../exit-codes.ts";
 import { wholeNumber } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { whatToDo, withheldText } from "../text/advice-text.node.ts";
-import { formatCount, formatShare } from "../text/measures.ts";
+import { formatCount, formatDuration, formatShare } from "../text/measures.ts";
 import { errorCountsText } from "../text/status-text.node.ts";
 import { type Column, drawTable, right } from "../text/table.node.ts";
+
+/** The lists, with the countries of the last hour. */
+type Lists = TopsAnswer & Pick<TrafficAnswer, "countries">;
 
 interface TopOptions {
   readonly rows: number;
@@ -38,7 +43,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   )
     .addHelpText(
       "after",
-      "\nCounts are estimates for the last ten to twenty minutes. Errors are those of the last hour.\n\nExamples:\n  npx meridian top --rows 10\n  npx meridian top --json | jq '.missed[].name'\n\n" +
+      "\nCounts are estimates for the last ten to twenty minutes. Errors and countries are those of the last hour.\n\nExamples:\n  npx meridian top --rows 10\n  npx meridian top --json | jq '.missed[].name'\n\n" +
         "Exit codes: 0 done, 1 failed, 2 bad usage, 3 a region did not answer, so its requests are not counted.",
     )
     .action((_options: unknown, command: Command) => top(command, terminal));
@@ -47,13 +52,14 @@ export function register(program: Command, terminal: Terminal = processTerminal(
 const top = (command: Command, terminal: Terminal): Promise<void> =>
   callApi(command, terminal, async (client) => {
     const answer = await client.ask(ROUTES.top, {});
-    const { rows, verbose = false, json: isJson } = command.opts<TopOptions>();
+    const { rows, verbose = false } = command.opts<TopOptions>();
     if (answer.kind === "failed") return answer;
-    const shown = firstOf(answer.value, rows);
-    const json = command.getOptionValueSource("rows") === "cli" ? shown : answer.value;
     // Releases up to 0.10.0 keep no history, and the lists are useful without it.
-    const hour = isJson ? undefined : await client.ask(ROUTES.traffic, { query: { hours: "1" } });
-    const errors = hour?.kind === "answer" ? errorLines(hour.value, verbose ? rows : BRIEF.faults, terminal) : [];
+    const hour = await client.ask(ROUTES.traffic, { query: { hours: "1" } });
+    const lists = { ...answer.value, ...(hour.kind === "answer" && { countries: hour.value.countries }) };
+    const shown = firstOf(lists, rows);
+    const json = command.getOptionValueSource("rows") === "cli" ? shown : lists;
+    const errors = hour.kind === "answer" ? errorLines(hour.value, verbose ? rows : BRIEF.faults, terminal) : [];
     return done(
       json,
       topText(shown, errors, verbose ? "all" : "brief", terminal),
@@ -61,7 +67,7 @@ const top = (command: Command, terminal: Terminal): Promise<void> =>
     );
   });
 
-const firstOf = (tops: TopsAnswer, rows: number): TopsAnswer => ({
+const firstOf = (tops: Lists, rows: number): Lists => ({
   ...tops,
   urls: tops.urls.slice(0, rows),
   missed: tops.missed.slice(0, rows),
@@ -70,6 +76,7 @@ const firstOf = (tops: TopsAnswer, rows: number): TopsAnswer => ({
   routes: tops.routes.slice(0, rows),
   tags: tops.tags.slice(0, rows),
   cookies: tops.cookies?.slice(0, rows),
+  countries: tops.countries?.slice(0, rows),
 });
 
 const shortened = (name: string): string =>
@@ -94,15 +101,16 @@ function errorLines({ total, urls, fault }: TrafficAnswer, rows: number, termina
 }
 
 /** Formats what is requested most, and what misses the cache: a table for each list, and below them what to do. */
-function topText(tops: TopsAnswer, errors: readonly string[], extent: "brief" | "all", terminal: Terminal): string {
+function topText(tops: Lists, errors: readonly string[], extent: "brief" | "all", terminal: Terminal): string {
   const { colours } = terminal;
   const { urls, refusedPurges = [], outdated, advice = [] } = tops;
   const isBrief = extent === "brief";
   const { missed, routes, tags } = isBrief ? { missed: [], routes: [], tags: [] } : tops;
   const nameOf = ({ name }: Top): string => (isBrief ? shortened(name) : name);
+  const countries = countryTable(tops.countries ?? [], terminal);
   if (urls.length === 0 && refusedPurges.length === 0) {
     const none = errors.length > 0 ? "No cache or origin has answered a request" : "There have been no requests";
-    return [...errors, `${none} in the last minutes.`, ...silence(tops, terminal)].join("\n");
+    return [...errors, `${none} in the last minutes.`, ...countries, ...silence(tops, terminal)].join("\n");
   }
   const table = (columns: readonly Column[], list: readonly Top[], rowOf: (top: Top) => string[]): string[] =>
     list.length === 0 ? [] : ["", drawTable(columns, list.map(rowOf), terminal)];
@@ -138,6 +146,7 @@ function topText(tops: TopsAnswer, errors: readonly string[], extent: "brief" | 
       ]),
       terminal,
     ),
+    ...countries,
     ...urlsBy("MISSES", "URLS WITH THE MOST MISSES", missed),
     ...urlsBy("RESPONSES", "URLS WITH OUTDATED RESPONSES", outdated),
     ...urlsBy("REQUESTS", "REFUSED PURGES", refusedPurges),
@@ -158,6 +167,20 @@ function topText(tops: TopsAnswer, errors: readonly string[], extent: "brief" | 
   let shown = advice.length;
   while (isBrief && shown > 1 && textWith(shown).split("\n").length > BRIEF.lines) shown -= 1;
   return textWith(shown);
+}
+
+/** It is left out while no visitor has a known country, as is usual in the local run. */
+function countryTable(countries: readonly CountryTraffic[], terminal: Terminal): string[] {
+  if (countries.every(({ country }) => country === "XX")) return [];
+  const rows = countries.map((row) => [
+    formatCount(row.requests),
+    formatShare(row.hits / row.requests),
+    countryName(row),
+    formatDuration(millis(row.meanMillis)),
+    servedBy(row),
+  ]);
+  const columns = [right("REQUESTS"), right("HITS"), "COUNTRY, LAST HOUR", right("FIRST BYTE"), "SERVED BY"];
+  return ["", drawTable(columns, rows, terminal)];
 }
 
 function cookieTable({ cookies = [] }: TopsAnswer, terminal: Terminal): string[] {

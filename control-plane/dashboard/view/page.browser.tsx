@@ -17,6 +17,7 @@ import { purgeFormPanel } from "./purges/purge-form.browser.tsx";
 import { purgeListPanel } from "./purges/purge-list.browser.tsx";
 import { questionDialog } from "./question.browser.tsx";
 import { errorsPanel, tailPanel } from "./requests.browser.tsx";
+import { countriesPanel } from "./site/countries.browser.tsx";
 import { figuresPanel } from "./site/figures.browser.tsx";
 import { summaryPanel } from "./site/summary.browser.tsx";
 import { urlDialog } from "./site/url.browser.tsx";
@@ -47,7 +48,12 @@ export function page(state: PageState, controls: PageControls): JSX.Element | nu
 function view(state: PageState, controls: PageControls): readonly (JSX.Element | false)[] {
   switch (state.address.view) {
     case "site":
-      return [urlsPanel(state, controls), figuresPanel(trafficIn(state))];
+      return [
+        urlsPanel(state, controls),
+        figuresPanel(trafficIn(state)),
+        countriesPanel(state, controls),
+        mapPanel(state),
+      ];
     case "caching":
       return cachingView(state);
     case "requests":

@@ -112,3 +112,14 @@ it("fits one screen, begins with what fails, and leaves the rest to --verbose", 
   expect(out).not.toMatch(/(?:long-){9}|memoryMiB|ROUTE/);
   expect(out.split("\n").length).toBeLessThanOrEqual(24);
 });
+
+it("shows the last hour's countries with their regions, also in --json", async () => {
+  const counts = { requests: 40, hits: 30, meanMillis: 29, regions: [{ region: "apac", requests: 40 }] };
+  const countries = ["JP", "XX", "KR"].map((country) => ({ country, ...counts }));
+  const hour = { ...EXAMPLES.traffic, countries };
+  const address = await api.start((_, count) => ({ status: 200, body: count % 2 === 1 ? TOPS : hour }));
+  const { out } = await runCommand(register, ["top", "--rows", "2", "--api", address]);
+  expect(out).toMatch(/SERVED BY\n +40 +75\.0 % +Japan +29 ms +apac\n.* Unknown .*\n\n/);
+  const json = await runCommand(register, ["top", "--json", "--api", address]);
+  expect(JSON.parse(json.out)).toEqual({ ...TOPS, countries });
+});

@@ -1,0 +1,42 @@
+// Requests by their visitors' country. The counts travel with a push that is sent anyway, and are stored in the rows of
+// a meter's history. They are no metric, because a label would multiply the series.
+// Invariant: the keys are the countries of the world and XX, so a table has about 250 entries at most.
+
+import { countryPlace } from "../world/country-places.ts";
+
+export interface CountryCounts {
+  readonly requests: number;
+  readonly hits: number;
+  /** The sum of the times to first byte. */
+  readonly millis: number;
+  /** Requests such as redirects, which an edge answered without a region. Any region's meter may count them. */
+  readonly atEdge: number;
+}
+
+/** By ISO 3166 code. */
+export type Countries = Readonly<Record<string, CountryCounts>>;
+
+const UNKNOWN_COUNTRY = "XX";
+
+/** Adds to a country's counts, in place. Any other code counts as unknown. */
+export function addCountry(sums: Map<string, CountryCounts>, code: string | undefined, added: CountryCounts): void {
+  const isCountry = code !== undefined && (sums.has(code) || countryPlace(code) !== undefined);
+  const key = isCountry ? code : UNKNOWN_COUNTRY;
+  const known = sums.get(key);
+  sums.set(key, {
+    requests: (known?.requests ?? 0) + added.requests,
+    hits: (known?.hits ?? 0) + added.hits,
+    millis: (known?.millis ?? 0) + added.millis,
+    atEdge: (known?.atEdge ?? 0) + added.atEdge,
+  });
+}
+
+/** The sum of pushes, quarters or regions. Those of releases up to 0.17 have no countries. */
+export function sumCountries(parts: readonly { readonly countries?: Countries | undefined }[]): {
+  readonly countries?: Countries;
+} {
+  const sums = new Map<string, CountryCounts>();
+  for (const { countries = {} } of parts)
+    for (const [code, counts] of Object.entries(countries)) addCountry(sums, code, counts);
+  return sums.size === 0 ? {} : { countries: Object.fromEntries(sums) };
+}
