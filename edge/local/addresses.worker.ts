@@ -4,29 +4,29 @@
 import { CLIENT_FIELD, parseClientAssertion } from "../../config/node/client-assertion.ts";
 import type { Environment } from "../../config/node/environment.worker.ts";
 import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
-import { countryReader } from "../route/geo/database.worker.ts";
+import { openDatabase } from "../route/geo/database.worker.ts";
 import type { Database } from "../route/geo/locate.ts";
 
 /** How long requests wait for the one that reads the database. The runtime ends that one if its client leaves. */
 const DATABASE_READ_MILLIS = 1_000;
 
-let reader: Database["countryOf"] | undefined;
+let reader: Database | undefined;
 let readingUntil = 0;
 
 /** The database. One request reads it at a time: a crowd would otherwise hold a copy for each of its requests. */
-export async function addressReader(env: Environment): Promise<Database["countryOf"]> {
+export async function addressReader(env: Environment): Promise<Database> {
   while (reader === undefined && performance.now() < readingUntil) await scheduler.wait(5);
   if (reader === undefined) {
     readingUntil = performance.now() + DATABASE_READ_MILLIS;
     const answer = await env.GEO?.fetch("http://disk/addresses.mmdb");
     if (!answer?.ok) throw new Error("the local launcher provided no address database");
-    reader = countryReader(await answer.arrayBuffer());
+    reader = openDatabase(await answer.arrayBuffer());
   }
   return reader;
 }
 
 /** The database if a request needs it, else one that knows no address. */
-export const countriesFor = async (headers: Headers, env: Environment): Promise<Database["countryOf"]> =>
+export const databaseFor = async (headers: Headers, env: Environment): Promise<Database> =>
   namesPublicAddress(headers) ? addressReader(env) : () => undefined;
 
 /** Whether the database could know an address in these fields. */

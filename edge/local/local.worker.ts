@@ -15,7 +15,7 @@ import { serve } from "../serve/serve.worker.ts";
 import { purgedUrls, warm } from "../serve/warm.worker.ts";
 import { allowance } from "../shard/isolate.worker.ts";
 import { MOST_EARLY_FILLS } from "../sharing/fill-allowance.ts";
-import { addressReader, countriesFor } from "./addresses.worker.ts";
+import { addressReader, databaseFor } from "./addresses.worker.ts";
 import { edgeFor } from "./data-centres.worker.ts";
 import { setClock } from "./local-clock.worker.ts";
 import { fromOwnObject, throughDoor } from "./own-objects.worker.ts";
@@ -49,7 +49,7 @@ export default {
   async fetch(request: Request, env: Environment, ctx: ExecutionContext): Promise<Response> {
     if (env.MERIDIAN_DOOR !== undefined) return throughDoor(request, env.MERIDIAN_DOOR, env);
     if (isOwnRequest(request)) return answerOwnRequest(request, env);
-    const countryOf = await countriesFor(request.headers, env);
+    const countryOf = await databaseFor(request.headers, env);
     return serve(request, edgeFor(request, env), (work) => ctx.waitUntil(work), countryOf);
   },
   asOnPlatform,

@@ -11,7 +11,7 @@ import { dataCentre, nearestDataCentre } from "../../config/runtime/world/data-c
 import { localAddress } from "../request/client.ts";
 import { locate } from "../route/geo/locate.ts";
 import { vouchedFacts } from "../serve/serve.worker.ts";
-import { countriesFor } from "./addresses.worker.ts";
+import { databaseFor } from "./addresses.worker.ts";
 
 const EUROPEAN_UNION = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK".split(" ");
 
@@ -34,12 +34,8 @@ export async function asOnPlatform(sent: Request, env: Environment): Promise<Req
   const { headers } = sent;
   const { assertedAddress, assertedScheme } = await vouchedFacts(env, headers, now());
   const from = headers.get("meridian-from")?.trim();
-  const place = locate({
-    from,
-    address: assertedAddress,
-    countryOf: await countriesFor(headers, env),
-    region: ownRegion(env),
-  });
+  const countryOf = await databaseFor(headers, env);
+  const place = locate({ from, address: assertedAddress, countryOf, region: ownRegion(env) });
   // Meridian answers an invalid Meridian-From with 400.
   const {
     coordinates,
@@ -49,8 +45,14 @@ export async function asOnPlatform(sent: Request, env: Environment): Promise<Req
   // `up` has no TLS, so a client or a proxy before it names the scheme.
   const scheme = assertedScheme ?? (headers.get("x-forwarded-proto") === "https" ? "https" : "http");
   const colo = (dataCentre(headers.get(DATA_CENTRE_FIELD) ?? "") ?? nearestDataCentre(coordinates)).code;
-  const timezone = timeZoneOf(country);
-  const city = timezone.replace(/.*\//, "").replaceAll("_", " ");
+  const placedBy = "source" in place && place.source === "database" ? assertedAddress : from;
+  const {
+    timezone = timeZoneOf(country),
+    city = timezone.replace(/.*\//, "").replaceAll("_", " "),
+    region = city,
+    regionCode = "00",
+    postalCode = "00000",
+  } = countryOf(placedBy ?? "") ?? {};
   const cf = {
     ...CONNECTION,
     // The front door's own address stands for a site with https, as in `wrangler dev`.
@@ -60,7 +62,7 @@ export async function asOnPlatform(sent: Request, env: Environment): Promise<Req
     ...(EUROPEAN_UNION.includes(country) && { isEUCountry: "1" }),
     latitude: coordinates.latitude.toFixed(5),
     longitude: coordinates.longitude.toFixed(5),
-    ...{ timezone, city, region: city, regionCode: "00", postalCode: "00000" },
+    ...{ timezone, city, region, regionCode, postalCode },
     colo,
     clientAcceptEncoding: headers.get("accept-encoding") ?? undefined,
     ...chosenMembers(headers),

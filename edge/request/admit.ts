@@ -15,7 +15,7 @@ import type { Config, Route } from "../../config/schema/schema.ts";
 import { EMPTY_VECTOR, parseDot, type Vector } from "../../control-plane/purge/vector.ts";
 import type { Fields } from "../http/fields.ts";
 import { loopOf } from "../http/forwardable.ts";
-import { locate } from "../route/geo/locate.ts";
+import { type Database, locate } from "../route/geo/locate.ts";
 import type { Place } from "../route/geo/place.ts";
 import type { RouteSubject } from "../route/match-route.ts";
 import { allowsSpelling, chooseRoute, guardsBySlash } from "../route/protected-route.ts";
@@ -119,7 +119,7 @@ export interface Arrival {
   readonly assertedScheme?: "http" | "https" | undefined;
   readonly local: boolean;
   readonly region: RegionId | undefined;
-  readonly countryOf: (address: string) => string | undefined;
+  readonly countryOf: Database;
   readonly config: Config;
   /** Decides routes' conditions for a request that stands for visitors, but has none of their data. */
   readonly meets?: RouteSubject["meets"];

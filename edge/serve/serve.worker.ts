@@ -22,7 +22,7 @@ import { WorkerPorts } from "./ports.worker.ts";
 import { needsProblemPage, problemPage } from "./problem-page.worker.ts";
 
 /**
- * Answers a client. Never throws: errors become problem documents. `countryOf` returns the country of an address in the
+ * Answers a client. Never throws: errors become problem documents. `countryOf` returns the place of an address in the
  * local run. In production, the platform knows it.
  */
 export const serve: typeof answerClient = (request, env, waitUntil, countryOf) =>

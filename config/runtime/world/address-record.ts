@@ -4,10 +4,16 @@
 
 import type { Coordinates } from "./regions.ts";
 
-/** The country (ISO 3166 code) and the point in a record. */
+/** The place in a record. The country is an ISO 3166 code. */
 export interface AddressRecord {
   readonly country?: string;
   readonly point?: Coordinates;
+  /** These are in City databases, and named as in `request.cf`. */
+  readonly city?: string;
+  readonly region?: string;
+  readonly regionCode?: string;
+  readonly postalCode?: string;
+  readonly timezone?: string;
 }
 
 /** Reads one record; empty if it contains nothing known. */
@@ -19,8 +25,20 @@ export function readAddressRecord(record: unknown): AddressRecord {
     isCountryCode,
   );
   const point = pointOf(objectOf(top.location)) ?? pointOf(top);
-  return { country, point };
+  // The largest subdivision comes first.
+  const region = objectOf(objectOf(top.subdivisions)[0]);
+  return {
+    country,
+    point,
+    city: textOf(objectOf(objectOf(top.city).names).en ?? top.city),
+    region: textOf(objectOf(region.names).en ?? top.state1),
+    regionCode: textOf(region.iso_code),
+    postalCode: textOf(objectOf(top.postal).code ?? top.postcode),
+    timezone: textOf(objectOf(top.location).time_zone ?? top.timezone),
+  };
 }
+
+const textOf = (value: unknown): string | undefined => (typeof value === "string" && value !== "" ? value : undefined);
 
 const objectOf = (value: unknown): Readonly<Record<string, unknown>> =>
   typeof value === "object" && value !== null ? (value as Record<string, unknown>) : {};

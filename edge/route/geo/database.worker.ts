@@ -11,19 +11,14 @@ import type { Database } from "./locate.ts";
 /** The global that `nodejs_compat` provides, which the platform's types omit. */
 declare const Buffer: { from(data: ArrayBuffer): ConstructorParameters<typeof Reader>[0] };
 
-/** The countries and points in the file `data`. Throws if `data` is not a MaxMind file. */
-export function openDatabase(data: ArrayBuffer): Required<Database> {
+/** The records in the file `data`. Throws if `data` is not a MaxMind file. */
+export function openDatabase(data: ArrayBuffer): Database {
   const reader = new Reader<Response>(Buffer.from(data));
-  const look = (address: string): AddressRecord => {
+  return (address: string): AddressRecord => {
     const lookup = parseIpAddress(address)?.lookup;
     if (lookup === undefined) return {};
     // In an IPv4 file, the first bits of an IPv6 address would lead to the record of some IPv4 network.
     if (lookup.includes(":") && reader.metadata.ipVersion === 4) return {};
     return readAddressRecord(reader.get(lookup));
   };
-  return { countryOf: (address) => look(address).country, pointOf: (address) => look(address).point };
 }
-
-/** Returns the country of an address (ISO 3166 code) from the file `data`. Throws if `data` is not a MaxMind file. */
-export const countryReader = (data: ArrayBuffer): ((address: string) => string | undefined) =>
-  openDatabase(data).countryOf;

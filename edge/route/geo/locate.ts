@@ -2,11 +2,12 @@
 // address in the MaxMind database, or else the place of the region that it reached. The result always names its source.
 // Which facts are trusted has been decided before (request/client.ts).
 
+import type { AddressRecord } from "../../../config/runtime/world/address-record.ts";
 import { isContinent } from "../../../config/runtime/world/continents.ts";
 import { countryPlace } from "../../../config/runtime/world/country-places.ts";
 import { dataCentre, nearestDataCentre } from "../../../config/runtime/world/data-centres.ts";
 import { parseMeridianFrom } from "../../../config/runtime/world/meridian-from.ts";
-import { type Coordinates, REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Place } from "./place.ts";
 
 /** The client's place in `request.cf`, as text. Country T1 is Tor, XX is unknown. */
@@ -19,14 +20,11 @@ export interface CfPlace {
   readonly colo?: string | undefined;
 }
 
-/** An address database. Its functions return undefined for unknown addresses. */
-export interface Database {
-  readonly countryOf: (address: string) => string | undefined;
-  /** City databases have a point, which is more precise than the country's. */
-  readonly pointOf?: (address: string) => Coordinates | undefined;
-}
+/** Looks up an address. A City database has a point, which is more precise than the country's. */
+export type Database = (address: string) => AddressRecord | undefined;
 
-export interface LocateInput extends Database {
+export interface LocateInput {
+  readonly countryOf: Database;
   /** The value of `Meridian-From`, if it is trusted. */
   readonly from?: string | undefined;
   readonly cf?: CfPlace | undefined;
@@ -45,7 +43,10 @@ export interface NoPlace {
 export function locate(input: LocateInput): Place | NoPlace {
   const claimed = input.from === undefined ? undefined : placeFrom(input.from, input);
   const place =
-    claimed ?? placeOfCf(input.cf) ?? placeOfAddress(input.address, input, "database") ?? placeOfRegion(input.region);
+    claimed ??
+    placeOfCf(input.cf) ??
+    placeOfAddress(input.address, input.countryOf, "database") ??
+    placeOfRegion(input.region);
   if ("kind" in place || input.region !== undefined) return place;
   return { ...place, dataCentre: dataCentre(input.cf?.colo ?? "") ?? nearestDataCentre(place.coordinates) };
 }
@@ -55,7 +56,7 @@ function placeFrom(text: string, input: LocateInput): Place | NoPlace | undefine
   const from = parseMeridianFrom(text);
   const source = "meridian-from";
   if (from.kind === "invalid") return from;
-  if (from.kind === "address") return placeOfAddress(from.address, input, source);
+  if (from.kind === "address") return placeOfAddress(from.address, input.countryOf, source);
   const { country = "XX" } = from;
   const known = placeOfCountry(country, source);
   if (known === undefined && country !== "XX") {
@@ -84,8 +85,8 @@ function degrees(text: string | undefined, most: number): number | undefined {
 
 function placeOfAddress(address: string | undefined, database: Database, source: Place["source"]): Place | undefined {
   if (address === undefined) return undefined;
-  const known = placeOfCountry(database.countryOf(address), source);
-  const point = database.pointOf?.(address);
+  const { country, point } = database(address) ?? {};
+  const known = placeOfCountry(country, source);
   return point === undefined ? known : { ...known, coordinates: point, source };
 }
 

@@ -22,6 +22,11 @@ test.each([
     { country: "BR", point: { latitude: -23.55, longitude: -46.63 } },
   ],
   ["a flat record that knows no point", { country_code: "BR", latitude: 0, longitude: 0 }, { country: "BR" }],
+  [
+    "a flat record's names",
+    { city: "Milton", state1: "Washington", postcode: "", timezone: 8 },
+    { city: "Milton", region: "Washington" },
+  ],
   ["half a point", { location: { latitude: 1 } }, {}],
   ["a point off the earth", { location: { latitude: 91, longitude: 0 } }, {}],
   ["an empty text for a number", { latitude: "", longitude: "5" }, {}],

@@ -4,7 +4,7 @@
 import { readFileSync } from "node:fs";
 import { Reader, type Response } from "maxmind";
 import { beforeAll, describe, expect, test } from "vitest";
-import { countryReader, openDatabase } from "../../../../edge/route/geo/database.worker.ts";
+import { openDatabase } from "../../../../edge/route/geo/database.worker.ts";
 
 const load = (name: string): Buffer =>
   readFileSync(new URL(import.meta.resolve(`@ip-location-db/geo-whois-asn-country-mmdb/${name}.mmdb`)));
@@ -12,11 +12,11 @@ const toArrayBuffer = (file: Buffer): ArrayBuffer =>
   file.buffer.slice(file.byteOffset, file.byteOffset + file.byteLength) as ArrayBuffer;
 
 describe("the bundled file", () => {
-  let countryOf: (address: string) => string | undefined;
+  let recordOf: ReturnType<typeof openDatabase>;
   let raw: Reader<Response>;
   beforeAll(() => {
     const file = load("geo-whois-asn-country");
-    countryOf = countryReader(toArrayBuffer(file));
+    recordOf = openDatabase(toArrayBuffer(file));
     raw = new Reader(file);
   });
 
@@ -32,20 +32,20 @@ describe("the bundled file", () => {
     ["2002:850b:1::1", "JP"],
     ["64:ff9b::133.11.0.1", "JP"],
   ])("%s is in %s", (address, country) => {
-    expect(countryOf(address)).toBe(country);
+    expect(recordOf(address)?.country).toBe(country);
   });
 
   test.each(["192.168.1.1", "10.0.0.1", "127.0.0.1", "::1", "fe80::1", "fd00::1", "100.64.0.1", "224.0.0.1"])(
     "%s is nowhere, whatever the file has of it",
     (address) => {
-      expect(countryOf(address)).toBeUndefined();
+      expect(recordOf(address)?.country).toBeUndefined();
     },
   );
 
   test.each(["1.2.3", "1.2.3.4.5", "8.8.8.8:53", "[2001:4860:4860::8888]", "", "localhost"])(
     "%j is no address",
     (text) => {
-      expect(countryOf(text)).toBeUndefined();
+      expect(recordOf(text)?.country).toBeUndefined();
     },
   );
 
@@ -57,27 +57,27 @@ describe("the bundled file", () => {
 
   test("a country database has no points", () => {
     expect(
-      openDatabase(toArrayBuffer(load("geo-whois-asn-country-ipv6"))).pointOf("2001:4860:4860::8888"),
+      openDatabase(toArrayBuffer(load("geo-whois-asn-country-ipv6")))("2001:4860:4860::8888")?.point,
     ).toBeUndefined();
   });
 });
 
 describe("an IPv4-only database", () => {
   const file = load("geo-whois-asn-country-ipv4");
-  const countryOf = countryReader(toArrayBuffer(file));
+  const recordOf = openDatabase(toArrayBuffer(file));
 
   test("returns nothing for an IPv6 address, where the library would return some IPv4 network's country", () => {
     expect(new Reader<Response>(file).get("2001:200::1")).toEqual({ country_code: "US" });
-    expect(countryOf("2001:200::1")).toBeUndefined();
+    expect(recordOf("2001:200::1")?.country).toBeUndefined();
   });
 
   test("finds IPv4 addresses, including those inside IPv6 ones", () => {
-    expect(countryOf("133.11.0.1")).toBe("JP");
-    expect(countryOf("::ffff:133.11.0.1")).toBe("JP");
-    expect(countryOf("2002:850b:1::1")).toBe("JP");
+    expect(recordOf("133.11.0.1")?.country).toBe("JP");
+    expect(recordOf("::ffff:133.11.0.1")?.country).toBe("JP");
+    expect(recordOf("2002:850b:1::1")?.country).toBe("JP");
   });
 });
 
 test("a file in another format is refused when it is opened", () => {
-  expect(() => countryReader(new ArrayBuffer(64))).toThrow();
+  expect(() => openDatabase(new ArrayBuffer(64))).toThrow();
 });
