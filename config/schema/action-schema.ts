@@ -8,10 +8,12 @@ import { KEY_ID } from "../runtime/spelling/signed-url.ts";
 import { KiB } from "../runtime/units.ts";
 import { parseIpNetwork } from "../runtime/world/ip-network.ts";
 import { whyNotAnswered, whyNotSent, whyNotTaken } from "./action-fields.ts";
-import { cookieName, countryCode, distinctFields, fieldName, fieldNameUnless, rule, secretName } from "./rules.ts";
+import { cookieName, countryList, distinctFields, fieldName, fieldNameUnless, rule, secretName } from "./rules.ts";
 
 /** Redirects of paths in one route: all pages of a site that has moved. They are looked up, not tried in turn. */
 export const REDIRECT_PATHS = 20_000;
+/** Networks in one list of `access`. They are looked up too, but each instance of the Worker first sorts them. */
+export const ACCESS_NETWORKS = 5_000;
 /** Characters of a field value that an action sets: what common servers accept in one line, with a margin. */
 export const ACTION_VALUE_CHARACTERS = 1_024;
 /** One custom error page. It is part of the configuration, so images stay outside. */
@@ -41,9 +43,13 @@ function whyNoNetwork(text: string): string | undefined {
 const clients = z
   .strictObject({
     /** ISO 3166 codes; "XX" is an unknown country. */
-    countries: list(countryCode).optional(),
+    countries: countryList.optional(),
     /** IPv4 or IPv6 addresses, or networks such as 203.0.113.0/24. */
-    addresses: list(z.string().superRefine(rule(whyNoNetwork))).optional(),
+    addresses: z
+      .array(z.string().superRefine(rule(whyNoNetwork)))
+      .min(1)
+      .max(ACCESS_NETWORKS)
+      .optional(),
   })
   .refine(
     ({ countries, addresses }) => countries !== undefined || addresses !== undefined,

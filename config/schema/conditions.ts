@@ -6,7 +6,7 @@
 import * as z from "zod";
 import { LIMITS } from "../limits.ts";
 import { whyReserved } from "./reserved-fields.ts";
-import { cookieName, countryCode, distinctFields, fieldNameUnless, name, rule } from "./rules.ts";
+import { cookieName, countryList, distinctFields, fieldNameUnless, name, rule } from "./rules.ts";
 
 /** A pattern of a route's conditions: longer than the texts by which programs name themselves. */
 export const CONDITION_CHARACTERS = 256;
@@ -45,7 +45,7 @@ export const conditionsSchema = z
   .strictObject({
     fields: z.record(fieldNameUnless(whyNoCondition), patterns).superRefine(distinctFields).optional(),
     cookies: z.record(cookieName, patterns).optional(),
-    countries: z.array(countryCode).min(1).max(LIMITS.actionRules).optional(),
+    countries: countryList.optional(),
     devices: z.array(z.enum(DEVICES)).min(1).optional(),
     share: shareSchema.optional(),
   })

@@ -1,5 +1,5 @@
 // Request fields that routes may not use for keys, variants or secrets, and why: some belong to one connection, some
-// are set by Meridian from facts, some would share one client's answer with others, some select a part or an age rather
+// could be forged by a client, some would share one client's answer with others, some select a part or an age rather
 // than a variant. Validation and forwarding use the same lists.
 
 /** Fields of one connection, never forwarded (RFC 9110 section 7.6.1), besides those that `Connection` names. */
@@ -91,7 +91,8 @@ export function whyReserved(fieldName: string): string | undefined {
   if (name === "authorization") return 'responses to it are one client\'s own; use mode: "bypass" for such a route';
   if (name === "host") return "every key includes the host";
   if (HOP_BY_HOP.has(name)) return "it belongs to one connection and is never forwarded";
-  if (isClaim(name)) return "Meridian sets it from facts; for the client's country use key.country";
+  if (isClaim(name))
+    return "it is reserved, because origins trust it; with key.country, the origin gets the country as Meridian-Country";
   if (name === "via" || name === "cdn-loop" || name === "traceparent" || name === "tracestate") {
     return "Meridian sets it on every request";
   }

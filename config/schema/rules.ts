@@ -64,13 +64,19 @@ export const secretNameInAnyCase = z
 export const fieldName = z.string().regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]{1,64}$/, "a field name (RFC 9110 section 5.1)");
 
 /** A client's country. */
-export const countryCode = z
+const countryCode = z
   .string()
   .regex(/^[A-Z]{2}$/, { message: "a country in two capital letters", abort: true })
   .refine(
     (code) => code === "XX" || countryPlace(code) !== undefined,
     'must be a country\'s code (ISO 3166), or "XX" for an unknown one',
   );
+
+/** A list has room for every code of two letters, so lists that overlap can be joined. */
+export const countryList = z
+  .array(countryCode)
+  .min(1)
+  .max(26 * 26);
 
 /** Whether a route's lists accept a cookie's name. Browsers accept more than RFC 6265 does, such as `mybb[lastvisit]`. */
 export const isListable = (name: string): boolean => /^[!-~]+$/.test(name) && !/[=;,*"\\]/.test(name);

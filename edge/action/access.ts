@@ -3,12 +3,12 @@
 // address, and a client without a country only by the code "XX", which means "unknown" as on the platform. This is
 // coarse: addresses are shared, and countries are guesses.
 
-import { holds, type IpNetwork, parseIpNetwork } from "../../config/runtime/world/ip-network.ts";
+import { type NetworkSet, networkSet } from "../../config/runtime/world/ip-network.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
 
 interface Clients {
   readonly countries: ReadonlySet<string>;
-  readonly networks: readonly IpNetwork[];
+  readonly networks: NetworkSet | undefined;
 }
 
 export interface AccessRules {
@@ -32,13 +32,9 @@ export const accessRules = ({ allow, deny }: NonNullable<Actions["access"]>): Ac
 
 type AccessRule = NonNullable<NonNullable<Actions["access"]>["deny"]>;
 
-const clientsOf = ({ countries = [], addresses = [] }: AccessRule): Clients => ({
+const clientsOf = ({ countries = [], addresses }: AccessRule): Clients => ({
   countries: new Set(countries),
-  networks: addresses.flatMap((text) => {
-    const parsed = parseIpNetwork(text);
-    if (parsed.kind === "invalid") throw new Error(`the network ${text} was not checked: must be ${parsed.detail}`);
-    return parsed.network;
-  }),
+  networks: addresses && networkSet(addresses),
 });
 
 /** Whether a client is admitted; `address` is normalised. */
@@ -47,8 +43,8 @@ export function accessOf(
   client: { readonly country?: string | undefined; readonly address?: string | undefined },
 ): Access {
   const country = client.country ?? "XX";
-  const isIn = (networks: readonly IpNetwork[]): boolean =>
-    client.address !== undefined && networks.some((network) => holds(network, client.address as string));
+  const isIn = (networks: NetworkSet | undefined): boolean =>
+    client.address !== undefined && networks?.has(client.address) === true;
   if (deny?.countries.has(country)) return denied("country-denied", "Clients from this country are not served here.");
   if (deny !== undefined && isIn(deny.networks)) {
     return denied("address-denied", "Clients of this network are not served here.");

@@ -6,7 +6,12 @@ import { TOKEN_LIMITS } from "../../config/runtime/json-web-token.worker.ts";
 import { POPULAR_TAGS, POPULAR_URL_CHARACTERS } from "../../config/runtime/metrics/popular-urls.ts";
 import { PATH_CHARACTERS, PATH_LISTS } from "../../config/runtime/metrics/tops.ts";
 import { KiB, MiB } from "../../config/runtime/units.ts";
-import { ACTION_VALUE_CHARACTERS, ERROR_PAGE_CHARACTERS, REDIRECT_PATHS } from "../../config/schema/action-schema.ts";
+import {
+  ACCESS_NETWORKS,
+  ACTION_VALUE_CHARACTERS,
+  ERROR_PAGE_CHARACTERS,
+  REDIRECT_PATHS,
+} from "../../config/schema/action-schema.ts";
 import { CONDITION_CHARACTERS } from "../../config/schema/conditions.ts";
 import { ACCESS_GRANTS } from "../../config/schema/control-access.ts";
 import { ERROR_PAGES_CHARACTERS } from "../../config/schema/validate-actions.ts";
@@ -309,7 +314,12 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ["Age of the keys while the issuer is unreachable", duration(TOKEN_LIMITS.keysUsedMillis), "No token is accepted."],
   ],
   Configuration: [
-    ["Rules in one list of an action or a condition", count(LIMITS.actionRules), "The configuration is invalid."],
+    ["Networks in one list of `access`", count(ACCESS_NETWORKS), "The configuration is invalid."],
+    [
+      "Rules in one list of an action or a condition, except countries",
+      count(LIMITS.actionRules),
+      "The configuration is invalid.",
+    ],
     ["Pattern of a condition", characters(CONDITION_CHARACTERS), "The configuration is invalid."],
     ["Header value that an action sets", characters(ACTION_VALUE_CHARACTERS), "The configuration is invalid."],
     [

@@ -1,12 +1,13 @@
-// Networks of IP addresses (CIDR, RFC 4632 and RFC 4291 section 2.3): strict parsing, and whether a network contains an
+// Networks of IP addresses (CIDR, RFC 4632 and RFC 4291 section 2.3): strict parsing, and whether a list contains an
 // address. Addresses are normalised (ip-address.ts), so an IPv4 address written as IPv6 matches IPv4 networks. A
 // network with bits set after its prefix is refused: "10.0.0.7/8" is more likely a mistake than a request for all of
 // 10/8.
 
+import { memoizedFor } from "../memoized.ts";
 import { parseIpAddress } from "./ip-address.ts";
 
 /** A parsed network: its addresses share the first `bits` bits of `groups` (sixteen bits each). */
-export interface IpNetwork {
+interface IpNetwork {
   readonly family: 4 | 6;
   readonly groups: readonly number[];
   /** 0 to 32 for IPv4, 0 to 128 for IPv6. */
@@ -42,11 +43,62 @@ export function parseIpNetwork(text: string): ParsedNetwork {
   return { kind: "network", network: { family, groups, bits } };
 }
 
-/** Whether a network contains a normalised address (`parseIpAddress(...).text`). */
-export function holds({ family, groups, bits }: IpNetwork, address: string): boolean {
-  if (address.includes(":") !== (family === 6)) return false;
-  const other = groupsOf(address);
-  return groups.every((group, index) => ((group ^ (other[index] ?? 0)) & maskOf(bits, index)) === 0);
+/** A network's first and last address, as texts that sort like addresses: the family, then a character for each group. */
+type Range = readonly [first: string, last: string];
+
+/** A list of networks, which is searched by bisection. */
+class NetworkSet {
+  /** Sorted and disjoint. */
+  readonly #ranges: Range[] = [];
+
+  /** Throws if a network is invalid. */
+  constructor(networks: readonly string[]) {
+    const sorted = networks.map(rangeOf).sort(([a], [b]) => (a < b ? -1 : Number(a > b)));
+    for (const range of sorted) {
+      const [first, last = ""] = this.#ranges.at(-1) ?? [];
+      // Two networks overlap only if one contains the other.
+      if (range[1] <= last) continue;
+      if (range[0] === first) this.#ranges.pop();
+      this.#ranges.push(range);
+    }
+  }
+
+  /** Whether a network contains a normalised address (`parseIpAddress(...).text`). */
+  has(address: string): boolean {
+    const key = String.fromCharCode(address.includes(":") ? 6 : 4, ...groupsOf(address));
+    return this.#contains([key, key]);
+  }
+
+  /** Whether each network of `other` lies within one of these. */
+  covers(other: NetworkSet): boolean {
+    return other.#ranges.every((range) => this.#contains(range));
+  }
+
+  #contains([first, last]: Range): boolean {
+    for (let low = 0, high = this.#ranges.length; low < high; ) {
+      const middle = (low + high) >> 1;
+      const range = this.#ranges[middle] as Range;
+      if (first < range[0]) high = middle;
+      else if (first > range[1]) low = middle + 1;
+      else return last <= range[1];
+    }
+    return false;
+  }
+}
+
+export type { NetworkSet };
+
+/** The set for a list of a configuration. All routes share the one for the site's list. */
+export const networkSet: (networks: readonly string[]) => NetworkSet = memoizedFor(
+  (networks) => new NetworkSet(networks),
+);
+
+function rangeOf(text: string): Range {
+  const parsed = parseIpNetwork(text);
+  if (parsed.kind === "invalid") throw new Error(`the network ${text} was not checked: must be ${parsed.detail}`);
+  const { family, groups, bits } = parsed.network;
+  const last = groups.map((group, index) => group | (maskOf(bits, index) ^ 0xffff));
+  return [String.fromCharCode(family, ...groups), String.fromCharCode(family, ...last)];
 }
 
 /**

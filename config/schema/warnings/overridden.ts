@@ -74,8 +74,9 @@ function checkAccess(actions: Actions, report: Report): void {
   // nginx takes the first rule that matches, so its lists end with `deny all`.
   const everybodyLike = (address: string): string => (address.includes(":") ? "::/0" : "0.0.0.0/0");
   for (const list of ["countries", "addresses"] as const) {
+    const refused = new Set(deny?.[list]);
     for (const [index, client] of (allow?.[list] ?? []).entries()) {
-      const denied = deny?.[list]?.find((one) => one === client || one === everybodyLike(client));
+      const denied = [client, everybodyLike(client)].find((one) => refused.has(one));
       if (denied === undefined) continue;
       report(`deny wins; remove "${denied}" there, since allow alone refuses all others`, "allow", list, index);
     }

@@ -10,6 +10,7 @@ import { checkHiddenRules } from "./hidden-rules.ts";
 import { checkNames } from "./literal-names.ts";
 import { checkPaths } from "./literal-paths.ts";
 import { checkOverridden } from "./overridden.ts";
+import { checkResidency } from "./residency.ts";
 import { checkReach } from "./unreachable.ts";
 
 /** A line for each setting without effect, which begins with the setting's place. */
@@ -20,6 +21,7 @@ export function settingWarnings(config: Config): string[] {
     // A wrong spelling is reported first, and explains the rest.
     if (!byPlace.has(place)) byPlace.set(place, printable(`${place}: ${detail}`));
   };
-  for (const check of [checkPaths, checkNames, checkReach, checkHiddenRules, checkOverridden]) check(config, report);
+  for (const check of [checkPaths, checkNames, checkReach, checkHiddenRules, checkOverridden, checkResidency])
+    check(config, report);
   return [...byPlace.values()];
 }

@@ -3,8 +3,7 @@
 // is a tightening.** Settings that only decide what is cached never are, because such a data centre caches nothing.
 
 import { spellPart } from "../../../config/runtime/spelling/normal-url.ts";
-import { parseIpAddress } from "../../../config/runtime/world/ip-address.ts";
-import { holds, parseIpNetwork } from "../../../config/runtime/world/ip-network.ts";
+import { networkSet } from "../../../config/runtime/world/ip-network.ts";
 import type { Actions } from "../../../config/schema/action-schema.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import { layersOf } from "../../../config/schema/site-actions.ts";
@@ -113,14 +112,7 @@ type ClientList = NonNullable<Actions["access"]>["allow"];
 
 const areAmong = (some: ClientList, all: ClientList): boolean =>
   isSubset(some?.countries, all?.countries) &&
-  (some?.addresses ?? []).every((narrow) => all?.addresses?.some((wide) => isSubnet(narrow, wide)));
-
-function isSubnet(narrow: string, wide: string): boolean {
-  const [inner, outer] = [parseIpNetwork(narrow), parseIpNetwork(wide)];
-  const first = parseIpAddress(narrow.replace(/\/.*/, ""));
-  if (inner.kind === "invalid" || outer.kind === "invalid" || first === undefined) return false;
-  return inner.network.bits >= outer.network.bits && holds(outer.network, first.text);
-}
+  (some?.addresses === undefined || networkSet(all?.addresses ?? []).covers(networkSet(some.addresses)));
 
 /** Neither the burst nor the lasting rate may be higher. */
 function enforcesRate({ rateLimit: limit }: RouteRules, { rateLimit: deployed }: RouteRules): boolean {

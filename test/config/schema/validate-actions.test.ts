@@ -2,6 +2,7 @@
 // cases. The most important rule: no value from one client reaches the origin if other clients share the response.
 
 import { describe, expect, test } from "vitest";
+import { countryCodes } from "../../../config/runtime/world/country-places.ts";
 import { ERROR_PAGE_CHARACTERS } from "../../../config/schema/action-schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { ERROR_PAGES_CHARACTERS } from "../../../config/schema/validate-actions.ts";
@@ -17,6 +18,20 @@ const errorsOf = (input: unknown): string[] => {
   const result = validate(input);
   return result.kind === "valid" ? [] : result.errors.map((error) => `${error.path}: ${error.detail}`);
 };
+
+test("a list can name every country, and access 5,000 networks", () => {
+  const countries = [...countryCodes(), "XX"];
+  const errorsWith = (length: number): string[] => {
+    const addresses = Array.from({ length }, (_, index) => `2001:db8:${index}::/48`);
+    return errorsOf(withActions({ access: { allow: { countries, addresses } } }, { match: { when: { countries } } }));
+  };
+  expect(errorsWith(5_000)).toEqual([]);
+  expect(errorsWith(5_001)).toEqual([expect.stringMatching(/allow\.addresses: .*5,?000/)]);
+});
+
+test("setting CF-IPCountry is refused with the header that has the country", () => {
+  expect(errorsOf(withActions({ request: { set: { "CF-IPCountry": "DE" } } })).join()).toContain("Meridian-Country");
+});
 
 describe("valid", () => {
   test.each([

@@ -38,6 +38,21 @@ test.each([
 });
 
 test.each([
+  ["enam", 1],
+  [{ latitude: 39, longitude: -77 }, 1],
+  ["weur", 0],
+  [{ latitude: 50.1, longitude: 8.7 }, 0],
+  [undefined, 0],
+])("a further server at %j gives a route that resides in weur %i warnings", (place, count) => {
+  for (const role of [{ backups: ["other"] }, { balance: { site: 1, other: 1 } }]) {
+    const origins = { site: { ...ORIGIN, place: "weur", ...role }, other: { ...ORIGIN, place } };
+    const warning = expect.stringMatching(/^routes\[0\]\.residency: .*"other" can answer for "site"/);
+    expect(settingWarnings(configOf([{ residency: ["weur"] }], { origins }))).toEqual(Array(count).fill(warning));
+    expect(settingWarnings(configOf([{}], { origins }))).toEqual([]);
+  }
+});
+
+test.each([
   ["/admin/.*", "/admin/users"],
   ["/admin.*", "/admin/users"],
   ["/admin/(.+)", "/admin/users"],

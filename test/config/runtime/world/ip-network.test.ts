@@ -4,13 +4,7 @@ import { BlockList } from "node:net";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { parseIpAddress } from "../../../../config/runtime/world/ip-address.ts";
-import { clientNetwork, holds, parseIpNetwork } from "../../../../config/runtime/world/ip-network.ts";
-
-const read = (text: string) => {
-  const parsed = parseIpNetwork(text);
-  if (parsed.kind === "invalid") throw new Error(parsed.detail);
-  return parsed.network;
-};
+import { clientNetwork, networkSet, parseIpNetwork } from "../../../../config/runtime/world/ip-network.ts";
 
 test.each([
   ["203.0.113.0/24", "203.0.113.0", "203.0.113.255", "203.0.114.0"],
@@ -24,11 +18,9 @@ test.each([
   ["2001:DB8:0:0:8000::/65", "2001:db8:0:0:8000::", "2001:db8::ffff:0:0:1", "2001:db8::7fff:0:0:1"],
   ["::/0", "::", "2001:db8::1", "1.2.3.4"],
 ])("%s holds %s and %s, and not %s", (network, first, last, outside) => {
-  expect([first, last, outside].map((address) => holds(read(network), parseIpAddress(address)?.text ?? ""))).toEqual([
-    true,
-    true,
-    false,
-  ]);
+  expect(
+    [first, last, outside].map((address) => networkSet([network]).has(parseIpAddress(address)?.text ?? "")),
+  ).toEqual([true, true, false]);
 });
 
 describe("an invalid network", () => {
@@ -63,10 +55,30 @@ test("networks contain the same addresses as in Node", () => {
       list.addSubnet(text.split("/")[0] ?? "", bits, family);
       for (const asked of [base, other]) {
         const expected = asked.includes(":") === (family === "ipv6") && list.check(asked, family);
-        expect(holds(read(text), asked)).toBe(expected);
+        expect(networkSet([text]).has(asked)).toBe(expected);
       }
     }),
   );
+});
+
+test("a list of nested and repeated networks, in any order, contains what any one of them does", () => {
+  const network = fc
+    .tuple(fc.nat(255), fc.nat(6))
+    .map(([last, free]) => `10.0.0.${(last >> free) << free}/${32 - free}`);
+  const addresses = Array.from({ length: 256 }, (_, last) => `10.0.0.${last}`);
+  fc.assert(
+    fc.property(fc.array(network, { size: "medium", maxLength: 30 }), (networks) => {
+      const [all, each] = [networkSet(["::/0", ...networks]), networks.map((one) => networkSet([one]))];
+      expect(addresses.filter((one) => all.has(one))).toEqual(
+        addresses.filter((one) => each.some((set) => set.has(one))),
+      );
+    }),
+  );
+});
+
+test("a network covers a narrower one that begins at the same address, but not the reverse", () => {
+  const [wide, narrow] = [networkSet(["10.0.0.0/8"]), networkSet(["10.0.0.0/9"])];
+  expect([wide.covers(narrow), narrow.covers(wide)]).toEqual([true, false]);
 });
 
 test.each([
