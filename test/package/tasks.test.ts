@@ -216,11 +216,11 @@ class Terminal {
   }
 }
 
-/** Saves a configuration or a Worker with the stand-ins' addresses, and one region: each is a process. */
+/** Saves the files with the stand-ins' addresses. Each region is a process, so only `residency` gets more than one. */
 function save(project: Project, files: Example["files"], standIns: readonly StandIn[]): void {
   for (const [file, text] of Object.entries(files)) {
     const local = standIns.reduce((code, { configured, url }) => code.replace(configured, url), text);
-    project.write(file, local.replace(/regions: .*/, "regions: { weur: {} },"));
+    project.write(file, text.includes("residency") ? local : local.replace(/regions: .*/, "regions: { weur: {} },"));
   }
 }
 
