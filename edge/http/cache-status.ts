@@ -6,13 +6,27 @@
 //   ttl               seconds of freshness left, rounded down
 //   stored            the response was stored
 //   collapsed         the response came from another request's fill
-//   meridian-origin   the origin that answered, if it is not the route's own but another one of its site
+//   meridian-origin   the origin that answered, if it is not the route's own or the site has replicas
+//   meridian-primary  why the primary answered, and no replica
 //   meridian-stored   bytes of a large object that were stored when the response began
 //   meridian-fetched  bytes of a large object that were not
 //   key, detail       for people; `detail` is a token if possible
 // `hit` and `fwd` exclude each other (section 2.2).
 
 import { type Millis, toSeconds } from "../../config/runtime/units.ts";
+
+/** Why the primary answered, and no replica. docs/reference/origins.md explains each word. */
+export type PrimaryReason =
+  | "nearest"
+  | "failover"
+  | "write"
+  | "wrote"
+  | "purged"
+  | "changed"
+  | "cut-off"
+  | "no-cookies"
+  | "cacheable"
+  | "checked";
 
 /** How a tier obtained its response. */
 export type Outcome =
@@ -29,8 +43,9 @@ export type Outcome =
       readonly reason: "uri-miss" | "vary-miss" | "stale" | "request" | "partial" | "bypass" | "method";
       /** The next tier's status, if known. */
       readonly status?: number;
-      /** The origin that answered, if it is not the route's own. */
+      /** See `UpstreamAnswer`. */
       readonly origin?: string | undefined;
+      readonly whyPrimary?: PrimaryReason | undefined;
       readonly stored: boolean;
       readonly collapsed?: boolean;
       /** Stored and fetched bytes of a response that has both. */
@@ -51,11 +66,11 @@ export function cacheStatusMember(tier: TierName, outcome: Outcome): string {
     case "stale":
       return `${tier};hit${endOf(outcome)}`;
     case "forwarded": {
-      const { reason, status, origin, stored, collapsed, share } = outcome;
+      const { reason, status, origin, whyPrimary, stored, collapsed, share } = outcome;
       const from = `${parameter("fwd-status", status)}${parameter("meridian-origin", origin)}`;
       const shares = `${parameter("meridian-stored", share?.stored)}${parameter("meridian-fetched", share?.fetched)}`;
       const flags = `${stored ? ";stored" : ""}${collapsed ? ";collapsed" : ""}`;
-      return `${tier};fwd=${reason}${from}${flags}${shares}${endOf(outcome)}`;
+      return `${tier};fwd=${reason}${from}${parameter("meridian-primary", whyPrimary)}${flags}${shares}${endOf(outcome)}`;
     }
     case "failed":
       return `${tier};fwd=miss${endOf(outcome)}`;

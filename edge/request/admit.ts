@@ -27,6 +27,7 @@ import { isCachedByContent } from "./content.ts";
 import { privateByCookies } from "./cookies.ts";
 import { selectsByTooMuch } from "./keyed-fields.ts";
 import { isPlainHttp, PLAIN_HTTP, secureUrlOf } from "./plain-http.ts";
+import { withoutWriterCookie } from "./writer-cookie.ts";
 
 /** A request's field lines: more than browsers and common origins accept, and less than our tiers can forward. */
 export const REQUEST_FIELD_BYTES = 64 * KiB;
@@ -64,6 +65,7 @@ export interface Admitted {
   readonly content?: KeyedContent;
   readonly unkeyed?: string;
   readonly privateBy?: string;
+  readonly hasWritten?: true | undefined;
   /** Set for a visitor on plain HTTP (plain-http.ts): its own URL under https, before any action has changed it. */
   readonly secureUrl?: string;
   /** Set if it goes to the origin only because no shard can help. */
@@ -203,7 +205,8 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
     return refused(400, "bad-min-purge", "Meridian-Min-Purge takes the id of a purge's receipt.");
   }
   const requiredPurges = dot === undefined ? EMPTY_VECTOR : { [dot.hub]: dot.counter };
-  const { handling, privateBy } = handlingOf(arrival, url, route);
+  const unmarked = withoutWriterCookie(fields, config);
+  const { handling, privateBy } = handlingOf(unmarked ? { ...arrival, fields: unmarked } : arrival, url, route);
   const alias = url === normal.url ? undefined : partsOfUrl(normal.url).host;
   const admitted = {
     kind: "admitted",
@@ -219,6 +222,7 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
     requiredPurges,
     handling,
     privateBy,
+    hasWritten: unmarked && true,
   } as const;
   if (local || !isPlainHttp(url, fields, route, config)) return admitted;
   const secureUrl = secureUrlOf(arrival.url);

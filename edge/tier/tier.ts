@@ -5,6 +5,7 @@ import { type EpochMillis, type Millis, millis } from "../../config/runtime/unit
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import type { CancelSignal, LentSlot, Urgency } from "../../origin/ports.ts";
 import type { Body } from "../body/source.ts";
+import type { PrimaryReason } from "../http/cache-status.ts";
 import type { Fields } from "../http/fields.ts";
 import { type Finding, type Handover, type RequestContext, type ResponseFacts, timeSpent } from "./wire.ts";
 
@@ -91,8 +92,9 @@ export interface UpstreamAnswer {
   readonly upgrade?: unknown;
   /** See `OriginResponse`. */
   readonly busy?: Promise<unknown> | undefined;
-  /** The origin that sent it, if it is not the route's own but another one of the same site. */
+  /** The origin that sent it, if it is not the route's own or the site has replicas. */
   readonly origin?: string;
+  readonly whyPrimary?: PrimaryReason | undefined;
   /** For the manifest of a large object that the edge has copied: its segments' name in the data centre's store. */
   readonly segmentsName?: string | undefined;
   /** For such a manifest that no shard has released: checks lease and purges again, once the first bytes are there. */

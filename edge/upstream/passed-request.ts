@@ -36,8 +36,16 @@ export async function pass(
   const change = extent && changeOf(request.method, request.context.url, answer, routes, request.fields);
   const failed = change && (await invalidate(change, extent, answer));
   const { reason, detail } = bypassReason(request, route);
-  const { status, origin } = answer;
-  const outcome = { kind: "forwarded", reason, status, stored: false, origin, detail: failed ?? detail } as const;
+  const { status, origin, whyPrimary } = answer;
+  const outcome = {
+    kind: "forwarded",
+    reason,
+    status,
+    stored: false,
+    origin,
+    whyPrimary,
+    detail: failed ?? detail,
+  } as const;
   return { kind: "passed", answer, outcome };
 }
 

@@ -68,6 +68,6 @@ export function forwarded(why: ForwardReason, answer: UpstreamAnswer, notKept?: 
     ? { reason: why === "collapsed" ? ("uri-miss" as const) : why, collapsed: true }
     : { reason: why };
   const kept = notKept === undefined ? { stored: true } : { stored: false, detail: notKept };
-  const { status, origin } = answer;
-  return { kind: "forwarded", ...reason, status, origin, ...kept };
+  const { status, origin, whyPrimary } = answer;
+  return { kind: "forwarded", ...reason, status, origin, whyPrimary, ...kept };
 }

@@ -53,6 +53,7 @@ async function askSite(backup: "up" | "down") {
     config,
     tally,
     clientOf,
+    readerOf: () => expect.unreachable(),
     waitUntil: () => undefined,
   });
   const logged = warn.mock.calls.length;

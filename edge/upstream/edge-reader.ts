@@ -1,0 +1,40 @@
+// What an edge takes from a replica when it asks the origin itself (replicas.ts). An edge does not know when something
+// was purged, so it takes only private responses. It requests a cacheable one again from the primary.
+
+import { selectDirectives } from "../http/targeted.ts";
+import { policyOf, targetsOf } from "../http/terms.ts";
+import type { Admitted } from "../request/admit.ts";
+import { shareabilityOf } from "../sharing/suitability.ts";
+import { asFill, visitorOf } from "../sharing/visitor.ts";
+import type { UpstreamAnswer, UpstreamRequest } from "../tier/tier.ts";
+import type { Doubt, Reader } from "./replicas.ts";
+
+const CACHEABLE: Doubt = { kind: "primary-first", reason: "cacheable" };
+
+/** An edge measures from its visitor. */
+export function edgeReader(request: UpstreamRequest, admitted: Admitted): Reader {
+  const { place, route, fallback } = admitted;
+  const doubt: Reader["doubt"] = async (answer) => {
+    if (route.mode !== "cache") return undefined;
+    if (answer === undefined) return fallback !== undefined || request.fields.has("range") ? CACHEABLE : undefined;
+    // The shard that has handed the request over might have refused this answer.
+    const isHandedOver = fallback === "no-free-connection";
+    const isPartial = answer.status === 304 || answer.status === 206;
+    if (!(isHandedOver && isPartial) && !isCacheable(answer, request, admitted)) return undefined;
+    return isHandedOver ? { ...CACHEABLE, kind: "primary-only" } : CACHEABLE;
+  };
+  return { place: place.coordinates, doubt };
+}
+
+function isCacheable(
+  answer: UpstreamAnswer,
+  { fields, context }: UpstreamRequest,
+  { route, config }: Admitted,
+): boolean {
+  const response = { ...answer, bornAt: answer.responseAt, receivedAt: answer.responseAt };
+  const own = visitorOf(fields, context, route);
+  // A page with a lifetime of its own counts for a logged-in visitor too, whose browser may keep it.
+  const { sMaxAge, maxAge } = selectDirectives(answer.fields, targetsOf(route)).directives;
+  const visitor = (sMaxAge ?? maxAge) ? asFill(own) : own;
+  return shareabilityOf(response, visitor, policyOf(route, config.maxRetentionSeconds)).kind === "shareable";
+}
