@@ -20,6 +20,7 @@ import {
 } from "../../../config/runtime/metrics/tally.ts";
 import { PATH_CHARACTERS, PATH_LISTS, TOP_CAUSES, TOP_NAME_CHARACTERS } from "../../../config/runtime/metrics/tops.ts";
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
+import { countryCodes } from "../../../config/runtime/world/country-places.ts";
 import { ROW_BYTES } from "../../../control-plane/hub/log/parts.worker.ts";
 import { HELD_SPANS } from "../../../control-plane/meter/held-requests.ts";
 import {
@@ -219,6 +220,8 @@ test("a meter with full lists and the most series of any metric fits into one ro
       causes,
       latest,
     });
+  const counts = { requests: number, hits: number, millis: number, atEdge: number };
+  const countries = Object.fromEntries([...countryCodes(), "XX"].map((code) => [code, counts]));
   const ofCookies = { cookies: names, setCookies: names };
   const tops = {
     urls: names,
@@ -251,7 +254,7 @@ test("a meter with full lists and the most series of any metric fits into one ro
   for (const keepsLists of [true, false]) {
     const { name, sent } = largestFirst.find((one) => one.keepsLists === keepsLists) ?? expect.unreachable();
     const ledger = new MeterLedger(structuredClone(busy), T0, "isolate");
-    ledger.add({ ...sent, tops }, T0);
+    ledger.add({ ...sent, tops, countries }, T0);
     expect(JSON.stringify(ledger.stored()).length, name).toBeLessThan(ROW_BYTES);
   }
 });
