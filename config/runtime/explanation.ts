@@ -133,6 +133,15 @@ export interface EdgeTier {
 export const COUNTRY_RULES = ["route", "access", "key"] as const;
 export type CountryRule = (typeof COUNTRY_RULES)[number];
 
+/** Why `origin` is that server of an origin with replicas. Only `live` shows recent purges and changes. */
+export interface ReplicaChoice {
+  readonly primary: string;
+  /** As `meridian-primary` in Cache-Status; absent if a replica is asked. */
+  readonly whyPrimary?: string | undefined;
+  /** For people. */
+  readonly text: string;
+}
+
 export interface Explanation {
   /** The normalized URL. */
   readonly url: string;
@@ -185,6 +194,7 @@ export interface Explanation {
   readonly byCountry?: readonly CountryRule[];
   /** The origin that is asked first. */
   readonly origin: { readonly name: string; readonly url: string };
+  readonly replicas?: ReplicaChoice;
   /** Path and query for the origin; absent unless the route rewrites them. */
   readonly originPath?: string;
   /** The names of the route's actions by where they are written, and of the site's that it switches off. Absent without any. */

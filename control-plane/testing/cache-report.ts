@@ -17,6 +17,10 @@ export interface CacheReport {
   /** For how long the cached response is still fresh. */
   readonly ttlSeconds: number | undefined;
   readonly region: string | undefined;
+  /** The origin that answered, if it is not the route's own or that has replicas. */
+  readonly origin?: string;
+  /** Why the primary answered and no replica, such as `purged`. */
+  readonly whyPrimary?: string;
 }
 
 /** A response's headers, as far as they are read here. */
@@ -34,9 +38,11 @@ export function cacheReportOf(headers: Readable): CacheReport {
   const [last] = members;
   if (last === undefined) return { outcome: "none", tier: undefined, reason: undefined, ttlSeconds: undefined, region };
   const { tier, parameters } = last;
-  const [forwarded, detail] = ["fwd", "detail"].map((name) => parameters.get(name)?.toString());
+  const [forwarded, detail, origin, whyPrimary] = ["fwd", "detail", "meridian-origin", "meridian-primary"].map((name) =>
+    parameters.get(name)?.toString(),
+  );
   const ttlSeconds = members.map((each) => each.parameters.get("ttl")).findLast((ttl) => typeof ttl === "number");
-  const known = { ttlSeconds, region };
+  const known = { ttlSeconds, region, ...(origin && { origin }), ...(whyPrimary && { whyPrimary }) };
   if (forwarded === undefined) {
     const isStale = ttlSeconds !== undefined && ttlSeconds < 0;
     return { outcome: isStale ? "stale" : "hit", tier, reason: isStale ? detail : undefined, ...known };

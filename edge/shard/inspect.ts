@@ -1,6 +1,12 @@
 // A shard's part of `meridian explain`: what is stored for a request, and how it would be answered. It fetches nothing,
 // returns no bodies, and affects neither eviction nor what is written to disk.
 
+import { regionPlace } from "../../config/schema/places.ts";
+import type { Config } from "../../config/schema/schema.ts";
+import { Fields } from "../http/fields.ts";
+import { keyOf, routeOfRequest } from "../request/cache-key.ts";
+import type { TierRequest } from "../tier/tier.ts";
+import type { ReplicaLag } from "./purges/replica-lag.ts";
 import type { LearnedTraits, StoredVariant } from "../../config/runtime/explanation.ts";
 import { toSeconds } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
@@ -12,6 +18,7 @@ import { variantKey } from "../http/vary.ts";
 import { learnedFrom } from "../sharing/comparisons.ts";
 import { lastReason } from "../sharing/hit-for-pass.ts";
 import type { Entry } from "../store/entry.ts";
+import type { Doubt } from "../upstream/replicas.ts";
 import { fitsEdge } from "./answer/copy-grant.ts";
 import { siblingOf } from "./coding/siblings.ts";
 import { restoreFirstVisit } from "./fetch/first-visits.ts";
@@ -51,6 +58,8 @@ export interface Inspection {
   readonly isInAnyCoding: boolean;
   /** Why edges get no copy, if the reason is the fresh entry's size or a recent change by an unsafe method. */
   readonly notCopied?: "large" | "changed" | undefined;
+  /** Why a fetch would go to the primary, if the origin has replicas. */
+  readonly doubt?: Doubt | undefined;
 }
 
 export function inspect(
@@ -94,6 +103,15 @@ export function inspect(
     isInAnyCoding: siblingOf(ports, { ...shardRequest, coding: undefined }) !== undefined,
     notCopied: isLarge ? "large" : ports.copyList.isJustChanged(shardRequest.url, now()) ? "changed" : undefined,
   };
+}
+
+/** Adds `doubt`. The stored responses' tags stand for those that a replica would send. */
+export async function withDoubt(inspection: Inspection, request: TierRequest, { config, lag, region }: { readonly config: Config; readonly lag: ReplicaLag; readonly region: RegionId }): Promise<Inspection> {
+  const route = routeOfRequest(config, request.context);
+  if (route === undefined || config.origins[route.origin]?.replicas === undefined) return inspection;
+  const stored = Fields.from([["cache-tag", inspection.stored[0]?.tags.join(",") ?? ""]]);
+  const fetch = { ...request, keyed: keyOf(request, route), vector: request.context.vector, stored };
+  return { ...inspection, doubt: await lag.readerFor(fetch, route, regionPlace(config, region)).doubt() };
 }
 
 /** The same decisions as those of a request (cached-request.ts), in the same order. */

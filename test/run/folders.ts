@@ -51,7 +51,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     ...sites("better-auth cached-pages django express gitit nginx wordpress-alone"),
   ],
   "control-plane/input/": scenarios("prefetch local/tokens"),
-  "control-plane/latency/": scenarios("latency-page"),
+  "control-plane/latency/": scenarios("latency-page local/tools-by-place"),
   "control-plane/lists/": scenarios("prefetch"),
   "control-plane/local/": [
     ...scenarios("local/busy-edge local/check-origins local/data-centres local/door local/held-ports local/launcher"),
@@ -110,7 +110,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "cost/fallback",
     "sites/socket-io",
   ],
-  "edge/serve/explain/": scenarios("one-cdn"),
+  "edge/serve/explain/": scenarios("one-cdn local/tools-by-place"),
   "edge/serve/self-check/": scenarios("self-check"),
   "edge/shard/": [
     ...scenarios("compression deploys sharing"),

@@ -138,6 +138,17 @@ export const explanationSchema = z
       .optional()
       .meta({ description: "What the client's country decides for this URL; absent if nothing" }),
     origin: namedOrigin,
+    replicas: z
+      .strictObject({
+        primary: z.string(),
+        whyPrimary: z
+          .string()
+          .optional()
+          .meta({ description: "As `meridian-primary` in Cache-Status; absent if a replica is asked" }),
+        text: z.string(),
+      })
+      .optional()
+      .meta({ description: "With replicas: why `origin` is asked. Only `live=true` shows recent purges and changes" }),
     originPath: z
       .string()
       .optional()

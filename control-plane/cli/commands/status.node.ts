@@ -9,6 +9,7 @@ import type { ApiClient } from "../../operations/client.node.ts";
 import { type CheckedVersion, checkVersion } from "../../operations/earlier-defaults.node.ts";
 import type { CommandFailure } from "../../operations/failure.ts";
 import { findUndeployed, type UndeployedProtection } from "../../operations/protection/undeployed-protection.node.ts";
+import { type Replicas, readReplicas } from "../../operations/replicated-origins.node.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
@@ -50,6 +51,7 @@ async function status(command: Command, terminal: Terminal): Promise<void> {
 /** What one screen leaves for the next. */
 interface Remembered {
   version?: CheckedVersion;
+  replicas?: Replicas | undefined;
   undeployedProtection?: UndeployedProtection | undefined;
 }
 
@@ -97,14 +99,16 @@ async function readStatus(
   if (!("failure" in checked)) {
     const isCompared = checked === remembered.version && remembered.undeployedProtection?.kind !== "not-compared";
     if (!isCompared) remembered.undeployedProtection = await findUndeployed(client, checked.version);
+    if (checked !== remembered.version) remembered.replicas = await readReplicas(client, checked.version);
     remembered.version = checked;
   }
-  const { version, undeployedProtection } = remembered;
+  const { version, undeployedProtection, replicas = {} } = remembered;
   return {
     regions: regions.value,
     stats: stats.kind === "failed" ? stats.failure : stats.value,
     purges: purges.kind === "failed" ? purges.failure : purges.value,
     local,
+    ...(Object.keys(replicas).length > 0 && { replicas }),
     ...(version !== undefined && version.settings.length > 0 && { earlierDefaults: version }),
     ...(undeployedProtection && { undeployedProtection }),
   };

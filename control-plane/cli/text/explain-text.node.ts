@@ -50,7 +50,7 @@ export function explanationText(
   ].join("\n");
 }
 
-function outlineOf({ route, origin, originPath, shard, client, actions, guardedBy }: ApiExplanation): Step[] {
+function outlineOf({ route, origin, replicas, originPath, shard, client, actions, guardedBy }: ApiExplanation): Step[] {
   const visitor = client.country === undefined ? "this visitor" : `a visitor in ${client.country}`;
   const region: Step[] = shard ? [["region", `${shard.region}, for ${visitor}`]] : [];
   const rewritten: Step[] = originPath === undefined ? [] : [["rewritten", originPath]];
@@ -60,9 +60,12 @@ function outlineOf({ route, origin, originPath, shard, client, actions, guardedB
     ...guardSteps(guardedBy),
     ...region,
     ["origin", `${origin.name}, ${origin.url}`],
+    ...serverSteps(replicas),
     ...rewritten,
   ];
 }
+
+const serverSteps = (replicas: ApiExplanation["replicas"]): Step[] => (replicas ? [["", replicas.text]] : []);
 
 const ACTION_SOURCES = { site: "from the site", route: "from the route", off: "switched off by the route" } as const;
 
@@ -116,7 +119,7 @@ function wayOf(explanation: ApiExplanation, now: number, { colours }: Terminal):
       `${shield.index} of ${shield.region}${same ? ", the same shard" : ""}: only it contacts the origin${explanation.key === undefined ? "" : " for this key"}`,
     ]);
   }
-  steps.push(["origin", `${origin.name}, ${origin.url}`]);
+  steps.push(["origin", `${origin.name}, ${origin.url}`], ...serverSteps(explanation.replicas));
   if (explanation.originPath !== undefined) steps.push(["rewritten", explanation.originPath]);
   for (const other of otherOrigins) steps.push(["if it fails", `${other.name}, ${other.url}`]);
   steps.push(["key", explanation.key ?? "none: it is never stored"]);

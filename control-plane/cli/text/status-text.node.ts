@@ -18,6 +18,7 @@ import type { RegionStatus } from "../../local/admin.node.ts";
 import { type CheckedVersion, earlierDefaultsLines } from "../../operations/earlier-defaults.node.ts";
 import { type CommandFailure, describeFailure } from "../../operations/failure.ts";
 import { type UndeployedProtection, undeployedLines } from "../../operations/protection/undeployed-protection.node.ts";
+import { type Replicas, replicaLines } from "../../operations/replicated-origins.node.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { formatAge, formatBytes, formatCount, formatDuration, formatShare } from "./measures.ts";
 import { receiptListText } from "./receipt-text.node.ts";
@@ -31,6 +32,7 @@ export interface Status {
   readonly purges: z.output<typeof receiptPageSchema> | CommandFailure;
   /** The launcher's report of processes and links, for a run on this machine. */
   readonly local?: readonly RegionStatus[];
+  readonly replicas?: Replicas;
   /** The version in use, if it has defaults of an earlier release. */
   readonly earlierDefaults?: CheckedVersion;
   /** The version in use, if it may be stricter than the deployed configuration. */
@@ -87,6 +89,8 @@ export function statusText(status: Status, now: number, terminal: Terminal): str
   lines.push(...findingLines(regions, now, terminal), ...localLines(local, terminal));
   const { regions: reports, slowOrigins, heldOrigins } = traffic ?? {};
   lines.push(...findingLines({ reports, slowOrigins, heldOrigins }, now, terminal));
+  const down = findingsOf({ reports }).flatMap((finding) => (finding.kind === "down" ? finding.origin : []));
+  lines.push(...replicaLines(status.replicas ?? {}, down));
   for (const busy of traffic ? busyRegions(regions.regions, traffic) : []) {
     // A local run has no limit of connections.
     if (busy.kind === "requests" || cdn === "deployment") lines.push(terminal.colours.yellow(busyText(busy)));

@@ -26,14 +26,14 @@ import { type Beyond, type InspectedRegion, nextResponse } from "./next-response
 const SOME_ADDRESS = "192.0.2.1";
 
 /**
- * What every region has, in the order of `regionsOf`, and the shards' own reports. `shield`: the region through which
- * fills reach the origin.
+ * What every region has, in the order of `regionsOf`, and the shards' own reports. `shieldOf`: the region through which
+ * a region's fills reach the origin.
  */
 export async function storedInRegions(
   env: Environment,
   serving: AdmittedRequest,
   key: string,
-  { shield, edgeAnswer }: Pick<Beyond, "shield" | "edgeAnswer">,
+  { shieldOf, edgeAnswer }: Pick<Beyond, "edgeAnswer"> & { readonly shieldOf: (region: RegionId) => RegionId },
 ): Promise<{ readonly live: LiveRegion[]; readonly reports: ReadonlyMap<RegionId, InspectedRegion> }> {
   const { config, route } = serving.admitted;
   const { residency } = route;
@@ -44,11 +44,13 @@ export async function storedInRegions(
       return { ...shardId, report: isExcluded ? ("excluded" as const) : await inspect(env, serving, shardId) };
     }),
   );
-  const atShield = reports.find(({ region }) => region === shield)?.report;
-  const isCached = serving.admitted.handling === "lookup";
-  const isAtShield = typeof atShield === "object" && (atShield.lookup === "fresh" || atShield.isInAnyCoding);
-  const wholeAtShield = typeof atShield === "object" ? atShield.wholeBy : undefined;
-  const beyond = { edgeAnswer, isCached, shield, isAtShield, wholeAtShield };
+  const beyond = (shield: RegionId): Beyond => {
+    const atShield = reports.find(({ region }) => region === shield)?.report;
+    const isCached = serving.admitted.handling === "lookup";
+    const isAtShield = typeof atShield === "object" && (atShield.lookup === "fresh" || atShield.isInAnyCoding);
+    const wholeAtShield = typeof atShield === "object" ? atShield.wholeBy : undefined;
+    return { edgeAnswer, isCached, shield, isAtShield, wholeAtShield };
+  };
   const drained = reports.flatMap(({ report }) => (typeof report === "object" ? report.drained : []));
   const live = reports.map(
     ({ region, shard, report }): LiveRegion => ({
@@ -58,7 +60,7 @@ export async function storedInRegions(
       shard,
       stored: typeof report === "string" ? [] : report.stored,
       learned: typeof report === "string" ? undefined : report.learned,
-      next: nextResponse(region, report, beyond),
+      next: nextResponse(region, report, beyond(shieldOf(region))),
     }),
   );
   return { live, reports: new Map(reports.map(({ region, report }) => [region, report])) };

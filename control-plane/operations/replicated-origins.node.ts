@@ -1,0 +1,38 @@
+// The origins with `replicas` in a version of the configuration, and their lines in `status`. What an outage means
+// depends on the server's role, which the regions' reports do not have.
+
+import * as z from "zod";
+import type { VersionId } from "../../config/runtime/version.ts";
+import { ROUTES } from "../api/routes.ts";
+import type { ApiClient } from "./client.node.ts";
+
+/** The replicas of each primary. */
+export type Replicas = Readonly<Record<string, readonly string[]>>;
+
+const versionSchema = z.object({
+  origins: z.record(z.string(), z.object({ replicas: z.array(z.string()).optional() })),
+});
+
+/** Undefined if the version cannot be read. */
+export async function readReplicas(client: ApiClient, id: VersionId): Promise<Replicas | undefined> {
+  const answer = await client.ask(ROUTES.version, { parameters: { id } });
+  const origins = answer.kind === "answer" ? versionSchema.safeParse(answer.value).data?.origins : undefined;
+  return (
+    origins &&
+    Object.fromEntries(Object.entries(origins).flatMap(([name, { replicas }]) => (replicas ? [[name, replicas]] : [])))
+  );
+}
+
+/** A line for each primary, with the effects of the origins that are `down`. */
+export const replicaLines = (all: Replicas, down: readonly string[]): string[] =>
+  Object.entries(all).map(([primary, replicas]) =>
+    [
+      `Replicas of ${primary}: ${replicas.join(", ")}.`,
+      ...replicas
+        .filter((name) => down.includes(name))
+        .map((name) => `The reads of ${name} go to the next nearest server.`),
+      ...(down.includes(primary)
+        ? [`They cannot replace ${primary} for writes, or for pages that were purged or changed in the last minute.`]
+        : []),
+    ].join(" "),
+  );

@@ -1,0 +1,72 @@
+// Which server of an origin with `replicas` would get a request, and why. The request passes the real rules
+// (upstream/replicas.ts), and is not sent. Rules that need the replica's answer can only be named.
+
+import type { ReplicaChoice } from "../../../config/runtime/explanation.ts";
+import { millis } from "../../../config/runtime/units.ts";
+import type { Coordinates } from "../../../config/runtime/world/regions.ts";
+import type { PrimaryReason } from "../../http/cache-status.ts";
+import { Fields } from "../../http/fields.ts";
+import type { AdmittedRequest } from "../../request/admit.ts";
+import { keyOfAdmitted } from "../../request/cache-key.ts";
+import { contextOf } from "../../request/context.ts";
+import type { UpstreamRequest } from "../../tier/tier.ts";
+import { edgeReader } from "../../upstream/edge-reader.ts";
+import { askNearest, type Doubt, type Reader } from "../../upstream/replicas.ts";
+
+const BECAUSE: Readonly<Record<PrimaryReason, string>> = {
+  nearest: "it is the nearest server",
+  failover: "the nearer replicas fail",
+  write: "this request may write",
+  wrote: "this client has just written",
+  purged: "a purge of the last minute matches this URL",
+  changed: "this URL may have changed in the last minute",
+  "cut-off": "the region is cut off and may have missed a purge",
+  "no-cookies": "a client without cookies cannot show that it has just written",
+  cacheable: "the response may be cacheable, and an edge knows no purges",
+  checked: "a replica may not have the page or the login yet",
+};
+
+/** The servers in their order. `shard`: the one that would send the request; without it, the edge does. */
+export async function chooseServers(
+  serving: AdmittedRequest,
+  shard: { readonly place: Coordinates; readonly doubt: Doubt | undefined } | undefined,
+): Promise<{ readonly names: readonly string[]; readonly choice: ReplicaChoice }> {
+  const { admitted, method, fields, arrivedAt } = serving;
+  const context = contextOf(serving, "", millis(0));
+  const isOwn = admitted.handling !== "lookup";
+  const request: UpstreamRequest = {
+    method,
+    fields,
+    context,
+    keyed: keyOfAdmitted(admitted, fields),
+    vector: context.vector,
+    isOwn,
+  };
+  const { place, doubt } = shard ? { ...shard, doubt: async () => shard.doubt } : edgeReader(request, admitted);
+  const reader: Reader = { place, doubt: async (answer) => (answer ? undefined : doubt()) };
+  let names: readonly string[] = [];
+  const result = await askNearest(
+    request,
+    admitted,
+    () => reader,
+    async (servers) => {
+      names = servers;
+      const times = { requestAt: arrivedAt, responseAt: arrivedAt, timings: {} };
+      return {
+        kind: "answer",
+        status: 200,
+        fields: new Fields(),
+        body: { kind: "none" },
+        origin: servers[0],
+        ...times,
+      };
+    },
+  );
+  const primary = admitted.route.origin;
+  const whyPrimary = result.kind === "answer" ? result.whyPrimary : undefined;
+  const again = shard ? " or a response with a tag that was just purged" : " or a cacheable response";
+  const text = whyPrimary
+    ? `the primary, because ${BECAUSE[whyPrimary]}`
+    : `the nearest replica; ${primary} is asked again after a 401, 403 or 404${admitted.route.mode === "cache" ? again : ""}`;
+  return { names, choice: { primary, whyPrimary, text } };
+}
