@@ -2,11 +2,12 @@
 // the key rules of the routes that GET them, and what a shard does with such a change. It invalidates the change in its
 // region. If that fails, or the route or an edge asks for it, its hub makes the change a purge.
 
+import { hasReplicas } from "../../config/schema/origin-group.ts";
 import { normaliseUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
 import { groupsIn } from "../../config/runtime/tag-fields.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import type { Route } from "../../config/schema/schema.ts";
+import type { Config, Route } from "../../config/schema/schema.ts";
 import type { ChangeCount } from "../../control-plane/purge/changes.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
@@ -92,6 +93,10 @@ export function extentOf(method: string, { invalidation, safePost }: Route): Cha
   return invalidation === "site" ? "region" : invalidation;
 }
 
+/** Marks a change that replicas may lack, which shards must remember across a restart. */
+export const underConfig = (change: ShardChange, config: Pick<Config, "origins">): ShardChange =>
+  hasReplicas(config) ? { ...change, isReplicated: true } : change;
+
 /** A change that an edge reports to one shard of a region, which notifies the others. */
 export interface ChangeReport extends Change {
   readonly v: 1;
@@ -164,8 +169,8 @@ export class Changes {
     if (unshield === undefined || unshielding === undefined) return { failure: await this.apply(report) };
     const { mark, isInForce } = await unshielding.begin(report.urls);
     if (!isInForce) return { unshielded: { mark, isInForce } };
-    const { urls, site, groups } = report;
-    const forgotten = await this.#ports.invalidate({ urls, site, groups, isUnshielded: true });
+    const { urls, site, groups, isReplicated } = report;
+    const forgotten = await this.#ports.invalidate({ urls, site, groups, isReplicated, isUnshielded: true });
     return { unshielded: { mark, isInForce: forgotten === "done" } };
   }
 
@@ -174,8 +179,8 @@ export class Changes {
    * too, because hubs repeat a purge until every shard has applied it. Returns undefined, or the failure as a word for
    * `Cache-Status`. Never rejects.
    */
-  async apply({ urls, site, groups, route, extent, owed }: Omit<ChangeReport, "v">): Promise<string | undefined> {
-    const change = { urls, site, groups };
+  async apply({ urls, site, groups, isReplicated, route, extent, owed }: Omit<ChangeReport, "v">): Promise<string | undefined> {
+    const change = { urls, site, groups, isReplicated };
     const by = `route:${route}`;
     if (owed !== undefined) {
       const { prefixes, ...kind } = owed;
