@@ -130,6 +130,16 @@ class Edge {
   }
 }
 
+test("a change reaches the shield of every replica after the response, and only then names replicas", async () => {
+  const shop = { url: "http://shop.test", place: "enam" as const, replicas: ["ap"] };
+  const origins = { ...INPUT.origins, shop, ap: { url: "http://ap.test", place: "apac" as const } };
+  const [replicated, plain] = [new Edge("enam", { ...INPUT, origins }), new Edge("enam")];
+  await Promise.all([replicated.post("/a"), plain.post("/a")]);
+  expect([replicated.sent, plain.sent]).toEqual(["enam | apac wnam", "enam | wnam"]);
+  expect(replicated.reports.map(({ report }) => report.isReplicated)).toEqual([true, true, true]);
+  expect(JSON.stringify(plain.reports)).not.toContain("isReplicated");
+});
+
 describe("a change", () => {
   test.each([
     ["apac", "apac(first) | enam wnam apac(back) oc"],

@@ -8,6 +8,7 @@ import { regionSchema } from "../../../config/schema/schema.ts";
 import { shieldRegions, shieldsBefore, shieldsByHealth, shieldsToTry } from "../../../edge/route/shields.ts";
 
 const configOf = (...regions: RegionId[]) => ({
+  origins: {},
   regions: Object.fromEntries(regions.map((region) => [region, regionSchema.parse({})])),
 });
 const origin = (settings: object) => originSchema.parse({ url: "https://o.example", ...settings });
