@@ -128,6 +128,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/upstream/": [
     ...scenarios("direct failover origin-failures"),
     ...platform("purges plain-http slow-objects"),
+    "sites/postgres",
     "cost/slow-objects",
   ],
   "edge/version/": scenarios("rollout long-lease"),

@@ -4,9 +4,12 @@
 import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
 import { requirePackages } from "./debian.node.ts";
 import { MEDIAWIKI_PACKAGES } from "./mediawiki.node.ts";
+import { POSTGRES_PACKAGES } from "./postgres.node.ts";
 import { WORDPRESS_PACKAGES } from "./wordpress.node.ts";
 
 const OTHERS = ["ffmpeg", "gcc", "gitit", "php-laravel-framework", "python3-django"];
 const browser = findBrowser() === undefined ? ["chromium-headless-shell"] : [];
 
-await requirePackages([...new Set([...WORDPRESS_PACKAGES, ...MEDIAWIKI_PACKAGES, ...OTHERS, ...browser])]);
+await requirePackages([
+  ...new Set([...WORDPRESS_PACKAGES, ...MEDIAWIKI_PACKAGES, ...POSTGRES_PACKAGES, ...OTHERS, ...browser]),
+]);
