@@ -9,6 +9,7 @@ const HELP = `Usage: npm run bench -- [part] [options]
   start-up    the processor time that a new isolate needs for the deployed script, beside a bare Worker
   idle        the first hit and miss after pauses of 12, 50 and 85 s, at emulated distances
   first-page  a new isolate's first page in Brazil, with and without its data centre's lease
+  replicas    a distant miss with one origin and with replicas, at emulated distances
   purges      lone purges from each of nine regions: applied and complete, in multiples of the distance
   large       large bodies over a distance: whole and as ranges, cold and warm, beside a plain fetch
   refill      a purge of everything with a refill of 200 pages, in five regions at their distances
@@ -55,6 +56,7 @@ const PARTS: Readonly<Record<string, readonly [script: string, ...options: strin
   overload: ["./overload.node.ts"],
   refill: ["./refill.node.ts"],
   reload: ["./reload.node.ts"],
+  replicas: ["./replicas.node.ts"],
   "bad-days": ["./bad-days.node.ts"],
   "generated-origins": ["./generated-origins.node.ts"],
   "start-up": ["./start-up.node.ts"],
