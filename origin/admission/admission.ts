@@ -10,7 +10,7 @@
 //
 // This file gives a request its shares and its rank, and reports its wait to the ceiling. It sends nothing.
 
-import { type Millis, millis, seconds, toMillis } from "../../config/runtime/units.ts";
+import { type EpochMillis, type Millis, millis, seconds, toMillis } from "../../config/runtime/units.ts";
 import type { Origin } from "../../config/schema/schema.ts";
 import { ORIGIN_LIMITS } from "../limits.ts";
 import type { OriginPorts, OriginRequest, Urgency } from "../ports.ts";
@@ -100,17 +100,17 @@ export class Admission {
       outcome.release(place);
     };
     const isPage = needsPlace && wants === "page";
-    let page: Parameters<Backlog["add"]>[0] | undefined;
+    let endPage: ((at: EpochMillis) => void) | undefined;
     let endWait: EndWait | undefined;
     return {
       kind: "admitted",
       urgency: isPage ? this.#patientWhileBusy(request) : request.urgency,
       sent: () => {
         if (needsPlace) endWait = this.#ceiling.begin({ at: now(), mayBePoll, release });
-        if (isPage) page = { sentAt: now(), among: this.#places.heldBy("page") };
+        if (isPage) endPage = this.#backlog.begin(now(), this.#places.heldBy("page"));
       },
       answered: () => {
-        if (page !== undefined) this.#backlog.add(page, now());
+        endPage?.(now());
         if (isPoll && now() - admittedAt < SILENCE_MILLIS) this.#polls.delete(path);
         endWait?.(mayBePoll && this.#polls.has(path) ? "abandoned" : "answered", now());
         outcome.release(place);
@@ -184,7 +184,7 @@ export class Admission {
   #update(): void {
     const before = this.#places.ceiling;
     // mutant: no-ceiling, with Number.POSITIVE_INFINITY
-    const ceiling = this.#ceiling.update(this.#clock.now(), this.#slots.waiting);
+    const ceiling = this.#ceiling.update(this.#clock.now(), this.#slots);
     this.#places.limit(ceiling, this.#ceiling);
     if (ceiling > before) this.#slots.recheck();
     this.#updateLater();

@@ -34,10 +34,14 @@ export class Backlog {
     return now < this.#longest.until ? this.#longest.millis : 0;
   }
 
-  /** Records a page's wait for its header. It was sent `among` so many pages, itself included. */
-  add({ sentAt, among }: { readonly sentAt: EpochMillis; readonly among: number }, now: EpochMillis): void {
-    this.#all.add(now - sentAt);
-    if (among === 1) this.#alone.add(now - sentAt);
+  /** Records that a page is sent `among` so many, itself included. Call the result when its header arrives. */
+  begin(sentAt: EpochMillis, among: number): (now: EpochMillis) => void {
+    return (now) => this.#add(now - sentAt, among, now);
+  }
+
+  #add(took: number, among: number, now: EpochMillis): void {
+    this.#all.add(took);
+    if (among === 1) this.#alone.add(took);
     const [all, alone] = [this.#all.slow, this.#alone.slow];
     const isLongest = all - alone >= (this.at(now) ?? Number.POSITIVE_INFINITY);
     if (isLongest && all > BUSY_SLOWDOWN * alone) this.#longest = { millis: all - alone, until: now + BACKLOG_MILLIS };

@@ -1,8 +1,8 @@
 // How many of a shard's requests may wait for an origin's headers at a time. An origin that keeps up has no ceiling. It is
-// *behind* when its headers take much longer than its own time (own-time.ts). It then gets a few
-// requests, and as many more as it has answered in the last seconds. By Little's law its queue stays that many seconds
-// long, whatever its size. While requests wait, trials (trial.ts) check the diagnosis. If fewer requests are answered
-// sooner, the origin's queue is shortened further. If they take as long, that time is its own, and the ceiling ends.
+// *behind* when its headers take much longer than its own time (own-time.ts). It then gets a few requests, and as many
+// more as it has answered in the last seconds. By Little's law its queue stays that many seconds long, whatever its size.
+// While requests wait, trials (trial.ts) check the diagnosis. If fewer requests are answered sooner, the origin's queue
+// is shortened further. If they take as long, that time is its own, and the ceiling grows until nobody waits.
 // It keeps no timer and reads no clock.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -72,12 +72,12 @@ export class Ceiling {
   }
 
   /** The most requests at a time, or infinity. Call it several times a second while requests are `waiting` at the gate. */
-  update(now: EpochMillis, waiting: number): number {
+  update(now: EpochMillis, { waiting, running }: { readonly waiting: number; readonly running: number }): number {
     this.#queuedSince = waiting > 0 ? (this.#queuedSince ?? now) : undefined;
     // A ceiling lasts while the gate has a queue, or all of that would go at once.
     if ((waiting > 0 && this.isBehind(now)) || this.#isSilent(now)) this.#behindUntil = now + SILENCE_MILLIS;
     if (this.#verdict === "helps" && !this.isBehind(now)) this.#verdict = "open";
-    this.#advanceTrial(now);
+    this.#advanceTrial(now, running);
     // mutant: hanging-pages-count, with 0
     const probe = now - this.#sentAt >= SILENCE_MILLIS ? this.#pending.size + this.#probes(now) : 0;
     return Math.max(probe, this.#trial?.run.most ?? this.#byAnswers(now));
@@ -162,25 +162,25 @@ export class Ceiling {
     this.#trial?.run.ended(request, took);
   }
 
-  #advanceTrial(now: EpochMillis): void {
+  #advanceTrial(now: EpochMillis, running: number): void {
     const every = TRIAL_EVERY_MILLIS[this.#verdict];
     const isRoundTime = Math.floor(now / every) > Math.floor(this.#lookedAt / every);
     this.#lookedAt = now;
     if (this.#queuedSince === undefined) this.#trial = undefined;
     else if (this.#trial?.run.isOver(now)) this.#endTrial(this.#trial, now);
-    else if (isRoundTime) this.#trial ??= this.#newTrial(now - this.#queuedSince, now);
+    else if (isRoundTime) this.#trial ??= this.#newTrial(now - this.#queuedSince, running, now);
   }
 
   /** An origin that shares its cores delays the first requests of a burst like the others. Only a lasting queue shows that. */
-  #newTrial(queuedFor: number, now: EpochMillis): Running | undefined {
+  #newTrial(queuedFor: number, running: number, now: EpochMillis): Running | undefined {
     const isJoint = queuedFor >= QUEUED_MILLIS.forAll;
-    const isLimited = this.#byAnswers(now) <= this.#pending.size + FEW;
+    // Slots that downloads hold, and a ceiling that is still growing, explain a queue without an overload.
+    const { size } = this.#pending;
+    const isBusy = size > Math.max(TRIAL_MOST, running / 2) && this.#byAnswers(now) > size + FEW;
     const isLate = this.isBehind(now) && (this.#verdict === "helps" || this.#answers.slowest > this.#lateAbove);
-    const isDue = isLate
-      ? queuedFor >= QUEUED_MILLIS.forTrial
-      : isJoint && !isLimited && this.#pending.size > TRIAL_MOST;
+    const isDue = isLate ? queuedFor >= QUEUED_MILLIS.forTrial : isJoint && isBusy;
     if (!isDue) return undefined;
-    const most = Math.max(FEW, Math.min(TRIAL_MOST, this.#pending.size >> 2));
+    const most = Math.max(FEW, Math.min(TRIAL_MOST, size >> 2));
     return { run: new Trial(this.#pending, { most, before: this.#answers.slowest }), isJoint };
   }
 
@@ -188,7 +188,8 @@ export class Ceiling {
     this.#trial = undefined;
     if (slowest > 0 && LATE.times * slowest < before) {
       this.#verdict = "helps";
-      this.#own.millis = Math.min(this.#own.millis, slowest);
+      // No ceiling can make the stay shorter than the trial's.
+      this.#own.millis = Math.max(Math.min(this.#own.millis, slowest), slowest / STAY.times);
       this.#behindUntil = now + SILENCE_MILLIS;
     } else if (this.#verdict === "helps") this.#verdict = "open";
     else if (isJoint) {

@@ -77,6 +77,14 @@ test("downloads keep no place once they have begun", async () => {
   expect(site.client.state).toMatchObject({ running: 60, waiting: 0 });
 });
 
+test("a lasting queue behind downloads lowers no limit", async () => {
+  const site = siteWith({ maxConcurrent: 24, queueTimeoutSeconds: 60 });
+  await site.burst(40, "/download", { wants: "data" });
+  for (let index = 0; index < 18; index += 1) await site.answer(index, 200, "a long file");
+  await site.world.advance(25_000);
+  expect(site.client.state).toMatchObject({ waiting: 16, limit: 24 });
+});
+
 test("a crawler of one page leaves slots to that page's visitors", async () => {
   const site = siteWith({ maxConcurrent: 4 });
   await site.burst(20, "/search?q=", { wants: "crawl" });
