@@ -15,6 +15,7 @@ const CACHEABLE: Doubt = { kind: "primary-first", reason: "cacheable" };
 export function edgeReader(request: UpstreamRequest, admitted: Admitted): Reader {
   const { place, route, fallback } = admitted;
   const doubt: Reader["doubt"] = async (answer) => {
+    // mutant: edges-trust-replicas
     if (route.mode !== "cache") return undefined;
     if (answer === undefined) return fallback !== undefined || request.fields.has("range") ? CACHEABLE : undefined;
     // The shard that has handed the request over might have refused this answer.

@@ -16,6 +16,11 @@ export class Disk extends MemoryRows {
     get: async (name: string) => this.#values.get(name),
     put: async (name: string, value: unknown) => void this.#values.set(name, value),
   };
+  /** The same, without waiting. */
+  readonly kv = {
+    get: (name: string) => this.#values.get(name),
+    put: (name: string, value: unknown) => void this.#values.set(name, value),
+  };
   readonly #past = new Map<number, Omit<ShelfRow, "id">[]>();
 
   constructor(chance: Chance) {

@@ -5,6 +5,7 @@ import { hash32 } from "../../config/runtime/hash.ts";
 import { addMillis, millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { longLeaseOf } from "../../config/schema/edge-lease.ts";
+import { hasReplicas } from "../../config/schema/origin-group.ts";
 import type { Config, Origin as OriginConfig } from "../../config/schema/schema.ts";
 import type { BeforePorts } from "../../edge/action/before.ts";
 import { RateTable } from "../../edge/action/rate-limit.ts";
@@ -21,21 +22,25 @@ import { EdgeIsolate } from "../../edge/serve/edge-isolate.ts";
 import type { EdgePorts } from "../../edge/serve/edge-ports.ts";
 import type { CallResult, TierRequest, UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
 import type { ResponseFacts } from "../../edge/tier/wire.ts";
+import { edgeReader } from "../../edge/upstream/edge-reader.ts";
 import type { Patience } from "../../edge/upstream/only-once.ts";
+import { askNearest } from "../../edge/upstream/replicas.ts";
 import { edgePorts, serveAt } from "../fixtures/edge-ports.ts";
 import type { Chance } from "./chance.ts";
 import type { AnswerChecks, Journey, VersionNews } from "./checks/answers.ts";
-import type { ChangeChecks } from "./checks/changes.ts";
+import type { ChangeChecks, Written } from "./checks/changes.ts";
 import type { CopyChecks } from "./checks/copies.ts";
 import type { LoadChecks } from "./checks/load.ts";
 import type { ReleaseChecks } from "./checks/releases.ts";
+import type { ReplicaChecks } from "./checks/replicas.ts";
 import type { SharingChecks, Visit } from "./checks/sharing.ts";
 import type { Accepted } from "./codings.ts";
 import { fieldsOf, placeOf, type Selector } from "./customers.ts";
 import { UnreliableStore } from "./data-centre.ts";
 import { Life, type Target } from "./links.ts";
-import { EDITS, FORMS, type Origin, objectAt, SITE, urlOf } from "./origin.ts";
+import { EDITS, FORMS, type Origin, objectAt, PRIMARY, SITE, urlOf } from "./origin.ts";
 import type { EdgesPlan, Step } from "./plan.ts";
+import { inTurn, REPLICAS } from "./replicas.ts";
 import { asSent, asWhole, letGo, ORIGIN_DOWN, received } from "./sent.ts";
 import type { ShardNode } from "./shard-node.ts";
 import type { NodeClock, Site } from "./site.ts";
@@ -51,6 +56,8 @@ export interface Wish {
   /** See `Step`. */
   readonly accepts?: Accepted;
   readonly customer?: number;
+  readonly country?: string;
+  readonly isWriter?: boolean;
   /** The id of a purge that the response must include. */
   readonly minPurge: string | undefined;
   readonly leavesAfter: number | undefined;
@@ -76,6 +83,7 @@ export interface EdgeSurroundings {
   config(): Config;
   readonly releases: ReleaseChecks;
   readonly changes: ChangeChecks;
+  readonly replicas?: ReplicaChecks | undefined;
   readonly sharing: SharingChecks;
   readonly copies: CopyChecks;
   readonly answers: AnswerChecks;
@@ -119,6 +127,17 @@ const actionPorts = (): BeforePorts => ({
 const errorOf = (facts: ResponseFacts | undefined): string | undefined =>
   facts?.answered.by === "none" && facts.referred === undefined ? (facts.failure ?? "unknown") : undefined;
 
+/** The port to the origin, with the production code's choice among replicas. */
+const toServers =
+  (
+    send: (request: UpstreamRequest, server: string, admitted: Admitted) => Promise<UpstreamResult>,
+  ): EdgePorts["askOrigin"] =>
+  (request, admitted) => {
+    if (!hasReplicas(admitted.config)) return send(request, PRIMARY, admitted);
+    const ask = inTurn((sent, server) => send(sent, server, admitted));
+    return askNearest(request, admitted, () => edgeReader(request, admitted), ask);
+  };
+
 class NoCrowds extends Crowds {
   override memberOf(): undefined {
     return undefined;
@@ -141,6 +160,8 @@ export class EdgeNode {
   readonly #clock: NodeClock;
   readonly #isolates: Isolate[] = [];
   #started = 0;
+  /** The cookie that the last writer has got. */
+  #jar: { readonly cookie: string; readonly until: number } | undefined;
   #deployment: Deployment | undefined;
   readonly #store: UnreliableStore | undefined;
   readonly #chance: Chance;
@@ -280,13 +301,17 @@ export class EdgeNode {
     const { object, visitor: kind = "analytics", customer } = wish;
     const place = customer === undefined || selector === undefined ? undefined : placeOf(customer, selector);
     const { id, askedAt } = client;
-    const facts = { requestId: id, assertedAddress: place?.address, countryOf: () => place?.country };
+    const facts = {
+      requestId: id,
+      assertedAddress: wish.country ? "198.51.100.1" : place?.address,
+      countryOf: () => ({ country: wish.country ?? place?.country }),
+    };
     const journey = this.#journeyOf(isolate, client, wish);
-    const askOrigin: EdgePorts["askOrigin"] = (request, admitted) =>
-      this.#askOrigin(isolate.edge, journey, request, admitted);
+    const askOrigin = toServers((...sent) => this.#askOrigin(isolate.edge, journey, ...sent));
     const ports = this.#ports(isolate, { signal: () => signal, askOrigin }, journey);
     const isNewIsolate = isolate.requests === 1;
-    const served = await serveAt(isolate.edge, ports, { method: "GET", url, fields }, facts);
+    const sent = wish.isWriter ? this.#withJar(fields) : fields;
+    const served = await serveAt(isolate.edge, ports, { method: "GET", url, fields: sent }, facts);
     if (served.kind === "refused") {
       if (client.outcome === "left") return;
       client.outcome = "refused";
@@ -308,6 +333,7 @@ export class EdgeNode {
       const longLease = answer.facts?.answered.by === "edge" ? longLeaseOf(admitted.route) : undefined;
       changes.delivered({ dataCentre, region, isNewIsolate }, askedAt, bytes, longLease);
       sharing.delivered(visit, answer, bytes);
+      this.#around.replicas?.delivered(visit, answer.status, bytes);
     };
     client.status = answer.status;
     client.detail = answer.facts?.answered.outcome === "error" ? answer.facts.cacheStatus.at(-1) : undefined;
@@ -336,6 +362,13 @@ export class EdgeNode {
       if (client.outcome === "broken") answers.broken(journey, String(cause));
       client.detail = String(cause);
     }
+  }
+
+  #withJar(given: Fields): Fields {
+    if (this.#jar === undefined || this.#jar.until <= this.site.around.scheduler.now) return given;
+    const fields = Fields.from(given);
+    fields.set("cookie", [...given.all("cookie"), this.#jar.cookie].join("; "));
+    return fields;
   }
 
   #journeyOf({ news, deployment, privatePages }: Isolate, { id, askedAt }: Client, wish: Wish): Journey {
@@ -378,6 +411,7 @@ export class EdgeNode {
     { now }: EdgeIsolate,
     journey: Journey,
     request: UpstreamRequest,
+    server: string,
     { route }: Admitted,
   ): Promise<UpstreamResult> {
     const { origin, answers, load } = this.#around;
@@ -385,11 +419,11 @@ export class EdgeNode {
     const { requestId } = request.context;
     const sent = asSent(request, route);
     const requestAt = now();
-    const fetch = origin.begin(requestId, sent, "direct");
+    const fetch = origin.begin(requestId, sent, "direct", server);
     findings.trace(() => `${this.#life.name}: fetch ${fetch.id} leaves for ${requestId}`);
     if (route.mode !== "bypass") answers.sentDirectly(journey);
     const done = journey.handover && load?.sentUnder(journey.handover);
-    const answer = origin.refuses() ? undefined : origin.read(fetch, sent.fields);
+    const answer = origin.refuses(server) ? undefined : origin.read(fetch, sent.fields);
     const takes = (answer && origin.timeFor(fetch.object)) ?? chances.of(`origin ${this.#life.name}`).between(1, 200);
     await new Promise<void>((resolve) => scheduler.at(takes, resolve));
     done?.();
@@ -424,25 +458,36 @@ export class EdgeNode {
   }
 
   /** A client changes an object with an unsafe method. The checks learn what its response promises. */
-  async write({ object, shard, isForm }: Omit<Step & { kind: "change" }, "at" | "kind" | "region">): Promise<void> {
+  async write({
+    object,
+    shard,
+    isForm,
+    also,
+  }: Omit<Step & { kind: "change" }, "at" | "kind" | "region">): Promise<void> {
     const { changes, origin, keepsWrites } = this.#around;
     const { region: dataCentre } = this.site;
     const isolate = this.#anyIsolate();
     const home = this.prefers;
-    const [shield] = shieldRegions(isolate.compiled.origins.shop as OriginConfig, isolate.compiled);
+    const { shop, german } = isolate.compiled.origins;
+    // The first shield of one route may fill another route's pages from elsewhere.
+    const [shield] = german === undefined ? shieldRegions(shop as OriginConfig, isolate.compiled) : [];
     const rest: Promise<unknown>[] = [];
     const failures: (string | undefined)[] = [];
     const written = { object, version: 0 };
-    const sentAt = this.site.around.scheduler.now;
+    const { scheduler, findings } = this.site.around;
+    const sentAt = scheduler.now;
+    let ownPage: Written | undefined;
     let isAhead = false;
     const ports = this.#ports(isolate, {
       waitUntil: (work) => void rest.push(work),
-      askOrigin: async ({ context }) => {
+      askOrigin: toServers(async ({ context }, server) => {
+        if (server !== PRIMARY) findings.report("write-at-replica", `${server} gets a POST for ${context.url}`);
+        if (also !== undefined) ownPage = { object: also, version: origin.publish(also) };
         const at = isolate.edge.now();
         const answer = origin.post(objectAt(context.url));
         written.version = Number(answer.fields.get("x-version"));
         return { kind: "answer", ...answer, body: { kind: "none" }, requestAt: at, responseAt: at, timings: {} };
-      },
+      }),
       sendReport: async (to, report) => {
         if (report.reshield !== undefined && !changes.hasLostLog(home, sentAt)) isAhead = false;
         const reply = await this.#report(to.region === dataCentre ? { ...to, shard } : to, report);
@@ -461,13 +506,19 @@ export class EdgeNode {
     if (error !== undefined) this.#around.answers.refusedWrite(error, isForm ? "forms" : "pages");
     if (served.kind === "refused") return;
     written.version = Number(served.answer.fields.get("x-version"));
+    const [, cookie, seconds] = /^([^;]+);.*Max-Age=(\d+)/.exec(served.sent.get("set-cookie") ?? "") ?? [];
+    if (cookie !== undefined) this.#jar = { cookie, until: scheduler.now + 1_000 * Number(seconds) };
+    if (ownPage !== undefined) changes.confirmed({ dataCentre }, ownPage);
     const isUnreported = failures.length === 0 && !isolate.isTold;
     const isDelayed = isUnreported || /invalidation-/.test(`${served.answer.facts?.cacheStatus}`);
     this.site.around.findings.trace(() => `the write of v${written.version} ends${isDelayed ? " with a delay" : ""}`);
     if (isDelayed) return;
     if (!isAhead || !changes.hasLostLog(home, sentAt)) changes.confirmed({ region: home }, written, () => isAhead);
     await Promise.all(rest);
-    if (keepsWrites && failures.every((failure) => failure === undefined)) changes.confirmed({ dataCentre }, written);
+    if (failures.some((failure) => failure !== undefined)) return;
+    if (keepsWrites) changes.confirmed({ dataCentre }, written);
+    if (this.#around.replicas === undefined) return;
+    for (const { place } of Object.values(REPLICAS)) changes.confirmed({ region: place }, written);
   }
 
   async #report({ region, shard }: ShardId, report: ChangeReport): Promise<ReportOutcome> {

@@ -21,6 +21,7 @@ import { PARTITIONS } from "./partitions.ts";
 import { quiet, quietAndCutOff } from "./pauses.ts";
 import { type Clock, MOST_DRIFT, mixed, type Plan, SAFETY_MILLIS, type Step } from "./plan.ts";
 import { repeatedFills } from "./repeated-fills.ts";
+import { replicaPurges, replicaWrites } from "./replicas.ts";
 import { idle, ringChanges, unaware } from "./ring-changes.ts";
 import { fullGates, scarceConnections, withScarceConnections } from "./scarce-connections.ts";
 import { sharedLeases } from "./shared-leases.ts";
@@ -28,7 +29,7 @@ import { apart, asks, BEGINS, FAR, inOrder, NEAR, NOTHING_HERE, purges, regionOf
 import { changedCopies, lateLeases, slowLeases, storedCopies, unstoredCopies } from "./stored-copies.ts";
 import { customers, withCodings } from "./variants.ts";
 import { firstAfterVersion, versionChanges } from "./version-changes.ts";
-import { awayWrites, earlyWrites, replacedShards } from "./writes.ts";
+import { awayWrites, earlyWrites, replacedShards, routedWrites } from "./writes.ts";
 
 export const FAMILIES = [
   "mixed",
@@ -88,6 +89,9 @@ export const FAMILIES = [
   "frequent-edits",
   "webhooks",
   "typing",
+  "routed-writes",
+  "replica-purges",
+  "replica-writes",
 ] as const;
 
 /**
@@ -120,6 +124,8 @@ export const FAMILIES = [
  * `held-clocks`: late timers hold back the clock of a hub, a shard or an edge during a purge (busy-machines.ts).
  * `away-writes`, `replaced-shards`: a client writes while a region is away, or a shard runs twice (writes.ts).
  * `early-writes`: a client reads its write while the shields lack it (writes.ts).
+ * `routed-writes`: the same, and `when` gives the page two routes with different shields (writes.ts).
+ * `replica-purges`, `replica-writes`: the origin's replicas lag behind a purge or a write (replicas.ts).
  * `first-after-version`: edges learn of a version from the answers to their clients' requests (version-changes.ts).
  * `evidence`: members have a cookie that no list knows, or the origin refuses fills (evidence.ts).
  * `deployments`: the origin drops an immutable file, and purges spare it or not (deployments.ts).
@@ -141,6 +147,7 @@ const AMONG_MIXED: Readonly<Record<number, Family>> = {
   4: "lost-regions",
   8: "early-writes",
   12: "comparisons",
+  16: "routed-writes",
   18: "closed-paths",
   20: "expired-pages",
   22: "frequent-edits",
@@ -150,6 +157,8 @@ const AMONG_MIXED: Readonly<Record<number, Family>> = {
   30: "typing",
   32: "scarce-connections",
   36: "repeated-fills",
+  38: "replica-purges",
+  40: "replica-writes",
   42: "full-gates",
   46: "scarce-mixed",
   48: "slow-objects",
@@ -197,6 +206,9 @@ const common = (seed: number, chance: Chance): Plan => ({
 type Situation = (chance: Chance) => Partial<Plan>;
 
 const SITUATIONS: Readonly<Record<Exclude<Family, "mixed" | "scarce-mixed">, Situation>> = {
+  "routed-writes": routedWrites,
+  "replica-purges": replicaPurges,
+  "replica-writes": replicaWrites,
   "lost-regions": lostRegions,
   "closed-paths": closedPaths,
   overload,

@@ -12,6 +12,8 @@ import type { Scheduler } from "./scheduler.ts";
 import { type HttpRequest, hasCookie, MEMBER, unkeyedInputOf } from "./visitors.ts";
 
 export const SITE = "site.test";
+/** The name of the server that takes writes. Most plans have no other. */
+export const PRIMARY = "shop";
 
 /**
  * The kind of an object. `tagged`: with an ETag; `dated`: with a Last-Modified that never changes, so that a condition
@@ -70,6 +72,7 @@ export interface Fetch {
   /** What it contains of that client's input outside the cache key. */
   readonly input: string;
   readonly sentAs: "fill" | "whole" | "direct";
+  readonly server: string;
   /** When it left the tier that contacts the origin. */
   readonly startedAt: number;
   /** The version that it read, and when. */
@@ -122,6 +125,8 @@ export interface OriginPlan {
   readonly objects: readonly ObjectKind[];
   /** How long the origin returns old responses after a change. */
   readonly lag: number;
+  /** The origin has replicas, which are so many milliseconds behind (replicas.ts). */
+  readonly replicaLag?: number;
   /** The share of the origin's bodies that are truncated. */
   readonly broken: number;
   /** The length of every body; any of a few if absent. */
@@ -151,6 +156,8 @@ export class Origin {
   readonly #scheduler: Scheduler;
   /** It refuses connections. */
   isFailing = false;
+  /** The single servers that do. */
+  readonly failing = new Set<string>();
   /** It answers with errors. */
   isErring = false;
   /** When it last refused a connection. */
@@ -168,9 +175,11 @@ export class Origin {
   }
 
   /** Whether it refuses the connection that a tier opens now. */
-  refuses(): boolean {
-    if (this.isFailing) this.refusedAt = this.#scheduler.now;
-    return this.isFailing;
+  refuses(server: string): boolean {
+    const isDown = this.isFailing || this.failing.has(server);
+    // A replica's failure excuses no error.
+    if (isDown && server === PRIMARY) this.refusedAt = this.#scheduler.now;
+    return isDown;
   }
 
   /** The time until the header of a slow page; undefined for other objects. */
@@ -236,6 +245,11 @@ export class Origin {
     return this.#published.map((instants) => instants.length);
   }
 
+  /** The version that the primary had at an instant. */
+  versionAt(object: number, instant: number): number {
+    return Math.max(1, this.#published[object]?.filter((at) => at <= instant).length ?? 0);
+  }
+
   /** From now on, no body is truncated. */
   mend(): boolean {
     this.isFailing = false;
@@ -246,13 +260,14 @@ export class Origin {
   #mended = false;
 
   /** A tier sends a request to the origin. */
-  begin(client: string, request: HttpRequest, sentAs: Fetch["sentAs"]): Fetch {
+  begin(client: string, request: HttpRequest, sentAs: Fetch["sentAs"], server = PRIMARY): Fetch {
     const fetch: Fetch = {
       id: this.fetches.length,
       object: objectAt(new URL(request.url).pathname),
       client,
       input: this.inputOf(request),
       sentAs,
+      server,
       startedAt: this.#scheduler.now,
       version: 0,
       recipients: sentAs === "fill" ? "all" : "one",
@@ -265,9 +280,8 @@ export class Origin {
   read(fetch: Fetch, request: Fields): OriginAnswer {
     const { object } = fetch;
     const kind = this.kindOf(object);
-    const instants = this.#published[object] ?? [0];
-    const lagging = instants.filter((at) => at <= this.#scheduler.now - this.#plan.lag).length;
-    const version = Math.max(1, lagging);
+    const { lag, replicaLag = 0 } = this.#plan;
+    const version = this.versionAt(object, this.#scheduler.now - (fetch.server === PRIMARY ? lag : replicaLag));
     fetch.version = version;
     const variant = kind === "throttled" ? undefined : this.variantFor(object, request);
     const tag = `"v${version}-${variant ?? "none"}"`;

@@ -25,6 +25,9 @@ export type Step = { readonly at: number } & (
       readonly accepts?: Accepted;
       /** Its index in `CUSTOMERS`, if the origin tells customers apart. */
       readonly customer?: number | undefined;
+      readonly country?: string;
+      /** It has the cookie from the response to its region's last write, until that expires. */
+      readonly isWriter?: boolean;
       /** The request requires the newest purge that was reported as accepted. */
       readonly demands: boolean;
       /** The client disconnects after this many milliseconds. */
@@ -47,6 +50,8 @@ export type Step = { readonly at: number } & (
       readonly object: number;
       readonly shard: number;
       readonly isForm?: boolean;
+      /** A private page of the writer that changes too. Nothing names it. */
+      readonly also?: number;
     }
   /**
    * A version of the configuration is applied by the hub of `via`: these objects bypass the cache. `trial`: at first in
@@ -132,6 +137,8 @@ export type Step = { readonly at: number } & (
   | { readonly kind: "deploy-lease"; readonly region: RegionId; readonly seconds: number; readonly release?: "earlier" }
   /** The origin refuses connections. */
   | { readonly kind: "origin-fails"; readonly for: number }
+  /** One server of an origin with replicas refuses reads. */
+  | { readonly kind: "server-fails"; readonly server: string; readonly for: number }
   /** The origin answers every request with an error. */
   | { readonly kind: "origin-errs"; readonly for: number }
 );
@@ -165,6 +172,8 @@ export interface Plan extends OriginPlan {
   /** Those that are configured at the beginning; all of them if absent. */
   readonly configured?: readonly RegionId[];
   readonly shields: readonly RegionId[];
+  /** Visitors from Germany have a route of their own to the same pages, through these shields. */
+  readonly germanShields?: readonly RegionId[];
   readonly whenCutOff: "serve" | "revalidate" | "refuse";
   /** Whether edges may keep copies for as long as a shard's lease. */
   readonly edgeCache: boolean;
@@ -224,6 +233,8 @@ export interface Plan extends OriginPlan {
   readonly mostFetches?: { readonly all?: number; readonly byShards?: number; readonly firstObject?: number };
   /** No request for a private object reaches the origin twice, not even after its client has a response. */
   readonly sendsOnce?: boolean;
+  /** In the safety phase, each response comes from the server nearest to its client. */
+  readonly asksNearest?: boolean;
   /** The most clients that may get an origin's error. */
   readonly mostErrors?: number;
   /** From this instant, every shard knows that a version has replaced the compiled one. */

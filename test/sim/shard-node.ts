@@ -5,6 +5,8 @@
 import { bytes, millis } from "../../config/runtime/units.ts";
 import type { VersionId } from "../../config/runtime/version.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { hasReplicas } from "../../config/schema/origin-group.ts";
+import { regionPlace } from "../../config/schema/places.ts";
 import type { Config, Origin as OriginConfig, Route } from "../../config/schema/schema.ts";
 import type { KnownVersion } from "../../control-plane/hub/rollout/messages.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
@@ -38,6 +40,7 @@ import { OwnRing } from "../../edge/ring/own-ring.ts";
 import { RegionHealth } from "../../edge/route/region-health.ts";
 import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
+import { ReplicaLag } from "../../edge/shard/purges/replica-lag.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
 import { ShardVersions, type VersionRules } from "../../edge/shard/shard-versions.ts";
 import { Frequencies } from "../../edge/shard/shelf/frequencies.ts";
@@ -59,6 +62,7 @@ import type {
   VersionTold,
 } from "../../edge/tier/wire.ts";
 import type { Patience } from "../../edge/upstream/only-once.ts";
+import { askNearest } from "../../edge/upstream/replicas.ts";
 import { KnownVersions } from "../../edge/version/known-versions.ts";
 import type { SlotReport } from "../../origin/admission/lent-slots.ts";
 import { platformOptions } from "../../origin/resolve-origin.ts";
@@ -71,6 +75,7 @@ import { Life, type Target } from "./links.ts";
 import { Arriving, digester, type Fetch, type Origin, type OriginAnswer, objectAt, pathOf } from "./origin.ts";
 import { GatedOrigin } from "./origin-client.ts";
 import type { ListsPlan, Plan } from "./plan.ts";
+import { inTurn } from "./replicas.ts";
 import { asSent, letGo, ORIGIN_DOWN, received, type Sent, type ShardAnswer } from "./sent.ts";
 import { copy, type NodeClock, type Site } from "./site.ts";
 import { readVersion } from "./versions.ts";
@@ -284,6 +289,7 @@ export class Instance {
   readonly #around: ShardSurroundings;
   readonly #isolate: Isolate;
   readonly #recall: CopyRecall;
+  readonly #replicaLag: ReplicaLag;
   readonly #unshielding: Unshielding;
   readonly #disk: Disk;
   /** How responses were answered that came from the owners of their keys. */
@@ -329,6 +335,7 @@ export class Instance {
       now,
       isolate.knowledge,
     );
+    this.#replicaLag = new ReplicaLag({ disk: disk.kv, knowledge: this.knowledge, now });
     this.#recall = new CopyRecall({
       copyList: isolate.copyList,
       now,
@@ -516,9 +523,11 @@ export class Instance {
     const { versions } = this;
     for (const url of change.urls) this.#around.fetches.changed(this, objectAt(new URL(url).pathname));
     const urls = [...new Set(change.urls.flatMap((url) => [url, ...(this.#isolate.versions?.otherUrls(url) ?? [])]))];
+    this.#replicaLag.note({ ...change, urls });
     return this.#recall.change({ ...change, urls }, () =>
       versions.all.map(({ core, negotiation }) => {
         negotiation.invalidate({ ...change, urls });
+        if (change.isReplicated) this.#replicaLag.save();
         return core.forget({ ...change, urls });
       }),
     );
@@ -587,12 +596,18 @@ export class Instance {
 
   #askOrigin(asked: UpstreamRequest, route: Route): Promise<UpstreamResult> {
     if (asked.method === "POST") return this.#post(asked);
+    const config = this.#around.config();
+    if (hasReplicas(config)) {
+      const readerOf = () => this.#replicaLag.readerFor(asked, route, regionPlace(config, this.life.region));
+      const ask = inTurn((request, server) => this.#fetch(request, route, () => undefined, server));
+      return askNearest(asked, { route, config }, readerOf, ask);
+    }
     const send = (ended: () => void) => this.#fetch(asked, route, ended);
     return this.gated?.ask(asked, send) ?? send(() => undefined);
   }
 
   /** Every fetch ends with a response or a failure. `bodyEnded` is called after a response's last byte. */
-  #fetch(asked: UpstreamRequest, route: Route, bodyEnded: () => void): Promise<UpstreamResult> {
+  #fetch(asked: UpstreamRequest, route: Route, bodyEnded: () => void, server?: string): Promise<UpstreamResult> {
     const request = asSent(asked, route);
     const { origin, fetches } = this.#around;
     const { scheduler, chances } = this.#site.around;
@@ -601,6 +616,7 @@ export class Instance {
       asked.context.requestId,
       request,
       asked.isOwn || asked.context.passes ? "whole" : "fill",
+      server,
     );
     const check = fetches.began(this, asked, request.fields, fetch);
     const requestAt = this.#clock.now();
@@ -608,7 +624,7 @@ export class Instance {
       // An answer after the end of this instance has no receiver.
       this.life.onEnd(() => check.ended());
       scheduler.at(chance.between(1, 40), () => {
-        if (origin.refuses()) {
+        if (origin.refuses(fetch.server)) {
           scheduler.at(chance.between(1, 200), () => {
             check.ended();
             if (!this.life.ended) resolve(ORIGIN_DOWN);

@@ -26,6 +26,7 @@ import { HubChecks } from "./checks/hubs.ts";
 import { LoadChecks } from "./checks/load.ts";
 import { PurgeChecks } from "./checks/purges.ts";
 import { ReleaseChecks } from "./checks/releases.ts";
+import { ReplicaChecks } from "./checks/replicas.ts";
 import { SharingChecks } from "./checks/sharing.ts";
 import { routeFor } from "./customers.ts";
 import { EdgeNode } from "./edge-node.ts";
@@ -35,6 +36,7 @@ import { Life, Links } from "./links.ts";
 import { EDITS, FORMS, Origin, PAGE_TTL, SITE } from "./origin.ts";
 import { OriginCache, type Read } from "./origin-cache.ts";
 import type { Clock, Plan, RegionPlan, Step } from "./plan.ts";
+import { REPLICAS } from "./replicas.ts";
 import { VirtualTime } from "./scheduler.ts";
 import { type Instance, type Isolate, newIsolate, ShardNode, type ShardSurroundings } from "./shard-node.ts";
 import { Site, type Surroundings } from "./site.ts";
@@ -244,6 +246,10 @@ class World {
       config,
       releases: this.#releases,
       changes: this.#changes,
+      replicas:
+        this.#plan.replicaLag === undefined
+          ? undefined
+          : new ReplicaChecks(this.#findings, this.#origin, this.#purges, this.#plan),
       sharing: this.#sharing,
       origin: this.#origin,
       shard,
@@ -384,6 +390,10 @@ class World {
         // Its log is no longer used.
         if (!step.regions.includes(step.region)) this.#hubs.lost(step.region);
         this.#deployed.set(step.region, configOf(withRegions(this.#plan, step.regions)));
+        return;
+      case "server-fails":
+        this.#origin.failing.add(step.server);
+        this.#time.at(step.for, () => this.#origin.failing.delete(step.server));
         return;
       case "origin-errs":
         this.#origin.isErring = true;
@@ -611,18 +621,27 @@ const EDITORS: ConfigInput["routes"][number] = {
 
 function configOf(plan: Plan, ring: "whole" | "smaller" = "whole"): Config {
   const { regions, shields, whenCutOff, edgeCache, edgeLease = 1, residency, keyCookie, bypassed = [] } = plan;
-  const { ringOverlap, forward, selector, formsIn, closed, gate } = plan;
+  const { ringOverlap, forward, selector, formsIn, closed, gate, germanShields } = plan;
   const weights = (shards: number): number[] =>
     Array.from({ length: shards }, (_, index) => (ring === "smaller" && index > 0 && index === shards - 1 ? 0 : 1));
   // The rules of the key decide which shard owns an object, and ring-changes.ts counts on the default's owners.
   const key = ringOverlap === undefined ? { query: { except: ["utm_*", "gclid"] } } : {};
+  const primary =
+    plan.replicaLag === undefined ? undefined : { place: "enam" as const, replicas: Object.keys(REPLICAS) };
   const input: ConfigInput = {
-    origins: { shop: { url: "http://origin.test", shield: [...shields], ...gate } },
+    origins: {
+      shop: { url: "http://origin.test", shield: [...shields], ...gate, ...primary },
+      ...(primary && REPLICAS),
+      ...(germanShields && { german: { url: "http://german.test", shield: [...germanShields] } }),
+    },
     regions: Object.fromEntries(regions.map(({ region, shards }) => [region, { shards: weights(shards) }])),
     routes: [
       ...specialRoutes(bypassed, closed?.at === undefined ? closed : undefined),
       ...(formsIn ? [{ name: "forms", match: { paths: [`${FORMS}*`] }, origin: "shop", residency: [formsIn] }] : []),
       ...(plan.objects.includes("article") ? [EDITORS] : []),
+      ...(germanShields
+        ? [{ name: "german", match: { when: { countries: ["DE"] } }, origin: "german", whenCutOff }]
+        : []),
       {
         name: "pages",
         origin: "shop",

@@ -160,3 +160,20 @@ export function earlyWrites(chance: Chance): Partial<Plan> {
     ]),
   };
 }
+
+/** The family `routed-writes`. As `early-writes`, but each read also comes from Germany, whose route has other shields. */
+export function routedWrites(chance: Chance): Partial<Plan> {
+  const { steps: usual = [], ...plan } = earlyWrites(chance);
+  // A shield misses the change, and its purge is late, because the report to the next region comes first.
+  const missed: Step[] = [
+    ...usual.filter(({ at }) => at < BEGINS - 200),
+    { at: BEGINS, kind: "cut", from: HOME, to: FAR, for: 500 },
+    { at: BEGINS, kind: "stop", region: NEXT, for: 12_000 },
+    writes(BEGINS),
+    ...several(2, chance, BEGINS + 2_000, BEGINS + 12_000, HOME),
+  ];
+  const steps = chance.is(0.3) ? missed : usual;
+  const german = steps.flatMap((step) => (step.kind === "request" ? [{ ...step, country: "DE" }] : []));
+  const germanShields = chance.pick<RegionId[]>([[NEXT, HOME], [NEXT, NEAR], [NEAR, FAR], [HOME]]);
+  return { ...plan, germanShields, steps: inOrder([...steps, ...german]) };
+}

@@ -3,7 +3,7 @@
 //   Under a long lease an edge may, until that ends, but no new isolate of the writer's data centre;
 // - unless the response names a delay, that holds for the client's home region, whether or not it was asked;
 //   Until the shields have the change, it depends on the log of that region's hub;
-// - once all reports are confirmed, it holds for the region that takes over, too;
+// - once all reports are confirmed, it holds for the region that takes over, too, and for those of replicas;
 // - a delayed change holds in every region when the faults have ended and the hubs are idle.
 
 import { LIMITS } from "../../../config/limits.ts";

@@ -122,8 +122,8 @@ export class FetchChecks {
     return all;
   }
 
-  /** Each variant, coding and version has fills of its own, and so have reloads (docs/reference/caching-rules.md#origin-requests). */
-  #subjectOf({ context, fields }: UpstreamRequest, sent: Fields, { object, sentAs }: Fetch): string {
+  /** Each route, server, variant, coding and version has fills of its own, and so have reloads (docs/reference/caching-rules.md#origin-requests). */
+  #subjectOf({ context, fields }: UpstreamRequest, sent: Fields, { object, sentAs, server }: Fetch): string {
     const variant = new Set([
       sent.get("accept-language") ?? "none",
       this.#origin.variantFor(object, sent),
@@ -132,7 +132,7 @@ export class FetchChecks {
       (sentAs === "fill" && sent.get("cookie")) || "none",
     ]);
     const reload = fields.has("cache-control") ? " for a reload" : "";
-    return `${pathOf(object)} (${[...variant].join("; ")}) under ${context.handledUnder?.version}${reload}`;
+    return `${pathOf(object)} (${[...variant].join("; ")}) of ${context.route} at ${server} under ${context.handledUnder?.version}${reload}`;
   }
 
   /** A fill is not for all requests after a purge or an unsafe request (docs/reference/caching-rules.md#origin-requests). */

@@ -20,7 +20,7 @@ import type { Body, ByteSource } from "../../../edge/body/source.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer } from "../../../edge/tier/tier.ts";
 import type { ResponseFacts } from "../../../edge/tier/wire.ts";
 import type { Check, Findings } from "../findings.ts";
-import { type Content, type Fetch, type Origin, objectAt, PAGE_TTL, pathOf } from "../origin.ts";
+import { type Content, type Fetch, type Origin, objectAt, PAGE_TTL, PRIMARY, pathOf } from "../origin.ts";
 import { MOST_DRIFT } from "../plan.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { HubChecks } from "./hubs.ts";
@@ -161,8 +161,8 @@ export class ReleaseChecks {
     const isCutOff = facts?.cacheStatus.some((member) => member.includes("detail=cut-off")) === true;
     for (const { event, issuedAt, completeAt, versions } of this.#purges.all()) {
       if (event.severity !== "hard" || completeAt === undefined || completeAt > at) continue;
-      if (fetch.startedAt >= issuedAt || !applies(event, fetch) || this.#isFromOtherCache(facts, fetch, issuedAt))
-        continue;
+      const isOld = fetch.startedAt < issuedAt || (fetch.server !== PRIMARY && version < (versions[object] ?? 0));
+      if (!isOld || !applies(event, fetch) || this.#isFromOtherCache(facts, fetch, issuedAt)) continue;
       // A route may choose to serve for a minute, or to revalidate (docs/reference/consistency.md#when-a-region-is-cut-off). An origin
       // that lags also confirms old versions (docs/reference/purging.md#origins-that-lag).
       if (isCutOff && this.#site.servesWhenCutOff && at - completeAt <= SERVES_MILLIS) continue;
