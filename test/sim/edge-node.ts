@@ -501,7 +501,8 @@ export class EdgeNode {
       },
     });
     const url = isForm ? new URL(`${FORMS}${object}`, urlOf(object)).href : urlOf(object);
-    const served = await serveAt(isolate.edge, ports, { method: "POST", url, fields: new Fields() });
+    const fields = Fields.from(also === undefined ? [] : [["cookie", "PHPSESSID=writer"]]);
+    const served = await serveAt(isolate.edge, ports, { method: "POST", url, fields });
     const error = served.kind === "refused" ? served.code : errorOf(served.answer.facts);
     if (error !== undefined) this.#around.answers.refusedWrite(error, isForm ? "forms" : "pages");
     if (served.kind === "refused") return;
