@@ -1,0 +1,234 @@
+// Which servers a shard and an edge in Europe ask, if the primary `us` has the replica `eu`.
+
+import { describe, expect, test } from "vitest";
+import { epochMillis, millis } from "../../../config/runtime/units.ts";
+import { regionPlace } from "../../../config/schema/places.ts";
+import type { ConfigInput, Origin, Route } from "../../../config/schema/schema.ts";
+import { validate } from "../../../config/schema/validate.ts";
+import { NO_BODY } from "../../../edge/body/source.ts";
+import { Fields } from "../../../edge/http/fields.ts";
+import type { Admitted } from "../../../edge/request/admit.ts";
+import { shieldsBefore } from "../../../edge/route/shields.ts";
+import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
+import { ReplicaLag } from "../../../edge/shard/purges/replica-lag.ts";
+import { NO_FREE_CONNECTION, SHIELD_FAILURES } from "../../../edge/tier/failures.ts";
+import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../../edge/tier/tier.ts";
+import type { RequestContext } from "../../../edge/tier/wire.ts";
+import { edgeReader } from "../../../edge/upstream/edge-reader.ts";
+import { askNearest, isOtherFile, type Reader } from "../../../edge/upstream/replicas.ts";
+import { edgePorts, serveAt } from "../../fixtures/edge-ports.ts";
+import { ShardWorld } from "../../fixtures/shard-world.ts";
+
+const URL_A = "http://site.test/a";
+const PUBLIC = { "cache-control": "public, max-age=600", "surrogate-key": "news" };
+const PRIVATE = { "cache-control": "private" };
+const fieldsOf = (fields: Record<string, string>): Fields => Fields.from(Object.entries(fields));
+const changeOf = (...urls: string[]) => ({ urls, site: "http://site.test/", groups: [] });
+
+const inputWith = (us: object = {}, route: object = {}): ConfigInput => ({
+  regions: { wnam: {}, enam: {}, weur: {}, eeur: {} },
+  origins: {
+    us: { url: "http://us.test", place: "enam", replicas: ["eu"], ...us },
+    eu: { url: "http://eu.test", place: "weur" },
+    spare: { url: "http://spare.test" },
+  },
+  routes: [{ name: "all", origin: "us", ...route }],
+});
+
+const requestWith = (more: Partial<UpstreamRequest> = {}, context: Partial<RequestContext> = {}): UpstreamRequest => ({
+  method: "GET",
+  fields: new Fields(),
+  keyed: { url: URL_A, key: "k", forwardPath: "/a" },
+  vector: {},
+  context: {
+    ...{ v: 1, tier: "shard", url: URL_A, route: "all", passes: false, ring: "", vector: {}, visited: [] },
+    ...{ client: { scheme: "http", host: "site.test" }, requestId: "r", budgetMillis: millis(10_000) },
+    ...context,
+  },
+  ...more,
+});
+
+class Site extends ShardWorld {
+  readonly disk = new Map<string, number>();
+  readonly route = this.config.routes[0] as Route;
+  readonly place = regionPlace(this.config, "weur");
+  lag = this.restarted();
+  down: string[] = [];
+  failure: UpstreamResult = SHIELD_FAILURES.lost;
+  status = 200;
+  fields: Record<string, string> = PUBLIC;
+  servers: string[] = [];
+  sent: UpstreamRequest | undefined;
+
+  constructor(input = inputWith()) {
+    super(input);
+    // A hub's first two events are no user's purges.
+    for (const tag of ["first", "second"]) this.purge({ kind: "tag", tag });
+  }
+
+  restarted(): ReplicaLag {
+    const disk = { get: (key: string) => this.disk.get(key), put: (key: string, at: number) => this.disk.set(key, at) };
+    return new ReplicaLag({ disk, knowledge: this.knowledge, now: () => this.now });
+  }
+
+  get answer(): UpstreamAnswer {
+    const times = { requestAt: this.now, responseAt: this.now, timings: {} };
+    return { kind: "answer", status: this.status, fields: fieldsOf(this.fields), body: NO_BODY, ...times };
+  }
+
+  askServers(request: UpstreamRequest, reader: Reader): Promise<UpstreamResult> {
+    this.servers = [];
+    this.sent = request;
+    const inTurn = async (servers: readonly string[]): Promise<UpstreamResult> => {
+      for (const origin of servers) {
+        this.servers.push(origin);
+        if (!this.down.includes(origin)) return { ...this.answer, origin };
+      }
+      return this.failure;
+    };
+    return askNearest(request, this, () => reader, inTurn);
+  }
+
+  /** The servers that were asked, and the replica that answered or why the primary did. */
+  async read(request = requestWith(), reader = this.lag.readerFor(request, this.route, this.place)): Promise<string> {
+    const result = await this.askServers(request, reader);
+    return `${this.servers.join(" ")}: ${result.kind === "failure" ? "fails" : (result.whyPrimary ?? result.origin)}`;
+  }
+
+  /** The fields that a client gets from an edge. */
+  async visit(method: string, fields: Record<string, string> = {}): Promise<Fields> {
+    const ports = edgePorts(this.config, "weur", {
+      askOrigin: (request, admitted) => this.askServers(request, edgeReader(request, admitted)),
+    });
+    const received = { method, url: URL_A, fields: fieldsOf(fields) };
+    const served = await serveAt(new EdgeIsolate(() => this.now), ports, received);
+    return served.kind === "answer" ? served.sent : expect.unreachable(served.code);
+  }
+}
+
+describe("a shard", () => {
+  const own = (fields: Record<string, string>) => requestWith({ isOwn: true, fields: fieldsOf(fields) });
+
+  test.each<[string, UpstreamRequest, Partial<Site>, string]>([
+    ["a miss", requestWith(), {}, "eu: eu"],
+    ["a miss without the replica", requestWith(), { down: ["eu"] }, "eu us: failover"],
+    ["a miss without a lease", requestWith(), { leases: false }, "us: cut-off"],
+    ["a miss with unknown purges", requestWith({ vector: { "enam.abcd": 9 } }), {}, "us: purged"],
+    ["a POST without the primary", requestWith({ method: "POST" }), { down: ["us"] }, "us: fails"],
+    ["a WebSocket", own({ upgrade: "websocket" }), {}, "us: write"],
+    ["a writer", requestWith({}, { hasWritten: true }), {}, "us: wrote"],
+    ["a token", own({ authorization: "Bearer 1" }), {}, "us: no-cookies"],
+    ["a token without the primary", own({ authorization: "Bearer 1" }), { down: ["us"] }, "us eu: eu"],
+    ["a program's private page", own({}), { fields: PRIVATE }, "eu us: no-cookies"],
+    ["a browser's private page", own({ cookie: "session=1" }), { fields: PRIVATE }, "eu: eu"],
+    ["a 404", requestWith(), { status: 404 }, "eu us: checked"],
+    ["a 404 without the primary", requestWith(), { status: 404, down: ["us"] }, "eu us: eu"],
+    ["a 404 to hand over", requestWith(), { status: 404, down: ["us"], failure: NO_FREE_CONNECTION }, "eu us: fails"],
+    ["a 304 for the client's copy", own({}), { status: 304, fields: {} }, "eu us: checked"],
+    ["a 304 for its own", requestWith({ stored: fieldsOf(PUBLIC) }), { status: 304, fields: {} }, "eu: eu"],
+  ])("chooses the servers for %s", async (_name, request, state, expected) => {
+    expect(await Object.assign(new Site(), state).read(request)).toBe(expected);
+  });
+
+  test("asks a backup after all replicas", async () => {
+    const site = Object.assign(new Site(inputWith({ backups: ["spare"] })), { down: ["eu", "us"] });
+    expect(await site.read()).toBe("eu us spare: failover");
+  });
+
+  test.each([
+    [{ kind: "url", url: URL_A }, "us: purged", "us: fails"],
+    [{ kind: "tag", tag: "news" }, "eu us: purged", "eu us: fails"],
+    [{ kind: "tag", tag: "other" }, "eu: eu", "eu: eu"],
+  ] as const)("takes no replica's answer for a minute if the purge %j matches", async (scope, usual, withoutPrimary) => {
+    const site = new Site();
+    site.purge(scope);
+    expect(await site.read()).toBe(usual);
+    site.down = ["us"];
+    site.now = epochMillis(site.now + 59_999);
+    expect(await site.read()).toBe(withoutPrimary);
+    site.now = epochMillis(site.now + 1);
+    expect(await site.read()).toBe("eu: eu");
+  });
+
+  test("revalidates with the primary after a soft purge of a stored tag", async () => {
+    const site = Object.assign(new Site(), { status: 304, fields: {} });
+    site.purge({ kind: "tag", tag: "news" }, "soft");
+    expect(await site.read(requestWith({ stored: fieldsOf(PUBLIC) }))).toBe("us: purged");
+  });
+
+  test("remembers a change among many others and across a restart, but not for ever", async () => {
+    const site = new Site();
+    site.lag.note(changeOf(`${URL_A}/other`));
+    site.lag.save();
+    expect(await site.read()).toBe("eu: eu");
+    site.lag.note(changeOf(URL_A));
+    expect(await site.read()).toBe("us: changed");
+    site.lag.note(changeOf(...Array.from({ length: 5_000 }, (_, index) => `${URL_A}/${index}`)));
+    expect(await site.read()).toBe("us: changed");
+    site.lag = site.restarted();
+    expect(await site.read()).toBe("us: changed");
+    site.now = epochMillis(site.now + 70_000);
+    expect(await site.read()).toBe("eu: eu");
+  });
+
+  test("asks the next server for a segment only if its ETag differs", () => {
+    const request = requestWith({}, { segment: { etag: '"1"', total: 9 } } as Partial<RequestContext>);
+    const sites = ['"1"', '"2"'].map((etag) => Object.assign(new Site(), { status: 206, fields: { etag } }));
+    expect(sites.map((site) => isOtherFile(request, site.answer, site))).toEqual([false, true]);
+  });
+
+  test("has only shields with the same nearest server", () => {
+    const { config } = new Site(inputWith({ shield: "weur" }));
+    const regions = ["wnam", "enam", "weur", "eeur"] as const;
+    const shields = regions.map((region) => shieldsBefore(region, config.origins.us as Origin, config));
+    expect(shields).toEqual([["enam"], [], [], ["weur"]]);
+  });
+});
+
+describe("an edge", () => {
+  test.each<[string, Admitted["fallback"], Partial<Site>, string]>([
+    ["a private page", undefined, { fields: PRIVATE }, "eu: eu"],
+    ["a public page", undefined, {}, "eu us: cacheable"],
+    ["a fallback", "shards-unavailable", {}, "us: cacheable"],
+    ["a fallback without the primary", "shards-unavailable", { down: ["us"] }, "us eu: eu"],
+    ["a handover without the primary", "no-free-connection", { down: ["us"] }, "us eu us: fails"],
+  ])("chooses the servers for %s", async (_name, fallback, state, expected) => {
+    const site = Object.assign(new Site(), state);
+    const request = requestWith({ fields: fieldsOf({ cookie: "session=1" }) }, { passes: true });
+    const admitted = { config: site.config, route: site.route, place: { coordinates: site.place }, fallback };
+    expect(await site.read(request, edgeReader(request, admitted as Admitted))).toBe(expected);
+  });
+
+  test.each<[string, string, ConfigInput, Partial<Site>, boolean]>([
+    ["a write", "POST", inputWith(), {}, true],
+    ["a write without replicas", "POST", inputWith({ replicas: undefined }), {}, false],
+    ["a write that finds no primary", "POST", inputWith(), { down: ["us"] }, false],
+    ["a read", "GET", inputWith({}, { mode: "bypass" }), { fields: { "set-cookie": "a=1" } }, false],
+    ["a login", "GET", inputWith({}, { mode: "bypass" }), { fields: { "set-cookie": "a=1", location: "/" } }, true],
+  ])("decides whether %s marks its client", async (_name, method, input, state, isMarked) => {
+    const fields = await Object.assign(new Site(input), state).visit(method);
+    expect(fields.all("set-cookie").some((line) => line.startsWith("meridian-wrote=1;"))).toBe(isMarked);
+  });
+
+  test.each([
+    ["a=1; meridian-wrote=1; b=2", "a=1; b=2", /meridian-origin=us;meridian-primary=wrote/],
+    ["meridian-wrote=1", undefined, /meridian-primary=wrote/],
+    ["a=meridian-wrote=1", "a=meridian-wrote=1", /meridian-origin=eu$/],
+  ])("forwards the cookies %s as %s, and names the server", async (cookie, forwarded, status) => {
+    const site = new Site(inputWith({}, { mode: "bypass" }));
+    expect((await site.visit("GET", { cookie })).get("cache-status")).toMatch(status);
+    expect(site.sent?.fields.get("cookie")).toBe(forwarded);
+  });
+});
+
+test.each([
+  [{ replicas: ["typo"] }, {}, "must be an origin of this configuration"],
+  [{ replicas: ["us"] }, {}, "name only its copies"],
+  [{ replicas: ["spare"] }, {}, "write a region such as"],
+  [{ backups: ["eu"] }, {}, "remove it here or from backups"],
+  [{ balance: { us: 1, eu: 1 } }, {}, "remove it here or from balance"],
+  [{ sticky: "client" }, {}, "keep sessions in cookies"],
+  [{}, { residency: ["weur"] }, "must contain the place of us"],
+])("replicas with %j and the route %j are refused with a remedy", (us, route, remedy) => {
+  expect(JSON.stringify(validate(inputWith(us, route)))).toContain(remedy);
+});
