@@ -1,29 +1,29 @@
 // A shard's part of `meridian explain`: what is stored for a request, and how it would be answered. It fetches nothing,
 // returns no bodies, and affects neither eviction nor what is written to disk.
 
-import { regionPlace } from "../../config/schema/places.ts";
-import type { Config } from "../../config/schema/schema.ts";
-import { Fields } from "../http/fields.ts";
-import { keyOf, routeOfRequest } from "../request/cache-key.ts";
-import type { TierRequest } from "../tier/tier.ts";
-import type { ReplicaLag } from "./purges/replica-lag.ts";
 import type { LearnedTraits, StoredVariant } from "../../config/runtime/explanation.ts";
 import { toSeconds } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { regionPlace } from "../../config/schema/places.ts";
+import type { Config } from "../../config/schema/schema.ts";
 import { matchingPurges } from "../../control-plane/purge/matching-purges.ts";
 import type { CopyList } from "../changes/copy-list.ts";
+import { Fields } from "../http/fields.ts";
 import { tagsOf } from "../http/tags.ts";
 import { ageAt, ttlOf } from "../http/terms.ts";
 import { variantKey } from "../http/vary.ts";
+import { keyOf, routeOfRequest } from "../request/cache-key.ts";
 import { learnedFrom } from "../sharing/comparisons.ts";
 import { lastReason } from "../sharing/hit-for-pass.ts";
 import type { Entry } from "../store/entry.ts";
+import type { TierRequest } from "../tier/tier.ts";
 import type { Doubt } from "../upstream/replicas.ts";
 import { fitsEdge } from "./answer/copy-grant.ts";
 import { siblingOf } from "./coding/siblings.ts";
 import { restoreFirstVisit } from "./fetch/first-visits.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
 import type { Trust } from "./purges/cut-off.ts";
+import type { ReplicaLag } from "./purges/replica-lag.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
 import type { HeldVariant } from "./store/shard-store.ts";
 
@@ -106,7 +106,11 @@ export function inspect(
 }
 
 /** Adds `doubt`. The stored responses' tags stand for those that a replica would send. */
-export async function withDoubt(inspection: Inspection, request: TierRequest, { config, lag, region }: { readonly config: Config; readonly lag: ReplicaLag; readonly region: RegionId }): Promise<Inspection> {
+export async function withDoubt(
+  inspection: Inspection,
+  request: TierRequest,
+  { config, lag, region }: { readonly config: Config; readonly lag: ReplicaLag; readonly region: RegionId },
+): Promise<Inspection> {
   const route = routeOfRequest(config, request.context);
   if (route === undefined || config.origins[route.origin]?.replicas === undefined) return inspection;
   const stored = Fields.from([["cache-tag", inspection.stored[0]?.tags.join(",") ?? ""]]);
