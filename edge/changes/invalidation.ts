@@ -2,11 +2,11 @@
 // the key rules of the routes that GET them, and what a shard does with such a change. It invalidates the change in its
 // region. If that fails, or the route or an edge asks for it, its hub makes the change a purge.
 
-import { hasReplicas } from "../../config/schema/origin-group.ts";
 import { normaliseUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
 import { groupsIn } from "../../config/runtime/tag-fields.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { hasReplicas } from "../../config/schema/origin-group.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
 import type { ChangeCount } from "../../control-plane/purge/changes.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
@@ -179,7 +179,15 @@ export class Changes {
    * too, because hubs repeat a purge until every shard has applied it. Returns undefined, or the failure as a word for
    * `Cache-Status`. Never rejects.
    */
-  async apply({ urls, site, groups, isReplicated, route, extent, owed }: Omit<ChangeReport, "v">): Promise<string | undefined> {
+  async apply({
+    urls,
+    site,
+    groups,
+    isReplicated,
+    route,
+    extent,
+    owed,
+  }: Omit<ChangeReport, "v">): Promise<string | undefined> {
     const change = { urls, site, groups, isReplicated };
     const by = `route:${route}`;
     if (owed !== undefined) {

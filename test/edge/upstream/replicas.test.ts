@@ -139,16 +139,19 @@ describe("a shard", () => {
     [{ kind: "url", url: URL_A }, "us: purged", "us: fails"],
     [{ kind: "tag", tag: "news" }, "eu us: purged", "eu us: fails"],
     [{ kind: "tag", tag: "other" }, "eu: eu", "eu: eu"],
-  ] as const)("takes no replica's answer for a minute if the purge %j matches", async (scope, usual, withoutPrimary) => {
-    const site = new Site();
-    site.purge(scope);
-    expect(await site.read()).toBe(usual);
-    site.down = ["us"];
-    site.now = epochMillis(site.now + 59_999);
-    expect(await site.read()).toBe(withoutPrimary);
-    site.now = epochMillis(site.now + 1);
-    expect(await site.read()).toBe("eu: eu");
-  });
+  ] as const)(
+    "takes no replica's answer for a minute if the purge %j matches",
+    async (scope, usual, withoutPrimary) => {
+      const site = new Site();
+      site.purge(scope);
+      expect(await site.read()).toBe(usual);
+      site.down = ["us"];
+      site.now = epochMillis(site.now + 59_999);
+      expect(await site.read()).toBe(withoutPrimary);
+      site.now = epochMillis(site.now + 1);
+      expect(await site.read()).toBe("eu: eu");
+    },
+  );
 
   test("revalidates with the primary after a soft purge of a stored tag", async () => {
     const site = Object.assign(new Site(), { status: 304, fields: {} });
