@@ -95,9 +95,12 @@ function whyNotWarm({
     const { text, advice = "" } = explainCause(cause);
     return `not stored: ${text}. ${advice}`.trimEnd();
   }
-  if (lacksCountry)
-    return "it is cached by country, and was warmed for a visitor without one: repeat this for each country, as with --from DE";
-  return onlyLanguage && `it varies by Accept-Language, and is warm only for browsers that send ${onlyLanguage}`;
+  const reasons = [
+    lacksCountry &&
+      "it is cached by country, and was warmed for a visitor without one: repeat this for each country, as with --from DE",
+    onlyLanguage && `it varies by Accept-Language, and is warm only for browsers that send ${onlyLanguage}`,
+  ];
+  return reasons.filter(Boolean).join("; ") || undefined;
 }
 
 /** Adds a visit's line to the counts. */
