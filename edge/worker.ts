@@ -32,7 +32,7 @@ export const Meter = loadedWhenCreated(async (name) => {
 if (configuration !== undefined) useBundled(configuration);
 
 /** In production the platform places clients (`request.cf`), so there is no address database. */
-const countryOf = (): undefined => undefined;
+const recordOf = (): undefined => undefined;
 
 export class Internal extends WorkerEntrypoint<Environment> {
   override fetch(request: Request): Promise<Response> {
@@ -45,15 +45,15 @@ const handler = {
     if (isOwnRequest(request)) return answerOwnRequest(request, env);
     if (isForControlHost(request, env)) {
       return controlFetch(request, env, ctx, {
-        explain: (query) => explain(env, query, countryOf),
-        warm: (query) => warm(env, query, countryOf),
+        explain: (query) => explain(env, query, recordOf),
+        warm: (query) => warm(env, query, recordOf),
         ownCode: ownHandlers(),
         purgedUrls: (url) => purgedUrls(env, url),
         probe: async (region, urls) => (await import("./serve/probe.worker.ts")).probe(env, region, urls),
         timeOrigins: async (host) => (await import("./serve/origin-times.worker.ts")).timeOrigins(env, host),
       });
     }
-    return serve(request, env, (work) => ctx.waitUntil(work), countryOf);
+    return serve(request, env, (work) => ctx.waitUntil(work), recordOf);
   },
 } satisfies ExportedHandler<Environment>;
 

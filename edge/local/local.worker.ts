@@ -49,8 +49,8 @@ export default {
   async fetch(request: Request, env: Environment, ctx: ExecutionContext): Promise<Response> {
     if (env.MERIDIAN_DOOR !== undefined) return throughDoor(request, env.MERIDIAN_DOOR, env);
     if (isOwnRequest(request)) return answerOwnRequest(request, env);
-    const countryOf = await databaseFor(request.headers, env);
-    return serve(request, edgeFor(request, env), (work) => ctx.waitUntil(work), countryOf);
+    const recordOf = await databaseFor(request.headers, env);
+    return serve(request, edgeFor(request, env), (work) => ctx.waitUntil(work), recordOf);
   },
   asOnPlatform,
   fromOwnObject,

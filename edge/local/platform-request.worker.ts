@@ -34,8 +34,8 @@ export async function asOnPlatform(sent: Request, env: Environment): Promise<Req
   const { headers } = sent;
   const { assertedAddress, assertedScheme } = await vouchedFacts(env, headers, now());
   const from = headers.get("meridian-from")?.trim();
-  const countryOf = await databaseFor(headers, env);
-  const place = locate({ from, address: assertedAddress, countryOf, region: ownRegion(env) });
+  const recordOf = await databaseFor(headers, env);
+  const place = locate({ from, address: assertedAddress, recordOf, region: ownRegion(env) });
   // Meridian answers an invalid Meridian-From with 400.
   const {
     coordinates,
@@ -52,7 +52,7 @@ export async function asOnPlatform(sent: Request, env: Environment): Promise<Req
     region = city,
     regionCode = "00",
     postalCode = "00000",
-  } = countryOf(placedBy ?? "") ?? {};
+  } = recordOf(placedBy ?? "") ?? {};
   const cf = {
     ...CONNECTION,
     // The front door's own address stands for a site with https, as in `wrangler dev`.

@@ -121,7 +121,7 @@ export interface Arrival {
   readonly assertedScheme?: "http" | "https" | undefined;
   readonly local: boolean;
   readonly region: RegionId | undefined;
-  readonly countryOf: Database;
+  readonly recordOf: Database;
   readonly config: Config;
   /** Decides routes' conditions for a request that stands for visitors, but has none of their data. */
   readonly meets?: RouteSubject["meets"];
@@ -171,7 +171,7 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
     from: client.from,
     cf: client.cf,
     address: client.address,
-    countryOf: arrival.countryOf,
+    recordOf: arrival.recordOf,
     region: arrival.region,
   });
   if ("kind" in place) return refused(400, "bad-meridian-from", place.detail);

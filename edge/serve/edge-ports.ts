@@ -29,7 +29,7 @@ import type { VersionPorts } from "../version/edge-version.ts";
 /** A client's request, and the trusted facts about that client. */
 export interface ArrivedRequest
   extends Partial<Pick<Arrival, "cf" | "assertedAddress" | "assertedScheme">>,
-    Pick<Arrival, "countryOf"> {
+    Pick<Arrival, "recordOf"> {
   readonly received: RecordedRequest["received"];
   readonly requestId: string;
   readonly arrivedAt: EpochMillis;

@@ -22,17 +22,17 @@ import { WorkerPorts } from "./ports.worker.ts";
 import { needsProblemPage, problemPage } from "./problem-page.worker.ts";
 
 /**
- * Answers a client. Never throws: errors become problem documents. `countryOf` returns the place of an address in the
+ * Answers a client. Never throws: errors become problem documents. `recordOf` returns the place of an address in the
  * local run. In production, the platform knows it.
  */
-export const serve: typeof answerClient = (request, env, waitUntil, countryOf) =>
-  withRequestClock(() => answerClient(request, env, waitUntil, countryOf));
+export const serve: typeof answerClient = (request, env, waitUntil, recordOf) =>
+  withRequestClock(() => answerClient(request, env, waitUntil, recordOf));
 
 async function answerClient(
   sent: Request,
   env: Environment,
   waitUntil: (work: Promise<unknown>) => void,
-  countryOf: Arrival["countryOf"],
+  recordOf: Arrival["recordOf"],
 ): Promise<Response> {
   const [arrivedAt, requestId] = [now(), newRequestId()];
   const { method, headers } = sent;
@@ -47,7 +47,7 @@ async function answerClient(
     url: assertedScheme === "https" ? sent.url.replace(/^http:/, "https:") : sent.url,
     fields,
   };
-  const arrived = { received, requestId, arrivedAt, cf, assertedAddress, assertedScheme, countryOf };
+  const arrived = { received, requestId, arrivedAt, cf, assertedAddress, assertedScheme, recordOf };
   const request = new EdgeRequest(ports.edge, ports, arrived);
   try {
     const response = responseOf(await request.answer(), sent);

@@ -18,7 +18,7 @@ export interface Loaded {
     request: Request,
     env: object,
     waitUntil: (work: Promise<unknown>) => void,
-    countryOf: (address: string) => undefined,
+    recordOf: (address: string) => undefined,
   ): Promise<Response>;
   readonly Shard: ObjectClass;
   readonly Hub: ObjectClass;

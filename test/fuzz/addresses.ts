@@ -202,7 +202,7 @@ export const ADDRESSES: readonly Target[] = [
           assertedAddress: undefined,
           local: true,
           region: "weur",
-          countryOf: () => undefined,
+          recordOf: () => undefined,
           config,
         });
         if (admitted.kind === "refused") {

@@ -304,7 +304,7 @@ export class EdgeNode {
     const facts = {
       requestId: id,
       assertedAddress: wish.country ? "198.51.100.1" : place?.address,
-      countryOf: () => ({ country: wish.country ?? place?.country }),
+      recordOf: () => ({ country: wish.country ?? place?.country }),
     };
     const journey = this.#journeyOf(isolate, client, wish);
     const askOrigin = toServers((...sent) => this.#askOrigin(isolate.edge, journey, ...sent));

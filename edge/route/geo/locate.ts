@@ -24,7 +24,7 @@ export interface CfPlace {
 export type Database = (address: string) => AddressRecord | undefined;
 
 export interface LocateInput {
-  readonly countryOf: Database;
+  readonly recordOf: Database;
   /** The value of `Meridian-From`, if it is trusted. */
   readonly from?: string | undefined;
   readonly cf?: CfPlace | undefined;
@@ -45,7 +45,7 @@ export function locate(input: LocateInput): Place | NoPlace {
   const place =
     claimed ??
     placeOfCf(input.cf) ??
-    placeOfAddress(input.address, input.countryOf, "database") ??
+    placeOfAddress(input.address, input.recordOf, "database") ??
     placeOfRegion(input.region);
   if ("kind" in place || input.region !== undefined) return place;
   return { ...place, dataCentre: dataCentre(input.cf?.colo ?? "") ?? nearestDataCentre(place.coordinates) };
@@ -56,7 +56,7 @@ function placeFrom(text: string, input: LocateInput): Place | NoPlace | undefine
   const from = parseMeridianFrom(text);
   const source = "meridian-from";
   if (from.kind === "invalid") return from;
-  if (from.kind === "address") return placeOfAddress(from.address, input.countryOf, source);
+  if (from.kind === "address") return placeOfAddress(from.address, input.recordOf, source);
   const { country = "XX" } = from;
   const known = placeOfCountry(country, source);
   if (known === undefined && country !== "XX") {

@@ -123,7 +123,7 @@ class Edge {
   #serving(path: string): AdmittedRequest {
     this.reports.length = 0;
     const request = { method: "POST", url: SITE + path, fields: new Fields() };
-    const where = { cf: undefined, assertedAddress: undefined, local: true, countryOf: () => undefined };
+    const where = { cf: undefined, assertedAddress: undefined, local: true, recordOf: () => undefined };
     const admitted = admit({ ...request, ...where, region: this.#home, config: configSchema.parse(this.#input) });
     if (admitted.kind === "refused") throw new Error(admitted.detail);
     return { ...request, admitted, requestId: "0".repeat(32), arrivedAt: this.now };

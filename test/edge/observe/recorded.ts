@@ -41,7 +41,7 @@ export function recorded(request: SentRequest = {}, response: Partial<RecordedRe
   const { address = "203.0.113.77", tailClients = CONFIG.tailClients } = request;
   const received = { method, url, fields: Fields.from(Object.entries(request.fields ?? {})) };
   const cf = { connectingIp: address, country: "DE" };
-  const place = { cf, assertedAddress: undefined, local: false, region: undefined, countryOf: () => undefined };
+  const place = { cf, assertedAddress: undefined, local: false, region: undefined, recordOf: () => undefined };
   const admitted = admit({ ...received, ...place, config: { ...CONFIG, tailClients } });
   const usual = { answeredAt: epochMillis(arrivedAt + 2), region: "weur", route: "all", status: 200 } as const;
   return new RequestRecord(

@@ -44,7 +44,7 @@ describe("round trips in production", () => {
       assertedAddress: undefined,
       local: false,
       region: undefined,
-      countryOf: () => undefined,
+      recordOf: () => undefined,
       config,
       ...overrides,
     });

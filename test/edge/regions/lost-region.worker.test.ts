@@ -77,7 +77,7 @@ class BusyIsolate {
       region: "weur",
       local: true,
     } as const;
-    const admitted = admit({ ...arrival, cf: undefined, assertedAddress: undefined, countryOf: () => undefined });
+    const admitted = admit({ ...arrival, cf: undefined, assertedAddress: undefined, recordOf: () => undefined });
     if (admitted.kind === "refused") throw new Error(admitted.detail);
     const sentAt = this.time.now;
     const serving = { admitted, method: "GET", fields, requestId: "r", arrivedAt: this.#now() };

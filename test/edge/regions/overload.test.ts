@@ -51,7 +51,7 @@ async function refusedAt(load: Readonly<Record<(typeof REGIONS)[number], number>
           local: true,
           cf: undefined,
         };
-        const admitted = admit({ ...arrival, method: "GET", assertedAddress: undefined, countryOf: () => undefined });
+        const admitted = admit({ ...arrival, method: "GET", assertedAddress: undefined, recordOf: () => undefined });
         if (admitted.kind === "refused") throw new Error(admitted.detail);
         const serving = { admitted, method: "GET", fields, requestId: "r", arrivedAt: now };
         if ((await askRegions(edge.isolate, serving, ports)).kind === "refused") edge.refused += 1;

@@ -76,7 +76,7 @@ test("a request reaches no region outside its route's residency, and gets a 503 
         };
         const fields = Fields.from([["meridian-from", from]]);
         const arrival = { method, url: "http://shop.test/a", fields, config, local: true, region: configured[0] };
-        const place = { cf: undefined, assertedAddress: undefined, countryOf: () => undefined };
+        const place = { cf: undefined, assertedAddress: undefined, recordOf: () => undefined };
         const admitted = admit({ ...arrival, ...place });
         if (admitted.kind === "refused") throw new Error(admitted.detail);
         const serving = { admitted, method, fields, requestId: "r", arrivedAt: now };

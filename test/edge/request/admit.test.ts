@@ -30,7 +30,7 @@ const arrive = (
     assertedAddress: undefined,
     local: true,
     region: "weur",
-    countryOf: () => undefined,
+    recordOf: () => undefined,
     config,
   });
   return admitted.kind === "admitted" ? admitted.handling : `${admitted.status} ${admitted.code}`;
@@ -206,7 +206,7 @@ test.each([
     assertedAddress: undefined,
     local: false,
     region: "weur",
-    countryOf: () => undefined,
+    recordOf: () => undefined,
     config: { ...checked.config, aliases: { "www.other.test": "site.test" } },
   });
   expect(admitted).toMatchObject({ host: "site.test", alias });

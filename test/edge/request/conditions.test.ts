@@ -95,7 +95,7 @@ const ask = (config: ReturnType<typeof configured>, path: string, fields: Record
     assertedAddress: undefined,
     local: true,
     region: "weur",
-    countryOf: () => undefined,
+    recordOf: () => undefined,
     config,
   });
   if (admitted.kind === "refused") throw new Error(admitted.code);

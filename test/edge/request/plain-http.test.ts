@@ -29,7 +29,7 @@ test.each([
     assertedAddress: undefined,
     local,
     region: local ? "weur" : undefined,
-    countryOf: () => undefined,
+    recordOf: () => undefined,
     config: checked.config,
   });
   expect(admitted).toMatchObject({ handling });

@@ -68,7 +68,7 @@ function admitted(target: string, routes: readonly object[] = [{ name: "all", or
     assertedAddress: undefined,
     local: true,
     region: "weur",
-    countryOf: () => undefined,
+    recordOf: () => undefined,
     config: checked.config,
   });
   if (admission.kind === "refused") throw new Error(admission.code);

@@ -180,7 +180,7 @@ describe("the edge", () => {
     assertedAddress: undefined,
     local: true,
     region: "weur" as const,
-    countryOf: () => undefined,
+    recordOf: () => undefined,
     config,
   });
   const serve = async (edge: EdgeIsolate, ...first: readonly CallResult<UpstreamAnswer>[]) => {

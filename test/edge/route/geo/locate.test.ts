@@ -8,7 +8,7 @@ import { type LocateInput, locate } from "../../../../edge/route/geo/locate.ts";
 
 const database: Record<string, string> = { "203.0.113.7": "JP", "2001:db8::1": "BR", "198.51.100.1": "DE" };
 const at = (input: Partial<LocateInput>) =>
-  locate({ countryOf: (address) => ({ country: database[address] }), region: "enam", ...input });
+  locate({ recordOf: (address) => ({ country: database[address] }), region: "enam", ...input });
 const CF = { country: "FR", continent: "EU", latitude: "48.85", longitude: "2.35" };
 
 describe("Meridian-From", () => {
@@ -94,7 +94,7 @@ describe("the address", () => {
   test("gives a point if the database has one", () => {
     const place = at({
       address: "198.51.100.1",
-      countryOf: () => ({ country: "DE", point: { latitude: 52.5, longitude: 13.4 } }),
+      recordOf: () => ({ country: "DE", point: { latitude: 52.5, longitude: 13.4 } }),
     });
     expect(place).toMatchObject({
       country: "DE",
