@@ -170,10 +170,10 @@ export function routedWrites(chance: Chance): Partial<Plan> {
     { at: BEGINS, kind: "cut", from: HOME, to: FAR, for: 500 },
     { at: BEGINS, kind: "stop", region: NEXT, for: 12_000 },
     writes(BEGINS),
-    ...several(2, chance, BEGINS + 2_000, BEGINS + 12_000, HOME),
+    ...several(2, chance, BEGINS + 7_500, BEGINS + 10_000, HOME),
   ];
   const steps = chance.is(0.3) ? missed : usual;
   const german = steps.flatMap((step) => (step.kind === "request" ? [{ ...step, country: "DE" }] : []));
-  const germanShields = chance.pick<RegionId[]>([[NEXT, HOME], [NEXT, NEAR], [NEAR, FAR], [HOME]]);
+  const germanShields = chance.pick<RegionId[]>([[NEAR, HOME], [NEXT, NEAR], [NEAR, FAR], [HOME]]);
   return { ...plan, germanShields, steps: inOrder([...steps, ...german]) };
 }
