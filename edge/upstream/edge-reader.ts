@@ -1,6 +1,7 @@
 // What an edge takes from a replica when it asks the origin itself (replicas.ts). An edge does not know when something
 // was purged, so it takes only private responses. It requests a cacheable one again from the primary.
 
+import { parseHttpDate } from "../http/http-date.ts";
 import { selectDirectives } from "../http/targeted.ts";
 import { policyOf, targetsOf } from "../http/terms.ts";
 import type { Admitted } from "../request/admit.ts";
@@ -32,10 +33,13 @@ function isCacheable(
   { fields, context }: UpstreamRequest,
   { route, config }: Admitted,
 ): boolean {
-  const response = { ...answer, bornAt: answer.responseAt, receivedAt: answer.responseAt };
+  // A renewed session adds a cookie to the same page that guests get from the cache.
+  const given = answer.fields.only((name) => name !== "set-cookie");
+  const response = { ...answer, fields: given, bornAt: answer.responseAt, receivedAt: answer.responseAt };
   const own = visitorOf(fields, context, route);
   // A page with a lifetime of its own counts for a logged-in visitor too, whose browser may keep it.
   const { sMaxAge, maxAge } = selectDirectives(answer.fields, targetsOf(route)).directives;
-  const visitor = (sMaxAge ?? maxAge) ? asFill(own) : own;
+  const expiresLater = (parseHttpDate(given.get("expires")) ?? 0) > answer.responseAt;
+  const visitor = (sMaxAge ?? maxAge ?? expiresLater) ? asFill(own) : own;
   return shareabilityOf(response, visitor, policyOf(route, config.maxRetentionSeconds)).kind === "shareable";
 }

@@ -22,6 +22,8 @@ import { ShardWorld } from "../../fixtures/shard-world.ts";
 const URL_A = "http://site.test/a";
 const PUBLIC = { "cache-control": "public, max-age=600", "surrogate-key": "news" };
 const PRIVATE = { "cache-control": "private" };
+const DATA = { etag: '"1"', "content-type": "application/json" };
+const IMAGE = { ...DATA, "content-type": "image/png" };
 const fieldsOf = (fields: Record<string, string>): Fields => Fields.from(Object.entries(fields));
 const changeOf = (...urls: string[]) => ({ urls, site: "http://site.test/", groups: [] });
 
@@ -120,6 +122,11 @@ describe("a shard", () => {
     ["a token", own({ authorization: "Bearer 1" }), {}, "us: no-cookies"],
     ["a token without the primary", own({ authorization: "Bearer 1" }), { down: ["us"] }, "us eu: eu"],
     ["a program's private page", own({}), { fields: PRIVATE }, "eu us: no-cookies"],
+    ["a program's data without a lifetime", own({}), { fields: DATA }, "eu us: no-cookies"],
+    ["its revalidation", requestWith({ stored: fieldsOf(DATA) }), { status: 304, fields: {} }, "eu us: no-cookies"],
+    ["an endpoint's image without a lifetime", own({}), { fields: IMAGE }, "eu us: no-cookies"],
+    ["a static file without one", requestWith({}, { url: `${URL_A}.png` }), { fields: IMAGE }, "eu: eu"],
+    ["a program's public page", own({}), {}, "eu: eu"],
     ["a browser's private page", own({ cookie: "session=1" }), { fields: PRIVATE }, "eu: eu"],
     ["a 404", requestWith(), { status: 404 }, "eu us: checked"],
     ["a 404 without the primary", requestWith(), { status: 404, down: ["us"] }, "eu us: eu"],
@@ -192,6 +199,9 @@ describe("an edge", () => {
   test.each<[string, Admitted["fallback"], Partial<Site>, string]>([
     ["a private page", undefined, { fields: PRIVATE }, "eu: eu"],
     ["a public page", undefined, {}, "eu us: cacheable"],
+    ["a page with Expires", undefined, { fields: { expires: "Fri, 01 Jan 2100 00:00:00 GMT" } }, "eu us: cacheable"],
+    ["a public page with a cookie", undefined, { fields: { ...PUBLIC, "set-cookie": "a=1" } }, "eu us: cacheable"],
+    ["a page with only a cookie", undefined, { fields: { "set-cookie": "a=1" } }, "eu: eu"],
     ["a fallback", "shards-unavailable", {}, "us: cacheable"],
     ["a fallback without the primary", "shards-unavailable", { down: ["us"] }, "us eu: eu"],
     ["a handover without the primary", "no-free-connection", { down: ["us"] }, "us eu us: fails"],
