@@ -216,24 +216,25 @@ class Terminal {
   }
 }
 
-/** Saves the files with the stand-ins' addresses. Each region is a process, so only `residency` gets more than one. */
-function save(project: Project, files: Example["files"], standIns: readonly StandIn[]): void {
+/** Saves the files with the stand-ins' addresses. Each region is a process, so most examples get only one. */
+function save(project: Project, files: Example["files"], standIns: readonly StandIn[], regions: string): void {
   for (const [file, text] of Object.entries(files)) {
     const local = standIns.reduce((code, { configured, url }) => code.replace(configured, url), text);
-    project.write(file, text.includes("residency") ? local : local.replace(/regions: .*/, "regions: { weur: {} },"));
+    project.write(file, local.replace(/regions: .*/, `regions: { ${regions} },`));
   }
 }
 
 async function follow(project: Project, { files, checks }: Example): Promise<void> {
   const uses = (command: string): boolean => checks.some(({ text }) => text.includes(`npx meridian ${command}`));
   const standIns = await Promise.all(Object.values(configOf(files).origins).map(startStandIn));
+  const regions = uses("latency") || files[CONFIG]?.includes("residency") ? "weur: {}, enam: {}" : "weur: {}";
   let cdn: MeridianTest.Cdn | undefined;
   try {
     // `init` begins without files, and `config apply` with the configuration before the edit.
     if (!uses("init")) {
-      save(project, uses("config apply") ? { [CONFIG]: FIRST_CONFIG } : files, standIns);
+      save(project, uses("config apply") ? { [CONFIG]: FIRST_CONFIG } : files, standIns, regions);
       cdn = await startCdn({ config: join(project.folder, CONFIG), env: SECRETS });
-      save(project, files, standIns);
+      save(project, files, standIns, regions);
     }
     const terminal = new Terminal(project, standIns[0]?.url as string, cdn);
     for (const check of checks) await terminal.perform(check);
