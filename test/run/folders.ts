@@ -138,7 +138,6 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     ...platform("connections loop plain-http"),
     "cost/fallback",
     "cost/overloaded-origin",
-    "origin/admission/generated-origins",
   ],
   "origin/object-path.ts": sites("seaweedfs"),
   "origin/s3.worker.ts": sites("seaweedfs"),
