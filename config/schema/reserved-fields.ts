@@ -88,7 +88,8 @@ const PROTOCOL: ReadonlySet<string> = new Set([
 export function whyReserved(fieldName: string): string | undefined {
   const name = fieldName.toLowerCase();
   if (name === "cookie") return "list the cookies that matter in key.cookies instead";
-  if (name === "authorization") return 'responses to it are one client\'s own; use mode: "bypass" for such a route';
+  if (name === "authorization")
+    return 'responses to it are one client\'s own; list it in key.headers, or use mode: "bypass" for such a route';
   if (name === "host") return "every key includes the host";
   if (HOP_BY_HOP.has(name)) return "it belongs to one connection and is never forwarded";
   if (isClaim(name))

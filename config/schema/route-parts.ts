@@ -72,8 +72,8 @@ const parameters = z.array(
   z.string().regex(/^[^*]+\*?$/, 'a parameter\'s name, or a prefix of names that ends in "*"'),
 );
 /** Names of request fields by which responses differ. */
-export const selectingFields = (most: number) =>
-  z.array(fieldNameUnless(whyReserved)).max(most).superRefine(distinctFields).default([]);
+export const selectingFields = (most: number, whyNot = whyReserved) =>
+  z.array(fieldNameUnless(whyNot)).max(most).superRefine(distinctFields).default([]);
 
 /** The cache key's parts, and so the parts of a request that the origin receives. */
 export const keySchema = z.strictObject({
@@ -94,8 +94,8 @@ export const keySchema = z.strictObject({
    * response. Not for origins that sign their queries or read `a[][x]`. A purge of a URL always covers every order.
    */
   queryOrder: z.enum(["keep", "sort"]).default("keep"),
-  /** Request headers in the key. */
-  headers: selectingFields(8),
+  /** Request headers in the key. With `Authorization`, each token has its own cached responses. */
+  headers: selectingFields(8, (name) => (name.toLowerCase() === "authorization" ? undefined : whyReserved(name))),
   /** Cookies in the key: the origin receives them, and a response is cached for each value. */
   cookies: z.array(cookieName).max(8).superRefine(distinct).default([]),
   /** Whether the client's country is in the key. */

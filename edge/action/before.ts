@@ -8,6 +8,7 @@
 import { normalHost } from "../../config/runtime/spelling/normal-host.ts";
 import { withoutSignature } from "../../config/runtime/spelling/signed-url.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import { keysByToken } from "../http/credentials.ts";
 import { type FieldLine, Fields } from "../http/fields.ts";
 import type { Admitted, RefusedRequest } from "../request/admit.ts";
 import { withoutRemoved } from "../request/field-rules.ts";
@@ -225,7 +226,7 @@ async function checkSigned(
   return refuse(403, "signature-wrong", "The signature is not right for this URL and client.", said);
 }
 
-/** The request, if its token is valid here; without the token if a cache may answer it. */
+/** The request, if its token is valid here; without the token if other clients may share its response. */
 async function checkJwt(
   rule: JwtRule,
   { method }: Arriving,
@@ -252,7 +253,8 @@ async function checkJwt(
     const detail = `The token's claim "${claim}" does not permit this.`;
     return refuse(403, "token-claims", detail, [...said, challenge("insufficient_scope")]);
   }
-  return { kind: "on", admitted, fields: admitted.handling === "lookup" ? without : fields, said };
+  const isKeyed = rule.cookie === undefined && keysByToken(admitted.route);
+  return { kind: "on", admitted, fields: admitted.handling === "lookup" && !isKeyed ? without : fields, said };
 }
 
 /** `also`: what is not usual for a refusal of this status. */

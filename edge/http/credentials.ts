@@ -42,12 +42,17 @@ export const isCredential = (name: string): boolean => kindOfField(name) === "cr
 export function isOwnCredential(route: Route, name: string): boolean {
   // mutant: api-keys-in-fills
   const isForwarded = route.forward === "all" && isCredential(name) && !namedBy(route).includes(name);
-  return isForwarded || name === "authorization";
+  return name === "authorization" ? !keysByToken(route) : isForwarded;
 }
+
+/** Whether Authorization is in a route's key, so that each token has its own responses. */
+export const keysByToken = memoizedFor((route: Route): boolean =>
+  route.key.headers.some((name) => name.toLowerCase() === "authorization"),
+);
 
 /** Whether a request has such a field. */
 export function hasOwnCredential(fields: Fields, route: Route): boolean {
-  if (route.forward !== "all") return fields.has("authorization");
+  if (route.forward !== "all") return fields.has("authorization") && !keysByToken(route);
   for (const [name] of fields) if (isOwnCredential(route, name)) return true;
   return false;
 }

@@ -63,14 +63,14 @@ export function forwardedFields(input: ForwardInput): Fields {
 
 /**
  * The fields that the route itself names, for a bucket: those that it sets or adds, and those in its key, such as a
- * `Referer` that the bucket's policy requires. A client's `x-amz-*` field is never among them, because it would be signed.
+ * `Referer` that the bucket's policy requires. A client's Authorization or `x-amz-*` field would change the signature.
  */
 export function configuredFields(input: ForwardInput): Fields {
   const { request, route } = input;
   const fields = new Fields();
   for (const name of route.key.headers.map((each) => each.toLowerCase())) {
     const value = selectingValue(request, name);
-    if (value !== undefined && !name.startsWith("x-amz-")) fields.set(name, value);
+    if (value !== undefined && name !== "authorization" && !name.startsWith("x-amz-")) fields.set(name, value);
   }
   toOrigin(fields, route.actions?.request ?? {}, factsFor(input, extentOf(input)));
   return fields;
@@ -114,7 +114,7 @@ function keyFields(input: ForwardInput): Fields {
   const authorization = request.get("authorization");
   const cookie = personal ? wholeCookieField(request) : keyCookieField(request, route);
   if (cookie !== undefined && cookie !== "") fields.append("cookie", cookie);
-  if (authorization !== undefined) fields.append("authorization", authorization);
+  if (authorization !== undefined) fields.set("authorization", authorization);
   appendClient(fields, { ...client, address: undefined, country: route.key.country ? client.country : undefined });
   if (obeysSurrogateControl(route)) fields.append("surrogate-capability", SURROGATE_CAPABILITY);
   fields.append("cdn-loop", loop);

@@ -8,6 +8,7 @@ import { candidateNames, normaliseSelecting } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { cookiesIn, cookiesOf } from "./cookies.ts";
 import { namesFile } from "./static-files.ts";
+import { tokenDigest } from "./token-digest.ts";
 
 /**
  * The value of a field that selects responses, in the spelling that the key, the variants and the origin share. For
@@ -19,9 +20,17 @@ export function selectingValue(fields: Fields, name: string): string | undefined
   return name === "accept-encoding" ? normaliseSelecting(name, value ?? "") || "identity" : value;
 }
 
-/** The values of the route's key fields, in the route's order; null if the request does not have them. */
+/**
+ * The values of the route's key fields, in the route's order; null if the request does not have them. Keys are stored
+ * and shown, so Authorization is replaced by its digest.
+ */
 export const keyHeaders = (fields: Fields, route: Route): readonly (string | null)[] =>
-  route.key.headers.map((name) => selectingValue(fields, name.toLowerCase()) ?? null);
+  route.key.headers.map((name) => {
+    const value = selectingValue(fields, name.toLowerCase()) ?? null;
+    return value !== null && isToken(name) ? tokenDigest(value) : value;
+  });
+
+const isToken = (name: string): boolean => name.toLowerCase() === "authorization";
 
 /** The values of the route's key cookies: for each name, in the route's order, all values in the request's order. */
 export function keyCookies(fields: Fields, route: Route): readonly (readonly string[])[] {
@@ -74,11 +83,11 @@ export const wholeCookieField = (fields: Fields): string => fields.all("cookie")
 /**
  * Whether a value by which the route distinguishes responses is longer than `EDGE_LIMITS.selectingCharacters`: one of
  * its key or variant fields, or its key cookies together. The response would not be worth its memory, so no cache takes
- * part.
+ * part. A token may have any length, because only its digest is kept.
  */
 export const selectsByTooMuch = (fields: Fields, route: Route): boolean =>
   [route.key.headers, candidateNames(route)].some((names) =>
-    names.some((name) => isTooLong(selectingValue(fields, name.toLowerCase()))),
+    names.some((name) => !isToken(name) && isTooLong(selectingValue(fields, name.toLowerCase()))),
   ) || isTooLong(keyCookieField(fields, route));
 
 const isTooLong = (value: string | undefined): boolean => (value?.length ?? 0) > EDGE_LIMITS.selectingCharacters;

@@ -18,7 +18,7 @@
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { whyReserved } from "../../config/schema/reserved-fields.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import { isOwnCredential } from "../http/credentials.ts";
+import { isOwnCredential, keysByToken } from "../http/credentials.ts";
 import type { Fields } from "../http/fields.ts";
 import { candidateNames, ownNames } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
@@ -45,7 +45,9 @@ export interface Withheld {
 
 /** Whether a request field with this lower-case name can select among a route's responses. */
 function selects(route: Route, name: string): boolean {
-  if (route.forward === "all" || name === "cookie" || name === "authorization") return true;
+  // The key separates tokens already, and a variant would store them as plain text.
+  if (name === "authorization") return !keysByToken(route);
+  if (route.forward === "all" || name === "cookie") return true;
   if (candidateNames(route).includes(name)) return true;
   return whyReserved(name) === undefined && name !== "user-agent" && !isSetHere(route, name);
 }

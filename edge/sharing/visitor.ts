@@ -168,7 +168,7 @@ function withheldNames(fields: Fields, { content }: VisitorContext, route: Route
     const saysNothing = name === "accept" && value === "*/*";
     const isKeyed = isSentByRoute(route, name) || (content !== undefined && CONTENT_FIELDS.some((of) => of === name));
     const isWithheld = !saysNothing && !isKeyed && kindOfField(name) !== "reserved";
-    if (isWithheld || name === "authorization") names.push(name);
+    if (isWithheld || (name === "authorization" && isOwnCredential(route, name))) names.push(name);
   }
   return names;
 }

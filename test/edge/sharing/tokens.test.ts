@@ -1,0 +1,55 @@
+// Routes with Authorization in their key, in front of an API that refuses requests without a token.
+
+import { hash } from "node:crypto";
+import { describe, expect, test } from "vitest";
+import { Fields } from "../../../edge/http/fields.ts";
+import { cacheKey } from "../../../edge/request/cache-key.ts";
+import { tokenDigest } from "../../../edge/request/token-digest.ts";
+import { type Said, type Seen, TwoTiers } from "../../fixtures/two-tiers.ts";
+
+const api =
+  (control: string) =>
+  ({ fields }: Seen): Said => {
+    const body = /^Bearer (ann|bob)-secret\.*$/.exec(fields.get("authorization") ?? "")?.[1];
+    if (body === undefined) return { status: 401, body: "refused" };
+    return { body, fields: { "content-type": "application/json", "cache-control": control, vary: "Authorization" } };
+  };
+
+async function read(cdn: TwoTiers, token?: string): Promise<string> {
+  return (await cdn.get("/a", { "user-agent": "app", ...(token && { authorization: `Bearer ${token}` }) })).text;
+}
+
+test("a token's digest is its SHA-256, at every length around a block's end", () => {
+  const tokens = Array.from({ length: 200 }, (_, length) => "Bearer é0".repeat(30).slice(0, length));
+  for (const token of [...tokens, "x".repeat(20_000)]) expect(tokenDigest(token)).toBe(hash("sha256", token));
+});
+
+describe.each(["key", "all"])("with forward: %s", (forward) => {
+  const route = { forward, key: { headers: ["Authorization"] } };
+
+  test("each token has its own cached response, however long it is", async () => {
+    const cdn = new TwoTiers(route, api("max-age=60"));
+    const tokens = ["ann-secret", "bob-secret".padEnd(3_000, "."), "wrong", undefined];
+    for (let round = 0; round < 3; round += 1) {
+      cdn.seen.length = 0;
+      expect(await Promise.all(tokens.map((token) => read(cdn, token)))).toEqual(["ann", "bob", "refused", "refused"]);
+    }
+    expect(cdn.values("authorization").sort()).toEqual(["-", "Bearer wrong"]);
+  });
+
+  test.each(["private, max-age=60", "no-store"])("%s is not cached", async (control) => {
+    const cdn = new TwoTiers(route, api(control));
+    for (let round = 0; round < 5; round += 1) expect(await read(cdn, "ann-secret")).toBe("ann");
+    expect(cdn.seen).toHaveLength(5);
+  });
+
+  test("neither the key nor the variant holds the token", async () => {
+    const cdn = new TwoTiers(route, api("max-age=60"));
+    await read(cdn, "ann-secret");
+    const fields = Fields.from([["authorization", "Bearer ann-secret"]]);
+    const keyed = cacheKey({ url: "http://site.test/a", fields }, cdn.shard.config.routes[0]);
+    const variants = [cdn.shard, cdn.shield].flatMap(({ store }) => store.variantsOf(keyed));
+    expect(variants).toHaveLength(2);
+    expect(JSON.stringify([keyed, variants])).not.toContain("secret");
+  });
+});
