@@ -122,6 +122,7 @@ describe("a shard", () => {
     ["a token", own({ authorization: "Bearer 1" }), {}, "us: no-cookies"],
     ["a token without the primary", own({ authorization: "Bearer 1" }), { down: ["us"] }, "us eu: eu"],
     ["a program's private page", own({}), { fields: PRIVATE }, "eu us: no-cookies"],
+    ["the same by a fill", requestWith(), { fields: PRIVATE }, "eu us: no-cookies"],
     ["a program's data without a lifetime", own({}), { fields: DATA }, "eu us: no-cookies"],
     ["its revalidation", requestWith({ stored: fieldsOf(DATA) }), { status: 304, fields: {} }, "eu us: no-cookies"],
     ["an endpoint's image without a lifetime", own({}), { fields: IMAGE }, "eu us: no-cookies"],
