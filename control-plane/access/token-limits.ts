@@ -75,9 +75,13 @@ export function rightsBeyond(own: Rights, wanted: Rights): readonly string[] {
   return beyond;
 }
 
-/** `shop-*` allows itself and every tag that begins with `shop-`. */
-const tagAllowed = (tags: readonly string[], tag: string): boolean =>
-  tags.some((allowed) => allowed === tag || (allowed.endsWith("*") && tag.startsWith(allowed.slice(0, -1))));
+/** `shop-*` allows itself and every tag that begins with `shop-`. Case is ignored, as in purges. */
+function tagAllowed(tags: readonly string[], written: string): boolean {
+  const tag = written.toLowerCase();
+  return tags
+    .map((allowed) => allowed.toLowerCase())
+    .some((allowed) => allowed === tag || (allowed.endsWith("*") && tag.startsWith(allowed.slice(0, -1))));
+}
 
 /** The URLs that a purge of `url` matches, in the purge spelling. None if it is no URL. */
 const urlsMatchedBy = (url: string): readonly string[] =>

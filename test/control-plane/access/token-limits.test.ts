@@ -60,10 +60,10 @@ test("a prefix that purge sets cut is judged by what it then covers", () => {
   expect(mayPurge(record({ prefixes: ["https://a.example/d"] }), { kind: "prefix", prefix: `${deep}x` })).toBe(true);
 });
 
-test("a token limited to tags purges these and no URL", () => {
-  const tagged = record({ tags: ["home", "shop-*"] });
+test("a token limited to tags purges these in any case, and no URL", () => {
+  const tagged = record({ tags: ["Home", "shop-*"] });
   const tags = ["home", "homepage", "shop-", "shop-7", "shop", "Shop-7", "ashop-7"];
-  expect(tags.filter((tag) => mayPurge(tagged, { kind: "tag", tag }))).toEqual(["home", "shop-", "shop-7"]);
+  expect(tags.filter((tag) => mayPurge(tagged, { kind: "tag", tag }))).toEqual(["home", "shop-", "shop-7", "Shop-7"]);
   expect(mayPurge(tagged, { kind: "url", url: "https://a.example/" })).toBe(false);
 });
 
