@@ -36,7 +36,8 @@ export function spansOf(record: RequestRecord, context: TraceContext, region: Re
     const took = Math.min(whole, parent.took);
     // Tiers report only how long they took. The rest of the parent's time is divided equally between before and after.
     const child = { name, at: parent.at + (parent.took - took) / 2, took };
-    const about = name === "origin" ? clientSpan(record) : { kind: KIND.internal };
+    // Some collectors refuse a span without `attributes`.
+    const about = name === "origin" ? clientSpan(record) : { kind: KIND.internal, attributes: [] };
     spans.push({ ...spanOf(name, child), parentSpanId: spanId(requestId, parent.name), name, ...about });
     parent = child;
   }

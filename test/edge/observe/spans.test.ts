@@ -81,6 +81,7 @@ test.each([
   expect(shown).toEqual(expected);
   const parents = [edge, ...tiers.slice(0, -1)].map((span) => span?.spanId);
   expect(tiers.map(({ parentSpanId }) => parentSpanId)).toEqual(parents);
+  for (const { attributes } of tiers) expect(attributes).toBeInstanceOf(Array);
 });
 
 test("a hit at the edge has no other span", () => {
