@@ -22,6 +22,7 @@ const [YES, NO] = [/^y(?:es)?$/i, /^(?:no?|none|nowhere)$/i];
 
 /** Asks what `given` leaves open. WordPress's paths are known. */
 export async function askOwner(given: Answers, survey: SiteSurvey, dialogue: Dialogue): Promise<Answers> {
+  if (survey.isApi) return given;
   const cachePages = given.cachePages ?? (await askForPages(dialogue));
   const isKnown = recognize(survey.seen).framework === "wordpress";
   return { cachePages, editors: given.editors ?? (isKnown ? undefined : await askForEditors(survey, dialogue)) };

@@ -30,6 +30,7 @@ import type { SiteSurvey } from "./survey.ts";
 
 /** What to say first if no answer would give the site's pages hits. */
 export function whyNoHelp(survey: SiteSurvey): readonly string[] {
+  if (survey.isApi) return [];
   const route = routesInUse(adviceOn(survey)).at(-1) as Route;
   const reason = whyNoSharedPages(
     survey.seen.map((one) => ({ path: one.path, response: one, cookies: cookieNamesOf(one), route })),
@@ -88,7 +89,7 @@ function editorsRows(routes: readonly Route[]): string[] {
 }
 
 /** What the owner should know about the answers, given or not. */
-export function hintsOn({ seen, door }: SiteSurvey, advice: Advice, { cachePages }: Answers): readonly string[] {
+export function hintsOn({ seen, door, isApi }: SiteSurvey, advice: Advice, { cachePages }: Answers): readonly string[] {
   if (seen.some((one) => viteBaseOf(one) !== undefined)) {
     return [
       cachePages
@@ -106,6 +107,7 @@ export function hintsOn({ seen, door }: SiteSurvey, advice: Advice, { cachePages
       ];
     return isRenewed ? [] : ["Nothing purges the pages. To show a change at once:  npx meridian purge --everything"];
   }
+  if (isApi) return ["This address answers with JSON. To cache an API, see docs/reference/recipes.md#an-api"];
   const wouldGain = (one: Seen): boolean => {
     const route = routeOf(routes, `http://${door}${one.path}`) as Route;
     const ttl = { ...route.ttl, pageSeconds: seconds(1) };

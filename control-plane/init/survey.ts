@@ -8,6 +8,7 @@ import { languageOf } from "../site/page-facts.ts";
 import {
   cookieNamesOf,
   htmlOf,
+  mediaTypeOf,
   type NoResponse,
   pathAndQuery,
   pathOnly,
@@ -43,6 +44,8 @@ export interface SiteSurvey extends SiteNaming {
   readonly byLanguage: readonly Seen[];
   /** Whether everything shows that the site is a file server or a bucket. */
   readonly hasOnlyFiles: boolean;
+  /** Whether programs get JSON at the first address. An API has no pages and no editors. */
+  readonly isApi: boolean;
   /** The only host from which the site accepts logins, if that could be found out. */
   readonly loginHost: string | undefined;
 }
@@ -82,7 +85,10 @@ export async function survey(ask: AskSite, start: URL, door: string, host?: stri
   const naming = await namingOf(ask, names, [page, ...bodies]);
   const hasOnlyFiles = await servesOnlyFiles(tryTo, feed ? [...seen, feed] : seen);
   const loginHost = hasOnlyFiles ? undefined : await fixedLoginHost(ask, visit.host, door);
-  return { kind: "survey", ...names, ...naming, start: start.href, seen, byLanguage, hasOnlyFiles, loginHost };
+  // An API may show its JSON to browsers as a page. A site that also offers JSON prefers its page.
+  const forPrograms = variesBy(page).includes("accept") ? await tryTo(page.path, { accept: "*/*" }) : undefined;
+  const isApi = /[/+]json$/.test(mediaTypeOf(forPrograms?.status === 200 ? forPrograms : page));
+  return { kind: "survey", ...names, ...naming, start: start.href, seen, byLanguage, hasOnlyFiles, isApi, loginHost };
 }
 
 /** Like `AskSite`, for a request without which the look continues. */

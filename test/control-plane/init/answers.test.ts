@@ -78,6 +78,23 @@ async function init(of: Site, flags: string, answers?: readonly string[], start 
   return { err, routes, routeOf, last: routes.at(-1) as Route };
 }
 
+describe("pages and editors", () => {
+  const jsonFor =
+    (accepted: RegExp): Site =>
+    (_, { accept }) => ({
+      fields: { vary: "Accept", "content-type": accepted.test(`${accept}`) ? "application/json" : "text/html" },
+    });
+
+  test.each([
+    ["no topic for an API", () => ({ fields: { "content-type": "application/hal+json" } }), false],
+    ["no topic for an API that shows pages to browsers", jsonFor(/^(?!text\/html)/), false],
+    ["suggested for a site that also offers JSON", jsonFor(/json/), true],
+  ])("are %s", async (_, of, hasPages) => {
+    expect((await init(of, "")).err).toContain(hasPages ? "--cache-pages --editors" : "recipes.md#an-api");
+    expect(/share pages|editors/.test((await init(of, "", ["n", ""])).err)).toBe(hasPages);
+  });
+});
+
 describe("the first answer", () => {
   test("gives the route for everything a lifetime for pages, and leaves unknown cookies to comparisons", async () => {
     const { routes, last, err } = await init(BLOG, "--cache-pages");
