@@ -4,8 +4,9 @@
 import * as z from "zod";
 import { PROBLEMS, type ProblemCode } from "../problems.ts";
 import type { ApiRoute, RouteAnswer } from "../route.ts";
+import { ROUTES } from "../routes.ts";
 import { problemSchema } from "../schemas.ts";
-import type { JsonSchema } from "../type-text.ts";
+import { factsOf, type JsonSchema } from "../type-text.ts";
 
 /** Problems of every route that needs a token. */
 const OF_TOKENS = [
@@ -34,7 +35,8 @@ class Components {
     const { $defs = {}, properties = {} } = JSON.parse(
       JSON.stringify(whole).replaceAll('"#/$defs/', '"#/components/schemas/'),
     ) as { readonly $defs?: Members; readonly properties?: Members };
-    for (const [name, { id: _id, ...definition }] of Object.entries($defs)) this.schemas[name] = definition;
+    for (const [name, { id: _id, ...definition }] of Object.entries($defs))
+      this.schemas[name] = forGenerators(name, definition, $defs);
     return properties.it ?? {};
   }
 
@@ -59,6 +61,23 @@ class Components {
       Object.entries(content).map(([type, { schema }]) => [type, { schema: this.of(schema, "output") }]),
     );
   }
+}
+
+/** A component in the form from which generators such as openapi-typescript make usable types. */
+function forGenerators(name: string, component: JsonSchema, { Receipt }: Members): JsonSchema {
+  if (component.properties === undefined) return component;
+  const properties: Record<string, JsonSchema> = {};
+  for (const [member, { default: usual, ...schema }] of Object.entries(component.properties as Members)) {
+    // The keyword `default` would make the member required.
+    const description = [schema.description, factsOf({ default: usual })].filter(Boolean).join(". ");
+    properties[member] = description === "" ? schema : { ...schema, description };
+  }
+  // A purge answers with a receipt or a dry run, and a program can read only the members that both declare.
+  for (const member of name === "DryRun" ? ["id", "state"] : []) {
+    const ofReceipt = (Receipt?.properties as Members | undefined)?.[member];
+    properties[member] = { ...ofReceipt, description: "Always absent: only a receipt has it" };
+  }
+  return { ...component, properties };
 }
 
 /** Removes what says nothing to a reader: the bounds of every whole number, and the pattern of a format. */
@@ -95,6 +114,8 @@ function operation(route: ApiRoute, components: Components): object {
   const lines = line === undefined ? "" : ` Each line of the answer is a ${nameOf(components.of(line, "output"))}.`;
   const answers: Readonly<Record<string, RouteAnswer>> = { ...problemResponses(route), ...responses };
   return {
+    // Generated clients name their methods after it, so the names in `ROUTES` are public.
+    operationId: Object.entries(ROUTES).find(([, declared]) => declared === route)?.[0],
     summary,
     description: (isPublic ? "No token." : `Requires a token with the scope ${access.join(" or ")}.`) + lines,
     security: isPublic ? [] : [{ token: [] }],

@@ -10,6 +10,7 @@ import { CODES } from "../../../control-plane/api/problems.ts";
 import { Deployment, TOKENS } from "./deployment.ts";
 
 interface Operation {
+  readonly operationId?: string;
   readonly summary: string;
   readonly security: readonly object[];
   readonly parameters?: readonly { readonly name: string; readonly in: string; readonly required?: boolean }[];
@@ -411,6 +412,19 @@ describe("the document", () => {
       expect([name, schema.example]).not.toEqual([name, undefined]);
       expect([name, checker(schema).safeParse(schema.example).error?.message]).toEqual([name, undefined]);
     }
+  });
+
+  test("gives each operation an id of its own", () => {
+    const ids = Object.values(document.paths).flatMap((path) => Object.values(path).map((one) => one.operationId));
+    expect([...new Set(ids.filter(Boolean))]).toEqual(ids);
+    expect(document.paths["/v1/purges"]?.post?.operationId).toBe("purge");
+  });
+
+  test("lets a generated client omit members with defaults, and read the state of any answer to a purge", () => {
+    const { schemas } = document.components;
+    expect(JSON.stringify(schemas)).not.toContain('"default":');
+    expect(schemas.PurgeRequest).toHaveProperty("properties.timeoutSeconds.description", "Default: 30");
+    expect(schemas.DryRun).toHaveProperty("properties.state.enum", expect.arrayContaining(["complete"]));
   });
 
   test("describes path parameters as required and query parameters as they are", () => {
