@@ -26,6 +26,7 @@ import type {
   Receipt,
   RegionList,
 } from "./messages.ts";
+import { purgeInBatches } from "./purge-batches.ts";
 import { failedRefill, faultOfRefill } from "./refill-result.ts";
 import { mayRetry, pauseAfter } from "./retry.ts";
 import { type ApiCall, type CallAnswer, type CallFailure, callApi, jsonLinesOf } from "./transport.web.ts";
@@ -76,12 +77,19 @@ export class MeridianClient {
    * and the purge continues. Without `timeoutSeconds`, it also waits for routes with `edgeLeaseSeconds`.
    * With `refill`, it then fetches that many of the most requested matching URLs. A refill that fails is no error,
    * because the purge holds: look at the receipt's `refill.failures`.
+   * A long list is sent in batches, each with its own timeout. The result is the last receipt, with all in `receipts`.
    */
-  async purge({ refill, ...request }: Omit<PurgeRequest, "dryRun">): Promise<Receipt> {
+  async purge({
+    refill,
+    ...request
+  }: Omit<PurgeRequest, "dryRun">): Promise<Receipt & { readonly receipts?: readonly Receipt[] }> {
     const fault = refill === undefined ? undefined : faultOfRefill(refill);
     if (fault !== undefined) throw new MeridianError("invalid-body", fault);
-    const receipt = await this.#purge(request);
-    return refill === undefined ? receipt : { ...receipt, refill: await this.refill([receipt.id], refill) };
+    const { idempotencyKey = randomKey() } = request;
+    const receipts = await purgeInBatches({ ...request, idempotencyKey }, (batch) => this.#purge(batch));
+    const receipt = { ...(receipts.at(-1) as Receipt), ...(receipts.length > 1 && { receipts }) };
+    const ids = receipts.map(({ id }) => id);
+    return refill === undefined ? receipt : { ...receipt, refill: await this.refill(ids, refill) };
   }
 
   /**
@@ -99,17 +107,17 @@ export class MeridianClient {
   }
 
   async #purge(request: Omit<PurgeRequest, "dryRun" | "refill">): Promise<Receipt> {
-    const { wait = "accepted", timeoutSeconds = 30, idempotencyKey = randomKey() } = request;
+    const { wait = "accepted", timeoutSeconds = 30 } = request;
     const answer = await send(this.#options, {
       path: PATHS.purge,
       // Repetitions with the same key are one purge.
-      body: { ...request, wait, timeoutSeconds, idempotencyKey },
+      body: { ...request, wait, timeoutSeconds },
       timeoutMillis: timeoutSeconds * 1000 + CLIENT_LIMITS.clientAnswerMillis,
     });
     const receipt = this.#read<Receipt>(answer, "signature");
     if (answer.status === 200) return receipt;
     if (request.timeoutSeconds === undefined && receipt.edgeLeasesUntil !== undefined) {
-      const longer = { ...request, idempotencyKey, timeoutSeconds: CLIENT_LIMITS.clientEdgeLeasesSeconds };
+      const longer = { ...request, timeoutSeconds: CLIENT_LIMITS.clientEdgeLeasesSeconds };
       // The purge is accepted, whatever becomes of this request: the error below says so.
       const later = await this.#purge(longer).catch(() => undefined);
       if (later !== undefined) return later;

@@ -102,6 +102,39 @@ describe("a purge", () => {
   });
 });
 
+describe("a long list", () => {
+  const tags = Array.from({ length: 5001 }, (_, index) => `product-${index}`);
+  const purge = (request: object) => outcomeOf(clientAs("purge").purge({ tags, idempotencyKey: "k", ...request }));
+
+  test("is sent in batches with keys of their own, and refilled once", async () => {
+    const { value } = await purge({ hosts: ["a.example"], soft: true, refill: 5 });
+    const { receipts = [] } = value ?? {};
+    expect(receipts.flatMap(({ scopes }) => [...scopes.tags, ...scopes.hosts])).toEqual([...tags, "a.example"]);
+    const batches = ["k.1", "k.2", "k.3"].map((idempotencyKey) => ({ idempotencyKey, soft: true }));
+    expect(bodies).toMatchObject([...batches, { purges: receipts.map(({ id }) => id) }]);
+  });
+
+  test("stays one purge if the API takes it", async () => {
+    expect((await purge({ tags: tags.slice(1) })).value).not.toHaveProperty("receipts");
+    expect(bodies).toMatchObject([{ idempotencyKey: "k" }]);
+  });
+
+  test("is sent whole if a batch is late, and waits only once", async () => {
+    expect((await purge({ wait: "complete", timeoutSeconds: 3 })).error?.code).toBe("not-reached");
+    expect(bodies.map(({ timeoutSeconds }) => timeoutSeconds)).toEqual([3, 0, 0]);
+  });
+
+  test("says how far it got if a batch is refused", async () => {
+    const { error } = await purge({ tags: [...tags, "a b"], wait: "complete" });
+    expect(error).toMatchObject({ code: "invalid-body", problem: { status: 422 } });
+    expect(error?.message).toMatch(/^2 of 3 batches were accepted.*"product-5000".*\/tags\/1/);
+  });
+
+  test.each([["a"], [[undefined]], [[]]])("is not %j, which the API refuses", async (wrong) => {
+    expect((await purge({ tags: wrong })).error?.code).toBe("invalid-body");
+  });
+});
+
 describe("an error", () => {
   test("has the API's problem, and a message that locates each fault", async () => {
     const { error } = await outcomeOf(clientAs("purge").purge({ urls: ["https://a.example/", "x"], tags: ["a b"] }));

@@ -1,0 +1,46 @@
+// Sends a purge whose lists are too long for one request, in the same batches as the command line. A batch that is
+// accepted but late never keeps the later ones from being sent.
+
+import { batchesOf, fieldsOf, keyOfBatch } from "../lists/batches.ts";
+import type { Listed } from "../lists/scopes.ts";
+import { SCOPE_FIELDS } from "../purge/scope.ts";
+import { MeridianError } from "./error.ts";
+import type { PurgeRequest, Receipt } from "./messages.ts";
+
+type KeyedPurge = Omit<PurgeRequest, "dryRun" | "refill"> & { readonly idempotencyKey: string };
+
+/** The receipt of each batch, at least one. Throws what `send` throws, but `not-reached` only after the last batch. */
+export async function purgeInBatches(
+  request: KeyedPurge,
+  send: (batch: KeyedPurge) => Promise<Receipt>,
+): Promise<readonly Receipt[]> {
+  const batches = batchesOf(scopesIn(request));
+  if (batches.length === 1) return [await send(request)];
+  const receipts: Receipt[] = [];
+  let late: MeridianError | undefined;
+  for (const [index, batch] of batches.entries()) {
+    const idempotencyKey = keyOfBatch(request.idempotencyKey, index, batches.length);
+    try {
+      // What one batch has waited for in vain, the others would wait for as well.
+      receipts.push(await send({ ...request, ...fieldsOf(batch), idempotencyKey, ...(late && { timeoutSeconds: 0 }) }));
+    } catch (error) {
+      if (!(error instanceof MeridianError)) throw error;
+      if (error.code !== "not-reached") {
+        const where = `The next one begins with ${JSON.stringify(batch[0]?.value)}, and failed`;
+        const message = `${index} of ${batches.length} batches were accepted. ${where}. ${error.message}`;
+        throw new MeridianError(error.code, message, error);
+      }
+      late ??= error;
+    }
+  }
+  if (late !== undefined) throw late;
+  return receipts;
+}
+
+/** None if a member is no list of strings. The request is then sent whole, and the API says what is wrong with it. */
+function scopesIn(request: KeyedPurge): readonly Listed[] {
+  const kinds = Object.keys(SCOPE_FIELDS) as (keyof typeof SCOPE_FIELDS)[];
+  const lists = kinds.map((kind) => ({ kind, values: request[SCOPE_FIELDS[kind]] ?? [] }));
+  if (!lists.every(({ values }) => Array.isArray(values) && values.every((one) => typeof one === "string"))) return [];
+  return lists.flatMap(({ kind, values }) => values.map((value) => ({ kind, value })));
+}
