@@ -5,7 +5,7 @@
 // **Decided**: a scope is folded into the narrowest host that covers a fair share of all scopes, the largest groups
 // first, and of each group only the older half. So a token that is limited to hosts is folded within them, even where
 // it names thousands of subdomains. Public suffixes are covered last: no site's fold reaches beyond its own names. Tags
-// and what is left over have nothing that covers them but everything, which is the set's last resort.
+// have no host, and are folded into their stems (stems.ts).
 
 import type { Scope } from "./event.ts";
 import { hostsOf, parentsOf } from "./purge-target.ts";
@@ -18,7 +18,7 @@ export interface Fold {
 }
 
 /** What scopes were folded into. */
-export type FoldedInto = "host" | "subdomains" | "everything";
+export type FoldedInto = "host" | "subdomains" | "tags" | "everything";
 
 export const foldedInto = (host: string): FoldedInto => (host.startsWith("*.") ? "subdomains" : "host");
 

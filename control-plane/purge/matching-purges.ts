@@ -2,11 +2,12 @@
 // decided by `PurgeSet.verdict`, which needs no list.
 
 import type { MatchingPurge } from "../../config/runtime/explanation.ts";
-import type { Scope } from "./event.ts";
 import type { PurgeSet } from "./purge-set.ts";
 import { type PurgeTarget, probesOf } from "./purge-target.ts";
+import type { Reach } from "./room.ts";
 import { scopeKey } from "./scope.ts";
 import { dotsFor } from "./sparing.ts";
+import { stemsOf } from "./stems.ts";
 import { covers, formatDot, type Vector } from "./vector.ts";
 
 /**
@@ -29,24 +30,29 @@ export function matchingPurges(
   const found: MatchingPurge[] = [];
   for (const record of purges.records.slice(-MATCHED_SCOPES).reverse()) {
     if (found.length >= MATCHING_PURGES) break;
-    const { scope } = record;
-    if (!matches(scope, target, canonicalUrls)) continue;
+    if (!matches(record, target, canonicalUrls)) continue;
     const { hard, soft } = dotsFor(target, record);
     for (const [vector, isSoft] of [[hard, false] as const, [soft, true] as const]) {
       for (const [hub, counter] of Object.entries(vector)) {
         const dot = { hub, counter };
-        found.push({ id: formatDot(dot), scope: nameOf(scope), soft: isSoft, known: covers(seen, dot) });
+        found.push({ id: formatDot(dot), scope: nameOf(record), soft: isSoft, known: covers(seen, dot) });
       }
     }
   }
   return found.slice(0, MATCHING_PURGES);
 }
 
-function matches(scope: Scope, target: PurgeTarget, canonicalUrls: (url: string) => readonly string[]): boolean {
+function matches(
+  { scope, stem }: Reach,
+  target: PurgeTarget,
+  canonicalUrls: (url: string) => readonly string[],
+): boolean {
+  if (stem !== undefined) return target.tags.flatMap(stemsOf).includes(stem);
   const probes = probesOf(scope, canonicalUrls);
   const { url, prefixes, hosts, tags } = target;
   const found = { url: [url], prefix: prefixes, host: hosts, tag: tags, everything: [""] }[scope.kind];
   return probes.some((probe) => found.includes(probe));
 }
 
-const nameOf = (scope: Scope): string => scopeKey(scope).replace(/^url /, "URL ");
+const nameOf = ({ scope, stem }: Reach): string =>
+  stem !== undefined ? `tags ${stem}*` : scopeKey(scope).replace(/^url /, "URL ");

@@ -1,8 +1,7 @@
 // The purges that a node knows: a vector, and per scope and severity the greatest dot per hub. An entry is invalid if
 // the dot of a matching purge is missing from its `seen` (control-plane/purge/README.md, rule 1). Merging takes maxima, so it commutes,
-// associates and is idempotent. If the set grows too large, older scopes are folded into the hosts that cover them
-// (fold.ts), and those that no host covers into a purge of everything before. A fold may purge more than was requested,
-// never less.
+// associates and is idempotent. If the set grows too large, older scopes are folded into wider ones (room.ts). A fold
+// may purge more than was requested, never less.
 
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { DotIndex } from "./dot-index.ts";
@@ -10,7 +9,7 @@ import type { ControlEvent, PurgeEvent, Scope, Severity } from "./event.ts";
 import { type FoldedInto, foldedInto } from "./fold.ts";
 import { PURGE_LIMITS } from "./limits.ts";
 import { type PurgeTarget, probesOf } from "./purge-target.ts";
-import { dotsOf, PURGE_SET_LIMITS, type PurgeSetLimits, Room } from "./room.ts";
+import { dotsOf, PURGE_SET_LIMITS, type PurgeSetLimits, type Reach, Room } from "./room.ts";
 import { absoluteUrls, EVERYTHING, scopeKey } from "./scope.ts";
 import {
   endOf,
@@ -24,6 +23,7 @@ import {
 } from "./settle.ts";
 import { SettleWindows } from "./settle-windows.ts";
 import { dotsFor, dotsOfPurge, joinPurges } from "./sparing.ts";
+import { stemsOf } from "./stems.ts";
 import { covers, coversAll, EMPTY_VECTOR, join, type Vector } from "./vector.ts";
 import type { PurgeNews, PurgeRecord } from "./wire.ts";
 
@@ -41,7 +41,7 @@ export interface MergeResult {
 /** Fewer superseded dots than this are not worth a sweep. */
 const LEFTOVER_DOTS = 64;
 /** The purges of all scopes that share a probe. */
-type Probed = Omit<PurgeRecord, "scope">;
+type Probed = Omit<PurgeRecord, keyof Reach>;
 
 export class PurgeSet {
   #vector: Vector = EMPTY_VECTOR;
@@ -57,13 +57,14 @@ export class PurgeSet {
     prefix: new Map<string, Probed>(),
     host: new Map<string, Probed>(),
     tag: new Map<string, Probed>(),
+    stem: new Map<string, Probed>(),
     everything: new Map<string, Probed>(),
   };
   readonly #room: Room;
   readonly #dots = new DotIndex();
   /** The number of dots in the records. */
   #dotCount = 0;
-  readonly #folds: Record<FoldedInto, number> = { host: 0, subdomains: 0, everything: 0 };
+  readonly #folds: Record<FoldedInto, number> = { host: 0, subdomains: 0, tags: 0, everything: 0 };
   #widenedTo: readonly Scope[] = [];
   readonly #windows: SettleWindows;
   readonly #canonicalUrls: (url: string) => readonly string[];
@@ -116,7 +117,7 @@ export class PurgeSet {
     return { ...this.#folds };
   }
 
-  /** The scopes into which others were folded when the set was last too large. */
+  /** The scopes into which others were folded when the set was last too large. A stem reads `product-*`. */
   get widenedTo(): readonly Scope[] {
     return this.#widenedTo;
   }
@@ -194,10 +195,13 @@ export class PurgeSet {
    */
   verdict(target: PurgeTarget, seen: Vector): Verdict {
     if (this.isEmpty) return "alive";
-    const { url, prefix, host, tag, everything } = this.#probes;
+    const { url, prefix, host, tag, stem, everything } = this.#probes;
     let verdict = judgeScope("alive", everything.get(""), target, seen);
     verdict = judgeScope(verdict, url.get(target.url), target, seen);
     if (tag.size > 0) for (const probe of target.tags) verdict = judgeScope(verdict, tag.get(probe), target, seen);
+    // mutant: folded-tags-match-nothing
+    if (stem.size > 0)
+      for (const probe of target.tags.flatMap(stemsOf)) verdict = judgeScope(verdict, stem.get(probe), target, seen);
     if (prefix.size > 0)
       for (const probe of target.prefixes) verdict = judgeScope(verdict, prefix.get(probe), target, seen);
     if (host.size > 0) for (const probe of target.hosts) verdict = judgeScope(verdict, host.get(probe), target, seen);
@@ -217,11 +221,12 @@ export class PurgeSet {
    * with a settle time counts at the end of that time, unless the response's version is new enough.
    */
   purgedAt(target: PurgeTarget, since: Vector, version: Version): EpochMillis | undefined {
-    const { url, prefix, host, tag, everything } = this.#probes;
+    const { url, prefix, host, tag, stem, everything } = this.#probes;
     const matching = [
       everything.get(""),
       url.get(target.url),
       ...target.tags.map((probe) => tag.get(probe)),
+      ...(stem.size > 0 ? target.tags.flatMap(stemsOf).map((probe) => stem.get(probe)) : []),
       ...target.prefixes.map((probe) => prefix.get(probe)),
       ...target.hosts.map((probe) => host.get(probe)),
     ];
@@ -256,7 +261,8 @@ export class PurgeSet {
 
   /** Joins one record. Returns whether it had anything new. */
   #joinRecord(record: PurgeRecord, now?: EpochMillis): boolean {
-    const key = scopeKey(record.scope);
+    const { stem } = record;
+    const key = stem === undefined ? scopeKey(record.scope) : `stem ${stem}`;
     const before = this.#records.get(key);
     const purges = joinPurges(before, record);
     const { soft, hard, ofImmutable } = purges;
@@ -265,7 +271,7 @@ export class PurgeSet {
     if (isKnown && settles === before.settles) return false;
     // A purge was accepted before it arrived. That dates a record without a date, and one from a clock that is ahead.
     const at = later(before?.at, now === undefined ? record.at : epochMillis(Math.min(record.at ?? now, now)));
-    const joined: PurgeRecord = { scope: record.scope, ...purges, at, settles };
+    const joined: PurgeRecord = { scope: record.scope, ...purges, at, settles, ...(stem !== undefined && { stem }) };
     this.#records.delete(key);
     this.#records.set(key, joined);
     this.#room.note(key, before, joined);
@@ -273,7 +279,8 @@ export class PurgeSet {
     this.#dots.add(key, before?.hard ?? EMPTY_VECTOR, hard);
     this.#dotCount += dotsOf(joined) - (before === undefined ? 0 : dotsOf(before));
     const probes = probesOf(record.scope, this.#canonicalUrls);
-    for (const probe of probes) raise(this.#probes[record.scope.kind], probe, joined);
+    if (stem !== undefined) raise(this.#probes.stem, stem, joined);
+    else for (const probe of probes) raise(this.#probes[record.scope.kind], probe, joined);
     this.#sweepDots();
     if (now !== undefined) {
       for (const settle of newSettles(before?.settles, settles)) {
@@ -300,9 +307,9 @@ export class PurgeSet {
     while (this.#room.isExceeded && this.#records.size > 1) {
       const records = [...this.#records.values()];
       const into = this.#room.fold(records);
-      for (const scope of new Set(into.values())) {
-        wider.push(scope);
-        this.#folds[scope.kind === "host" ? foldedInto(scope.host) : "everything"] += 1;
+      for (const { scope, stem } of new Set(into.values())) {
+        wider.push(stem === undefined ? scope : { kind: "tag", tag: `${stem}*` });
+        this.#folds[scope.kind === "host" ? foldedInto(scope.host) : stem === undefined ? "everything" : "tags"] += 1;
       }
       this.#rebuild(records, into);
     }
@@ -310,17 +317,18 @@ export class PurgeSet {
   }
 
   /** Rebuilds the set. Folded records come first, as the oldest, under the scope that `into` gives. */
-  #rebuild(records: readonly PurgeRecord[], into: ReadonlyMap<PurgeRecord, Scope>): void {
+  #rebuild(records: readonly PurgeRecord[], into: ReadonlyMap<PurgeRecord, Reach>): void {
     this.#records.clear();
     for (const probes of Object.values(this.#probes)) probes.clear();
     this.#dots.clear();
     this.#dotCount = 0;
     this.#room.clear();
     for (const record of records) {
-      const scope = into.get(record);
-      if (scope === undefined) continue;
+      const reach = into.get(record);
+      if (reach === undefined) continue;
+      const { scope, stem } = reach;
       const settles = scope.kind === "everything" ? record.settles && shortened(record.settles) : record.settles;
-      this.#joinRecord({ ...record, settles, scope });
+      this.#joinRecord({ ...record, settles, scope, stem });
     }
     for (const record of records) if (!into.has(record)) this.#joinRecord(record);
   }

@@ -1,16 +1,13 @@
-// Decides what to fold when a purge set is full: first scopes that hosts cover (fold.ts), and as the last resort older
-// records into a purge of everything. purge-set.ts applies it.
+// Decides what to fold when a purge set is full: first scopes that hosts cover (fold.ts), then tags of one kind
+// (stems.ts), and as the last resort older records into a purge of everything. purge-set.ts applies it.
 
-import type { Scope } from "./event.ts";
 import { planFolds } from "./fold.ts";
 import { PURGE_LIMITS } from "./limits.ts";
-import { EVERYTHING } from "./scope.ts";
+import { EVERYTHING, textOf } from "./scope.ts";
+import { commonestKind } from "./stems.ts";
 import type { PurgeDots, PurgeRecord } from "./wire.ts";
 
-/**
- * Scopes in a purge set. Beyond that, older ones are folded into their hosts, and those without a host into
- * everything.
- */
+/** Scopes in a purge set. Beyond that, older ones are folded. */
 export const PURGE_RECORDS = 32_768;
 
 /** The largest size of a set; smaller in tests. */
@@ -28,6 +25,9 @@ export const PURGE_SET_LIMITS: PurgeSetLimits = {
 const FOLDED_TO = 3 / 4;
 /** The part of a set that tags may take. They cannot be folded into hosts, and must not crowd out scopes that can. */
 const TAGS_AT_MOST = 3 / 4;
+
+/** The responses that a record matches. */
+export type Reach = Pick<PurgeRecord, "scope" | "stem">;
 
 export class Room {
   readonly #limits: PurgeSetLimits;
@@ -60,15 +60,15 @@ export class Room {
    * The scope into which to fold each record that must go; never empty. `records`: all, the least recently changed
    * first.
    */
-  fold(records: readonly PurgeRecord[]): ReadonlyMap<PurgeRecord, Scope> {
+  fold(records: readonly PurgeRecord[]): ReadonlyMap<PurgeRecord, Reach> {
     const scopes = records.map(({ scope }) => scope);
     const folds = this.#hasTooManyTags ? [] : planFolds(scopes, this.#excess);
-    const into = new Map<PurgeRecord, Scope>();
+    if (folds.length === 0) return this.#foldWithoutHosts(records);
+    const into = new Map<PurgeRecord, Reach>();
     for (const { host, members } of folds) {
-      const scope: Scope = { kind: "host", host };
-      for (const index of members) into.set(records[index] as PurgeRecord, scope);
+      const reach: Reach = { scope: { kind: "host", host } };
+      for (const index of members) into.set(records[index] as PurgeRecord, reach);
     }
-    if (folds.length === 0) for (const record of this.#lastResort(records)) into.set(record, EVERYTHING);
     return into;
   }
 
@@ -85,11 +85,14 @@ export class Room {
     return Math.ceil(this.#all.records * (1 - Math.min(1, byRecords, byBytes)));
   }
 
-  /** The records that become a purge of everything: the older half of the tags if they are many, otherwise of all. */
-  #lastResort(records: readonly PurgeRecord[]): readonly PurgeRecord[] {
+  /** Folds the older half: of one kind of tag or else of the tags, if tags are many, and otherwise of all records. */
+  #foldWithoutHosts(records: readonly PurgeRecord[]): ReadonlyMap<PurgeRecord, Reach> {
     const tags = records.filter(({ scope }) => scope.kind === "tag");
-    const among = this.#hasTooManyTags || tags.length * 4 > records.length ? tags : records;
-    return among.slice(0, Math.floor(among.length / 2) + 1);
+    const areMany = this.#hasTooManyTags || tags.length * 4 > records.length;
+    const kind = areMany ? commonestKind(tags.map(({ scope }) => textOf(scope))) : undefined;
+    const among = kind?.members.map((index) => tags[index] as PurgeRecord) ?? (areMany ? tags : records);
+    const reach: Reach = { scope: EVERYTHING, stem: kind?.stem };
+    return new Map(among.slice(0, Math.floor(among.length / 2) + 1).map((record) => [record, reach]));
   }
 }
 

@@ -21,6 +21,11 @@ export interface PurgeDots {
 export interface PurgeRecord extends PurgeDots {
   readonly scope: Scope;
   /**
+   * Narrows a scope of everything to the tags with this stem (stems.ts). Nodes of earlier releases drop it, so they purge
+   * everything. It must not be part of `scope`: they keep that whole, and would join other purges to it.
+   */
+  readonly stem?: string | undefined;
+  /**
    * Those among them that do not spare immutable files; absent if none spares them. Nodes of earlier releases drop it,
    * so they purge more.
    */

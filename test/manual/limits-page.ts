@@ -57,7 +57,8 @@ import { POPULAR_URLS } from "../../control-plane/meter/popularity.ts";
 import { TAIL_LINES_PER_SECOND } from "../../control-plane/meter/tail-buffer.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { SCOPE_DEPTH } from "../../control-plane/purge/purge-target.ts";
-import { PURGE_RECORDS } from "../../control-plane/purge/room.ts";
+import { PURGE_RECORDS, PURGE_SET_LIMITS, Room } from "../../control-plane/purge/room.ts";
+import { scopeKey } from "../../control-plane/purge/scope.ts";
 import { OWED_BYTES, OWED_SCOPES } from "../../control-plane/purge/widen.ts";
 import { RELAY_BACKLOG_PURGES, RELAY_REFUSED_PURGES } from "../../control-plane/relay/backlog.ts";
 import { RELAY_HEAD_BYTES } from "../../control-plane/relay/request-head.ts";
@@ -81,6 +82,17 @@ import { MOST_VARIANTS } from "../../edge/store/entries.ts";
 import { ORIGIN_READER_GONE_MILLIS } from "../../origin/body.worker.ts";
 import { ORIGIN_HEADER_BYTES } from "../../origin/failure.ts";
 import { EVENT_STREAM_IDLE_MILLIS } from "../../origin/fetch.worker.ts";
+
+/** How many scopes of this length a purge set holds before it folds. */
+function keptApart(kind: "url" | "tag", characters: number): number {
+  const text = "x".repeat(characters);
+  const scope = kind === "url" ? { kind, url: text } : { kind, tag: text };
+  const room = new Room(PURGE_SET_LIMITS);
+  for (let kept = 0; ; kept++) {
+    room.note(scopeKey(scope), undefined, { scope, soft: {}, hard: { hub: 1 } });
+    if (room.isExceeded) return kept;
+  }
+}
 
 /** The page that lists the limits. */
 export const LIMITS_PAGE = "docs/reference/limits.md";
@@ -233,8 +245,13 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ],
     [
       "Purged scopes that Meridian keeps apart",
-      `${count(PURGE_RECORDS)}, or ${size(PURGE_LIMITS.purgeSetBytes)} of memory if that is reached first`,
-      "Older scopes widen to their hosts, and tags to everything. More is invalidated, never less.",
+      `${count(PURGE_RECORDS)}, or ${size(PURGE_LIMITS.purgeSetBytes)} of memory: ${count(keptApart("url", 60))} URLs of 60 characters`,
+      "Older scopes widen to their hosts, or else to everything. More is invalidated, never less.",
+    ],
+    [
+      "Tags among them",
+      `${count(keptApart("tag", 13))} of 13 characters, or ${count(keptApart("tag", 44))} of 44; fewer if several regions purge each`,
+      "Older tags of the commonest kind widen to their stem: `product-7` to every `product-…`. Without a common stem, they widen to everything.",
     ],
     [
       "Purges and other events in a region's log",

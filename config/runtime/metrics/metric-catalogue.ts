@@ -34,8 +34,8 @@ export const LABEL_VALUES = {
   scope: ["url", "prefix", "tag", "host", "everything"],
   /** Why the origin gave no usable answer. `rejected`: the gate in front of it was full or open. */
   failure: ["connect", "timeout", "reset", "status", "malformed", "rejected"],
-  /** What purged scopes were folded into when there were too many: one host, a host's subdomains, or everything. */
-  into: ["host", "subdomains", "everything"],
+  /** What purged scopes were folded into when there were too many: a host, its subdomains, a kind of tag, or everything. */
+  into: ["host", "subdomains", "tags", "everything"],
   /** Whether something stored was found. */
   found: ["yes", "no"],
   /** What was done with a row. */

@@ -6,13 +6,19 @@ import { mayPurge } from "../../access/token-limits.ts";
 import type { Scope } from "../../purge/event.ts";
 import type { UnsignedReceipt } from "./receipts.ts";
 
-/** A token learns only the names of hosts that it may purge. */
+/** A token learns only the names of hosts and tags that it may purge. */
 export function widenedWarnings(
   widened: readonly Scope[],
   token: TokenRecord,
 ): NonNullable<UnsignedReceipt["warnings"]> {
-  const nameOf = (scope: Scope): string =>
-    scope.kind !== "host" ? "everything" : mayPurge(token, scope) ? `the whole host ${scope.host}` : "a whole host";
+  const nameOf = (scope: Scope): string => {
+    if (scope.kind === "tag") return mayPurge(token, scope) ? `all tags ${scope.tag}` : "all tags of one kind";
+    return scope.kind !== "host"
+      ? "everything"
+      : mayPurge(token, scope)
+        ? `the whole host ${scope.host}`
+        : "a whole host";
+  };
   return [...new Set(widened.map(nameOf))].map((name) => ({
     code: "widened",
     detail: `Too many scopes were purged to keep them apart, so older ones were widened to ${name}. Pages that no purge has named may be fetched again. A prefix or a tag covers many pages with one scope.`,

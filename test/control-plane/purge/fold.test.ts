@@ -106,8 +106,8 @@ test("soft purges are folded into a soft purge", () => {
   expect(set.verdict(BANK, EMPTY_VECTOR)).toBe("alive");
 });
 
-test("too many tags become a purge of everything, and are counted as such", () => {
-  const set = knowing(flood((index) => tag(`t${index}`)));
+test("too many tags without a stem become a purge of everything, and are counted as such", () => {
+  const set = knowing(flood((index) => tag(`${index}`)));
   expect(set.verdict(BANK, EMPTY_VECTOR)).toBe("hard");
   expect(set.folds.everything).toBeGreaterThan(0);
 });

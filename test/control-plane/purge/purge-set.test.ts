@@ -334,7 +334,7 @@ describe("a set that grows too large", () => {
     const set = new PurgeSet(undefined, { records: 10, bytes: 1e9 });
     for (let counter = 1; counter <= 11; counter++) set.apply(purge(HUBS[0], counter, [tag(`t${counter}`)]));
     expect(set.records.length).toBe(7);
-    const untouched = purgeTarget("https://h/", []);
+    const untouched = purgeTarget("https://h/", ["t99"]);
     expect(set.verdict(untouched, { [HUBS[0]]: 4 })).toBe("hard");
     expect(set.verdict(untouched, { [HUBS[0]]: 5 })).toBe("alive");
     expect(set.verdict(purgeTarget("https://h/", ["t9"]), { [HUBS[0]]: 8 })).toBe("hard");

@@ -17,6 +17,18 @@ test("the answer names the host that the hub has purged whole", async () => {
   expect(warnings).toEqual([{ code: "widened", detail: expect.stringContaining("the whole host shop.example") }]);
 });
 
+test("a token learns the stems of its own tags only", () => {
+  const token = { name: "shop", scopes: ["purge"], tags: ["product-*"] } as unknown as TokenRecord;
+  const details = widenedWarnings(
+    ["product-*", "user-*"].map((tag) => ({ kind: "tag", tag })),
+    token,
+  );
+  expect(details.map(({ detail }) => /widened to (.*?)\./.exec(detail)?.[1])).toEqual([
+    "all tags product-*",
+    "all tags of one kind",
+  ]);
+});
+
 test("a token does not learn the names of others' hosts", () => {
   const token = { name: "shop", scopes: ["purge"], hosts: ["shop.example"] } as unknown as TokenRecord;
   const details = widenedWarnings([{ kind: "host", host: "other.example" }, { kind: "everything" }], token);

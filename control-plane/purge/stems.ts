@@ -1,0 +1,43 @@
+// Replaces too many tags of one kind by their stem, such as `product-` for `product-7`, so that an import of products
+// invalidates products and nothing else. A stem matches every tag that has it, so it covers more than was purged, never
+// less. Stems are stored and sent: a later release may give a tag more stems, but must keep these.
+
+/** A stem ends with a separator, or before the number in `p7-en` or `shop:p7`. */
+const STEM_END = /[^a-z0-9]+|^[a-z]+(?=[0-9])|[a-z](?=[0-9]+$)/g;
+/** These bound the look-ups for a tag. */
+const STEMS_PER_TAG = 8;
+const STEM_CHARACTERS = 128;
+/** The share of all tags that a stem must cover. Each fold rebuilds the set, so it must free enough room. */
+const LEAST_SHARE = 1 / 16;
+
+/** The stems of a tag in lower case, the shortest first: `shop:` and `shop:product-` for `shop:product-7`. */
+export function stemsOf(tag: string): readonly string[] {
+  const stems: string[] = [];
+  for (const end of tag.slice(0, STEM_CHARACTERS).matchAll(STEM_END)) {
+    if (stems.push(tag.slice(0, end.index + end[0].length)) === STEMS_PER_TAG) break;
+  }
+  return stems;
+}
+
+/** Tags with one stem, as indices into the given list. */
+interface Kind {
+  readonly stem: string;
+  readonly members: readonly number[];
+}
+
+/** The commonest kind among these tags, by the longest stem that a third of it has; undefined if none is common. */
+export function commonestKind(tags: readonly string[]): Kind | undefined {
+  const stems = tags.map((tag) => stemsOf(tag.toLowerCase()));
+  let found: Kind | undefined;
+  let least = Math.max(2, tags.length * LEAST_SHARE);
+  for (let depth = 0; depth < STEMS_PER_TAG; depth++) {
+    let largest: Kind | undefined;
+    for (const [stem, members] of Map.groupBy(found?.members ?? tags.keys(), (index) => stems[index]?.[depth])) {
+      if (stem !== undefined && members.length > (largest?.members.length ?? 0)) largest = { stem, members };
+    }
+    if (largest === undefined || largest.members.length < least) break;
+    found = largest;
+    least = Math.max(least, found.members.length / 3);
+  }
+  return found;
+}
