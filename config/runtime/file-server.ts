@@ -2,6 +2,7 @@
 // because Rails and Django add both to pages that they render. The cache and `init` guess lifetimes by this evidence.
 // A server that shows none is taken for an application, which costs hits and never serves an outdated page.
 
+import { unmarked } from "./marked-tag.ts";
 import type { ReadableFields } from "./sign-of-cache.ts";
 
 /** Whether a response with these fields is a file from a disk or a bucket. */
@@ -22,7 +23,7 @@ const SIZE_AND_TIME = /^(?:W\/)?"([0-9a-f]+(?:-[0-9a-f]+){1,2})(?:-[a-z]+)?"$/;
 const UNITS_OF_A_SECOND: readonly number[] = [1, 1e3, 1e6];
 
 function hasTime(tag: string, modifiedAt: number): boolean {
-  const numbers = SIZE_AND_TIME.exec(tag)?.[1]?.split("-") ?? [];
+  const numbers = SIZE_AND_TIME.exec(unmarked(tag))?.[1]?.split("-") ?? [];
   return numbers.some((number) =>
     UNITS_OF_A_SECOND.some((units) => Math.floor(Number.parseInt(number, 16) / units) * 1000 === modifiedAt),
   );

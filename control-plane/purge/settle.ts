@@ -4,6 +4,7 @@
 // itself, so joining commutes, associates and is idempotent. Settle times never decide whether a stored response is
 // valid: the purge set does.
 
+import { unmarked } from "../../config/runtime/marked-tag.ts";
 import { type EpochMillis, epochMillis, type Seconds, seconds } from "../../config/runtime/units.ts";
 import type { MinVersion, PurgeEvent } from "./event.ts";
 import { PURGE_LIMITS } from "./limits.ts";
@@ -106,4 +107,4 @@ export function isNewEnough(minVersion: MinVersion | undefined, { etag, lastModi
 }
 
 /** A tag without its weakness marker: this cache weakens tags when it encodes a response. */
-const opaque = (etag: string): string => etag.replace(/^W\//i, "");
+const opaque = (etag: string): string => unmarked(etag).replace(/^W\//i, "");

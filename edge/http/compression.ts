@@ -9,7 +9,7 @@ import { isFromFileServer } from "../../config/runtime/file-server.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Coding } from "./accept-encoding.ts";
 import { listsDirective } from "./cache-control.ts";
-import { isWeak, tagsIn } from "./entity-tag.ts";
+import { isWeak } from "./entity-tag.ts";
 import { Fields } from "./fields.ts";
 import { varyOf } from "./vary.ts";
 
@@ -194,15 +194,6 @@ export function confirmedFields(notModified: Fields, stored: Fields): Fields {
   const tag = stored.get("etag");
   if (tag !== undefined && fields.get("etag") === originTag(stored)) fields.set("etag", tag);
   return fields;
-}
-
-/**
- * An `If-Match` with the origin's tags. A weak tag may be a strong one that we weakened, which would never match, so it
- * is sent as strong. If the origin's own tag is weak, the strong spelling does not match either, as it should.
- */
-export function originIfMatch(value: string): string {
-  const tags = tagsIn(value);
-  return [...new Set([...tags, ...tags.filter(isWeak).map((tag) => tag.slice(2))])].join(", ");
 }
 
 function withoutPlainBytes(fields: Fields): Fields {

@@ -2,11 +2,13 @@
 // Some servers send tags without quotes, and clients send them back: these are compared as plain text. Never throws; an
 // invalid tag equals at most its own spelling.
 
+import { unmarked } from "../../config/runtime/marked-tag.ts";
+
 /** Strong comparison: the same spelling, and neither is weak (RFC 9110 section 8.8.3.2). */
 export const equalsStrongly = (left: string, right: string): boolean =>
   left === right && left !== "" && !isWeak(left) && !isWeak(right);
 
-/** Weak comparison: the same tag, ignoring the weakness prefix. */
+/** Weak comparison: the same tag, ignoring the weakness prefix and Meridian's mark. */
 export const equalsWeakly = (left: string, right: string): boolean =>
   opaque(left) === opaque(right) && opaque(left) !== "";
 
@@ -15,4 +17,4 @@ export const tagsIn = (value: string): string[] => value.match(/(?:[Ww]\/)?"[^"]
 
 /** Only `W/` is valid (RFC 9110 section 8.8.3). `w/` is accepted, because it has no other meaning. */
 export const isWeak = (tag: string): boolean => /^[Ww]\//.test(tag);
-const opaque = (tag: string): string => (isWeak(tag) ? tag.slice(2) : tag);
+const opaque = (tag: string): string => unmarked(isWeak(tag) ? tag.slice(2) : tag);

@@ -3,7 +3,9 @@
 // 13.2.2). Invariant: a 304 never changes the fields that describe the stored bytes, and a 304 for another version
 // changes nothing.
 
+import { unmarked } from "../../config/runtime/marked-tag.ts";
 import { parseCacheControl, UNLIMITED_WINDOW } from "./cache-control.ts";
+import { originTag } from "./compression.ts";
 import { equalsStrongly, equalsWeakly, tagsIn } from "./entity-tag.ts";
 import { Fields } from "./fields.ts";
 import { withoutHopByHop, withoutInternal } from "./forwardable.ts";
@@ -77,7 +79,9 @@ export function evaluateConditions(
   const tag = stored.fields.get("etag");
   const ifMatch = request.get("if-match");
   if (ifMatch !== undefined) {
-    if (!matches(ifMatch, tag, equalsStrongly)) return "precondition-failed";
+    // A range needs the same bytes. A whole response only needs the same version, in any coding.
+    const current = request.has("range") ? tag : unmarked(originTag(stored.fields) ?? "");
+    if (!matches(ifMatch, current, equalsStrongly)) return "precondition-failed";
   } else {
     const ifUnmodifiedSince = parseHttpDate(request.get("if-unmodified-since"));
     if (ifUnmodifiedSince !== undefined) {
@@ -187,4 +191,4 @@ export function withoutOwnFields(request: Fields): Fields {
 
 /** Names a response's version. Weak and strong tags with the same text name the same (RFC 9110 section 8.8.3.2). */
 export const versionOf = (fields: Fields): string | undefined =>
-  fields.get("etag")?.replace(/^W\//, "") ?? fields.get("last-modified");
+  unmarked(fields.get("etag") ?? "").replace(/^W\//, "") || fields.get("last-modified");

@@ -3,6 +3,7 @@
 // **Decided: the plain response has no Content-Encoding**, although one from `fetch` keeps it. So code that decodes
 // according to that header finds nothing to do, and the runtime never compresses a body twice.
 
+import { marked } from "../../config/runtime/marked-tag.ts";
 import type { After } from "../../config/runtime/timers.ts";
 import { bytes } from "../../config/runtime/units.ts";
 import { sourceOf } from "../body/body-parts.ts";
@@ -62,7 +63,7 @@ export function decoded(response: Response, after: After): View | undefined {
   shown.headers.delete("content-length");
   // A strong tag promises the compressed bytes, and a client could resume a download with it.
   const tag = headers.get("etag");
-  const weakened = tag === null || isWeak(tag) ? undefined : `W/${tag}`;
+  const weakened = tag === null || isWeak(tag) ? undefined : marked(tag);
   if (weakened !== undefined) shown.headers.set("etag", weakened);
 
   // Code for releases up to 0.9.0 may unzip a body without looking at the header, if its origin always compresses.

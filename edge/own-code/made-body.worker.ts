@@ -1,6 +1,7 @@
 // Makes the headers of a hook's result true for a body that is not the origin's. `new Response(text, response)` copies
 // the origin's length and ETag. With those, the cache would cut the new body short, or join it with a range of the old.
 
+import { marked } from "../../config/runtime/marked-tag.ts";
 import { failureOfStatus } from "../../origin/failure.ts";
 import { sourceOf } from "../body/body-parts.ts";
 import { watched } from "../body/source.ts";
@@ -56,7 +57,8 @@ export async function withMadeBody(
 export function dropValidators(headers: Headers, others: readonly Headers[]): void {
   for (const name of OF_THE_BYTES) {
     const value = headers.get(name);
-    if (others.some((one) => value === one.get(name) || value === `W/${one.get(name)}`)) headers.delete(name);
+    const theirs = others.flatMap((one) => one.get(name) ?? []);
+    if (theirs.some((one) => value === one || value === `W/${one}` || value === marked(one))) headers.delete(name);
   }
 }
 

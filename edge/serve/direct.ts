@@ -19,7 +19,7 @@ import { shieldRegions } from "../route/shields.ts";
 import { factsOf, releaseFailure } from "../store/release.ts";
 import type { UpstreamAnswer, UpstreamRequest } from "../tier/tier.ts";
 import { normaliseAnswers } from "../upstream/origin-answer.ts";
-import { forOrigin, pass } from "../upstream/passed-request.ts";
+import { pass } from "../upstream/passed-request.ts";
 import type { ClientAnswer } from "./deliver.ts";
 import type { EdgeIsolate } from "./edge-isolate.ts";
 import type { EdgePorts } from "./edge-ports.ts";
@@ -37,7 +37,7 @@ export async function askDirectly(
   const { request, countedIn } = directRequestOf(serving, signal, edge);
   const passed = await pass(request, route, {
     routes: config.routes,
-    upstream: normaliseAnswers((asked) => ports.askOrigin(forOrigin(asked, route), admitted, countedIn)),
+    upstream: normaliseAnswers((asked) => ports.askOrigin(asked, admitted, countedIn)),
     invalidate: (change, extent) => invalidate(serving, { change, extent }, edge, ports),
   });
   const delay = passed.kind === "passed" ? await purgeAnnounced(serving, passed.answer, edge, ports) : undefined;

@@ -5,8 +5,6 @@
 import type { Route } from "../../config/schema/schema.ts";
 import { type ChangeExtent, changeOf, extentOf } from "../changes/invalidation.ts";
 import type { Outcome } from "../http/cache-status.ts";
-import { originIfMatch } from "../http/compression.ts";
-import { Fields } from "../http/fields.ts";
 import type { TierRequest, Upstream, UpstreamAnswer, UpstreamFailure, UpstreamRequest } from "../tier/tier.ts";
 import type { Change } from "../tier/wire.ts";
 
@@ -59,14 +57,4 @@ function bypassReason(
   if (unkeyed !== undefined) return { reason: "method", detail: unkeyed };
   if (request.method !== "GET" && request.method !== "HEAD") return { reason: "method" };
   return { reason: "bypass", detail: privateBy };
-}
-
-/** Replaces our entity tag in `If-Match` with the origin's, because the origin does not know ours. */
-export function forOrigin(request: UpstreamRequest, route: Route): UpstreamRequest {
-  if (route.compress === "off" || route.mode !== "cache") return request;
-  const value = request.fields.get("if-match");
-  if (value === undefined) return request;
-  const fields = Fields.from(request.fields);
-  fields.set("if-match", originIfMatch(value));
-  return { ...request, fields };
 }

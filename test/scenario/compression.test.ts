@@ -137,7 +137,7 @@ describe("text that the origin sends plain", () => {
         expect(cacheStatusOf({ ...got, text: "" })).toMatch(outcome);
         expect(got.headers["content-encoding"]).toBe(coding);
         expect(got.headers.vary).toBe("Accept-Encoding");
-        expect(got.headers.etag).toBe(coding === undefined ? '"v1"' : 'W/"v1"');
+        expect(got.headers.etag).toBe(coding === undefined ? '"v1"' : 'W/"v1~meridian"');
         expect(decode(got.bytes).equals(body)).toBe(true);
         if (coding !== undefined) expect(got.bytes.byteLength).toBeLessThan(body.byteLength / 3);
         expect(Object.keys(got.headers).filter((name) => name.startsWith("meridian-internal"))).toEqual([]);
@@ -179,7 +179,7 @@ describe("text that the origin sends plain", () => {
   test("gets a 304 for a client that already has it, by the tag that the client got", async () => {
     const { headers } = await get("/known", "br");
     const again = await get("/known", "br", { "if-none-match": String(headers.etag) });
-    expect([again.status, again.headers.etag, again.bytes.byteLength]).toEqual([304, 'W/"v1"', 0]);
+    expect([again.status, again.headers.etag, again.bytes.byteLength]).toEqual([304, 'W/"v1~meridian"', 0]);
     expect((await get("/known", "br", { "if-none-match": '"v2"' })).status).toBe(200);
   });
 

@@ -106,7 +106,7 @@ describe("before the cache", () => {
   });
 
   test("a decoded body loses the strong tag of the compressed one", async () => {
-    expect((await cdn.cached("/zipped/tag", front("clone"))).headers.get("etag")).toBe('W/"1"');
+    expect((await cdn.cached("/zipped/tag", front("clone"))).headers.get("etag")).toBe('W/"1~meridian"');
   });
 
   test("an empty body that claims a coding can be read", async () => {
@@ -187,7 +187,7 @@ describe("behind the cache", () => {
 
   test.for(["plain", "zipped"])("a %s body keeps its tag if the hook only reads a clone", async (kind) => {
     const hit = await cdn.cached(`/${kind}?hook=inspects`);
-    expect([hit.headers.get("etag"), await hit.text()]).toEqual(['W/"1"', page("old")]);
+    expect([hit.headers.get("etag"), await hit.text()]).toEqual(['W/"1~meridian"', page("old")]);
   });
 
   test("a plain body for which the hook asks for gzip stays readable", async () => {

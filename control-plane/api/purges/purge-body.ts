@@ -4,6 +4,7 @@
 
 import * as z from "zod";
 import { LIMITS } from "../../../config/limits.ts";
+import { unmarked } from "../../../config/runtime/marked-tag.ts";
 import { isPlain } from "../../../config/runtime/printable.ts";
 import { readShape } from "../../../config/runtime/read-shape.ts";
 import { sitesOfHost, sitesOfUrl, withoutPort } from "../../../config/runtime/spelling/host-aliases.ts";
@@ -210,7 +211,8 @@ type MinVersionBody = NonNullable<z.output<typeof purgeBodySchema>["minVersion"]
 function minVersionOf({ notEtags, lastModified }: MinVersionBody): MinVersion | undefined {
   if (notEtags === undefined && lastModified === undefined) return undefined;
   return {
-    notEtags,
+    // Nodes of releases up to 0.17.0 do not know the mark.
+    notEtags: notEtags?.map(unmarked),
     lastModified: lastModified === undefined ? undefined : epochMillis(readInstant(lastModified)),
   };
 }

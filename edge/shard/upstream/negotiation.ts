@@ -42,7 +42,6 @@ import { type MadeFor, mayAnswer, mayAnswerOthers } from "../../sharing/recipien
 import { visitorOf } from "../../sharing/visitor.ts";
 import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
 import type { Change } from "../../tier/wire.ts";
-import { forOrigin } from "../../upstream/passed-request.ts";
 import { OversizedResponses } from "../coding/oversized.ts";
 import {
   answerFromSibling,
@@ -114,7 +113,7 @@ export class Negotiation {
 
   /** The origin's response in the coding that the request prefers, or in none if only that can be stored. */
   async ask(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
-    if (request.context.passes) return this.#ports.origin(forOrigin(request, route), route);
+    if (request.context.passes) return this.#ports.origin(request, route);
     const needsPlain = this.#oversized.needsPlain(request);
     const result = await this.#negotiate(
       needsPlain ? withField(request, "accept-encoding", "identity") : request,

@@ -47,6 +47,7 @@ describe("a response is new enough to be stored", () => {
     ["with another tag than the old ones", { notEtags: ['"v0"', '"v1"'] }, '"v2"', undefined, true],
     ["not with an old one", { notEtags: ['"v0"', '"v1"'] }, '"v1"', undefined, false],
     ["not with an old one made weak", { notEtags: ['"v1"'] }, 'W/"v1"', undefined, false],
+    ["not with an old one that has the mark", { notEtags: ['"v1"'] }, 'W/"v1~meridian"', undefined, false],
     ["not with an old one that was weak", { notEtags: ['W/"v1"'] }, '"v1"', undefined, false],
     ["not without a tag", { notEtags: ['"v1"'] }, undefined, 1000, false],
     ["modified at that instant", { lastModified: then }, undefined, 0, true],

@@ -12,7 +12,6 @@ import {
   identityFields,
   isCompressible,
   mayEncode,
-  originIfMatch,
   originTag,
   PLAIN_FIELD,
   plainFacts,
@@ -177,17 +176,5 @@ describe("a 304 of the origin", () => {
     expect(confirmedFields(notModified, fieldsOf({ etag: '"abc-gzip"', "content-encoding": "gzip" }))).toBe(
       notModified,
     );
-  });
-});
-
-describe("an If-Match to the origin", () => {
-  test.each([
-    ['W/"abc"', 'W/"abc", "abc"'],
-    ['"abc"', '"abc"'],
-    ["*", "*"],
-    ['"a,b", W/"c"', '"a,b", W/"c", "c"'],
-    ['W/"c", "c"', 'W/"c", "c"'],
-  ])("%s becomes %s", (value, expected) => {
-    expect(originIfMatch(value)).toBe(expected);
   });
 });

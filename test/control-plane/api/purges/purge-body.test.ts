@@ -114,8 +114,12 @@ describe("an invalid body names the field", () => {
 test("a settle time and a minimum version are passed on, dates in either spelling", () => {
   const at = Date.UTC(2026, 10, 20, 10, 15);
   for (const lastModified of ["2026-11-20T10:15:00Z", "Fri, 20 Nov 2026 10:15:00 GMT"]) {
-    const { command } = purgeOf({ tags: ["a"], settleSeconds: 5, minVersion: { notEtags: ['W/"v1"'], lastModified } });
-    expect(command).toMatchObject({ settleSeconds: 5, minVersion: { notEtags: ['W/"v1"'], lastModified: at } });
+    const { command } = purgeOf({
+      tags: ["a"],
+      settleSeconds: 5,
+      minVersion: { notEtags: ['W/"v1"', 'W/"v2~meridian"'], lastModified },
+    });
+    expect(command).toMatchObject({ settleSeconds: 5, minVersion: { notEtags: ['W/"v1"', '"v2"'], lastModified: at } });
   }
   expect(purgeOf({ tags: ["a"] }).command.settleSeconds).toBeUndefined();
 });

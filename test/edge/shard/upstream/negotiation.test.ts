@@ -631,10 +631,10 @@ describe("requests outside its scope", () => {
     ]);
   });
 
-  test("a conditional upload names the origin's tag in addition to ours", async () => {
+  test("a conditional upload keeps the origin's own weak tag", async () => {
     const world = new World();
     void world.send("/page", { "if-match": 'W/"v1"' }, {}, "PUT");
-    expect((await world.only()).request.fields.get("if-match")).toBe('W/"v1", "v1"');
+    expect((await world.only()).request.fields.get("if-match")).toBe('W/"v1"');
   });
 
   test("HEAD gets the same fields as GET", async () => {

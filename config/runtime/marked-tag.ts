@@ -1,0 +1,16 @@
+// The entity tag of a body whose coding Meridian has changed: the origin's `"v1"` becomes `W/"v1~meridian"`. It is weak,
+// because the bytes are not the origin's. The mark tells it from an origin's own weak tag, so the change can be undone
+// without any state. Clients keep these tags, so the mark must never change.
+
+const MARK = "~meridian";
+/** Some clients remove `W/` for `If-Match`, and some servers send no quotes. */
+const MARKED = new RegExp(`^(?:[Ww]/)?(.*)${MARK}("?)$`);
+/** A tag in a list, or in the brackets of WebDAV's `If` (RFC 4918 section 10.4). */
+const TAG = /(?:[Ww]\/)?"[^"]*"|[^\s,[\]]+/g;
+
+/** Marks an origin's strong tag. */
+export const marked = (tag: string): string => `W/${tag.replace(/"?$/, `${MARK}$&`)}`;
+
+/** A header's value with the origin's tags in place of marked ones. All else stays as it is written. */
+export const unmarked = (value: string): string =>
+  value.includes(MARK) ? value.replace(TAG, (tag) => tag.replace(MARKED, "$1$2")) : value;
