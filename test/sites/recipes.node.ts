@@ -21,11 +21,10 @@ export function recipeCode(heading: string, language: string): string {
 export const recipeConfiguration = (heading: string, site: string): string =>
   recipeCode(heading, "ts").replace(/url: "[^"]+"/, `url: "${site}"`);
 
-/** Starts one region with a recipe's configuration, in front of `site`. `app` replaces its web app's address. */
-export function startRecipe(heading: string, site: string, app?: string): Promise<Running> {
+/** Starts one region with a recipe's configuration, in front of `site`. */
+export function startRecipe(heading: string, site: string): Promise<Running> {
   const code = recipeConfiguration(heading, site)
     .replace(/^import .*\n/m, "")
-    .replace("export default defineConfig", "JSON.stringify")
-    .replaceAll("https://app.example.com", (printed) => app ?? printed);
+    .replace("export default defineConfig", "JSON.stringify");
   return startCdn({ input: { ...(JSON.parse(runInNewContext(code)) as ConfigInput), regions: { weur: {} } } });
 }
