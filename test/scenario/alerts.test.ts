@@ -95,7 +95,7 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
   /** Purges a thousand new scopes, as many as a shard of this run keeps apart. */
   const purgeMany = async (scopesOf: (names: readonly string[]) => object) => {
     purged += 1;
-    const names = Array.from({ length: 1_000 }, (_, index) => `${purged}-${index}`);
+    const names = Array.from({ length: 1_000 }, (_, index) => `${purged * 1_000 + index}`);
     await cdn.api("/v1/purges", { ...scopesOf(names), wait: "accepted" });
   };
   const urlOf = (path: string) => `${cdn.cluster.frontDoor}/${path}`;

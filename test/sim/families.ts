@@ -16,6 +16,7 @@ import { frequentEdits, typing, webhooks } from "./edits.ts";
 import { evidence } from "./evidence.ts";
 import { expiredPages } from "./expired-pages.ts";
 import { closedPaths, lostRegions, overload, slowObjects } from "./fallbacks.ts";
+import { foldedTags } from "./folded-tags.ts";
 import { longLeases } from "./long-leases.ts";
 import { PARTITIONS } from "./partitions.ts";
 import { quiet, quietAndCutOff } from "./pauses.ts";
@@ -92,6 +93,7 @@ export const FAMILIES = [
   "routed-writes",
   "replica-purges",
   "replica-writes",
+  "folded-tags",
 ] as const;
 
 /**
@@ -138,6 +140,7 @@ export const FAMILIES = [
  * `expired-pages`: shards and shields serve pages while they refresh them (expired-pages.ts).
  * `frequent-edits`, `webhooks`: purges overtake every fetch, or come before the origin has the change (edits.ts).
  * `typing`: saves share a purge, and their hub may restart before it (edits.ts).
+ * `folded-tags`: shards fold a purge of a tag into its stem (folded-tags.ts).
  */
 export type Family = (typeof FAMILIES)[number];
 
@@ -160,6 +163,7 @@ const AMONG_MIXED: Readonly<Record<number, Family>> = {
   38: "replica-purges",
   40: "replica-writes",
   42: "full-gates",
+  44: "folded-tags",
   46: "scarce-mixed",
   48: "slow-objects",
 };
@@ -206,6 +210,7 @@ const common = (seed: number, chance: Chance): Plan => ({
 type Situation = (chance: Chance) => Partial<Plan>;
 
 const SITUATIONS: Readonly<Record<Exclude<Family, "mixed" | "scarce-mixed">, Situation>> = {
+  "folded-tags": foldedTags,
   "routed-writes": routedWrites,
   "replica-purges": replicaPurges,
   "replica-writes": replicaWrites,

@@ -78,6 +78,14 @@ export const MUTANTS: readonly Mutant[] = [
     family: "followers",
   },
   {
+    name: "folded-tags-match-nothing",
+    breaks: "a purge of a tag is lost when it is folded into its stem",
+    check: "older-than-purge",
+    change: { part: "condition", to: "false" },
+    caughtWithin: 60,
+    family: "folded-tags",
+  },
+  {
     name: "nothing-is-spared",
     breaks: "a purge that should spare immutable files removes them",
     check: "file-lost",

@@ -160,8 +160,8 @@ export class PurgeChecks {
   }
 }
 
-/** A target that only purges of its host or of everything match, into which a purge set folds older ones. */
-const ELSEWHERE = purgeTarget("http://site.test/elsewhere/", []);
+/** A target that only purges of its host, its tag's stem or everything match, into which a set folds older ones. */
+const ELSEWHERE = purgeTarget("http://site.test/elsewhere/", ["object-elsewhere"]);
 
 /** Sorts members, so that events can be compared. */
 const inOrder = (event: ControlEvent): unknown =>
