@@ -99,6 +99,10 @@ export const UNCACHED_CAUSES: CauseTexts = {
     text: "the origin answers visitors, but sends an error to a request without their headers",
     advice: ASK_THE_ADVISOR,
   },
+  "fill-limited": {
+    text: "the origin's rate limit counts all of Meridian's fills as one client, and answers them with 429",
+    advice: ASK_THE_ADVISOR,
+  },
   personal: { text: "the response was made for one client" },
   "other-cache": {
     text: "a cache in front of the origin answered, perhaps with content from before a purge",

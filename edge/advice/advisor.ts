@@ -10,7 +10,7 @@ import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { namesFile } from "../request/static-files.ts";
 import { changingCookiesAdvice } from "./changing-cookies.ts";
-import { checksOf } from "./checks.ts";
+import { checksOf, limitedFills } from "./checks.ts";
 import { editorsAdvice, renewalOf } from "./editors.ts";
 import { type Evidence, routedMisses, routeOf } from "./evidence.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
@@ -64,7 +64,7 @@ export function advise(evidence: Evidence, about?: string): Advice[] {
     const drafted = groupsOf(remedied, evidence).flatMap(
       (group) => draftAdvice(group, { evidence, ofRoute, remedied, names }) ?? [],
     );
-    return [...drafted, ...checksOf(withoutRemedy, evidence)];
+    return [...drafted, ...checksOf(withoutRemedy, evidence), ...limitedFills(withoutRemedy)];
   });
   const isWanted = ({ kind, misses, requests, steps }: DraftAdvice): boolean =>
     about === undefined

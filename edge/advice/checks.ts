@@ -1,19 +1,60 @@
 // Advice for URLs whose fills the origin answers differently, for example with 403 because they lack a Referer. Traffic
 // does not show which header matters. So this advice lists the candidates and a way to test them, and promises no gain.
+// If all visitors of a URL sent the same kind of credential, the advice is to put that header into the key.
 
+import { explainCause } from "../../config/runtime/causes.ts";
 import { MASK } from "../../config/runtime/metrics/masked-url.ts";
 import { isCredential, kindOfField } from "../http/credentials.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
 import type { Evidence } from "./evidence.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
 import { type DraftAdvice, headerName, type Misses } from "./remedies.ts";
+import { changeSteps } from "./route-steps.ts";
 
 export function checksOf(misses: readonly RoutedMiss[], evidence: Evidence): DraftAdvice[] {
-  const [first, ...others] = misses.filter((one) => {
+  const refused = misses.filter((one) => {
     const forecast = forecastOf(one);
     return forecast.kind === "miss" && isDisagreement(forecast.cause) && one.needs === undefined;
   });
-  return first === undefined ? [] : [refusedFills([first, ...others], evidence)];
+  const credentialOf = ({ miss, path }: RoutedMiss): string | undefined =>
+    miss.withheld
+      .filter(isCredential)
+      .find((name) => refused.every((other) => other.path !== path || other.miss.withheld.includes(name)));
+  return [...Map.groupBy(refused, credentialOf)].flatMap(([name, [first, ...others]]) => {
+    if (first === undefined) return [];
+    const check = refusedFills([first, ...others], evidence);
+    return name === undefined ? check : withKeyedHeader(check, headerName(name));
+  });
+}
+
+/** Advice for URLs whose fills have used up a rate limit of the origin. */
+export function limitedFills(misses: readonly RoutedMiss[]): DraftAdvice[] {
+  const limited = misses.filter(({ miss, route }) => miss.cause === "fill-limited" && route.forward !== "all");
+  const [first, ...others] = limited;
+  if (first === undefined) return [];
+  const text = `Exempt fills from that limit. Or send them with a visitor's address, and set on the route ${first.route.name}:`;
+  return [
+    {
+      kind: "check",
+      misses: [first, ...others],
+      requests: limited.reduce((sum, { requests }) => sum + requests, 0),
+      finding: `${explainCause("fill-limited").text}.`,
+      steps: [{ text, lines: ['forward: "all",'] }],
+      price: "With that setting, any header outside Vary can shape a response that other visitors get.",
+    },
+  ];
+}
+
+function withKeyedHeader(check: DraftAdvice, name: string): DraftAdvice {
+  const { route } = check.misses[0];
+  const steps = changeSteps(route, { ...route, key: { ...route.key, headers: [...route.key.headers, name] } });
+  if (steps === undefined) return check;
+  return {
+    ...check,
+    finding: `the origin seems to require ${name}. All visitors sent it, and Meridian's own request for the cache, the fill, did not.`,
+    steps,
+    price: `Each value of ${name} has its own cached responses. A revoked one reads them until they expire or are purged.`,
+  };
 }
 
 /** The path comes from a client, so no character of it may mean something to a shell. */

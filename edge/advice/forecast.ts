@@ -97,6 +97,7 @@ export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: Route
   // A response that depends on a header which fills lack would be refused, or be the wrong one.
   const lacksHeader = needs?.some((name) => !isSentByRoute(route, name)) ?? isDisagreement(cause);
   if (lacksHeader) return missed("fill-differs");
+  if (cause === "fill-limited" && route.forward !== "all") return missed(cause);
   const traits = doubtedTraits(stored, visitor);
   if (traits.length > 0 && (isDoubted || miss.isUnsteady)) return missed(isDoubted ? cause : "compared");
   const { key, forwardPath } = cacheKey({ url, fields: request }, route);

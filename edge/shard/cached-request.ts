@@ -36,6 +36,7 @@ import {
   decideUnstored,
   type FlightKind,
   isForFollowers,
+  mayBeLimitOfFills,
   type Waiter,
   whyForwardedWhole,
 } from "../sharing/after-fetch.ts";
@@ -579,12 +580,13 @@ export class CachedRequest {
     const isHeadFill = method === "HEAD" && !phase.isHeadAsGet && isLeader && !flight.isWhole;
     if (isHeadFill && !flight.invalidated) applyHead(ports, this.#request, result);
     const known = result.reason === "scout" ? this.#known : undefined;
-    const detail = known && whyForwardedWhole(known, phase.sharing);
+    const detail = known && whyForwardedWhole(known, phase.sharing, result.answer.facts?.cacheStatus);
     let answer = releaser.passedOn(this.#request, result, whyForwarded(phase), detail);
     if (context.tier === "shield" && known?.fills.kind === "refused")
       answer = { ...answer, facts: { ...answer.facts, refused: known.fills.reason } };
     const { failedFor, learned } = phase.round;
     if (!isForFollowers(result, { isSharedFill: isSharedFill(flight), failedFor })) return done(answer);
+    if (mayBeLimitOfFills(this.#known, this.#request, result)) return done(answer);
     const vary = [...new Set([...(result.madeFor?.vary ?? []), ...learned])].sort();
     return this.#shared(phase.round, answer, undefined, vary);
   }

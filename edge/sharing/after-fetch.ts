@@ -6,12 +6,13 @@
 //
 // decide.ts makes the decision before a fetch, and for stored responses. The shard checks purges and leases.
 
+import { shortHash } from "../../config/runtime/hash.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { isErrorForAll, isOriginError } from "../http/store.ts";
 import { selectDirectives } from "../http/targeted.ts";
 import type { TierRequest } from "../tier/tier.ts";
 import { decide, mayWaitFor, type SharingDecision, uncleared, type Visit } from "./decide.ts";
-import type { Known } from "./known.ts";
+import { type Known, limitsEverybody } from "./known.ts";
 import { isDisagreement } from "./reasons.ts";
 import { type MadeFor, mayAnswer, mayAnswerOthers } from "./recipient.ts";
 import { equalsFill, type Head, type Shareability } from "./suitability.ts";
@@ -81,6 +82,9 @@ export function decideUnstored(known: Known, waiter: Waiter, fetched: Unstored, 
   const { visitor, isLeader } = waiter;
   const { answer, madeFor, vary, reason } = fetched;
   if (waiter.isWhole) return isLeader ? TAKE : { kind: "retry" };
+  const isLimitedItself = known.limitedClients?.includes(shortHash(waiter.sender));
+  if (mayBeLimitOfFills(known, waiter, fetched) && !isLimitedItself)
+    return mayWaitFor(waiter.waits, "fill") ? DECIDE_AGAIN : retryAs("own-request");
   // One stray 500 must not reach a thousand visitors, so the followers share a second fill.
   // mutant: first-error-for-all, with false
   const isRepeated = fetched.isFirstError === true && !isLeader;
@@ -97,6 +101,16 @@ export function decideUnstored(known: Known, waiter: Waiter, fetched: Unstored, 
   const fillSuffices = answer.status === 416 || (isCacheable && (isLikeFill || isCleared));
   if (isLeader && (isLikeFill || fillSuffices)) return TAKE;
   return insteadOfResponse(waiter, fetched, { isLikeFill, fillSuffices });
+}
+
+/**
+ * Whether a shared error may be a 429 for fills alone. They have no client's address, so an origin that limits each
+ * client counts them all as one. Scouts must show that visitors get a 429 too.
+ */
+export function mayBeLimitOfFills(known: Known, { visitor }: Visit, { answer, shared, madeFor }: Unstored): boolean {
+  // A visitor with credentials never takes a fill's 429 (recipient.ts).
+  if (madeFor?.sender !== undefined || equalsFill(visitor) || visitor.unkeyed === "credentials") return false;
+  return shared && answer.status === 429 && !limitsEverybody(known);
 }
 
 function afterSharedError(waiter: Waiter, error: Head, madeFor: ErrorMadeFor): AfterFetch {
@@ -158,9 +172,18 @@ export function isForFollowers(
   return !isFirstError;
 }
 
-/** Why a request was forwarded whole although its response is cacheable, as a detail of `Cache-Status`. */
-export function whyForwardedWhole({ fills }: Known, sharing: SharingDecision): string {
+/**
+ * Why a request was forwarded whole although its response is cacheable, as a detail of `Cache-Status`. `above`: the
+ * shield's members of that header, since another region's fill may have got the 429.
+ */
+export function whyForwardedWhole(
+  { fills, limitEndsAt }: Known,
+  sharing: SharingDecision,
+  above: readonly string[] = [],
+): string {
   if (sharing.kind === "compare") return sharing.cause;
+  const isLimited = limitEndsAt !== undefined || above.some((member) => member.includes("detail=fill-limited"));
+  if (isLimited && (sharing.kind !== "private" || sharing.reason === "fill-fails")) return "fill-limited";
   if (sharing.kind === "private") return sharing.reason;
   return fills.kind === "refused" ? fills.reason : fills.kind === "doubted" ? "fill-differs" : "scout";
 }

@@ -17,7 +17,7 @@
 // - A new URL has spare fills. It is new in each variant, after a purge if its content has changed or it had hits, and
 //   when predictor.ts has forgotten it.
 // - A URL whose fills were refused gets one after `RETRY_VISITORS`. Otherwise one bad moment would keep it out of the
-//   cache until its next purge.
+//   cache until its next purge. After a 429 it also gets one whenever `Retry-After` has passed.
 // - After an error or a response that cannot be shared, each coding of a crowd asks by itself.
 // - A HEAD or a range that finds nothing stored brings no whole body. So it may cost a request of its own, and so may
 //   each request that has waited for such a range.
@@ -66,6 +66,10 @@ export interface Known {
   /** Cacheable responses in a row that were not shared, and after how many of them a fill is tried again. */
   readonly passed: number;
   readonly retryAfter: number;
+  /** Present if the last fill got a 429: when the next may be sent. */
+  readonly limitEndsAt?: EpochMillis | undefined;
+  /** Hashes of the last two addresses whose own requests got a 429, since the origin last answered anybody. */
+  readonly limitedClients?: readonly string[] | undefined;
   /** When the last spare fill was sent. */
   readonly triedAt: EpochMillis;
 }
@@ -91,6 +95,9 @@ export const NOTHING_KNOWN: Known = {
   retryAfter: RETRY_VISITORS,
   triedAt: epochMillis(0),
 };
+
+/** Whether the origin sends 429 to visitors in general. A single client may just have used up its own quota. */
+export const limitsEverybody = ({ limitedClients = [] }: Known): boolean => limitedClients.length > 1;
 
 /** The response that the next fill has to match. */
 export const expectedOf = ({ fills, page }: Known): ResponseOutline | undefined =>

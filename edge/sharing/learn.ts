@@ -16,7 +16,15 @@ import { verdictOf } from "./agreement.ts";
 import { agreed, differed, forgetAgreement, type HashedTrait, type Sample } from "./comparisons.ts";
 import { uncleared } from "./decide.ts";
 import { lapsed, marked, type PrivateResponse, unmarked, unmarkedForGuests, used } from "./hit-for-pass.ts";
-import { expectedOf, type Fills, type Known, RETRY_MILLIS, RETRY_VISITORS, SPARE_FILLS } from "./known.ts";
+import {
+  expectedOf,
+  type Fills,
+  type Known,
+  limitsEverybody,
+  RETRY_MILLIS,
+  RETRY_VISITORS,
+  SPARE_FILLS,
+} from "./known.ts";
 import { agrees, compareContent, hasContent, haveOtherLanguages, haveOtherTags, withoutContent } from "./outline.ts";
 import type { Disagreement } from "./reasons.ts";
 import { headOf } from "./suitability.ts";
@@ -45,8 +53,8 @@ export type Observation =
       readonly blamed: readonly HashedTrait[];
       readonly sentAt: EpochMillis;
     }
-  /** The origin has answered a visitor's own request with an error. */
-  | { readonly kind: "error" }
+  /** The origin has answered a visitor's own request with an error. For a 429, with the hash of its address. */
+  | { readonly kind: "error"; readonly limitedClient?: string | undefined }
   /** A visitor was sent to the origin as private. */
   | { readonly kind: "referred"; readonly visitor: VisitorFacts }
   /** The cache that this one asks, such as the origin shield, has cleared these traits. */
@@ -70,7 +78,8 @@ export type Observation =
     }
   /** A fill's response is unlike what visitors got. Without `outline`, it is private. */
   | { readonly kind: "fill-differs"; readonly outline?: ResponseOutline | undefined }
-  | { readonly kind: "fill-fails" }
+  /** A fill has got an error. For a 429, with the end of its `Retry-After`. */
+  | { readonly kind: "fill-fails"; readonly limitEndsAt?: EpochMillis | undefined }
   /** The cache that this one asks has stopped sending fills for this URL. */
   | { readonly kind: "refused"; readonly reason: Disagreement }
   /** All pages of the host were purged, as after an editor's save. Most of them are unchanged. */
@@ -81,14 +90,13 @@ export function learn(known: Known, observation: Observation, now: EpochMillis):
   const { fills, comparisons, markers } = known;
   switch (observation.kind) {
     case "cacheable":
-      return afterCacheable(known, observation, now);
+      return afterCacheable({ ...known, limitedClients: undefined }, observation, now);
     case "content":
       return afterContent(known, observation.sample, now);
     case "private":
       return afterPrivate(known, observation, now);
     case "error":
-      // Visitors get errors too, so the fills failed because the origin was down, not because it rejects fills.
-      return fills.kind === "refused" && fills.reason === "fill-fails" ? withFills(known, UNKNOWN) : known;
+      return afterError(known, observation);
     case "referred":
       return { ...known, markers: used(markers, observation.visitor, now) };
     case "cleared":
@@ -102,9 +110,9 @@ export function learn(known: Known, observation: Observation, now: EpochMillis):
     case "shared":
       return afterShared(known, observation, now);
     case "fill-differs":
-      return withFills(known, afterDifferentFill(known, observation.outline));
+      return withFills({ ...known, limitEndsAt: undefined }, afterDifferentFill(known, observation.outline));
     case "fill-fails":
-      return withFills(known, afterFailedFill(fills));
+      return withFills({ ...known, limitEndsAt: observation.limitEndsAt }, afterFailedFill(fills));
     case "refused":
       return "scout" in fills ? withFills(known, refused(fills.scout, observation.reason)) : known;
     case "saved":
@@ -153,8 +161,18 @@ function afterCacheable(known: Known, observed: Observed<"cacheable">, now: Epoc
     case "doubted":
       return withFills(counted, afterSecondScout(fills, scouted, { isLikeGuest, hasOnlyTag }));
     case "refused":
-      return counted;
+      if (known.limitEndsAt === undefined || now < known.limitEndsAt) return counted;
+      return { ...counted, fills: { ...scouted, hasFailed: true } };
   }
+}
+
+function afterError(before: Known, { limitedClient }: Observed<"error">): Known {
+  const { fills, limitedClients = [] } = before;
+  const isAnother = limitedClient !== undefined && !limitedClients.includes(limitedClient);
+  const known = isAnother ? { ...before, limitedClients: [...limitedClients.slice(-1), limitedClient] } : before;
+  if (limitedClient !== undefined && !limitsEverybody(known)) return known;
+  // Visitors get errors too, so the fills failed because the origin was down, not because it rejects fills.
+  return fills.kind === "refused" && fills.reason === "fill-fails" ? withFills(known, UNKNOWN) : known;
 }
 
 /** Replaces the scout's response by a later one. A guest's is replaced only by a guest's, as a fill is like a guest. */
@@ -234,6 +252,8 @@ function afterShared(known: Known, observed: Observed<"shared">, now: EpochMilli
     ...known,
     ...agreementAfter(known, observed),
     fills: { kind: "shared" },
+    limitEndsAt: undefined,
+    limitedClients: undefined,
     page: outline,
     samples: [],
     markers: unmarkedForGuests(known.markers),

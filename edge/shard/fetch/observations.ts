@@ -1,7 +1,9 @@
 // Turns the result of a fetch into an observation for `learn` (sharing/learn.ts). A client's own response is evidence
 // about visitors with the same cookie names, and a fill's response is evidence about guests.
 
-import type { EpochMillis } from "../../../config/runtime/units.ts";
+import { shortHash } from "../../../config/runtime/hash.ts";
+import { retryAfterOf } from "../../../config/runtime/telemetry/backoff.ts";
+import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import { isHtml } from "../../http/freshness.ts";
 import { isOriginError, type StoreResponse } from "../../http/store.ts";
 import { tagsOf } from "../../http/tags.ts";
@@ -28,11 +30,14 @@ import { isHeldBack } from "../../upstream/only-once.ts";
 import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { FetchResult, Unkept } from "./flight.ts";
+import { senderOf } from "./selection.ts";
 
 /** Statuses for a malformed or oversized request, such as one with too many cookies. */
 const CLIENT_FAULTS: ReadonlySet<number> = new Set([400, 414, 431]);
 /** A response that takes this long may be a long poll. No request should wait for two of those in a row. */
 export const LONG_POLL_MILLIS = 2_000;
+/** How long fills pause after a 429 without `Retry-After`. Most rate limits count by the minute. */
+const LIMITED_MILLIS = 60_000;
 
 type Asked = Pick<ShardRequest, "visitor" | "policy">;
 
@@ -55,7 +60,7 @@ export function cacheable(visitor: VisitorFacts, outline: ResponseOutline): Obse
 
 /** What the answer to a client's whole request shows. `isTransient`: see stored-errors.ts. */
 export function ofOwnAnswer(
-  request: Asked,
+  request: Asked & Pick<ShardRequest, "request">,
   answer: UpstreamAnswer,
   {
     known,
@@ -65,7 +70,9 @@ export function ofOwnAnswer(
 ): Observation | undefined {
   const { visitor } = request;
   const shareability = shareabilityOfAnswer(request, answer);
-  if (isErrorOfOrigin(answer) && (isTransient || shareability.kind !== "shareable")) return { kind: "error" };
+  if (isErrorOfOrigin(answer) && (isTransient || shareability.kind !== "shareable")) {
+    return { kind: "error", limitedClient: answer.status === 429 ? shortHash(senderOf(request.request)) : undefined };
+  }
   if (shareability.kind === "nothing" || CLIENT_FAULTS.has(answer.status)) return undefined;
   if (shareability.kind === "shareable") {
     const observed = cacheable(visitor, outlineOf(answer, visitor.parameters));
@@ -81,7 +88,7 @@ export function ofOwnAnswer(
 
 /** The observation for a shared fill whose response was not stored. */
 export function ofUnstoredFill(request: Asked, { answer, reason }: Unkept): Observation | undefined {
-  if (isErrorOfOrigin(answer)) return { kind: "fill-fails" };
+  if (isErrorOfOrigin(answer)) return { kind: "fill-fails", limitEndsAt: limitEndOf(answer) };
   const visitor = asFill(request.visitor);
   const shareability = shareabilityOfAnswer({ ...request, visitor }, answer);
   if (shareability.kind !== "private") {
@@ -98,6 +105,11 @@ export function ofUnstoredFill(request: Asked, { answer, reason }: Unkept): Obse
     blamed: [],
     sentAt: answer.requestAt,
   };
+}
+
+function limitEndOf({ status, fields, responseAt }: UpstreamAnswer): EpochMillis | undefined {
+  if (status !== 429) return undefined;
+  return epochMillis(responseAt + (retryAfterOf(fields.get("retry-after") ?? null, responseAt) || LIMITED_MILLIS));
 }
 
 /** An error of a shield itself says nothing about a URL. */

@@ -124,10 +124,11 @@ function conclude(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): Fetc
 
 /**
  * Whether an error was made from all of one client's headers, and no other client has got one. With a lifetime of its
- * own, the origin has said that it is for everybody.
+ * own, the origin has said that it is for everybody. A 429 is about its sender even then (RFC 6585 section 4).
  */
 function isOneClientsError(ports: FetchPorts, { route, policy, key, request }: Fetch, answer: UpstreamAnswer): boolean {
   const { status, fields, facts, responseAt: bornAt } = answer;
+  if (status === 429 && !isListedError(status, policy)) return true;
   if (route.forward !== "all" || !isListedError(status, policy) || facts?.answered.outcome === "hit") return false;
   if (hasExplicitLifetime({ fields, bornAt }, policy)) return false;
   return ports.failedClients.add(key, senderOf(request), ports.now()) === "only-client";

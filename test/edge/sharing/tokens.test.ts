@@ -6,6 +6,7 @@ import { Fields } from "../../../edge/http/fields.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
 import { tokenDigest } from "../../../edge/request/token-digest.ts";
 import { type Said, type Seen, TwoTiers } from "../../fixtures/two-tiers.ts";
+import { adviceOn, followed, printed } from "../advice/owner.ts";
 
 const api =
   (control: string) =>
@@ -22,6 +23,20 @@ async function read(cdn: TwoTiers, token?: string): Promise<string> {
 test("a token's digest is its SHA-256, at every length around a block's end", () => {
   const tokens = Array.from({ length: 200 }, (_, length) => "Bearer é0".repeat(30).slice(0, length));
   for (const token of [...tokens, "x".repeat(20_000)]) expect(tokenDigest(token)).toBe(hash("sha256", token));
+});
+
+test.each(["Authorization", "X-Api-Key"])("the advice for an origin that requires %s brings hits", async (name) => {
+  async function visited(routes: object): Promise<TwoTiers> {
+    const cdn = new TwoTiers(routes, ({ fields }) =>
+      fields.has(name.toLowerCase()) ? { fields: { "cache-control": "public, max-age=60" } } : { status: 401 },
+    );
+    for (let round = 0; round < 8; round += 1) await cdn.get("/a", { "user-agent": "app", [name]: "secret" });
+    return cdn;
+  }
+  const routes = [{ name: "api", origin: "shop" }];
+  const advice = printed(adviceOn(await visited(routes)));
+  expect(advice).toContain(`key: { headers: ["${name}"] }`);
+  expect((await visited(followed(routes, advice))).seen).toHaveLength(2);
 });
 
 describe.each(["key", "all"])("with forward: %s", (forward) => {

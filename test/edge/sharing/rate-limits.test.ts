@@ -1,0 +1,86 @@
+// An origin that limits each address. All fills count as one client there.
+
+import { expect, test } from "vitest";
+import type { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
+import { type Got, TwoTiers } from "../../fixtures/two-tiers.ts";
+import { adviceOn, printed } from "../advice/owner.ts";
+
+const CROWD = Array.from({ length: 12 }, (_, number) => `192.0.2.${number + 1}`);
+
+/** A URL that was cached and purged. From then on, the addresses in `limited` get a 429 with these headers. */
+async function purged(limited: Set<string>, refusal: Record<string, string> = {}): Promise<TwoTiers> {
+  let isLimiting = false;
+  const cdn = new TwoTiers({}, ({ fields }) =>
+    isLimiting && limited.has(fields.get("x-forwarded-for") ?? "fills")
+      ? { status: 429, fields: refusal }
+      : { body: "[]", fields: { "content-type": "application/json", "cache-control": "public, max-age=600" } },
+  );
+  await inTurn(cdn);
+  cdn.purge({ kind: "everything" });
+  isLimiting = true;
+  cdn.seen.length = 0;
+  return cdn;
+}
+
+const atOnce = (cdn: TwoTiers, edge?: EdgeIsolate): Promise<Got[]> =>
+  Promise.all(CROWD.map((address) => cdn.get("/a", {}, "GET", { address, edge })));
+
+async function inTurn(cdn: TwoTiers, method = "GET", fields = {}): Promise<Got[]> {
+  const all: Got[] = [];
+  for (const address of CROWD.slice(0, 5)) all.push(await cdn.get("/a", fields, method, { address }));
+  return all;
+}
+
+const refused = (all: Got[]): string[] => CROWD.filter((_, index) => all[index]?.status >= 400);
+
+test.each<[string, (cdn: TwoTiers) => Promise<Got[]>]>([
+  ["in turn", inTurn],
+  ["with HEAD", (cdn) => inTurn(cdn, "HEAD")],
+  ["for a range", (cdn) => inTurn(cdn, "GET", { range: "bytes=1-" })],
+  ["at once", atOnce],
+  ["at one edge", (cdn) => atOnce(cdn, cdn.newEdge())],
+])("of clients that ask %s, only one above its own limit gets a 429", async (_, ask) => {
+  for (const greedy of [[], [CROWD[0]], [CROWD[1]]]) {
+    for (const refusal of [{}, { "cache-control": "no-store" }, { "cache-control": "public, max-age=600" }]) {
+      const cdn = await purged(new Set(["fills", ...greedy]), refusal);
+      for (let round = 0; round < 2; round += 1)
+        expect(refused(await ask(cdn)), JSON.stringify(refusal)).toEqual(greedy);
+    }
+  }
+});
+
+test.each([
+  [5, { "retry-after": "5" }],
+  [60, {}],
+])("fills pause for %i seconds after a 429 with %j, and then hits return", async (seconds, refusal) => {
+  const limited = new Set(["fills"]);
+  const cdn = await purged(limited, refusal);
+  await inTurn(cdn);
+  limited.clear();
+  await cdn.pass(seconds * 1_000 - 1);
+  await inTurn(cdn);
+  expect(cdn.records.at(-1)?.cause()).toBe("fill-limited");
+  expect(printed(adviceOn(cdn))).toMatch(/rate limit.*Exempt fills.*forward: "all"/s);
+  await cdn.pass(1);
+  expect((await inTurn(cdn))[2].cache).toContain("shard;hit");
+});
+
+test("a region that has sent no fill itself names the cause, and gets hits again", async () => {
+  const limited = new Set(["fills"]);
+  const cdn = await purged(limited);
+  await inTurn(cdn);
+  cdn.moveToColdRegion();
+  expect(refused(await inTurn(cdn))).toEqual([]);
+  expect(cdn.records.at(-1)?.cause()).toBe("fill-limited");
+  limited.clear();
+  await cdn.pass(60_000);
+  expect((await inTurn(cdn))[2].cache).toContain("shard;hit");
+});
+
+test("an origin that refuses everybody is spared the crowd", async () => {
+  const cdn = await purged(new Set(["fills", ...CROWD]));
+  for (const requests of [5, 2]) {
+    expect(refused(await atOnce(cdn))).toEqual(CROWD);
+    expect(cdn.seen.splice(0)).toHaveLength(requests);
+  }
+});
