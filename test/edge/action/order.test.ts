@@ -38,8 +38,7 @@ interface Visit {
 }
 
 /** A route whose requests arrive one after the other, at the same instant. */
-function world(actions: object, guardedBy?: readonly Route[]) {
-  const route = routeOf(actions);
+function world(actions: object, guardedBy?: readonly Route[], route = routeOf(actions)) {
   const rates = new RateTable();
   return async ({ path = "/a", method = "GET", country = "DE", fields = [], host = "h.example" }: Visit = {}) => {
     const normal = normaliseUrl(`https://h.example${path}`);
@@ -138,6 +137,14 @@ describe("on a request", () => {
     expect(outcome).toBe(expected);
     // Clients that may use the route share responses.
     if (before.kind === "on") expect(before.fields.has("authorization")).toBe(false);
+  });
+
+  test("a valid token stays in a request whose key has Authorization", async () => {
+    const actions = { jwt: { issuer: "i", audience: "a", keys: "https://i.example/" } };
+    const route = routeOf(actions);
+    const send = world(actions, undefined, { ...route, key: { ...route.key, headers: ["Authorization"] } });
+    const { before } = await send({ fields: [["authorization", "Bearer {}"]] });
+    expect(before.kind === "on" && before.fields.get("authorization")).toBe("Bearer {}");
   });
 
   test("denied clients and preflights use no bucket, and all others do", async () => {

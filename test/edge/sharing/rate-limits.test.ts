@@ -31,7 +31,7 @@ async function inTurn(cdn: TwoTiers, method = "GET", fields = {}): Promise<Got[]
   return all;
 }
 
-const refused = (all: Got[]): string[] => CROWD.filter((_, index) => all[index]?.status >= 400);
+const refused = (all: Got[]): string[] => CROWD.filter((_, index) => (all[index]?.status ?? 0) >= 400);
 
 test.each<[string, (cdn: TwoTiers) => Promise<Got[]>]>([
   ["in turn", inTurn],
