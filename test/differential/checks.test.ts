@@ -9,6 +9,7 @@ import { loadFaultsOf } from "./checks/load.ts";
 import { isPrivate, type Request, type Response } from "./messages.ts";
 import { Origin } from "./origin.ts";
 import { originsOf, play, type Run, seedsFrom } from "./play.ts";
+import { API_CYCLE, apiSiteOf } from "./sites/apis.ts";
 import { APP_CYCLE, appSiteOf } from "./sites/apps.ts";
 import { ROBOT_CYCLE, robotSiteOf } from "./sites/robots.ts";
 import { withoutCampaign } from "./sites/routes.ts";
@@ -320,5 +321,29 @@ describe("the origin's load", () => {
     const faulty = exceeding(await runsAt(ROBOTS, forwarding), "requests");
     const kinds = faulty.map(({ robot, validator }) => (robot === "ranges" ? validator : robot));
     expect(new Set(kinds)).toEqual(new Set(["monitor", "strong", "weak", "changing-weak", "date", "none"]));
+  });
+});
+
+describe("APIs", () => {
+  const runsOf = (policy: Policy) => runsAt(seedsFrom(0, API_CYCLE).map(apiSiteOf), policy);
+  const kindsOf = (runs: readonly Run[]) => [...new Set(runs.map(({ site }) => site.api?.kind))];
+  const isWrong = (run: Run) => run.exchanges.some((exchange) => differenceIn(run, exchange)?.kind === "wrong");
+
+  test("without a cache, all answers are right, and hits are missing", async () => {
+    const runs = await runsOf(forwarding);
+    expect(kindsOf(runs.filter(isWrong))).toEqual([]);
+    expect(kindsOf(runs.filter((run) => loadFaultsOf(run).length > 0))).toEqual(["writes", "keys"]);
+  });
+
+  const weakening: Policy = (request, origin) => {
+    const response = origin.answer(request);
+    return { ...response, fields: { ...response.fields, etag: response.fields.etag?.replace(/^"/, 'W/"') ?? "" } };
+  };
+  test.each<[string, Policy, string[]]>([
+    ["weakens tags", weakening, ["writes"]],
+    ["ignores writes and keys", naive, ["writes", "keys"]],
+    ["hides addresses", (request, origin) => origin.answer({ ...request, address: undefined }), ["limits"]],
+  ])("a cache that %s gives wrong answers", async (_, policy, kinds) => {
+    expect(kindsOf((await runsOf(policy)).filter(isWrong))).toEqual(kinds);
   });
 });

@@ -1,6 +1,7 @@
 // The origin of one site during one run. It holds the site's memory, and records every request that reaches it.
 
 import type { Request, Response } from "./messages.ts";
+import { respondAsApi } from "./sites/apis.ts";
 import { notice, respond } from "./sites/respond.ts";
 import { negotiate, serve } from "./sites/serve.ts";
 import type { Site } from "./sites/site.ts";
@@ -32,7 +33,8 @@ export class Origin {
     const whole =
       site.story === "stumbling" && isFirstAnonymous
         ? notice(503, undefined)
-        : respond(site, request, { edition, period, isRepeated, serial: arrivals.length + 1 });
+        : ((site.api && respondAsApi(site.api, request, arrivals)) ??
+          respond(site, request, { edition, period, isRepeated, serial: arrivals.length + 1 }));
     const response = negotiate(site, request, whole);
     arrivals.push({ ...request, period, response });
     return serve(request, response);

@@ -2,6 +2,7 @@
 
 import type { Request, Response } from "./messages.ts";
 import { type Arrival, Origin } from "./origin.ts";
+import { apiScriptOf } from "./sites/apis.ts";
 import { appScriptOf } from "./sites/apps.ts";
 import { robotScriptOf } from "./sites/robots.ts";
 import { type Step, scriptOf, type Visit } from "./sites/script.ts";
@@ -64,14 +65,23 @@ export async function play(origins: ReadonlyMap<number, Origin>, cache: Cache): 
 }
 
 function stepsAt(site: Site): Step[] {
+  if (site.api !== undefined) return apiScriptOf(site, site.api);
   if (site.app !== undefined) return appScriptOf(site, site.app);
   return site.robot === undefined ? scriptOf(site) : robotScriptOf(site, site.robot);
+}
+
+function withTag(visit: Visit, earlier: readonly Exchange[]): Visit {
+  const { request, sendsTagIn } = visit;
+  if (sendsTagIn === undefined) return visit;
+  const tag = earlier.findLast((one) => one.request.address === request.address)?.answer.fields.etag ?? "";
+  return { ...visit, request: { ...request, fields: { ...request.fields, [sendsTagIn]: tag } } };
 }
 
 async function playSite(origin: Origin, cache: Cache): Promise<Run> {
   const { site, arrivals } = origin;
   const exchanges: Exchange[] = [];
-  const exchange = async (visit: Visit, step: number): Promise<Exchange> => {
+  const exchange = async (planned: Visit, step: number): Promise<Exchange> => {
+    const visit = withTag(planned, exchanges);
     const before = arrivals.length;
     const answer = await cache.send(site, visit.request);
     return { ...visit, step, edition: origin.edition, period: origin.period, answer, arrivals: arrivals.slice(before) };

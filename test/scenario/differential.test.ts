@@ -5,6 +5,7 @@ import { startMeridian } from "../differential/caches/meridian.node.ts";
 import { tryCache } from "../differential/caches/trial.node.ts";
 import { failuresIn } from "../differential/checks/failures.ts";
 import { seedsFrom } from "../differential/play.ts";
+import { API_CYCLE, apiSiteOf } from "../differential/sites/apis.ts";
 import { APP_CYCLE, appSiteOf } from "../differential/sites/apps.ts";
 import { ROBOT_CYCLE, robotSiteOf } from "../differential/sites/robots.ts";
 import { siteOf } from "../differential/sites/site.ts";
@@ -18,6 +19,7 @@ const KEPT_SEEDS = [221, 250];
 test.for([
   ["visitors", [...seedsFrom(1, 80), ...KEPT_SEEDS].map(siteOf)],
   ["robots", seedsFrom(1, ROBOT_CYCLE).map(robotSiteOf)],
+  ["API clients", seedsFrom(1, API_CYCLE).map(apiSiteOf)],
   ["after init --cache-pages, guests", seedsFrom(1, APP_CYCLE).map(appSiteOf)],
 ] as const)(
   "%s of generated sites get the origin's answers, at the promised cost",

@@ -15,12 +15,23 @@ const configOf = (originPort: number): ConfigInput => ({
   // All sites share this origin, so the failing ones must not open its breaker for the others.
   origins: { sites: { url: `http://127.0.0.1:${originPort}`, host: "client", shield: "weur", breakerFailures: 1000 } },
   regions: { weur: {}, apac: {} },
-  routes: Object.entries(ROUTES).map(([name, settings]) => ({
-    name,
-    origin: "sites",
-    match: { hosts: [`*.${name}.test`] },
-    ...settings,
-  })),
+  routes: [
+    ...Object.entries(ROUTES).map(([name, settings]) => ({
+      name,
+      origin: "sites",
+      match: { hosts: [`*.${name}.test`] },
+      ...settings,
+    })),
+    // Only APIs use these.
+    {
+      name: "keyed",
+      origin: "sites",
+      match: { hosts: ["*.keyed.test"] },
+      key: { headers: ["Authorization", "X-Api-Key"] },
+    },
+    { name: "writes", origin: "sites", match: { hosts: ["*.bypassed-writes.test"], methods: ["PUT"] }, mode: "bypass" },
+    { name: "reads", origin: "sites", match: { hosts: ["*.bypassed-writes.test"] } },
+  ],
 });
 
 async function configFor(originPort: number, sites: readonly Site[]): Promise<ConfigInput> {

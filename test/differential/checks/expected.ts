@@ -14,8 +14,8 @@ import type { Site } from "../sites/site.ts";
 const NEGOTIATED = ["accept", "accept-language", "origin"];
 
 /** The whole response that the origin makes for an exchange's request. */
-export const rightResponse = (site: Site, { request, edition, period }: Exchange): Response =>
-  respond(site, request, memoryAt(edition, period));
+export const rightResponse = (site: Site, { request, edition, period, right }: Exchange): Response =>
+  right ?? respond(site, request, memoryAt(edition, period));
 
 /** The whole response if that request had no fields, and at an app no address. */
 export const anonymousResponse = (site: Site, exchange: Exchange): Response =>

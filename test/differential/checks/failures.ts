@@ -25,7 +25,8 @@ function describe(run: Run, cacheName: string): string {
   ].join("\n");
 }
 
-function optionsFor({ app, robot }: Site): string {
+function optionsFor({ api, app, robot }: Site): string {
+  if (api !== undefined) return "--sites 0 --apis 1";
   if (app !== undefined) return "--sites 0 --apps 1";
   return robot === undefined ? "--sites 1" : "--sites 0 --robots 1";
 }
@@ -39,9 +40,9 @@ function nameOf({ exchanges }: Run, arrival: Arrival): string {
 }
 
 function summaryOf({ seed: _seed, host: _host, input, resource, ...rest }: Site): string {
-  const { app, codings, framing } = rest;
+  const { api, app, codings, framing } = rest;
   const facts = Object.entries(
-    app ? { ...app, codings, framing } : { input: input.name, type: resource.type, ...rest },
+    api || app ? { ...api, ...app, codings, framing } : { input: input.name, type: resource.type, ...rest },
   );
   return facts.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(" ");
 }

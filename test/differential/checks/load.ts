@@ -12,6 +12,7 @@ import type { Arrival } from "../origin.ts";
 import type { Exchange, Run } from "../play.ts";
 import { ALWAYS_VALIDATE, type Site } from "../sites/site.ts";
 import { differenceIn } from "./answers.ts";
+import { apiFaultsOf } from "./apis.ts";
 import { appFaultsOf } from "./apps.ts";
 import { bytesAskedIn, bytesSentIn, isSameKind, isWhole, rightResponse, urlOf, variantOf } from "./expected.ts";
 import { hitFaultsOf, repetitionsIn } from "./hits.ts";
@@ -22,6 +23,7 @@ const REPLACEABLE = ["accept-encoding", "range", "if-none-match", "if-modified-s
 
 /** Each way in which the origin's load was not as promised. */
 export function loadFaultsOf(run: Run): string[] {
+  if (run.site.api !== undefined) return apiFaultsOf(run, run.site.api);
   if (run.site.app !== undefined) return appFaultsOf(run);
   return run.site.robot === undefined ? visitorFaultsOf(run) : robotFaultsOf(run, run.site.robot);
 }

@@ -4,7 +4,7 @@
 // after the pause, so the machine's speed changes no result.
 
 import { type Chance, Chances } from "../../sim/chance.ts";
-import type { Fields, Request } from "../messages.ts";
+import type { Fields, Request, Response } from "../messages.ts";
 import { memoryAt, respond } from "./respond.ts";
 import type { Site } from "./site.ts";
 import { type Visitor, visitorsOf } from "./visitors.ts";
@@ -12,6 +12,10 @@ import { type Visitor, visitorsOf } from "./visitors.ts";
 export interface Visit {
   readonly visitor: Visitor;
   readonly request: Request;
+  /** The response without a cache, if it depends on earlier visits. */
+  readonly right?: Response;
+  /** The field in which the visitor adds the tag of its last response. */
+  readonly sendsTagIn?: "if-match";
 }
 
 /** The visits of a step begin at once. A step begins when the one before has ended. */

@@ -23,12 +23,20 @@ export type Coding = "zstd" | "br" | "gzip";
 /** A program that is a site's only visitor (robots.ts). */
 export type Robot = "crawler" | "monitor" | "ranges";
 
+/** What an API demands of its clients, and the route on which Meridian serves it (apis.ts). */
+export type Api = { readonly route: RouteKind | "keyed" | "bypassed-writes" } & (
+  | { readonly kind: "writes"; readonly tags: "strong" | "weak" }
+  | { readonly kind: "keys"; readonly field: string }
+  | { readonly kind: "limits" }
+);
+
 export interface Site {
   readonly seed: number;
   readonly host: string;
   readonly robot?: Robot;
   /** An app's endpoints replace the one resource (apps.ts). */
   readonly app?: App;
+  readonly api?: Api;
   readonly route: RouteKind;
   readonly story: Story;
   /** Whether its content changes before the purge or the expiry. */
