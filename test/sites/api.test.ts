@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 import { runInNewContext } from "node:vm";
 import type { Page } from "playwright-core";
-import { beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test, vi } from "vitest";
 import { MeridianClient } from "../../control-plane/client/client.web.ts";
 import type { Running } from "../fixtures/cluster.node.ts";
 import { APPS } from "./app.node.ts";
@@ -50,16 +50,21 @@ beforeAll(async () => {
   return () => browser.close();
 });
 
-/** The ETags that the web app has read, directly and through Meridian. Compression may change the second. */
-type Tags = readonly [direct: string, through: string];
+interface Extras {
+  /** The ETags that the web app has read. Compression changes the second. */
+  readonly ifMatch?: readonly [direct: string, through: string];
+  /** The client for the API's rate limit. */
+  readonly device?: string;
+}
 
 /** Calls both APIs from the web app, and expects the same of them. A write names the product after its method. */
-async function call(method: string, path: string, user?: string, ifMatch?: Tags) {
+async function call(method: string, path: string, user?: string, { ifMatch, device }: Extras = {}) {
   const send = (base: string, tag: string | undefined) => {
     const headers = {
       "content-type": "application/json",
       traceparent: "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01",
       ...(user && { authorization: `Bearer ${user}` }),
+      ...(device && { "x-device": device }),
       ...(tag && { "if-match": tag }),
     };
     const body = method === "GET" ? null : JSON.stringify({ name: method });
@@ -97,10 +102,15 @@ test.each(["POST", "PUT", "PATCH", "DELETE"])("other users read the result of a 
 });
 
 test("a write with the ETag that was just read succeeds, and a second one with it fails", async () => {
-  await call("GET", "/products/3");
-  const { tags } = await call("GET", "/products/3");
-  expect((await call("PATCH", "/products/3", "ada", tags)).status).toBe(200);
-  expect((await call("PUT", "/products/3", "bob", tags)).status).toBe(412);
+  const browser = await page.context().newCDPSession(page);
+  // Only a cached response is compressed, and a 304 would leave the browser with the first one's tag.
+  const tags = await vi.waitUntil(async () => {
+    await browser.send("Network.clearBrowserCache");
+    const read = (await call("GET", "/products/3")).tags;
+    return read[0] !== read[1] && read;
+  }, 30_000);
+  expect((await call("PATCH", "/products/3", "ada", { ifMatch: tags })).status).toBe(200);
+  expect((await call("PUT", "/products/3", "bob", { ifMatch: tags })).status).toBe(412);
 });
 
 test.each([
@@ -120,12 +130,16 @@ test("a private note appears in a list that was the same for everybody", async (
   expect((await call("GET", "/notes?page=1", "ada")).body).toEqual(["ada"]);
 });
 
-test("only a user who exceeds the API's rate limit gets 429, although the fills exceed it too", async () => {
-  for (let id = 0; id < 8; id++) expect((await call("GET", `/limited/${id}`, `user-${id}`)).status).toBe(200);
-  const statuses: number[] = [];
-  for (let id = 8; id < 12; id++) statuses.push((await call("GET", `/limited/${id}`, "robot")).status);
-  expect(statuses).toEqual([200, 200, 200, 429]);
-  expect((await call("GET", "/limited/11", "ada")).status).toBe(200);
+test("only a client that exceeds the API's rate limit gets 429, although the fills exceed it too", async () => {
+  const read = async (id: number, device: string) =>
+    (await call("GET", `/limited/${id}`, undefined, { device })).status;
+  for (const id of [10, 11, 12]) {
+    for (const device of "abcd") expect(await read(id, device + id)).toBe(200);
+  }
+  await Promise.all(["10", "11", "12"].map(recipePurge()));
+  for (const id of [10, 11, 12]) expect(await read(id, `e${id}`)).toBe(200);
+  for (const id of [13, 14, 15]) expect(await read(id, "robot")).toBe(200);
+  expect([await read(16, "robot"), await read(16, "person")]).toEqual([429, 200]);
 });
 
 test("a refused purge is logged, and does not fail the write", async () => {
