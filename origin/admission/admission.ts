@@ -172,7 +172,7 @@ export class Admission {
       const backlog = this.#backlog.at(this.#clock.now());
       const waited = this.#clock.now() - admittedAt;
       const needsEdges = backlog === 0 && this.load.limit > ORIGIN_LIMITS.platformConnections;
-      // mutant: busy-fills-handed-over, with false
+      // mutant: busy-fills-handed-over
       const isBusy = (this.#slots.waiting > 0 && !needsEdges) || waited < BACKLOGS_WAITED * (backlog ?? 0);
       return isBusy
         ? { ...own, priority: "high", patience: millis(Math.max(own.patience, waited + BUSY_LOOK_MILLIS)) }

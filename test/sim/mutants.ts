@@ -1796,7 +1796,7 @@ export const SPEED_MUTANTS: readonly Mutation[] = [
   { name: "hanging-pages-count", change: { part: "value" } },
   { name: "aborts-free-slots", change: { part: "value" } },
   { name: "pages-in-order", change: { part: "value" } },
-  { name: "busy-fills-handed-over", change: { part: "value" } },
+  { name: "busy-fills-handed-over", change: { part: "value", to: "false" } },
   { name: "troubled-refresh-deletes", change: { part: "value", to: "() => false" } },
   { name: "no-early-fill-of-slow-pages", change: { part: "condition", to: "false" } },
 ];
