@@ -25,13 +25,19 @@ const reads: unknown[] = [];
 function recipePurge(globals: object = {}, token = cdn.cluster.token): (id: string) => Promise<unknown> {
   const code = recipeCode("An API", "js").replaceAll(/^import .*|^export /gm, "");
   const process = { env: { MERIDIAN_API: cdn.cluster.control, MERIDIAN_TOKEN: token } };
-  return runInNewContext(`${code}; productChanged`, { MeridianClient, process, console, setTimeout() {}, ...globals });
+  return runInNewContext(`${code}; productChanged`, {
+    MeridianClient,
+    process,
+    console,
+    setTimeout: () => undefined,
+    ...globals,
+  });
 }
 
 beforeAll(async () => {
   const behind = await startApi({ port: site, app, productChanged: (id: string) => recipePurge()(id) });
   behind.server.on("request", ({ method, url }: IncomingMessage) => method === "GET" && reads.push(url));
-  const direct = await startApi({ port: site + 2, app, productChanged() {} });
+  const direct = await startApi({ port: site + 2, app, productChanged: () => undefined });
   return () => Promise.all([behind.close(), direct.close()]);
 });
 beforeAll(async () => {
