@@ -60,20 +60,20 @@ function workerName(project: string, site = ""): string {
   return ["meridian", ...words].join("-");
 }
 
-/** Yarn's Plug'n'Play has no node_modules, so npx finds no command there. */
-const RUNNER = process.versions.pnp === undefined ? "npx --no-install" : "yarn run";
-
 /** Environments do not inherit these. */
 const BINDINGS = `secrets.required = ["CLUSTER_KEY", "API_TOKENS"]
 version_metadata.binding = "VERSION"
-durable_objects.code_update_strategy = { mode = "deferred", max_delay = 30 }
+durable_objects.code_update_strategy = { mode = "immediate" }
 durable_objects.bindings = [
   { name = "SHARD", class_name = "Shard" },
   { name = "HUB", class_name = "Hub" },
   { name = "METER", class_name = "Meter" },
 ]`;
 
-/** The settings of a clone's wrangler.toml, which gives their reasons. `up` leads from the file to the project. */
+/**
+ * The settings of a clone's wrangler.toml, which gives their reasons. `up` leads from the file to the project. The build
+ * command has no npx, which refuses a project that demands pnpm, and finds nothing under Yarn's Plug'n'Play.
+ */
 const wranglerText = (
   name: string,
   up: string,
@@ -88,7 +88,7 @@ name = "${name}"
 
 main = "${up}${SCRIPT}"
 no_bundle = true
-build = { command = "${RUNNER} meridian build", watch_dir = ["${up}${basename(PROJECT.configuration)}", "${up}meridian.worker.ts"] }
+build = { command = "meridian build", watch_dir = ["${up}${basename(PROJECT.configuration)}", "${up}meridian.worker.ts"] }
 compatibility_date = "${COMPATIBILITY.date}"
 compatibility_flags = ["${COMPATIBILITY.flags.join('", "')}"]
 preview_urls = false

@@ -17,11 +17,8 @@ describe.each(["", "staging"])("the environment %j", (env) => {
     expect(settings.observability?.traces).toEqual({ enabled: false });
   });
 
-  test("gives objects time to finish a response, and brings a new configuration to all of them within a minute", () => {
-    const { code_update_strategy: strategy } = settings.durable_objects;
-    expect(strategy).toEqual({ mode: "deferred", max_delay: expect.any(Number) });
-    expect(strategy?.max_delay).toBeGreaterThanOrEqual(10);
-    expect(strategy?.max_delay).toBeLessThanOrEqual(60);
+  test("restarts busy objects at once, so that a rollback does not wait for them", () => {
+    expect(settings.durable_objects.code_update_strategy).toEqual({ mode: "immediate" });
   });
 
   test("bounds the processor time of a request, and lets a download of 1 GiB pass", () => {

@@ -23,6 +23,11 @@ test.each([undefined, "staging"])("it has the settings of a clone's file in the 
   expect(unstable_readConfig({ config, env }).name).toBe(`meridian-my-shop${env ? "-staging" : ""}`);
 });
 
+test("its build command needs no package manager", () => {
+  const config = addWranglerFile(join(scratch, "any manager"));
+  expect(unstable_readConfig({ config }).build.command).toBe("meridian build");
+});
+
 test.each(["wrangler.toml", "wrangler.json", "../wrangler.jsonc", ".dev.vars"])(
   "it keeps away from a site's %s",
   (own) => {

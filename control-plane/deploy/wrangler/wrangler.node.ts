@@ -3,11 +3,11 @@
 
 import { spawn } from "node:child_process";
 import { existsSync, readdirSync, rmdirSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { makeStateFolder, PROJECT } from "../../package/locations.node.ts";
+import { makeStateFolder, PROJECT, upwardFrom } from "../../package/locations.node.ts";
 import { wranglerFile } from "../../package/wrangler-file.node.ts";
 
 /** wrangler's result. `out` is empty if it wrote to the terminal itself. */
@@ -47,7 +47,7 @@ export async function runWrangler(
   const child = spawn(process.execPath, ["--no-warnings", script, "--config", file, ...words], {
     cwd: PROJECT.folder,
     stdio: ["inherit", stream, stream],
-    env: { WRANGLER_SEND_METRICS: "false", ...caches, ...process.env, ...forBuild, ...variables },
+    env: { WRANGLER_SEND_METRICS: "false", ...caches, ...process.env, PATH: buildPath(), ...forBuild, ...variables },
   });
   const forward = (signal: NodeJS.Signals): void => void child.kill(signal);
   process.on("SIGINT", forward).on("SIGTERM", forward);
@@ -58,6 +58,13 @@ export async function runWrangler(
   ]).finally(() => process.off("SIGINT", forward).off("SIGTERM", forward));
   for (const name of [".wrangler/tmp", ".wrangler"]) removeIfEmpty(join(dirname(file), name));
   return { code, out, err };
+}
+
+/** The build command must find the project's `meridian`, even if no package manager has started this process. */
+function buildPath(): string {
+  const folders = upwardFrom(PROJECT.folder).map((folder) => join(folder, "node_modules/.bin"));
+  const nearest = folders.find((folder) => existsSync(join(folder, "meridian")));
+  return [nearest, process.env.PATH].filter(Boolean).join(delimiter);
 }
 
 function removeIfEmpty(folder: string): void {
