@@ -183,7 +183,8 @@ async function named(on: Mount, own: TokenRecord, name: string): Promise<Result<
   if (listed.kind === "unknown") return refusedFor(problemOf(listed.failure));
   const tokens = listed.tokens.filter((token) => token.name === name);
   if (tokens.length === 0 && on.ports.tokens.some((token) => token.name === name)) {
-    const detail = "it is in the secret API_TOKENS: remove it there, and deploy";
+    const detail =
+      "it is in the secret API_TOKENS: replace that list, with the record of every token that must stay valid, including an admin token";
     return refusedFor(problem("no-such-token", detail));
   }
   const beyond = tokens.flatMap((token) => rightsBeyond(own, recordOf(token)));

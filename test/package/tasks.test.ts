@@ -37,8 +37,10 @@ interface Example {
 
 const CONFIG = "meridian.config.ts";
 const NEEDS_ACCOUNT_OR_TERMINAL =
-  /^(?:npm install |export |curl -si https:|(?:\w+=\S+ )*npx meridian (?:up|deploy|undeploy|wrangler|status|doctor)\b)/;
-const isCheck = ({ language }: Block): boolean => language === "console" || language === "yaml";
+  /^(?:npm install |npm ci$|export |curl -si https:|(?:\w+=\S+ )*npx meridian (?:up|deploy|undeploy|wrangler|status|doctor)\b)/;
+/** A whole workflow needs an account, unlike a single step. */
+const isWorkflow = ({ text }: Block): boolean => text.startsWith("# .github/workflows/");
+const isCheck = (block: Block): boolean => /^(?:console|yaml)$/.test(block.language) && !isWorkflow(block);
 
 const pages = readTree(".md").filter(({ path }) => /^docs\/guide\/(?!tutorial)/.test(path));
 const blocksOf = (section: string): Block[] =>
@@ -99,8 +101,9 @@ test("every block is a file that has a check, a check, an origin's headers, or c
   const linesOf = (kind: string) =>
     blocks.flatMap(({ language, text }) => (language === kind ? text.trim().split("\n") : []));
   const isKnown = (block: Block) => block.file !== undefined || isCheck(block) || /^(?:sh|http)$/.test(block.language);
-  expect(blocks.filter((block) => !isKnown(block))).toEqual([]);
-  expect(linesOf("sh").filter((line) => !NEEDS_ACCOUNT_OR_TERMINAL.test(line))).toEqual([]);
+  expect(blocks.filter((block) => !isKnown(block) && !isWorkflow(block))).toEqual([]);
+  const steps = blocks.filter(isWorkflow).flatMap(({ text }) => text.match(/(?<=run: ).+/g) ?? []);
+  expect([...linesOf("sh"), ...steps].filter((line) => !NEEDS_ACCOUNT_OR_TERMINAL.test(line))).toEqual([]);
   const sent = Object.entries({ ...OWN_TTL, ...TAGS }).map((field) => field.join(": "));
   expect(linesOf("http").map((line) => line.toLowerCase())).toEqual(sent);
   expect(examples.filter(({ checks }) => !checks.some(({ text }) => /^[^$\n]/m.test(text)))).toEqual([]);

@@ -56,14 +56,14 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .addOption(expiry())
     .option(
       "--print-record",
-      "create nothing; print a record for a deployment's secret API_TOKENS, which does not expire",
+      "create nothing; print a record, which does not expire, for a secret API_TOKENS that you write yourself",
     )
     .addHelpText(
       "after",
       "\nIt may do no more than the token that creates it. Examples:\n  npx meridian token create --name ci --scopes purge,read --expires 30d\n" +
         "  npx meridian token create --name cms --scopes webhook --tags meridian-pages:www.example.com   # prints an address\n" +
         "  npx meridian token create --name news --scopes purge --prefixes https://www.example.com/news --tags 'news-*'\n" +
-        "  npx meridian token create --name ci --scopes purge --hosts shop.example --print-record",
+        "  npx meridian token create --name ci --scopes purge --hosts shop.example",
     )
     .action((_options: unknown, command: Command) => create(command, terminal));
   addCommonOptions(token.command("list").description("list the tokens that may do no more than yours"))
@@ -151,7 +151,9 @@ function printRecord(command: Command, terminal: Terminal): void {
     terminal.err(`The token, shown only once: ${made.token}`);
     if (isWebhook({ scopes })) terminal.err(`The webhook's address is the control API's, and ${WEBHOOKS_PATH}TOKEN`);
     terminal.err(
-      "Add the record to the secret's list:  npx meridian wrangler secret put API_TOKENS   (a JSON list of records)",
+      "It works once its record is in the secret API_TOKENS, a JSON list that can be replaced but not read.\n" +
+        "A new list revokes every token that it lacks, including the admin token from `deploy`.\n" +
+        "To add a token and keep the others, run this command without --print-record.",
     );
   }
   terminal.exit(EXIT.done);

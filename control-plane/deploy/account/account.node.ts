@@ -12,6 +12,7 @@ import { readTextLeniently } from "../../input/read-text.node.ts";
 import { OPERATION_LIMITS } from "../../operations/limits.ts";
 import { connectionFault } from "../../site/connection-faults.ts";
 import { runWrangler, WRANGLER_CACHE } from "../wrangler/wrangler.node.ts";
+import { permissionFor, refusesToken } from "./permissions.ts";
 
 /** A call's result. `codes` are Cloudflare's; there are none if it did not answer. */
 export type PlatformAnswer<Value> =
@@ -191,10 +192,9 @@ export const callerOf =
         if (!envelope.success) {
           const errors = envelope.errors ?? [];
           const said = errors.map(({ code, message }) => `${message} (code ${code})`).join("; ");
-          return failed(
-            said || `status ${statusCode}`,
-            errors.map(({ code }) => code),
-          );
+          const codes = errors.map(({ code }) => code);
+          const need = `; that needs a valid token with the permission ${permissionFor(path)}`;
+          return failed(codes.some(refusesToken) ? said + need : said || `status ${statusCode}`, codes);
         }
         const items = Array.isArray(envelope.result) ? envelope.result : undefined;
         earlier.push(...(items ?? []));

@@ -6,6 +6,7 @@ import { type PlatformSettings, publicRoutes } from "../../../config/deployment/
 import { hostPattern, isWithin, type PublicRoute } from "../../../config/deployment/public-routes.ts";
 import type { Account, PlatformAnswer } from "./account.node.ts";
 import type { AccountHosts, Attachment } from "./attachments.ts";
+import { PERMISSIONS } from "./permissions.ts";
 
 const zonesShape = z.array(
   z.object({
@@ -78,7 +79,8 @@ export async function accountHosts(
   const gaps: AccountHosts["gaps"][number][] = [];
   if (own.kind === "failed")
     gaps.push({ kind: "route", where: hasAllZones ? "other-zones" : "anywhere", detail: own.detail });
-  if (listed.kind === "failed") gaps.push({ kind: "domain", where: "anywhere", detail: listed.detail });
+  if (listed.kind === "failed")
+    gaps.push({ kind: "domain", where: "anywhere", detail: listed.detail, codes: listed.codes });
   return {
     attachments,
     zones: zones.map(({ name, status = "active", paused, type }) => ({
@@ -110,6 +112,8 @@ async function recordsOf(
   return { lookedUp, records: records.map(({ name, proxied }) => ({ name, isProxied: proxied === true })) };
 }
 
+const UNREAD_ZONE = `this login cannot read its zone's routes, which needs ${PERMISSIONS.zones} and ${PERMISSIONS.routes}`;
+
 /** Removes these attachments of `hosts`. Returns the account as it is afterwards, and the reasons of refusals. */
 export async function removeAttachments(
   account: Account,
@@ -120,7 +124,7 @@ export async function removeAttachments(
   const refusals = new Set<string>();
   for (const { resource } of unwanted) {
     const answer = resource === undefined ? undefined : await account.call(resource, z.unknown(), "DELETE");
-    if (answer?.kind !== "value") refusals.add(answer?.detail ?? "this login cannot read its zone's routes");
+    if (answer?.kind !== "value") refusals.add(answer?.detail ?? UNREAD_ZONE);
   }
   return { hosts: unwanted.length === 0 ? hosts : await accountHosts(account, settings), refusals: [...refusals] };
 }

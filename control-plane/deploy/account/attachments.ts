@@ -33,6 +33,8 @@ export interface AccountHosts {
     readonly kind: PublicRoute["kind"];
     readonly where: "anywhere" | "other-zones";
     readonly detail: string;
+    /** Cloudflare's error codes. */
+    readonly codes?: readonly number[];
   }[];
 }
 

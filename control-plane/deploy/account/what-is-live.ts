@@ -3,6 +3,7 @@
 
 import { environmentOption, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
 import { hostPattern, type PublicRoute } from "../../../config/deployment/public-routes.ts";
+import { PERMISSIONS, ROUTES_NEED, refusesToken } from "./permissions.ts";
 
 /** A Worker as it is deployed. One that does not exist has nothing. */
 export interface LiveWorker {
@@ -39,10 +40,12 @@ export function describeFailure(
   }
   if (after.versions.join() !== before.versions.join()) {
     const live = `The new code is live (version ${after.versions.join(", ")}), but its routes may be incomplete.`;
-    return [cause, live, repeat, ...wayBack(before, settings)];
+    return [cause, live, ROUTES_NEED, repeat, ...wayBack(before, settings)];
   }
   const unchanged = before.code !== "meridian" ? "" : ` Version ${before.versions.join(", ")} still runs.`;
-  return [cause, `Nothing was deployed.${unchanged}`, repeat];
+  const permission = before.code === "none" ? PERMISSIONS.newWorker : PERMISSIONS.workers;
+  const need = refusesToken(code) ? [`To upload, a token needs the permission ${permission}.`, ROUTES_NEED] : [];
+  return [cause, ...need, `Nothing was deployed.${unchanged}`, repeat];
 }
 
 /** The command that returns to the version before. Cloudflare refuses that across a migration, such as the first. */

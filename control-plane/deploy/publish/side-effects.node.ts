@@ -8,6 +8,7 @@ import { type PlatformSettings, publicRoutes, sectionOf } from "../../../config/
 import { hostPattern } from "../../../config/deployment/public-routes.ts";
 import type { Account } from "../account/account.node.ts";
 import { type AccountHosts, describeRecord, leftOver, uncheckedDomains } from "../account/attachments.ts";
+import { PERMISSIONS, refusesToken } from "../account/permissions.ts";
 import { WORKERS_DEV_CHOICE } from "../checks/host-checks.ts";
 
 const changesShape = z.object({
@@ -33,11 +34,12 @@ export async function whyDomainsAreUnsafe(
   const atTerminal = "run this command once at a terminal, where wrangler asks first.";
   if (changes.kind === "failed") {
     const gap = hosts.gaps.find(({ kind }) => kind === "domain");
+    const remedy = gap?.codes?.some(refusesToken) ? "Give the token that permission" : "Try again";
     return [
       `A custom domain would replace any DNS record of ${names.join(" and ")}, and this login cannot check for one.`,
       gap === undefined
-        ? `Give the token the permission "Zone, DNS, Read" for that zone, or ${atTerminal}`
-        : `Cloudflare did not list the custom domains (${gap.detail}). Try again, or ${atTerminal}`,
+        ? `Give the token the permission ${PERMISSIONS.records} for that zone, or ${atTerminal}`
+        : `Cloudflare did not list the custom domains (${gap.detail}). ${remedy}, or ${atTerminal}`,
     ];
   }
   const { conflicting, updated } = changes.value;

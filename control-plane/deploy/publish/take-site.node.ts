@@ -15,6 +15,7 @@ import type { Config } from "../../../config/schema/schema.ts";
 import type { Account } from "../account/account.node.ts";
 import { accountHosts, removeAttachments } from "../account/attachments.node.ts";
 import { type AccountHosts, attachedTo, isSame, patternsOf, whyNoRequests } from "../account/attachments.ts";
+import { ROUTES_NEED } from "../account/permissions.ts";
 import { type LiveWorker, undeployCommand } from "../account/what-is-live.ts";
 import {
   type ArrivalPorts,
@@ -94,7 +95,10 @@ export async function takeSite(taking: Taking, ports: TakingPorts, output: Outpu
   const undo = (): Promise<string[]> => giveBack(taking, ports.portsFor().pause);
   try {
     if ((await ports.setRoutes(account.id, settings, plan.all)) === "failed")
-      return failed([interrupt.aborted ? INTERRUPTED : "wrangler did not set the routes: see above."], await undo());
+      return failed(
+        [interrupt.aborted ? INTERRUPTED : `wrangler did not set the routes: see above. ${ROUTES_NEED}`],
+        await undo(),
+      );
     const checked = await checkHosts(targets, sought, { ...ports, interrupt }, output);
     const state = checked.faults.length === 0 ? [] : await undo();
     return { ...checked, doubts: [...unrehearsed, ...checked.doubts], state };

@@ -118,6 +118,12 @@ describe("meridian token create --print-record", () => {
     expect(world.registry.ledger.tokens).toEqual([]);
   });
 
+  it("warns that a new list revokes the admin token, and advises no command that does", async () => {
+    const { err } = await record("--scopes", "purge");
+    expect(err).toMatch(/revokes .* the admin token.*\n.*without --print-record/);
+    expect(err).not.toContain("secret put");
+  });
+
   it.each([
     ["an unknown scope", ["--scopes", "purge,fly"]],
     ["no scope", ["--scopes", ","]],
