@@ -23,5 +23,5 @@ export function permissionFor(path: string): string {
   return path.includes("/dns_records") ? PERMISSIONS.records : PERMISSIONS.zones;
 }
 
-/** What wrangler needs to set routes. Its records have no error code for that step. */
+/** What wrangler needs to set routes. */
 export const ROUTES_NEED: string = `To set routes, a token needs the permissions ${PERMISSIONS.routes} and ${PERMISSIONS.zones}.`;

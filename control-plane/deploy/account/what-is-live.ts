@@ -3,7 +3,7 @@
 
 import { environmentOption, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
 import { hostPattern, type PublicRoute } from "../../../config/deployment/public-routes.ts";
-import { PERMISSIONS, ROUTES_NEED, refusesToken } from "./permissions.ts";
+import { PERMISSIONS, ROUTES_NEED } from "./permissions.ts";
 
 /** A Worker as it is deployed. One that does not exist has nothing. */
 export interface LiveWorker {
@@ -44,7 +44,8 @@ export function describeFailure(
   }
   const unchanged = before.code !== "meridian" ? "" : ` Version ${before.versions.join(", ")} still runs.`;
   const permission = before.code === "none" ? PERMISSIONS.newWorker : PERMISSIONS.workers;
-  const need = refusesToken(code) ? [`To upload, a token needs the permission ${permission}.`, ROUTES_NEED] : [];
+  // The code does not show a refusal: wrangler then runs `whoami`, and records that command's failure if it has one.
+  const need = code === FREE_PLAN ? [] : [`If Cloudflare refused the token, it needs the permission ${permission}.`];
   return [cause, ...need, `Nothing was deployed.${unchanged}`, repeat];
 }
 

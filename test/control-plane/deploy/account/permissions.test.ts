@@ -41,6 +41,6 @@ test.each([
   ["a new Worker", NONE, NONE, "Workers, Admin"],
   ["a new version", LIVE, LIVE, "Workers, Editor"],
   ["the routes", LIVE, { ...LIVE, versions: ["2"] }, "Workers Routes, Edit"],
-])("if Cloudflare refuses wrangler %s, the permission is named", (_, before, after, permission) => {
-  expect(describeFailure(10000, { before, after }, {}).join()).toContain(permission);
+])("if Cloudflare refuses wrangler %s, the permission is named even without a code", (_, before, after, permission) => {
+  expect(describeFailure(undefined, { before, after }, {}).join()).toContain(permission);
 });
