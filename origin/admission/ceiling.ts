@@ -20,6 +20,8 @@ const STAY = { times: 2, millis: 300, unprovenMillis: 5_000 } as const;
 const GROWTH = 4;
 /** An origin that answers nothing for so long is behind. A ceiling also outlasts its queue by this time. */
 export const SILENCE_MILLIS = 5_000;
+/** Silence shows nothing up to so many requests, because a quiet site may just have some slow pages. */
+const SLOW_PAGES = 5;
 /** A call that has waited so long may be a long poll. */
 const POLL_MILLIS = 10_000;
 /** The round times of trials: at first, after one that has helped, and after one that has not. Each divides the next. */
@@ -120,6 +122,9 @@ export class Ceiling {
     const answers = this.#answers;
     answers.add(answer);
     this.#own.add(answer, { shownAbove, slowest: answers.slowest });
+    // A ceiling that only silence has caused ends with an answer in time.
+    const isCalm = answers.slowest <= this.#lateAbove && this.#queuedSince === undefined;
+    if (isCalm && this.#verdict !== "helps") this.#behindUntil = 0;
     if (took <= this.#lateAbove || answers.slowerThan(this.#lateAbove) < LATE.answers) return;
     if (took >= HARMLESS_MILLIS || this.isBehind(now)) this.#behindUntil = now + SILENCE_MILLIS;
     if (this.#verdict === "useless" && this.isBehind(now)) this.#verdict = "open";
@@ -135,7 +140,7 @@ export class Ceiling {
   #isSilent(now: EpochMillis): boolean {
     const since = now - Math.max(SILENCE_MILLIS, STAY.times * this.#own.millis);
     if (this.#answers.latestAt >= since) return false;
-    return [...this.#pending].filter(({ at, mayBePoll }) => at < since && !mayBePoll).length > FEW;
+    return [...this.#pending].filter(({ at, mayBePoll }) => at < since && !mayBePoll).length > SLOW_PAGES;
   }
 
   /** Requests that a much later one has overtaken wait for no worker, and must not block the rest of the site. */
