@@ -2,7 +2,7 @@
 // (traffic, the Cache API) or small (storage of hubs and meters), and what purges cost: three requests for each region and shard.
 
 import { MiB } from "../../config/runtime/units.ts";
-import { HEARTBEAT_MILLIS, hubsPerBeat } from "../hub/peers/heartbeat.ts";
+import { HEARTBEAT_MILLIS, hubsPerBeat, shardsPerBeat } from "../hub/peers/heartbeat.ts";
 import { OBJECT_GIGABYTES, PLAN_DOLLARS, PRICES, UNITS } from "./prices.ts";
 import { type Measured, type Ratios, ratiosAt } from "./ratios.ts";
 
@@ -61,18 +61,20 @@ const ratiosOf = ({ requests, regions, shards, hits }: Traffic, measured: readon
 
 /**
  * The hubs' heartbeats in a month. Below the lowest measured rate, regions count as quiet for the rest of the time. The
- * ratios include what busy hubs do.
+ * ratios include what busy hubs do, except that they touch their shards.
  */
 function heartbeatsOf(
-  { requests, regions }: Traffic,
+  { requests, regions, shards }: Traffic,
   measured: readonly Measured[],
 ): Record<"requests" | keyof typeof BEAT, number> {
   const asked = hubsPerBeat(regions);
   const busySeconds = requests / Math.min(...measured.map(({ load }) => load.perRegion));
   const quietSeconds = Math.max(0, regions * MONTH_SECONDS - busySeconds);
-  const beats = asked === 0 || requests === 0 ? 0 : Math.round((quietSeconds * 1000) / HEARTBEAT_MILLIS);
+  const beatsIn = (seconds: number): number =>
+    asked === 0 || requests === 0 ? 0 : Math.round((seconds * 1000) / HEARTBEAT_MILLIS);
+  const beats = beatsIn(quietSeconds);
   return {
-    requests: beats * (1 + asked),
+    requests: beats * (1 + asked) + beatsIn(regions * MONTH_SECONDS) * shardsPerBeat(shards),
     rowsWritten: beats * BEAT.rowsWritten,
     activeSeconds: beats * BEAT.activeSeconds,
   };

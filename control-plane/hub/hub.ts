@@ -318,7 +318,7 @@ export class HubCore {
 
   /** The alarm fires: repairs hubs that lack events, renews a quiet hub's hearing, and logs changes that are due. */
   async alarm(): Promise<void> {
-    await Promise.all([this.#peers.alarm(), this.owedChanges.alarm()]);
+    await Promise.all([this.#peers.alarm(this.#ring.aimedShards), this.owedChanges.alarm()]);
   }
 
   async #decided(...events: readonly ControlEvent[]): Promise<HubState> {

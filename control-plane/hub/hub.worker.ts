@@ -8,7 +8,7 @@ import { askNode, type NodeMessage } from "../../config/node/ask-node.worker.ts"
 import type { Environment } from "../../config/node/environment.worker.ts";
 import { answerFacts } from "../../config/node/node-facts.worker.ts";
 import { NodeObject } from "../../config/node/node-object.worker.ts";
-import { configOf, nodesOf, parseObjectName } from "../../config/node/nodes.worker.ts";
+import { configOf, nodesOf, ownRegion, parseObjectName } from "../../config/node/nodes.worker.ts";
 import type { Node } from "../../config/node/ports.worker.ts";
 import { sha256 } from "../../config/runtime/digest.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
@@ -68,6 +68,8 @@ export class Hub extends NodeObject {
     const ask = async <T>(schema: z.ZodType<T>, node: Node, asked: HubCall): Promise<T> =>
       schema.parse(await askNode(node, { timeoutMillis: HUB_LIMITS.peerTimeoutMillis, ...asked, after }));
     const shard = (index: number): Node => nodes.shard(region, index);
+    const touch = (index: number): Promise<unknown> =>
+      askNode(shard(index), { path: "/time", timeoutMillis: HUB_LIMITS.applyTimeoutMillis, after });
     const name = ctx.id.name ?? "";
     const memory = memories.get(name) ?? {};
     memories.set(name, memory);
@@ -87,6 +89,7 @@ export class Hub extends NodeObject {
           return ask(answers.apply, shard(index), { path: "/apply", message, timeoutMillis: patience });
         },
         dryRun: (index, message) => ask(answers.dryRun, shard(index), { path: "/dry-run", message }),
+        touch: ownRegion(env) === undefined ? touch : undefined,
       },
       counts: () => readCounts(env, after),
       countsLate: countsLateIn(env),

@@ -37,6 +37,8 @@ export interface PeerPort {
 export interface ShardPort {
   apply(index: number, request: ApplyRequest): Promise<ApplyResponse>;
   dryRun(index: number, request: DryRunRequest): Promise<DryRunResponse>;
+  /** Keeps a shard's isolate from ending. Absent in the local run, where none ends. */
+  readonly touch?: ((index: number) => Promise<unknown>) | undefined;
 }
 
 /** A message for the hub's operator. */
@@ -83,6 +85,8 @@ export interface HubMemory {
   leases?: { readonly until: EpochMillis; readonly noted: string };
   /** The same for long leases. */
   longLeases?: { readonly permits: readonly LongLeasePermits[]; readonly noted: string; readonly notedUntil: number };
+  /** When the heartbeat last touched the shards; before that, when the first visitor came. */
+  touchedAt?: EpochMillis;
 }
 
 export interface HubPorts {

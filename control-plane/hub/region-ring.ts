@@ -130,6 +130,11 @@ export class RingKeeper {
     return state;
   }
 
+  /** How many shards the region has once its ring has changed as decided. */
+  get aimedShards(): number {
+    return aimOf(this.#context.setup, this.#context.decision()).weights.length;
+  }
+
   /** How many shards of the region may have stored responses. */
   get shards(): number {
     return Math.max(weightsOf(this.#context.setup.shards).length, this.state?.shards ?? 0);

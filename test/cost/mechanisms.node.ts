@@ -4,7 +4,7 @@
 // Two mechanisms have no situation: gossip to a random few needs 18 regions, and test/releases/ has old releases' nodes.
 
 import { KiB, MiB } from "../../config/runtime/units.ts";
-import { objectsOf } from "../bench/log/isolates.node.ts";
+import { objectsOf, withoutTouches } from "../bench/log/isolates.node.ts";
 import { fetchFields, navigationFields, subresourceFields, withCookie } from "../fixtures/browser-fields.ts";
 import { type Day, type DayResult, meridian, playDay } from "./bad-day.node.ts";
 import type { StartIsolate } from "./isolate.node.ts";
@@ -70,7 +70,7 @@ export const MECHANISMS: readonly Mechanism[] = [
     counts: "the number of origin requests",
     atMost: 16,
     async play(script) {
-      const site = await siteOf(endingIsolates(script));
+      const site = await siteOf(withoutTouches(endingIsolates(script)));
       const view = (round: number, paths: string) =>
         visits(site, 8, (one) => site.visit(`/${paths}/${one}`, { ...IMAGE, isolate: round }));
       // These use up the fills that a new shard sends early.
@@ -99,6 +99,20 @@ export const MECHANISMS: readonly Mechanism[] = [
     counts: "the wait",
     atMost: 50,
     play: (script) => waitAfterPause(script, 10 * MINUTE),
+  },
+  {
+    name: "shards that stay started",
+    mutant: "shards-untouched",
+    situation: "an object takes 111 ms to start, and eight cached images are requested after five idle minutes",
+    counts: "the longest wait",
+    atMost: 50,
+    async play(script) {
+      const site = await siteOf(endingIsolates(script, 111));
+      const paths = Array.from({ length: 8 }, (_, one) => `/${one}`);
+      await store(site, paths, IMAGE);
+      await site.pass(5 * MINUTE);
+      return longestWait(await visits(site, paths.length, (one) => site.visit(`/${one}`, { ...IMAGE, isolate: 1 })));
+    },
   },
   {
     name: "hot-key replicas",
@@ -476,8 +490,8 @@ function limitShards(site: SlowSite, perSecond: number): void {
 }
 
 /** The script on a platform that ends an object's isolate after two idle minutes. */
-function endingIsolates(script: StartIsolate): StartIsolate {
-  const lifetimes = { shardMillis: 2 * MINUTE, hubMillis: 2 * MINUTE, edgeMillis: 2 * MINUTE, startMillis: 0 };
+function endingIsolates(script: StartIsolate, startMillis = 0): StartIsolate {
+  const lifetimes = { shardMillis: 2 * MINUTE, hubMillis: 2 * MINUTE, edgeMillis: 2 * MINUTE, startMillis };
   return (around) => ({
     ...objectsOf(script, lifetimes, () => around.fetch)(around),
     serve: script(around).serve,
@@ -485,7 +499,7 @@ function endingIsolates(script: StartIsolate): StartIsolate {
 }
 
 async function waitAfterPause(script: StartIsolate, pause: number): Promise<number> {
-  const site = await siteOf(endingIsolates(script));
+  const site = await siteOf(withoutTouches(endingIsolates(script)));
   await store(site, ["/page"], { from: "NRT" });
   await site.pass(pause);
   return longestWait(await visits(site, 1, () => site.visit("/page", { from: "NRT", isolate: 1 })));

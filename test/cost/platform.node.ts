@@ -81,7 +81,7 @@ function limitedTo(connections: number): Connect {
 }
 
 /** Requests to shards that are not for a client's response. */
-const KIND_OF_PATH: Readonly<Record<string, Kind>> = { "/counts": "meter", "/lease": "lease" };
+const KIND_OF_PATH: Readonly<Record<string, Kind>> = { "/counts": "meter", "/lease": "lease", "/time": "touch" };
 
 const CLASSES = { shard: "Shard", hub: "Hub", meter: "Meter" } as const;
 

@@ -1,10 +1,11 @@
 // What the visitors of a quiet site wait for, with the deployed script on virtual time. It has five regions of four
-// shards, each in its own isolate, and the origin is in Virginia. Isolates end after two idle minutes.
+// shards, each in its own isolate, and the origin is in Virginia. Isolates end after two idle minutes, and by default
+// the heartbeat does not keep those of shards.
 
 import { describe, expect, test } from "vitest";
 import { BEAT } from "../../control-plane/cost/bill.ts";
-import { HEARTBEAT_MILLIS, hubsPerBeat } from "../../control-plane/hub/peers/heartbeat.ts";
-import { objectsOf } from "../bench/log/isolates.node.ts";
+import { HEARTBEAT_MILLIS, hubsPerBeat, shardsPerBeat } from "../../control-plane/hub/peers/heartbeat.ts";
+import { objectsOf, withoutTouches } from "../bench/log/isolates.node.ts";
 import { tripBetween } from "../bench/log/places.ts";
 import { navigationFields, subresourceFields } from "../fixtures/browser-fields.ts";
 import { Chances } from "../sim/chance.ts";
@@ -22,7 +23,7 @@ const STYLE = { fields: subresourceFields("style", 0) };
 const script = await scriptOf();
 
 /** A deployment whose regions have all had a visitor. A POST changes its page. */
-async function quietSite(maxAge = 86_400) {
+async function quietSite(maxAge = 86_400, wrap = withoutTouches) {
   const [time, usage, chances] = [new VirtualTime(), new Usage(), new Chances(1)];
   const [versions, fetched] = [new Map(), []];
   const fetchFrom =
@@ -45,7 +46,8 @@ async function quietSite(maxAge = 86_400) {
     regions: Object.fromEntries(Object.keys(REGIONS).map((region) => [region, {}])),
     routes: [{ name: "all", origin: "site", compress: "off" }],
   };
-  const platform = new Platform({ time, usage, chances, config, start: objectsOf(script, LIFETIMES, fetchFrom) });
+  const start = wrap(objectsOf(script, LIFETIMES, fetchFrom));
+  const platform = new Platform({ time, usage, chances, config, start });
   const pass = (duration) => time.run(time.now + duration);
   const edgeIn = (colo) => ({
     colo,
@@ -102,13 +104,14 @@ describe("a stylesheet that is requested every ten minutes", () => {
 });
 
 test("the heartbeat causes what `meridian cost` counts for it", async () => {
-  const { platform, usage, pass } = await quietSite();
+  const { platform, usage, pass } = await quietSite(undefined, (start) => start);
   platform.bill();
   Object.assign(usage, new Usage());
   await pass(20 * HEARTBEAT_MILLIS);
   const beats = usage.requests.alarm;
   expect([beats, usage.requests.hub, usage.rowsWritten]).toEqual([100, 100 * hubsPerBeat(5), 100 * BEAT.rowsWritten]);
-  expect(usage.activeMillis.hub / 1_000 / beats).toBeCloseTo(BEAT.activeSeconds, 1);
+  expect([usage.requests.touch, usage.requests.meter]).toEqual([100 * shardsPerBeat(4), 0]);
+  expect((usage.activeMillis.hub + usage.activeMillis.shard) / 1_000 / beats).toBeCloseTo(BEAT.activeSeconds, 1);
 });
 
 describe("a POST from Sydney", () => {

@@ -2,9 +2,9 @@
 
 /**
  * The kinds of requests to objects. A shield is a shard that another shard asks; a lease is one that an edge renews
- * while its copies answer.
+ * while its copies answer; a touch is the heartbeat's request to a shard.
  */
-export const KINDS = ["shard", "lease", "shield", "hub", "meter", "alarm"] as const;
+export const KINDS = ["shard", "lease", "shield", "hub", "meter", "alarm", "touch"] as const;
 export type Kind = (typeof KINDS)[number];
 
 export class Usage {
@@ -13,7 +13,7 @@ export class Usage {
   edgeHits = 0;
   /** Those of the requests to shards that were answered without a body, because the edge had it. */
   confirmations = 0;
-  readonly requests: Record<Kind, number> = { shard: 0, lease: 0, shield: 0, hub: 0, meter: 0, alarm: 0 };
+  readonly requests: Record<Kind, number> = { shard: 0, lease: 0, shield: 0, hub: 0, meter: 0, alarm: 0, touch: 0 };
   /** Requests of Workers and objects to others and to origins. */
   subrequests = 0;
   /** Milliseconds for which objects were active, or kept from hibernating, by kind. */

@@ -1774,6 +1774,7 @@ export const SPEED_MUTANTS: readonly Mutation[] = [
   { name: "scouts-in-memory", change: { part: "condition", to: "false" } },
   { name: "no-provisional-leases", change: { part: "value", to: "$3" } },
   { name: "no-heartbeat", change: { part: "value", to: "$3" } },
+  { name: "shards-untouched", change: { part: "value", to: "0" } },
   { name: "no-replicas", change: { part: "value", to: "$3" } },
   { name: "no-standbys", change: { part: "value", to: "$3" } },
   { name: "never-unshielded", change: { part: "condition", to: "true" } },

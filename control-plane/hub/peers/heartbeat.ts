@@ -1,7 +1,8 @@
 // Keeps a quiet hub's hearing recent enough for provisional leases (lease-permission.ts). Without it, the first hit
 // after a pause would wait for hubs on other continents. While the region has had a visitor in the last day, the alarm
 // renews the hearing a minute after the last one, from the nearest hubs that suffice.
-// No guarantee depends on it: after a late or lost beat, the next visitor waits for the other hubs.
+// It also touches the region's shards, because the platform drops an object after 70 idle seconds or more.
+// No guarantee depends on it: after a late or lost beat, the next visitor waits for other hubs, or for a shard's start.
 // **Decided: it permits no full leases.** That would need five times as many beats, only for routes that do not serve
 // while cut off.
 
@@ -28,17 +29,23 @@ const LOGGED_VISITS = 144;
 /** How many other hubs one beat asks, if all answer. One or two regions need no heartbeat. */
 export const hubsPerBeat = (regions: number): number => quorumOf(regions) - 1;
 
+/** A region with more shards than the default is not quiet. */
+const MOST_TOUCHED_SHARDS = 4;
+
+/** How many of a region's shards one beat touches. */
+export const shardsPerBeat = (shards: number): number => (shards <= MOST_TOUCHED_SHARDS ? shards : 0);
+
 type Hearings = Pick<LeasePermission, "loggedAt" | "hearFrom">;
 
 export class Heartbeat {
   readonly #setup: HubSetup;
-  readonly #ports: Pick<HubPorts, "log" | "now">;
+  readonly #ports: HubPorts;
   readonly #hearings: Hearings;
   /** Zero if a beat would spare no visitor a wait. */
   readonly #lastsFor: Millis;
   #visitedAt: EpochMillis;
 
-  constructor(setup: HubSetup, ports: Pick<HubPorts, "log" | "now">, hearings: Hearings) {
+  constructor(setup: HubSetup, ports: HubPorts, hearings: Hearings) {
     const { regions, allWaitForServing = true, heartbeatFor = HEARTBEAT_FOR } = setup;
     this.#setup = setup;
     this.#ports = ports;
@@ -50,6 +57,7 @@ export class Heartbeat {
   /** A shard requests a lease. */
   visited(): void {
     const now = this.#ports.now();
+    if (this.#ports.shards.touch !== undefined) this.#ports.memory.touchedAt ??= now;
     if (this.#lastsFor === 0 || Math.abs(now - this.#visitedAt) < this.#lastsFor / LOGGED_VISITS) return;
     this.#ports.log.remember("visited", `${now}`);
     this.#visitedAt = now;
@@ -57,13 +65,31 @@ export class Heartbeat {
 
   /** When the next beat is due; undefined once the heartbeat has ended. A failed beat is not repeated early. */
   get nextAt(): EpochMillis | undefined {
+    const heardAt = this.#recentHearing ?? this.#ports.now();
+    // Visitors of one shard renew the hearing, which must not put off the touch of the others.
+    const lastAt = epochMillis(Math.min(heardAt, this.#ports.memory.touchedAt ?? heardAt));
     // mutant: no-heartbeat
-    return this.#isRunning ? addMillis(this.#recentHearing ?? this.#ports.now(), HEARTBEAT_MILLIS) : undefined;
+    return this.#isRunning ? addMillis(lastAt, HEARTBEAT_MILLIS) : undefined;
   }
 
-  /** The hub's alarm has fired, perhaps for other work. */
-  async beat(): Promise<void> {
-    if (this.#isRunning && this.#recentHearing === undefined) await this.#hearings.hearFrom(nearestFirst(this.#setup));
+  /** The hub's alarm has fired, perhaps for other work. The region now has this many `shards`. */
+  async beat(shards: number): Promise<void> {
+    if (!this.#isRunning) return;
+    const needsHearing = this.#recentHearing === undefined;
+    // After a touch with the hearing, one alarm serves both again.
+    if (needsHearing || !this.#isRecent(this.#ports.memory.touchedAt)) void this.#touch(shards);
+    if (needsHearing) await this.#hearings.hearFrom(nearestFirst(this.#setup));
+  }
+
+  /** One shard at a time, because a purge may need the hub's connections. */
+  async #touch(shards: number): Promise<void> {
+    const { touch } = this.#ports.shards;
+    if (touch === undefined) return;
+    this.#ports.memory.touchedAt = this.#ports.now();
+    // mutant: shards-untouched
+    const count = shardsPerBeat(shards);
+    // After a failure, the next beat tries again.
+    for (let index = 0; index < count; index++) await touch(index).catch(() => undefined);
   }
 
   get #isRunning(): boolean {
@@ -73,8 +99,13 @@ export class Heartbeat {
 
   /** The logged hearing, unless a beat is due. */
   get #recentHearing(): EpochMillis | undefined {
-    const [at, now] = [this.#hearings.loggedAt, this.#ports.now()];
-    return at !== undefined && at <= now && now - at < HEARTBEAT_MILLIS - EARLY_MILLIS ? at : undefined;
+    const { loggedAt } = this.#hearings;
+    return this.#isRecent(loggedAt) ? loggedAt : undefined;
+  }
+
+  #isRecent(at: EpochMillis | undefined): boolean {
+    const now = this.#ports.now();
+    return at !== undefined && at <= now && now - at < HEARTBEAT_MILLIS - EARLY_MILLIS;
   }
 }
 

@@ -204,10 +204,10 @@ export class Peers {
     this.#planBeat();
   }
 
-  /** The alarm fired. */
-  async alarm(): Promise<void> {
+  /** The alarm fired. The region now has this many `shards`. */
+  async alarm(shards: number): Promise<void> {
     this.#alarm.fired();
-    await Promise.all([this.#repair(), this.#heartbeat.beat()]);
+    await Promise.all([this.#repair(), this.#heartbeat.beat(shards)]);
     this.#planBeat();
   }
 

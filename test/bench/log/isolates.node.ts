@@ -88,3 +88,27 @@ export function objectsOf(script: StartIsolate, lifetimes: Lifetimes, fetchFrom:
     };
   };
 }
+
+/** Hides the heartbeat's touches from the shards of `start`, so that their isolates end without visitors. */
+export function withoutTouches(start: StartIsolate): StartIsolate {
+  return (around): Loaded => {
+    const loaded = start(around);
+    class Shard {
+      readonly #object: () => InstanceType<ObjectClass>;
+
+      constructor(ctx: object, env: object) {
+        let object: InstanceType<ObjectClass> | undefined;
+        this.#object = () => (object ??= new loaded.Shard(ctx, env));
+      }
+
+      async fetch(request: Request): Promise<Response> {
+        return new URL(request.url).pathname === "/time" ? Response.json({}) : this.#object().fetch(request);
+      }
+
+      async alarm(): Promise<void> {
+        await this.#object().alarm?.();
+      }
+    }
+    return { ...loaded, Shard };
+  };
+}

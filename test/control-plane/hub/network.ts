@@ -82,6 +82,8 @@ export class Network {
   readonly deployed = new Map<RegionId, Partial<HubSetup>>();
   /** Regions whose hubs are of a release without long leases, which drops claims. */
   readonly withoutClaims = new Set<RegionId>();
+  /** Takes the touches of shards by hubs that start from now on. */
+  touch: HubPorts["shards"]["touch"];
   /** Links that are cut, as "from>to". */
   readonly cut = new Set<string>();
   /** The clock error of each region, in milliseconds. */
@@ -257,6 +259,7 @@ export class Network {
         },
       },
       shards: {
+        touch: this.touch,
         apply: (index, request) =>
           new Promise((resolve, reject) => {
             const shard = site.shards.get(index) as FakeShard;

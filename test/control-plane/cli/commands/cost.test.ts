@@ -72,13 +72,14 @@ describe("a bill", () => {
     const objectRequests = (bill, regions) =>
       bill({ requests: 1, regions, shards: 1, hits: 1, shelfMiB: 0 }, free).items[2].amount;
     const minutes = 43_830;
-    expect([2, 3, 5].map((regions) => objectRequests(billOf, regions))).toEqual([1, 1 + 6 * minutes, 1 + 15 * minutes]);
-    expect(objectRequests(alwaysAwakeBill, 5)).toBe(1 + 15 * minutes);
+    expect([2, 3, 5].map((regions) => objectRequests(billOf, regions))).toEqual([1, 1 + 9 * minutes, 1 + 20 * minutes]);
+    expect(objectRequests(alwaysAwakeBill, 5)).toBe(1 + 20 * minutes);
   });
 
-  test("has no heartbeat beyond the measured ratios if regions are busy", () => {
+  test("adds only the touches of up to four shards to the measured ratios if regions are busy", () => {
     const traffic = { requests: 100e6, regions: 5, shards: 4, hits: 0.8, shelfMiB: 0 };
-    expect(tierUsageOf(traffic, MEASURED).objectRequests.heartbeats).toBe(0);
+    const heartbeats = (shards) => tierUsageOf({ ...traffic, shards }, MEASURED).objectRequests.heartbeats;
+    expect([4, 5].map(heartbeats)).toEqual([20 * 43_830, 0]);
   });
 
   test("has the list price of what goes beyond the plan", () => {

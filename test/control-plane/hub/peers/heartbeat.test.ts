@@ -9,8 +9,9 @@ const FIVE = ["wnam", "enam", "weur", "apac", "oc"];
 const MINUTE = 60_000;
 
 /** The hub of `weur` has just had a visitor. */
-async function visited(regions, deployed = {}) {
+async function visited(regions, deployed = {}, touch = async () => undefined) {
   const network = await met(regions);
+  network.touch = touch;
   network.deployed.set("weur", { heartbeatFor: HEARTBEAT_FOR, ...deployed });
   network.evict("weur");
   await network.sync("weur", 0);
@@ -116,4 +117,52 @@ test("an alarm that fires a moment early beats, and is not set for the same inst
   network.skew.set("weur", -5);
   await network.run(HEARTBEAT_MILLIS);
   expect(network.delivered.get("exchange")).toBe(1);
+});
+
+/** As `visited`, with the indexes of the shards that are touched. The first shard always fails. */
+async function touching(regions, deployed) {
+  const touched = [];
+  const network = await visited(regions, deployed, async (index) => {
+    touched.push(index);
+    if (index === 0) throw new Error("no answer");
+  });
+  return { network, touched };
+}
+
+test.each([
+  [THREE, 4, [0, 1, 2, 3]],
+  [THREE, [1, 2], [0, 1]],
+  [THREE, 5, []],
+  [["weur", "enam"], 4, []],
+])("among %j with shards: %j, each beat touches %j", async (regions, shards, each) => {
+  const { network, touched } = await touching(regions, { shards });
+  await network.run(2 * HEARTBEAT_MILLIS + 5_000);
+  expect(touched).toEqual([...each, ...each]);
+});
+
+test("a beat touches shards that were added at run time", async () => {
+  const { network, touched } = await touching(THREE);
+  const change = { v: 1, region: "weur", weights: [1, 1, 1], configured: [1, 1], by: "test" };
+  await network.finish(network.hub("weur").changeShards(change));
+  await network.run(HEARTBEAT_MILLIS + 5_000);
+  expect(touched).toEqual([0, 1, 2]);
+});
+
+test.each([
+  ["visitors of one shard", (network) => network.sync("weur", 0)],
+  ["alarms for other work", (network) => network.finish(network.hub("weur").alarm())],
+])("shards are touched once a minute despite %s", async (_, act) => {
+  const { network, touched } = await touching(THREE);
+  for (let step = 0; step < 13; step++) {
+    await network.run(25_000);
+    network.evict("weur");
+    await act(network);
+  }
+  expect(touched.filter((index) => index === 1)).toHaveLength(5);
+});
+
+test("no shard is touched after the heartbeat has ended", async () => {
+  const { network, touched } = await touching(THREE, { heartbeatFor: 1.5 * MINUTE });
+  await network.run(10 * MINUTE);
+  expect([touched, network.isIdle]).toEqual([[0, 1], true]);
 });

@@ -188,7 +188,7 @@ describe("a push", () => {
       events: [],
       more: false,
     });
-    await world.peers.alarm();
+    await world.peers.alarm(1);
     expect(world.peers.holds("enam", dot) && world.peers.holds("apac", dot)).toBe(true);
     expect(world.peers.isSilent("enam")).toBe(false);
   });
