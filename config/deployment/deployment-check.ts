@@ -4,8 +4,18 @@
 /** In a request, the id of a version of the script. In the response, a `DeploymentMatch`. */
 export const DEPLOYMENT_FIELD = "meridian-deployment";
 
-/** `unknown`: the script has no binding `VERSION`. */
-export type DeploymentMatch = "same" | "other" | "unknown";
+/**
+ * `same`: the edge and all hubs and shards have the version. `regions-behind`, `regions-silent`: the edge has it, but one
+ * of those has another, or does not answer. `unknown`: the script has no binding `VERSION`.
+ */
+export type DeploymentMatch = "same" | "regions-behind" | "regions-silent" | "other" | "unknown";
+
+/** A node's answer at `/deployment`. */
+export interface NodeDeployment {
+  readonly deployment: string;
+  /** From a shard: how many its region has, with those that were added at run time. */
+  readonly shards?: number;
+}
 
 /** The variable of a deployed version in which `deploy` records the digest of its `fetchOrigin`. */
 export const HOOK_VARIABLE = "MERIDIAN_FETCH_ORIGIN";

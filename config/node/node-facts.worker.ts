@@ -1,22 +1,28 @@
-// Determines a node's facts: answers `/facts` and `/time` for every Durable Object, and reports the isolate of the
+// Determines a node's facts: answers `/facts`, `/time` and `/deployment` for every Durable Object, and reports the isolate of the
 // caller. That takes tens of milliseconds of processor time and one request to the platform, so it happens only for
 // `GET /v1/diagnosis`.
 
+import { shortHash } from "../runtime/hash.ts";
 import type { After } from "../runtime/timers.ts";
 import { within } from "../runtime/timers.worker.ts";
 import { epochMillis, type Millis, millis } from "../runtime/units.ts";
 import { USER_AGENT } from "../runtime/user-agent.ts";
 import type { Environment } from "./environment.worker.ts";
 import type { NodeFacts, NodeTime } from "./node-facts.ts";
-import { configOf, ownRegion } from "./nodes.worker.ts";
+import { configOf, ownRegion, writtenConfigOf } from "./nodes.worker.ts";
 
 let isolate: string | undefined;
 
 /** A name for this isolate, which outlives its objects and ends with the process or the deployment. */
 export const isolateName = (): string => (isolate ??= crypto.randomUUID());
 
-/** The answer to a request for a node's facts or its time; undefined for any other path. */
+/** Identifies the version of the script and the configuration that this isolate runs. */
+export const deploymentOf = (env: Environment): string =>
+  `${env.VERSION?.id} ${shortHash(JSON.stringify(writtenConfigOf(env)))}`;
+
+/** The answer to a request for a node's facts, time or deployment; undefined for any other path. */
 export async function answerFacts(path: string, env: Environment, after: After): Promise<Response | undefined> {
+  if (path === "/deployment") return Response.json({ deployment: deploymentOf(env) });
   if (path === "/time") return Response.json({ now: epochMillis(Date.now()) } satisfies NodeTime);
   return path === "/facts" ? Response.json(await nodeFacts(env, after)) : undefined;
 }

@@ -7,6 +7,7 @@ import { sendOnward } from "../../origin/fetch.worker.ts";
 import { markedTarget, OWN_FETCH_FIELD } from "../../origin/own-host.worker.ts";
 import { problem } from "../http/problem.ts";
 import { headersOf } from "../tier/message.worker.ts";
+import { matchOfRegions } from "./regions-deployment.worker.ts";
 
 /** Whether a request claims to be Meridian's own. */
 export const isOwnRequest = ({ headers }: Request): boolean =>
@@ -16,7 +17,8 @@ export const isOwnRequest = ({ headers }: Request): boolean =>
 export async function answerOwnRequest(request: Request, env: Environment): Promise<Response> {
   if (!request.headers.has(OWN_FETCH_FIELD)) {
     const isSame = env.VERSION?.id === request.headers.get(DEPLOYMENT_FIELD);
-    const match: DeploymentMatch = env.VERSION === undefined ? "unknown" : isSame ? "same" : "other";
+    // Only a client that knows the version's id causes calls to the regions.
+    const match: DeploymentMatch = env.VERSION === undefined ? "unknown" : isSame ? await matchOfRegions(env) : "other";
     // An error that must not be stored: no cache in front may keep it as the page.
     return refuse(409, "deployment-check", "This request only asks which deployment answers.", [
       DEPLOYMENT_FIELD,

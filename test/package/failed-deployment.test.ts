@@ -54,7 +54,7 @@ beforeAll(async () => {
 });
 beforeEach(() => {
   for (const list of [account.workers, account.routes, account.domains]) list.clear();
-  Object.assign(network, { server: "up", spreading: 0, beforeResponse: undefined });
+  Object.assign(network, { server: "up", objects: "idle", spreading: 0, beforeResponse: undefined });
   account.forbidden = undefined;
 });
 afterEach(() => expect([account.unknownCalls.splice(0), resolver.missing()]).toEqual([[], []]));
@@ -91,7 +91,6 @@ test.each([
 test.each([
   ["refusing", "Meridian does not reach the origin, or"],
   ["hanging", "Meridian does not reach the origin, or"],
-  ["forbidding", "with 200 before, and with 403"],
 ] as const)("a %s origin is found before the site is taken", async (server, cause) => {
   network.server = server;
   account.forbidden = /^(?:PUT|POST) .*\/routes$/;
@@ -103,12 +102,10 @@ test("a route that still spreads is given back if the origin refuses Meridian, a
   network.endLogin();
   Object.assign(network, { server: "forbidding", spreading: 2 });
   network.beforeResponse = ({ url, headers }) => {
-    // The rehearsal would find this origin.
-    if (url.includes(CONTROL) && !headers.has("meridian-deployment")) throw new Error("the control API fails");
     if (url.includes(SITE) && headers.has("meridian-deployment")) network.endLogin();
   };
   const { shown, code } = await atTerminal(shop, `env -u CLOUDFLARE_API_TOKEN ${DEPLOY}`);
-  expect(shown).toMatch(/Adding www.*with 200 before, and with 403.*the site is as before/s);
+  expect(shown).toMatch(/gives Meridian 403.*Adding www.*with 200 before, and with 403.*the site is as before/s);
   expect([code, network.spreading, await visit()]).toEqual([1, 0, [PAGE, "the server"]]);
 });
 
@@ -131,6 +128,17 @@ test("another project with the same name is refused, and the site returns from u
   expect([code, shown]).toEqual([0, expect.stringContaining("access rules")]);
   network.page = "edited meanwhile";
   expect(await visit()).toEqual([network.page, "the server"]);
+
+  // The site is taken only once the objects have restarted, which the file of an earlier `init` would defer.
+  shop.write("wrangler.toml", shop.read("wrangler.toml").replace('"immediate"', '"deferred", max_delay = 300'));
+  network.objects = "late";
+  const checked: string[] = [];
+  network.beforeResponse = ({ url, headers }) => {
+    if (!headers.has("meridian-deployment")) return;
+    checked.push(new URL(url).hostname);
+    network.objects = "busy";
+  };
   await shop.run(DEPLOY);
+  expect(checked.slice(0, 2)).toEqual([CONTROL, CONTROL]);
   expect(await visit()).toEqual([network.page, "Meridian"]);
 });

@@ -119,6 +119,11 @@ export async function pagesBefore(
 
 const wrong = (cause: string): HostVerdict => ({ kind: "wrong", cause, mayPass: true });
 const unverified = (cause: string): HostVerdict => ({ kind: "unverified", cause });
+const SILENT_REGION: HostVerdict = {
+  kind: "unverified",
+  cause: "a region does not say which version it runs: see npx meridian doctor",
+  mayPass: true,
+};
 
 /** The verdict on a target. A cause that may pass by itself is tried again, for `PROPAGATION_MILLIS`. */
 export async function verdictOn(
@@ -143,12 +148,17 @@ export async function verdictOn(
       : judge(answer, target, url, sought);
     if (verdict.kind === "reached")
       return target.role === "site" ? verdictOnPage(target.url, target.route, sought, { ...ports, ask }) : verdict;
+    // A lost region must neither hide a broken page, nor keep a route that may have to be given back.
+    if (verdict === SILENT_REGION && target.role === "site" && (sought.isTaking || now() >= until)) {
+      const ofPage = await verdictOnPage(target.url, target.route, sought, { ...ports, ask });
+      return ofPage.kind === "wrong" ? ofPage : verdict;
+    }
     if (isLost) failures += 1;
     if (!verdict.mayPass || failures === FAILED_TRIES || now() >= until || signal?.aborted) return verdict;
   }
 }
 
-/** The verdict on a site that has answered with the new version once. */
+/** The verdict on a site's first page, once the new version serves it. */
 async function verdictOnPage(
   url: string,
   route: PublicRoute,
@@ -179,6 +189,8 @@ function judge(answer: HostAnswer, { route }: HostTarget, url: URL, { hosts, wor
   const { status, fields } = answer;
   const match = fields[DEPLOYMENT_FIELD] as DeploymentMatch | undefined;
   if (match === "same") return { kind: "reached" };
+  if (match === "regions-behind") return wrong("Cloudflare has not yet restarted all regions with this version");
+  if (match === "regions-silent") return SILENT_REGION;
   if (match === "unknown") return unverified("Meridian answers, but wrangler.toml has no version_metadata binding");
   if (isChallenge((name) => fields[name]))
     return unverified("Cloudflare answers with a challenge, which only a browser passes");

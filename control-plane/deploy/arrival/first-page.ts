@@ -50,7 +50,7 @@ export const statusOf = (page: FirstPage | undefined): number | undefined =>
   page === undefined || page.isLoop || "fault" in page.answer ? undefined : page.answer.status;
 
 /** The cause for a page whose status has become an error. */
-export function describeChange(before: number, now: number): string {
+function describeChange(before: number, now: number): string {
   const advice = now < 500 ? ": check the origin's url and host, and that no firewall refuses Workers" : "";
   return `its first page answered with ${before} before, and with ${now} through this deployment${advice}`;
 }

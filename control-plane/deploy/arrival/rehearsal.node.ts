@@ -94,7 +94,8 @@ async function request(client: ApiClient, url: string, region: RegionId): Promis
     : { kind: "skipped", cause: clauseOf(failure) };
 }
 
-function resultOf(status: number, outcome: string): Rehearsed {
+/** What a prefetch's status and outcome say about the origin. */
+export function resultOf(status: number, outcome: string): Rehearsed {
   if (status === 502 || status === 504) return { kind: "no-origin", cause: `it answers with ${status}` };
   // A region that has just started may still be cut off.
   return outcome === "error"

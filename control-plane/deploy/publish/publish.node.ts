@@ -170,6 +170,8 @@ export async function publish(
   };
   const words = [
     ...wranglerOptions(settings),
+    // An earlier `init` wrote `deferred`, under which busy objects keep their code for 30 seconds and are then reset anyway.
+    "--durable-objects-code-update-mode=immediate",
     ...hooks.options,
     ...(controlHost === undefined ? [] : ["--var", `${RECORDED_CONTROL_VARIABLE}:${controlHost}`]),
     ...(controlHost === undefined || plan.held.length === 0 ? [] : runToken.options),

@@ -25,7 +25,7 @@ import {
   type SoughtDeployment,
 } from "../arrival/arrival.ts";
 import { type Arrivals, checkHosts, INTERRUPTED, type Output } from "../arrival/check-hosts.node.ts";
-import { describeChange, statusOf } from "../arrival/first-page.ts";
+import { statusOf } from "../arrival/first-page.ts";
 import type { Rehearsal } from "../arrival/rehearsal.node.ts";
 import type { RoutePlan } from "./route-plan.ts";
 
@@ -91,6 +91,7 @@ export async function takeSite(taking: Taking, ports: TakingPorts, output: Outpu
   const causes = new Set(rehearsed.flatMap(({ skipped }) => skipped ?? []));
   const unrehearsed = [...causes].map((cause) => `the rehearsal could not run (${cause})`);
 
+  for (const { warning } of rehearsed) if (warning !== undefined) output.err(`warning: ${warning}`);
   output.err(`Adding ${patternsOf(plan.held)}. Unless the check then passes, that is undone.`);
   const undo = (): Promise<string[]> => giveBack(taking, ports.portsFor().pause);
   try {
@@ -158,12 +159,12 @@ async function obstaclesTo(
   return [];
 }
 
-/** Has Meridian fetch a host's first page, and compares that with the page which visitors get now. */
+/** Has Meridian fetch a host's first page. That does not pass the zone's rules, so a worse status is only a warning. */
 async function rehearse(
   { name, url }: HostTarget,
   { config, settings, sought, rehearsal }: Taking,
   ports: ArrivalPorts,
-): Promise<{ readonly fault?: string; readonly skipped?: string }> {
+): Promise<{ readonly fault?: string; readonly warning?: string; readonly skipped?: string }> {
   const [region] = regionsOf(config);
   if (url === undefined || region === undefined) return {};
   if (rehearsal === undefined) return { skipped: whyNoApi(settings, config) };
@@ -174,14 +175,16 @@ async function rehearse(
   const isComparable = before !== undefined && before < 300 && !mayRedirect;
   const result = await patiently(
     () => rehearsal.request(url, region),
-    (one) => one.kind === "answered" && one.status < 400,
+    (one) => one.kind === "answered",
     ports,
   );
   if (result?.kind === "skipped") return { skipped: result.cause };
   if (result?.kind === "no-origin")
     return { fault: `${name}: Meridian does not reach the origin, or the origin fails (${result.cause}).` };
   const isWorse = result?.kind === "answered" && result.status >= 400 && isComparable;
-  return isWorse ? { fault: `${name}: ${describeChange(before, result.status)}.` } : {};
+  if (!isWorse) return {};
+  const change = `its first page answers with ${before}, but the origin gives Meridian ${result.status}`;
+  return { warning: `${name}: ${change}. A rule of the zone may explain that, so the check decides.` };
 }
 
 /** Removes the held routes, and says who serves their hosts now. */

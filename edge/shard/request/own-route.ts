@@ -1,22 +1,25 @@
 // Finds the route for a request from another node. Nodes send only a route's name, and during a deployment they have
 // different configurations for minutes. **Decided: each node applies its own.** If a new edge names the route `blog`,
-// which an old shard lacks, the shard uses the route that matches the URL. Residency is the exception: the regions that
-// the sender's route allows travel with the request.
+// which an old shard lacks, the shard uses the route that matches the URL. But it declines a request that it would send to
+// another origin than the edge. The regions that the sender's route allows travel with the request too.
 
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import { routeNamed } from "../../route/match-route.ts";
 import { chooseRoute } from "../../route/protected-route.ts";
 import type { TierRequest } from "../../tier/tier.ts";
 
-/** `request` with a route of this node's configuration; undefined if none matches, as for a new host. */
+/** `request` with a route of this node's configuration; undefined if none matches, or it has another origin. */
 export function underOwnRoute(config: Config, request: TierRequest): TierRequest | undefined {
   const { method, context } = request;
-  if (routeNamed(config, context.route) !== undefined) return request;
-  const route = ownRoute(config, context.content?.method ?? method, context.url);
-  return route && { ...request, context: { ...context, route: route.name } };
+  const named = routeNamed(config, context.route);
+  const route = named ?? ownRoute(config, context.content?.method ?? method, context.url);
+  if (route === undefined || route.origin !== (context.origin ?? route.origin)) return undefined;
+  return route === named ? request : { ...request, context: { ...context, route: route.name } };
 }
 
 function ownRoute(config: Config, method: string, url: string): Route | undefined {
+  // `keepsRoute` sends no URL.
+  if (url === "") return undefined;
   const { host, pathname: path } = new URL(url);
   const choice = chooseRoute(config.routes, { host, path, method }, config.strictPaths ? "strict" : "as-written");
   return choice.kind === "route" ? choice.route : undefined;

@@ -13,7 +13,12 @@ export interface ScriptVersion {
   readonly migration: string | undefined;
 }
 
-interface UploadMetadata {
+/** Cloudflare's documents, "Durable Objects code updates". `max_delay` is in seconds. */
+interface CodeUpdate {
+  readonly code_update_strategy?: { readonly mode: "immediate" | "deferred"; readonly max_delay?: number };
+}
+
+interface UploadMetadata extends CodeUpdate {
   readonly main_module: string;
   readonly compatibility_date?: string;
   readonly compatibility_flags?: string[];
@@ -28,6 +33,8 @@ interface StoredWorker {
   /** The latest first. */
   readonly deployments: ScriptVersion[];
   workersDev: boolean;
+  /** Until when objects that are never idle keep the code from before the latest deployment. */
+  deferredUntil?: number;
 }
 
 class ApiRefusal extends Error {
@@ -206,12 +213,12 @@ export class StandInAccount {
         return { deployments };
       }
       case "POST scripts/deployments": {
-        const { versions } = await json<{ versions: { version_id: string }[] }>();
+        const { versions, ...update } = await json<CodeUpdate & { versions: { version_id: string }[] }>();
         const version = worker.versions.find(({ id }) => id === versions[0]?.version_id);
         // Cloudflare's documents, "Rollbacks", give the rule and no code.
         if (version === undefined || version.migration !== live.migration)
           throw new ApiRefusal(0, "a migration lies between");
-        return { id: this.#deploy(name, version).id };
+        return { id: this.#deploy(name, version, update).id };
       }
       case "GET scripts/settings":
         return { bindings: live.metadata.bindings.filter(({ type }) => type !== "secret_text") };
@@ -274,8 +281,11 @@ export class StandInAccount {
     return version;
   }
 
-  #deploy(name: string, version: ScriptVersion): ScriptVersion {
-    this.workers.get(name)?.deployments.unshift(version);
+  #deploy(name: string, version: ScriptVersion, update: CodeUpdate = version.metadata): ScriptVersion {
+    const worker = this.workers.get(name) as StoredWorker;
+    const { mode, max_delay = 300 } = update.code_update_strategy ?? {};
+    worker.deferredUntil = mode === "immediate" ? 0 : Date.now() + max_delay * 1000;
+    worker.deployments.unshift(version);
     return version;
   }
 }

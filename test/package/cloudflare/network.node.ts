@@ -33,6 +33,11 @@ export class StandInNetwork {
   readonly atPort80: Readonly<Record<string, string>>[] = [];
   /** Whether objects keep their storage across versions, as on the platform. Otherwise each has an empty cache. */
   keepsStorage = false;
+  /**
+   * After a deployment, `busy` objects keep their code for as long as it defers their update (Cloudflare's documents,
+   * "Durable Objects code updates"). No time is documented for the restart itself: `late` ones wait until this changes.
+   */
+  objects: "idle" | "busy" | "late" = "idle";
   /** The page that the server has now. */
   page = PAGE;
   /** What a Worker's fetch of the server gets. Cloudflare answers a refused connection with 521 ("5xx errors"). */
@@ -155,21 +160,26 @@ export class StandInNetwork {
   async #runtimeOf(worker: string): Promise<Miniflare> {
     const version = this.account.live(worker) as ScriptVersion;
     const running = this.#runtimes.get(worker);
-    if (running?.id === version.id) return running.runtime;
+    const { deployments = [], deferredUntil = 0 } = this.account.workers.get(worker) ?? {};
+    const isBehind = this.objects === "late" || (this.objects === "busy" && Date.now() < deferredUntil);
+    const ofObjects = isBehind ? deployments[1] : undefined;
+    const id = `${version.id} ${ofObjects?.id}`;
+    if (running?.id === id) return running.runtime;
     // Two runtimes must not share the storage.
     const runtime = Promise.resolve(running?.runtime)
       .then((earlier) => earlier?.dispose())
-      .then(() => this.#run(worker, version));
-    this.#runtimes.set(worker, { id: version.id, runtime });
+      .then(() => this.#run(worker, version, ofObjects));
+    this.#runtimes.set(worker, { id, runtime });
     return runtime;
   }
 
-  #run(worker: string, version: ScriptVersion): Miniflare {
+  #run(worker: string, version: ScriptVersion, ofObjects: ScriptVersion | undefined): Miniflare {
     const { id, script, wasm, secrets, metadata } = version;
     const of = (kind: string) => metadata.bindings.filter(({ type }) => type === kind);
     return new Miniflare(
       convertV4MiniflareOptions({
         modules: [
+          ...(ofObjects === undefined ? [] : withObjectsOf(ofObjects)),
           { type: "ESModule", path: "worker.js", contents: script },
           ...Object.entries(wasm).map(([path, contents]) => ({ type: "CompiledWasm", path, contents })),
         ],
@@ -205,6 +215,21 @@ export class StandInNetwork {
       }),
     );
   }
+}
+
+/** The modules that put an earlier version's objects behind the edge in worker.js. */
+function withObjectsOf({ id, script }: ScriptVersion): { type: "ESModule"; path: string; contents: string }[] {
+  const entry = `import * as earlier from "./earlier.js";
+    export * from "./worker.js";
+    export { default } from "./worker.js";
+    const kept = (Class) => class extends Class {
+      constructor(ctx, env) { super(ctx, { ...env, VERSION: { id: "${id}" } }); }
+    };
+    export const Shard = kept(earlier.Shard), Hub = kept(earlier.Hub), Meter = kept(earlier.Meter);`;
+  return [
+    { type: "ESModule", path: "entry.js", contents: entry },
+    { type: "ESModule", path: "earlier.js", contents: script },
+  ];
 }
 
 /** The most specific pattern that matches a URL (Cloudflare's documents, "Routes", "Matching behavior"). */

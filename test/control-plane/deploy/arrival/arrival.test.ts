@@ -93,6 +93,16 @@ test("a new version is awaited, but not for ever, and not where waiting cannot h
   expect((await outcome([proxied(403, { "cf-mitigated": "challenge" })])).waited).toBe(0);
 });
 
+test("a page is judged only once the regions have the version, or one has stayed silent", async () => {
+  const behind = proxied(409, { "meridian-deployment": "regions-behind" });
+  const silent = proxied(409, { "meridian-deployment": "regions-silent" });
+  const broken = proxied(502, { "proxy-status": "meridian;error=dns_error" });
+  expect(await outcome([behind, silent, SAME])).toEqual({ said: "reached", waited: 2 * PROPAGATION_PAUSE_MILLIS });
+  expect((await outcome([behind], {}, broken)).said).toMatch(/^wrong: .*not yet restarted/);
+  expect((await outcome([silent])).said).toMatch(/^unverified: a region/);
+  expect((await outcome([silent], {}, broken)).said).toMatch(/^wrong: .*dns_error/);
+});
+
 test("each route is asked at a URL that it matches, and a wildcard for the hosts that are known", () => {
   const patterns = ["http://a.org/shop/*", "*b.org/*", "*.c.org/*", "*.d.org/*"];
   const routes = patterns.map((pattern) => ({ pattern, kind: "route" }) as const);

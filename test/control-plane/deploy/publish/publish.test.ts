@@ -189,7 +189,16 @@ describe("a first deployment", () => {
     ["the first page times out", { page: TIMEOUT }, "not for its first page"],
     ["the check times out", { check: TIMEOUT }, "it answered before"],
     ["the Worker throws", { page: answer(500) }, "with 200 before, and with 500"],
-    ["the rehearsal gets a 404", { rehearsed: { kind: "answered", status: 404 } }, "with 200 before, and with 404"],
+    [
+      "the rehearsal and the check get a 404",
+      { rehearsed: { kind: "answered", status: 404 }, page: ofOrigin(404) },
+      "with 200 before, and with 404",
+    ],
+    [
+      "the origin fails while a region is silent",
+      { check: answer(409, { "meridian-deployment": "regions-silent" }), page: NO_ORIGIN },
+      "connection_refused",
+    ],
     ["the origin refuses Meridian", { page: ofOrigin(403) }, "with 403.*firewall"],
     ["the origin's 404 is cached", { page: own(404, { "cache-status": "meridian-shard;hit" }) }, "with 404"],
     ["the origin asks Meridian to return later", { page: ofOrigin(503, { "retry-after": "9" }) }, "with 503"],
@@ -227,6 +236,17 @@ describe("a first deployment", () => {
 
   const missing = { kind: "answered", status: 404 } as const;
   const redirecting = { name: "all", origin: "site", actions: { redirect: { paths: [{ from: "/", to: "/en/" }] } } };
+
+  test("only warns of a status in the rehearsal that a rule of the zone keeps from visitors", async () => {
+    const { outcome, said } = await deployed({ rehearsed: missing });
+    expect([outcome, said]).toEqual(["done", expect.stringMatching(/warning: .*with 200, .* 404.*\nAdding www/)]);
+  });
+
+  test("does not take the server's redirect for Meridian's, although Meridian serves its target", async () => {
+    const earlier = ({ pathname }: URL) => (pathname === "/" ? answer(302, { location: "/en/" }) : answer(200));
+    const page = ({ pathname }: URL) => ofOrigin(pathname === "/" ? 500 : 200);
+    expect(await deployed({ spreading: 1, earlier, page })).toMatchObject({ outcome: "failed", hosts: [CONTROL] });
+  });
 
   test.each<[string, Situation]>([
     ["a redirect that sets a cookie", { page: own(302, { location: "/", "set-cookie": "a=1" }) }],

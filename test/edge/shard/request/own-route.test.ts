@@ -18,7 +18,7 @@ const checked = validate({
 if (checked.kind === "invalid") throw new Error("the test's configuration is invalid");
 const { config } = checked;
 
-const routeOf = (route: string, url: string): string | undefined =>
+const routeOf = (route: string, url: string, origin?: string): string | undefined =>
   underOwnRoute(config, {
     method: "GET",
     fields: new Fields(),
@@ -27,6 +27,7 @@ const routeOf = (route: string, url: string): string | undefined =>
       tier: "shard",
       url,
       route,
+      origin,
       passes: false,
       ring: "",
       vector: {},
@@ -49,4 +50,8 @@ test.each([
   ["a URL without a route cannot be handled", "new", "http://new.test/a", undefined],
 ])("%s", (_, route, url, expected) => {
   expect(routeOf(route, url)).toBe(expected);
+});
+
+test.each(["new", "pages"])("a request for the route %s is declined if its edge means another origin", (route) => {
+  expect(["shop", "blog"].map((origin) => routeOf(route, "http://site.test/a", origin))).toEqual(["pages", undefined]);
 });

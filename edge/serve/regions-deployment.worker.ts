@@ -1,0 +1,36 @@
+// Asks every hub and shard whether it runs this edge's deployment. The platform restarts them some time after the edges.
+// Until then a shard fetches from the earlier origins, and a hub names an applied version that the deployment replaces.
+
+import type { DeploymentMatch, NodeDeployment } from "../../config/deployment/deployment-check.ts";
+import { NODE_URL } from "../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { deploymentOf } from "../../config/node/node-facts.worker.ts";
+import { configOf, nodesOf } from "../../config/node/nodes.worker.ts";
+import type { Node } from "../../config/node/ports.worker.ts";
+import { after, within } from "../../config/runtime/timers.worker.ts";
+import { regionsOf } from "../../config/schema/places.ts";
+
+/** For each of two rounds. `deploy` waits 15 seconds for the answer. */
+const ANSWER_MILLIS = 6_000;
+
+/** Undefined if the node does not answer. Releases up to 0.17.0 lack the path. */
+const ask = (node: Node): Promise<Partial<NodeDeployment> | undefined> =>
+  within(after, ANSWER_MILLIS, async (signal) => {
+    const response = await node.fetch(`${NODE_URL}/deployment`, { signal });
+    if (response.ok) return response.json<NodeDeployment>();
+    await response.body?.cancel();
+    return response.status === 404 ? {} : undefined;
+  }).catch(() => undefined);
+
+/** How far the regions have followed this edge. Never rejects. */
+export async function matchOfRegions(env: Environment): Promise<DeploymentMatch> {
+  const [nodes, own] = [nodesOf(env), deploymentOf(env)];
+  const regions = regionsOf(configOf(env)).map(async (region) => {
+    const [hub, first] = await Promise.all([ask(nodes.hub(region)), ask(nodes.shard(region, 0))]);
+    const others = Array.from({ length: (first?.shards ?? 1) - 1 }, (_, index) => ask(nodes.shard(region, index + 1)));
+    return [hub, first, ...(await Promise.all(others))];
+  });
+  const answers = (await Promise.all(regions)).flat();
+  if (answers.some((answer) => answer !== undefined && answer.deployment !== own)) return "regions-behind";
+  return answers.includes(undefined) ? "regions-silent" : "same";
+}
