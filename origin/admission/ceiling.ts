@@ -122,9 +122,6 @@ export class Ceiling {
     const answers = this.#answers;
     answers.add(answer);
     this.#own.add(answer, { shownAbove, slowest: answers.slowest });
-    // A ceiling that only silence has caused ends with an answer in time.
-    const isCalm = answers.slowest <= this.#lateAbove && this.#queuedSince === undefined;
-    if (isCalm && this.#verdict !== "helps") this.#behindUntil = 0;
     if (took <= this.#lateAbove || answers.slowerThan(this.#lateAbove) < LATE.answers) return;
     if (took >= HARMLESS_MILLIS || this.isBehind(now)) this.#behindUntil = now + SILENCE_MILLIS;
     if (this.#verdict === "useless" && this.isBehind(now)) this.#verdict = "open";
