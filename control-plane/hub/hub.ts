@@ -142,6 +142,7 @@ export class HubCore {
         this.#applied.clear();
         this.#receipts.clear();
         this.owedChanges.restart();
+        this.rollout.start();
       },
       changed,
     };
@@ -164,6 +165,7 @@ export class HubCore {
     });
     this.#peers.plan();
     this.owedChanges = new OwedChanges(parts, (event) => this.#notifyShards([event]));
+    this.rollout.start();
   }
 
   /**

@@ -24,6 +24,7 @@ import { type Clock, MOST_DRIFT, mixed, type Plan, SAFETY_MILLIS, type Step } fr
 import { repeatedFills } from "./repeated-fills.ts";
 import { replicaPurges, replicaWrites } from "./replicas.ts";
 import { idle, ringChanges, unaware } from "./ring-changes.ts";
+import { rollbacks } from "./rollbacks.ts";
 import { fullGates, scarceConnections, withScarceConnections } from "./scarce-connections.ts";
 import { sharedLeases } from "./shared-leases.ts";
 import { apart, asks, BEGINS, FAR, inOrder, NEAR, NOTHING_HERE, purges, regionOf, several } from "./steps.ts";
@@ -94,6 +95,7 @@ export const FAMILIES = [
   "replica-purges",
   "replica-writes",
   "folded-tags",
+  "rollbacks",
 ] as const;
 
 /**
@@ -141,6 +143,7 @@ export const FAMILIES = [
  * `frequent-edits`, `webhooks`: purges overtake every fetch, or come before the origin has the change (edits.ts).
  * `typing`: saves share a purge, and their hub may restart before it (edits.ts).
  * `folded-tags`: shards fold a purge of a tag into its stem (folded-tags.ts).
+ * `rollbacks`: old and new hubs run side by side, and earlier files return (rollbacks.ts).
  */
 export type Family = (typeof FAMILIES)[number];
 
@@ -159,6 +162,7 @@ const AMONG_MIXED: Readonly<Record<number, Family>> = {
   28: "overload",
   30: "typing",
   32: "scarce-connections",
+  34: "rollbacks",
   36: "repeated-fills",
   38: "replica-purges",
   40: "replica-writes",
@@ -224,6 +228,7 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed" | "scarce-mixed">, Sit
   "frequent-edits": frequentEdits,
   webhooks,
   typing,
+  rollbacks,
   crowds,
   outages,
   customers,

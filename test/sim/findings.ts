@@ -22,7 +22,13 @@ type OfPurges =
   | "purge-forgotten";
 
 /** The hubs' logs contradict each other, or what has happened. */
-type OfLogs = "dot-used-twice" | "base-of-nothing" | "knows-what-is-not" | "logs-differ";
+type OfLogs =
+  | "dot-used-twice"
+  | "base-of-nothing"
+  | "knows-what-is-not"
+  | "logs-differ"
+  | "version-returned"
+  | "version-lost";
 
 /** A client gets a response that is not for its request, or a store gets one that it must not have. */
 type OfSharing =

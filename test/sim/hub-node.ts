@@ -122,6 +122,7 @@ export class HubNode {
   readonly #isolates: readonly HubMemory[] = [{}, {}];
   /** What the latest deploy that has reached this hub says about long leases. */
   #leases: { readonly seconds: number | undefined; readonly release?: "earlier" };
+  #files = "";
   #life: Life | undefined;
   #core: HubCore | undefined;
   #alarm: { readonly at: number; readonly off: () => void } | undefined;
@@ -168,6 +169,12 @@ export class HubNode {
     this.configure(this.regions);
   }
 
+  /** A deploy of the routes and origins with this name restarts the hub. */
+  deployFiles(files: string): void {
+    this.#files = files;
+    this.configure(this.regions);
+  }
+
   /** A message as this hub reads it. An earlier release drops the claims of long leases. */
   #read<Message extends { readonly claims?: unknown }>(message: Message): Message {
     return this.#leases.release === "earlier" ? { ...message, claims: undefined } : message;
@@ -179,7 +186,8 @@ export class HubNode {
     const life = new Life(region, `hub:${region}`);
     this.#life = life;
     const { logEvents, listedChanges, servesWhenCutOff, ringOverlap, heartbeatFor } = this.#around;
-    const common = { region, regions: this.regions, shards: this.#shards, servesWhenCutOff };
+    const usable = { compiled: this.#files, faultOf: () => undefined };
+    const common = { region, usable, regions: this.regions, shards: this.#shards, servesWhenCutOff };
     const place = ringOverlap === undefined ? common : { ...common, ringOverlap };
     const longLease = permittedLeaseOf([{ edgeLeaseSeconds: this.#leases.seconds }]);
     const logLimits = { events: logEvents, bytes: HUB_LIMITS.logBytes };

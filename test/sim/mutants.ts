@@ -55,6 +55,22 @@ export const MUTANTS: readonly Mutant[] = [
     caughtWithin: 200,
   },
   {
+    name: "replaced-versions-return",
+    breaks: "a rollback brings back the version that a deployment replaced",
+    check: "version-returned",
+    change: { part: "value", to: "false" },
+    caughtWithin: 30,
+    family: "rollbacks",
+  },
+  {
+    name: "every-start-is-a-deployment",
+    breaks: "a hub that restarts on old code ends a version of the new deployment",
+    check: "version-lost",
+    change: { part: "value", to: "true" },
+    caughtWithin: 30,
+    family: "rollbacks",
+  },
+  {
     name: "no-vector-to-the-shield",
     breaks: "a shield without a purge keeps returning the response that the purge invalidated",
     check: "gave-up-for-nothing",

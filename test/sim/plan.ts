@@ -135,6 +135,10 @@ export type Step = { readonly at: number } & (
    * knows nothing of long leases.
    */
   | { readonly kind: "deploy-lease"; readonly region: RegionId; readonly seconds: number; readonly release?: "earlier" }
+  /** A deploy reaches the region's hub. `files` names its routes and origins, and is empty at first. */
+  | { readonly kind: "deploy-files"; readonly region: RegionId; readonly files: string }
+  /** The region's hub must use the latest applied version, or else the deployed files. */
+  | { readonly kind: "expect-version"; readonly region: RegionId; readonly isApplied: boolean }
   /** The origin refuses connections. */
   | { readonly kind: "origin-fails"; readonly for: number }
   /** One server of an origin with replicas refuses reads. */

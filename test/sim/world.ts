@@ -6,7 +6,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { millis, seconds } from "../../config/runtime/units.ts";
-import type { VersionId } from "../../config/runtime/version.ts";
+import { COMPILED, type VersionId } from "../../config/runtime/version.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
@@ -382,6 +382,12 @@ class World {
       case "deploy":
         this.#deployed.set(step.region, configOf(this.#plan, step.ring));
         return;
+      case "deploy-files":
+        this.#region(step.region).hub.deployFiles(step.files);
+        return;
+      case "expect-version":
+        this.#expectVersion(step);
+        return;
       case "deploy-lease":
         this.#region(step.region).hub.deployLease(step);
         return;
@@ -442,6 +448,12 @@ class World {
     call(() => applyVersion(hub.core, compiled, { ...step, ...tried }));
     if (trial === undefined) return;
     this.#time.at(lasts, () => call(() => hub.core.rollout.endTrial({ by: "simulator", reason: "errors" })));
+  }
+
+  #expectVersion({ region, isApplied }: Extract<Step, { kind: "expect-version" }>): void {
+    const { own, versions } = this.#region(region).hub.core.rollout.state();
+    if (own.version === (isApplied ? versions[0]?.id : COMPILED)) return;
+    this.#findings.report(isApplied ? "version-lost" : "version-returned", `${region} uses ${own.version}`);
   }
 
   #planned = (region: RegionId): RegionPlan => this.#plan.regions.find((one) => one.region === region) as RegionPlan;

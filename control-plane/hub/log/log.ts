@@ -57,7 +57,7 @@ export interface Checkpoint extends Pick<LogBase, "standing" | "records"> {
  * (peers/lease-claims.ts)
  * - `purged`: how many entries the latest purges invalidated (receipts/purged-entry-counts.ts)
  * - `ring`: the region's ring (region-ring.ts)
- * - `version`, `trial`: the configuration that the region uses or tries (control-plane/hub/rollout/)
+ * - `deployed`, `version`, `trial`: the configuration that the region has, uses or tries (control-plane/hub/rollout/)
  */
 export type Remembered =
   | "joined"
@@ -74,6 +74,7 @@ export type Remembered =
   | "claimed"
   | "purged"
   | "ring"
+  | "deployed"
   | "version"
   | "trial";
 

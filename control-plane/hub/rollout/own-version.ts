@@ -66,6 +66,12 @@ interface UsedVersion {
 
 const COMPILED_ONLY: UsedVersion = { version: COMPILED, since: epochMillis(0) };
 
+/** The version that the hub took over last. */
+export function usedVersion(log: Pick<EventLog, "remembered">): UsedVersion {
+  const stored = log.remembered("version");
+  return stored === undefined ? COMPILED_ONLY : (JSON.parse(stored) as UsedVersion);
+}
+
 export class OwnVersionKeeper {
   readonly #context: OwnVersionContext;
   /** Validation delays leases, so each version in use is validated once. */
@@ -81,8 +87,7 @@ export class OwnVersionKeeper {
   state(decided: ActiveVersions, membership: MembershipState): OwnVersion {
     const { setup, ports } = this.#context;
     const wanted = versionIn(decided, setup.region);
-    const stored = ports.log.remembered("version");
-    const present = stored === undefined ? COMPILED_ONLY : (JSON.parse(stored) as UsedVersion);
+    const present = usedVersion(ports.log);
     const problem = wanted === present.version ? undefined : this.#faultOf(wanted, membership);
     const isChanged = wanted !== present.version && problem === undefined;
     const { version, since } = isChanged ? { version: wanted, since: ports.now() } : present;

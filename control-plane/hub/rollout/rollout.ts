@@ -3,6 +3,7 @@
 // ask it for something, so an idle hub does nothing: without requests there is nothing to judge.
 
 import { LIMITS } from "../../../config/limits.ts";
+import { storageFault } from "../../../config/runtime/storage-fault.ts";
 import {
   between,
   type EpochMillis,
@@ -40,6 +41,7 @@ import type {
   VersionSummary,
 } from "./messages.ts";
 import { type DecidedVersions, decidedVersions, OwnVersionKeeper } from "./own-version.ts";
+import { endReplacedVersions } from "./replaced-versions.ts";
 import {
   type CountsByRegion,
   countsOfTrial,
@@ -85,6 +87,18 @@ export class Rollout {
     this.#context = context;
     this.#own = new OwnVersionKeeper({ setup, ports, longLeases });
     this.#watch = new TrialWatch(ports);
+  }
+
+  /** The hub starts, or begins another log. */
+  start(): void {
+    const { setup, ports, ledger } = this.#context;
+    try {
+      const ends = endReplacedVersions(ledger, ports.log, setup.usable?.compiled ?? "");
+      if (ends.length > 0) void this.#context.logged(ends);
+    } catch (cause) {
+      // A hub with a full disk must still start. Its next start tries again.
+      if (storageFault(cause) === undefined) throw cause;
+    }
   }
 
   /** The version of each region, as shards must know it; undefined if all use the compiled one. */
@@ -202,9 +216,11 @@ export class Rollout {
     version: VersionId,
     how: Pick<ActivationEvent, "by" | "client" | "reason" | "trialSeconds" | "endsTrial">,
   ): ControlEvent {
-    const { ledger, setup } = this.#context;
+    const { ledger, setup, ports } = this.#context;
     const compiled = setup.usable?.compiled ?? "";
-    return ledger.appendDecision({ kind: "activation", region, version, compiled, ...how });
+    // Even by a slow clock, it comes after the last decision, and after an end of that one (replaced-versions.ts).
+    const at = epochMillis(Math.max(ports.now(), (activationsOf(ledger.membership).get(region)?.at ?? 0) + 2));
+    return ledger.append<ActivationEvent>({ kind: "activation", region, version, compiled, ...how }, at);
   }
 
   #stateOf(trial: Trial): TrialState {

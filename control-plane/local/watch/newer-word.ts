@@ -3,6 +3,7 @@
 
 import { COMPILED, SAVED_COMMENT } from "../../../config/runtime/version.ts";
 import type { ConfigState } from "../../api/rollout/schemas.ts";
+import { REPLACED_REASON } from "../../hub/rollout/replaced-versions.ts";
 
 export type AppliedVersion = ConfigState["versions"][number];
 type History = Pick<ConfigState, "version" | "versions" | "changes">;
@@ -35,5 +36,6 @@ export function holdingAtStart(
   if (state.version !== COMPILED) return appliedAfter(state, state.version, isSaved ? savedAt : 0);
   // The hubs void a version when a run starts with other routes, even if it was applied after those were saved.
   if (!isSaved || last.startedWith !== start.startedWith) return undefined;
-  return appliedAfter(state, state.changes.find(({ isTrial }) => !isTrial)?.version, savedAt);
+  const latest = state.changes.find(({ isTrial, reason }) => !isTrial && reason !== REPLACED_REASON);
+  return appliedAfter(state, latest?.version, savedAt);
 }

@@ -110,6 +110,73 @@ describe("a version", () => {
   });
 });
 
+describe("a version and a deployment", () => {
+  const FIRST = "compiled";
+  const FILES = ["0", "0", "0"];
+
+  /** Restarts hubs with these files. Nobody asks them anything. */
+  async function deploy(network: Network, compiled: string, regions = REGIONS): Promise<void> {
+    for (const region of regions) {
+      network.deployed.set(region, { usable: { compiled, faultOf: () => undefined } });
+      network.evict(region);
+    }
+    await network.run(1_000);
+  }
+
+  test.each([
+    ["version", {}],
+    ["trial", TRIAL],
+  ])("a replaced %s does not return, even to hubs that slept through the deployment", async (_, how) => {
+    const network = await joined();
+    await apply(network, how);
+    for (const files of ["b", "b", "c"]) await deploy(network, files, ["apac"]);
+    await deploy(network, FIRST);
+    expect(used(network)).toEqual(FILES);
+  });
+
+  test("unchanged files keep it, and so do the old hubs of a gradual deployment", async () => {
+    const network = await joined();
+    const id = await apply(network);
+    await deploy(network, FIRST);
+    for (const files of ["b", "b"]) await deploy(network, files, ["apac"]);
+    expect(used(network)).toEqual([id, id, "0"]);
+  });
+
+  test("a late end spares a version that was applied meanwhile, even by a slow clock", async () => {
+    const network = await joined();
+    const replaces = await apply(network);
+    await deploy(network, "b", ["weur"]);
+    network.kill("weur");
+    network.skew.set("apac", -60_000);
+    await apply(network, { replaces }, "apac");
+    const { settled: id } = network.hub("apac").rollout.state();
+    await deploy(network, FIRST);
+    await serve(network, 10_000);
+    expect(used(network)).toEqual([id, id, id]);
+  });
+
+  test.each([
+    ["other files end it in the log, for the way back", "b", false],
+    ["the same files keep it", FIRST, true],
+  ])("after a release that noted no deployments, %s", async (_, files, isKept) => {
+    const network = await joined();
+    const id = await apply(network);
+    const { log } = network.site("apac");
+    const remembered = log.remembered.bind(log);
+    log.remembered = (name) => (name === "deployed" ? undefined : remembered(name));
+    await deploy(network, files, ["apac"]);
+    expect(used(network)).toEqual(isKept ? [id, id, id] : FILES);
+  });
+
+  test("it also ends if such a release ran between two starts with the same files", async () => {
+    const network = await joined();
+    await apply(network);
+    network.site("enam").log.remember("deployed", JSON.stringify({ compiled: "b", replaced: [] }));
+    await deploy(network, "b", ["enam"]);
+    expect(used(network)).toEqual(FILES);
+  });
+});
+
 describe("a trial", () => {
   test("ends in its region alone if errors rise there", async () => {
     const network = await joined();
