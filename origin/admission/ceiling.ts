@@ -122,6 +122,9 @@ export class Ceiling {
     const answers = this.#answers;
     answers.add(answer);
     this.#own.add(answer, { shownAbove, slowest: answers.slowest });
+    // A ceiling that only silence has caused ends with an answer in time.
+    const isCalm = answers.slowest <= this.#lateAbove && this.#queuedSince === undefined;
+    if (isCalm && this.#verdict !== "helps") this.#behindUntil = 0;
     if (took <= this.#lateAbove || answers.slowerThan(this.#lateAbove) < LATE.answers) return;
     if (took >= HARMLESS_MILLIS || this.isBehind(now)) this.#behindUntil = now + SILENCE_MILLIS;
     if (this.#verdict === "useless" && this.isBehind(now)) this.#verdict = "open";
@@ -190,8 +193,7 @@ export class Ceiling {
     this.#trial = undefined;
     if (slowest > 0 && LATE.times * slowest < before) {
       this.#verdict = "helps";
-      // No ceiling can make the stay shorter than the trial's.
-      this.#own.millis = Math.max(Math.min(this.#own.millis, slowest), slowest / STAY.times);
+      this.#own.millis = Math.min(this.#own.millis, slowest);
       this.#behindUntil = now + SILENCE_MILLIS;
     } else if (this.#verdict === "helps") this.#verdict = "open";
     else if (isJoint) {

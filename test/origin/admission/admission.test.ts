@@ -111,13 +111,17 @@ test("a few slow pages of a quiet site hold back no others", async () => {
   expect(site.sent()).toHaveLength(15);
 });
 
-test("pages that a much later one has overtaken keep no place", async () => {
+test.each([
+  ["ends the ceiling that silence has caused", 0, 10, 35],
+  ["frees the places of the pages that it has overtaken", 2, 0, 27],
+])("a prompt answer %s", async (_, before, after, count) => {
   const site = siteWith();
   await site.burst(24, "/shop/reports");
   await site.world.advance(6_000);
-  await site.burst(3, "/shop/news");
+  await site.burst(1 + before, "/shop/news");
   await site.answer(24);
-  expect(site.sent()).toHaveLength(27);
+  await site.burst(after, "/shop");
+  expect(site.sent()).toHaveLength(count);
 });
 
 test.each([
