@@ -252,6 +252,37 @@ describe("purges", () => {
     expect(await Promise.all(waiting.map(async (answer) => textOf(await answer)))).toEqual(["new", "new"]);
   });
 
+  test.each(["has ended", "is still under way"])(
+    "a request joins the fetch after an overtaken 304, although a flight between two purges %s",
+    async (state) => {
+      const world = new ShardWorld();
+      const fields = { "cache-control": "max-age=1, stale-while-revalidate=60", etag: '"1"' };
+      const first = world.send("/a");
+      (await world.only()).answer(200, fields, "old");
+      await first;
+      await world.pass(2_000);
+      await world.send("/a");
+      const slow = await world.only();
+      world.purge(URL_A, "soft");
+      world.push();
+      await world.send("/a");
+      const between = await world.only();
+      if (state === "has ended") between.answer(304, fields);
+      await world.settle();
+      world.purge(URL_A);
+      world.push();
+      slow.answer(304, fields);
+      const repetition = await world.only();
+
+      const late = world.send("/a");
+      if (state !== "has ended") between.answer(304, fields);
+      await world.settle();
+      expect(world.asked).toHaveLength(0);
+      repetition.answer(200, FRESH, "new");
+      expect(await textOf(await late)).toBe("new");
+    },
+  );
+
   test("a 304 does not revive a body that a purge has invalidated in the meantime", async () => {
     const world = new ShardWorld();
     const first = world.send("/a");
