@@ -44,7 +44,7 @@ export const HELP = `Usage: npm run bench -- log FILE [options]
 
   FILE               an access log in the common or combined format, plain or gzipped
   --ttl SECONDS      the lifetime of every 200 and 301 (default ${OPTIONS.ttl.default}); for the wait, files live for a day at least
-  --idle SECONDS     a shard loses its isolate after such a pause, and keeps only its disk
+  --idle SECONDS     a shard loses its isolate after such a pause, and keeps only its disk; the heartbeat comes every 60
                      (default: never for the load; ${IDLE_SECONDS.object} for the wait, where hubs lose theirs too)
   --first N          replay only the file's first N requests (default ${OPTIONS.first.default})
   --only load|wait   print only the origin's load, or only the visitors' wait
