@@ -15,11 +15,13 @@ import { answerFilm } from "../../fixtures/film-origin.node.ts";
 import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
 
 export interface Isolate {
+  /** The `Host` that `get` sends. */
+  readonly host: string;
   /** Sends requests for these paths, a few at a time, and returns how many had the status 200. */
   get(paths: readonly string[], onBytes?: (count: number) => void): Promise<number>;
   post(path: string, body: unknown): Promise<number>;
   /** Sends requests and reads only the beginning of their responses. Resolves when all have begun. */
-  leaveOpen(paths: readonly string[], fields?: string): Promise<unknown>;
+  leaveOpen(paths: readonly string[], fields?: string, host?: string): Promise<unknown>;
   /** Closes the connections of those requests. */
   closeOpen(): void;
   /** Bytes that requests in progress hold, as the isolate counts them. */
@@ -139,6 +141,7 @@ export async function startIsolate(shards: number): Promise<Isolate> {
     for (const socket of open.splice(0)) socket.resetAndDestroy();
   };
   return {
+    host: `127.0.0.1:${port}`,
     closeOpen,
     flightBytes,
     async get(paths, onBytes) {
@@ -150,12 +153,12 @@ export async function startIsolate(shards: number): Promise<Isolate> {
       await answer.body.text();
       return answer.statusCode;
     },
-    leaveOpen: (paths, fields = "") =>
+    leaveOpen: (paths, fields = "", host = "site.test") =>
       Promise.all(
         paths.map((path) => {
           const socket = connect(port, "127.0.0.1");
           socket.on("error", () => undefined);
-          socket.write(`GET ${path} HTTP/1.1\r\nHost: site.test\r\n${fields}\r\n`);
+          socket.write(`GET ${path} HTTP/1.1\r\nHost: ${host}\r\n${fields}\r\n`);
           open.push(socket);
           return new Promise<void>((resolve) => socket.once("readable", resolve));
         }),
