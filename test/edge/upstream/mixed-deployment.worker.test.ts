@@ -1,0 +1,63 @@
+// A new edge among objects that have not restarted yet.
+
+import { expect, test } from "vitest";
+import type { Environment } from "../../../config/node/environment.worker.ts";
+import { deploymentOf } from "../../../config/node/node-facts.worker.ts";
+import { after } from "../../../config/runtime/timers.worker.ts";
+import { compiledText } from "../../../config/version/compiled.ts";
+import { Fields } from "../../../edge/http/fields.ts";
+import { edgeTally } from "../../../edge/observe/tally.worker.ts";
+import { matchOfRegions } from "../../../edge/serve/regions-deployment.worker.ts";
+import { CONTEXT_FIELD, OTHER_RELEASE_STATUS, type RequestContext } from "../../../edge/tier/wire.ts";
+import { askShard } from "../../../edge/upstream/ask-shard.worker.ts";
+
+const MERIDIAN_CONFIG = compiledText({
+  origins: { site: { url: "https://site.test" }, blog: { url: "https://blog.test" } },
+  regions: { weur: { shards: 1 }, enam: { shards: 1 } },
+  routes: [
+    { name: "blog", origin: "blog", match: { paths: ["/blog/*"] } },
+    { name: "all", origin: "site" },
+  ],
+});
+
+function withObjects(answer: (name: string, request: Request) => Response): Environment {
+  const objects = {
+    getByName: (name: string) => ({
+      fetch: async (url: string, init: RequestInit) => answer(name, new Request(url, init)),
+    }),
+  };
+  return { MERIDIAN_CONFIG, VERSION: { id: "new" }, SHARD: objects, HUB: objects } as unknown as Environment;
+}
+
+test.each([
+  ["all", ["all"]],
+  ["blog", []],
+])("of a request for the route %s, a shard of 0.17.0 without the blog handles %j", async (route, expected) => {
+  const handled: string[] = [];
+  const env = withObjects((_, { url, headers }) => {
+    const context = JSON.parse(headers.get(CONTEXT_FIELD) ?? "") as RequestContext;
+    if (context.v !== 1) return new Response(null, { status: OTHER_RELEASE_STATUS });
+    if (context.route !== "all") new URL(context.url);
+    if (url.endsWith("/request")) handled.push(context.route);
+    return Response.json([]);
+  });
+  const context = { v: 1, route, url: "https://a.test/", budgetMillis: 60_000 } as RequestContext;
+  const request = { method: "GET", fields: new Fields(), context };
+  await askShard(env, { region: "weur", shard: 0 }, request, { tally: edgeTally("weur"), after });
+  expect(handled).toEqual(expected);
+});
+
+test.each([
+  ["no node", 200, "same"],
+  ["hub:enam", 200, "regions-behind"],
+  ["shard:enam:2", 200, "regions-behind"],
+  ["shard:weur:0", 404, "regions-behind"],
+  ["shard:weur:1", 500, "regions-silent"],
+])("if %s answers %i without the new version, the check gets %s", async (node, status, match) => {
+  const env: Environment = withObjects((name) =>
+    name === node
+      ? Response.json({ deployment: "old" }, { status })
+      : Response.json({ deployment: deploymentOf(env), shards: 3 }),
+  );
+  expect(await matchOfRegions(env)).toBe(match);
+});
