@@ -45,9 +45,9 @@ export class Places {
     else if (!isInTrial) this.#forVisitors = Math.max(BESIDE_CRAWLERS, ceiling, slots.held(CRAWLERS));
   }
 
-  /** The shares that make up a request's place. */
+  /** The shares that make up a request's place. The queries of a page such as /search count as a folder. */
   sharesOf(kind: Kind, path: string): Share[] {
-    const [ofKind, ofFolder] = [counted(kind), counted(`${kind} in ${/^\/[^/?]*\//.exec(path) ?? "/"}`)];
+    const [ofKind, ofFolder] = [counted(kind), counted(`${kind} in ${/^\/[^/?]*[/?]/.exec(path) ?? "/"}`)];
     const held = (share: Share): number => this.#slots.held(share);
     const hasRoom = (): boolean => {
       if (held(ALL) < this.#ceiling || held(ofKind) === 0) return true;

@@ -70,6 +70,13 @@ test("a file, a checkout and another folder's page pass pages that wait", async 
   expect(site.sent().slice(6)).toEqual(["/news/today", "/shop/logo.png", "/shop/checkout"]);
 });
 
+test("a guest's page passes the searches that wait beside it", async () => {
+  const site = await behind();
+  await site.burst(30, "/search?q=");
+  await site.ask("/checkout");
+  expect(site.sent().slice(6)).toEqual(["/checkout"]);
+});
+
 test("downloads keep no place once they have begun", async () => {
   const site = await behind();
   await site.burst(60, "/download");
