@@ -9,7 +9,7 @@
 // But one odd response never ends caching. A trait stays cleared only until the page's content changes: `currency=EUR`
 // makes no difference while a product is sold out, but it does once the product has a price.
 
-import type { EpochMillis } from "../../config/runtime/units.ts";
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { isOriginError } from "../http/store.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import { verdictOf } from "./agreement.ts";
@@ -33,6 +33,8 @@ import type { VisitorFacts } from "./visitor.ts";
 
 /** The most visitors' responses that wait to be compared with a fill. So many clear a trait after a difference. */
 const MOST_SAMPLES = 10;
+/** How long fills pause after a second 429 without `Retry-After`. Most rate limits count by the minute. */
+const LIMITED_MILLIS = 60_000;
 
 export type Observation =
   /** The headers of a visitor's own response show that it is cacheable. `hasOnlyTag`: see suitability.ts. */
@@ -78,7 +80,7 @@ export type Observation =
     }
   /** A fill's response is unlike what visitors got. Without `outline`, it is private. */
   | { readonly kind: "fill-differs"; readonly outline?: ResponseOutline | undefined }
-  /** A fill has got an error. For a 429, with the end of its `Retry-After`. */
+  /** A fill has got an error. For a 429, with the end of its `Retry-After`, or else its own time. */
   | { readonly kind: "fill-fails"; readonly limitEndsAt?: EpochMillis | undefined }
   /** The cache that this one asks has stopped sending fills for this URL. */
   | { readonly kind: "refused"; readonly reason: Disagreement }
@@ -112,7 +114,7 @@ export function learn(known: Known, observation: Observation, now: EpochMillis):
     case "fill-differs":
       return withFills({ ...known, limitEndsAt: undefined }, afterDifferentFill(known, observation.outline));
     case "fill-fails":
-      return withFills({ ...known, limitEndsAt: observation.limitEndsAt }, afterFailedFill(fills));
+      return afterFailedFill({ ...known, limitEndsAt: observation.limitEndsAt }, now);
     case "refused":
       return "scout" in fills ? withFills(known, refused(fills.scout, observation.reason)) : known;
     case "saved":
@@ -150,7 +152,10 @@ function afterCacheable(known: Known, observed: Observed<"cacheable">, now: Epoc
     case "unknown":
       return withFills(counted, scouted);
     case "failing":
-      return withFills(counted, { ...scouted, hasFailed: true });
+      return withFills(
+        counted,
+        isPaused(known, now) ? refused(outline, "fill-fails") : { ...scouted, hasFailed: true },
+      );
     case "shared":
       return outline.isGuests && !(page && agrees(outline, page)) ? withFills(counted, scouted) : counted;
     case "scouted":
@@ -161,7 +166,7 @@ function afterCacheable(known: Known, observed: Observed<"cacheable">, now: Epoc
     case "doubted":
       return withFills(counted, afterSecondScout(fills, scouted, { isLikeGuest, hasOnlyTag }));
     case "refused":
-      if (known.limitEndsAt === undefined || now < known.limitEndsAt) return counted;
+      if (known.limitEndsAt === undefined || isPaused(known, now)) return counted;
       return { ...counted, fills: { ...scouted, hasFailed: true } };
   }
 }
@@ -299,13 +304,21 @@ function afterDifferentFill(known: Known, fill: ResponseOutline | undefined): Fi
   return fills.kind === "scouted" && isTranslated ? refused(scout, "fill-differs") : { kind: "doubted", scout, fill };
 }
 
-function afterFailedFill(fills: Fills): Fills {
-  if (fills.kind === "shared") return { kind: "failing" };
+const isPaused = ({ limitEndsAt }: Known, now: EpochMillis): boolean => limitEndsAt !== undefined && now < limitEndsAt;
+
+/** A failed fill is repeated once, unless its 429 has said how long to wait. */
+function afterFailedFill(known: Known, now: EpochMillis): Known {
+  const { fills } = known;
+  const limitEndsAt =
+    known.limitEndsAt === undefined || isPaused(known, now) ? known.limitEndsAt : epochMillis(now + LIMITED_MILLIS);
+  if (fills.kind === "refused") return { ...known, limitEndsAt };
+  if (fills.kind === "shared") return withFills(known, { kind: "failing" });
   // The origin is not refusing fills if it has failed the scout too.
-  if (fills.kind !== "scouted" || isOriginError(fills.scout.status)) return fills;
+  if (fills.kind !== "scouted" || isOriginError(fills.scout.status)) return known;
   // mutant: one-failed-fill-decides, with true
-  if (fills.hasFailed) return refused(fills.scout, "fill-fails");
-  return { ...fills, hasFailed: true };
+  if (fills.hasFailed || isPaused(known, now))
+    return withFills({ ...known, limitEndsAt }, refused(fills.scout, "fill-fails"));
+  return withFills(known, { ...fills, hasFailed: true });
 }
 
 /**

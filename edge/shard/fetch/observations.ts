@@ -36,8 +36,6 @@ import { senderOf } from "./selection.ts";
 const CLIENT_FAULTS: ReadonlySet<number> = new Set([400, 414, 431]);
 /** A response that takes this long may be a long poll. No request should wait for two of those in a row. */
 export const LONG_POLL_MILLIS = 2_000;
-/** How long fills pause after a 429 without `Retry-After`. Most rate limits count by the minute. */
-const LIMITED_MILLIS = 60_000;
 
 type Asked = Pick<ShardRequest, "visitor" | "policy">;
 
@@ -109,7 +107,7 @@ export function ofUnstoredFill(request: Asked, { answer, reason }: Unkept): Obse
 
 function limitEndOf({ status, fields, responseAt }: UpstreamAnswer): EpochMillis | undefined {
   if (status !== 429) return undefined;
-  return epochMillis(responseAt + (retryAfterOf(fields.get("retry-after") ?? null, responseAt) || LIMITED_MILLIS));
+  return epochMillis(responseAt + (retryAfterOf(fields.get("retry-after") ?? null, responseAt) || 0));
 }
 
 /** An error of a shield itself says nothing about a URL. */

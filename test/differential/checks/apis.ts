@@ -10,18 +10,12 @@ export function apiFaultsOf({ exchanges, arrivals }: Run, { kind, route }: Api):
   const reads = arrivals.filter(({ response }) => response.status === 200);
   const contents = new Set(reads.map(({ response }) => response.body)).size;
   const urls = new Set(exchanges.map(({ request }) => request.target)).size;
-  // A purge makes a URL new if it had hits (edge/sharing/known.ts).
-  const renewed = reads.filter(({ address, period }) => address === undefined && period !== exchanges.at(-1)?.period);
   const writes = exchanges.filter(({ request }) => request.method === "PUT").length;
   const excess = (what: string, { length }: readonly unknown[], allowed: number): string[] =>
     length <= allowed ? [] : [`${what} cost ${length} origin requests, but may cost ${allowed}`];
   const written = arrivals.filter(({ method }) => method === "PUT");
   return [
-    ...excess(
-      "all visits",
-      arrivals,
-      exchanges.length + 2 * (urls + new Set(renewed.map(({ target }) => target)).size),
-    ),
+    ...excess("all visits", arrivals, exchanges.length + 2 * urls),
     ...excess("writes", written, writes),
     ...(kind === "writes" || route === "keyed" ? excess("reads", reads, 2 * contents) : []),
   ];

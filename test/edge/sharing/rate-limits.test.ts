@@ -41,7 +41,12 @@ test.each<[string, (cdn: TwoTiers) => Promise<Got[]>]>([
   ["at one edge", (cdn) => atOnce(cdn, cdn.newEdge())],
 ])("of clients that ask %s, only one above its own limit gets a 429", async (_, ask) => {
   for (const greedy of [[], [CROWD[0]], [CROWD[1]]]) {
-    for (const refusal of [{}, { "cache-control": "no-store" }, { "cache-control": "public, max-age=600" }]) {
+    for (const refusal of [
+      {},
+      { "retry-after": "60" },
+      { "cache-control": "no-store" },
+      { "cache-control": "public, max-age=600" },
+    ]) {
       const cdn = await purged(new Set(["fills", ...greedy]), refusal);
       for (let round = 0; round < 2; round += 1)
         expect(refused(await ask(cdn)), JSON.stringify(refusal)).toEqual(greedy);
@@ -65,6 +70,17 @@ test.each([
   expect((await inTurn(cdn))[2].cache).toContain("shard;hit");
 });
 
+test.each([
+  [1, { "retry-after": "3600" }],
+  [2, {}],
+])("a known URL and a new one each cost %i fills that get a 429 with %j", async (fills, refusal) => {
+  const cdn = await purged(new Set(["fills"]), refusal);
+  for (const path of ["/a", "/new"]) {
+    for (const address of CROWD) await cdn.get(path, {}, "GET", { address });
+    expect(cdn.seen.splice(0), path).toHaveLength(CROWD.length + fills);
+  }
+});
+
 test("a region that has sent no fill itself names the cause, and gets hits again", async () => {
   const limited = new Set(["fills"]);
   const cdn = await purged(limited);
@@ -77,10 +93,13 @@ test("a region that has sent no fill itself names the cause, and gets hits again
   expect((await inTurn(cdn))[2].cache).toContain("shard;hit");
 });
 
-test("an origin that refuses everybody is spared the crowd", async () => {
-  const cdn = await purged(new Set(["fills", ...CROWD]));
-  for (const requests of [5, 2]) {
-    expect(refused(await atOnce(cdn))).toEqual(CROWD);
-    expect(cdn.seen.splice(0)).toHaveLength(requests);
-  }
-});
+test.each([{}, { "retry-after": "60" }])(
+  "an origin that refuses everybody with %j is spared the crowd",
+  async (refusal) => {
+    const cdn = await purged(new Set(["fills", ...CROWD]), refusal);
+    for (const requests of [5, 2]) {
+      expect(refused(await atOnce(cdn))).toEqual(CROWD);
+      expect(cdn.seen.splice(0)).toHaveLength(requests);
+    }
+  },
+);
