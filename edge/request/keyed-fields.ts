@@ -1,6 +1,8 @@
 // The request fields and cookies in a route's key. The key and the origin's request use the same values, so that
 // one determines the other. The key of a page also has its locale cookies (cookies.ts).
 
+import { sha256 } from "@noble/hashes/sha2.js";
+import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { Route } from "../../config/schema/schema.ts";
 import { hasOwnCredential, isOwnCredential } from "../http/credentials.ts";
 import type { Fields } from "../http/fields.ts";
@@ -8,7 +10,6 @@ import { candidateNames, normaliseSelecting } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { cookiesIn, cookiesOf } from "./cookies.ts";
 import { namesFile } from "./static-files.ts";
-import { tokenDigest } from "./token-digest.ts";
 
 /**
  * The value of a field that selects responses, in the spelling that the key, the variants and the origin share. For
@@ -29,6 +30,9 @@ export const keyHeaders = (fields: Fields, route: Route): readonly (string | nul
     const value = selectingValue(fields, name.toLowerCase()) ?? null;
     return value !== null && isToken(name) ? tokenDigest(value) : value;
   });
+
+/** Two tokens with one digest would read each other's responses, so the fast hash that places keys does not suffice. */
+const tokenDigest = (token: string): string => bytesToHex(sha256(utf8ToBytes(token)));
 
 const isToken = (name: string): boolean => name.toLowerCase() === "authorization";
 

@@ -1,10 +1,8 @@
 // Routes with Authorization in their key, in front of an API that refuses requests without a token.
 
-import { hash } from "node:crypto";
 import { describe, expect, test } from "vitest";
 import { Fields } from "../../../edge/http/fields.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
-import { tokenDigest } from "../../../edge/request/token-digest.ts";
 import { type Said, type Seen, TwoTiers } from "../../fixtures/two-tiers.ts";
 import { adviceOn, followed, printed } from "../advice/owner.ts";
 
@@ -19,11 +17,6 @@ const api =
 async function read(cdn: TwoTiers, token?: string): Promise<string> {
   return (await cdn.get("/a", { "user-agent": "app", ...(token && { authorization: `Bearer ${token}` }) })).text;
 }
-
-test("a token's digest is its SHA-256, at every length around a block's end", () => {
-  const tokens = Array.from({ length: 200 }, (_, length) => "Bearer é0".repeat(30).slice(0, length));
-  for (const token of [...tokens, "x".repeat(20_000)]) expect(tokenDigest(token)).toBe(hash("sha256", token));
-});
 
 test.each(["Authorization", "X-Api-Key"])("the advice for an origin that requires %s brings hits", async (name) => {
   async function visited(routes: object): Promise<TwoTiers> {
