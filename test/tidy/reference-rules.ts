@@ -11,7 +11,7 @@ const FOREIGN = /\b(?:DESIGN|INTERFACE|PLATFORM|FIELD|NEXT)(?:\.md\b|\s+section|
 
 /** Files that a user creates, or that a tool writes. */
 const NOT_OURS =
-  /^(?:my|your|their|example|other|sub|a|b|c|x|y|\d+|page|pages|index|app|site|report|urls|scopes|token|tokens|run|package-lock|tsconfig|openapi|receipt|keys|_payload|__data|x\.\w+|node|wrangler|meridian\.config(?=\.json)|sitemap\w*|style|main)\.\w+$|^(?:https?|node_modules|dist|\.meridian|\.wrangler)\b/;
+  /^(?:my|your|their|example|other|sub|a|b|c|x|y|\d+|page|pages|index|app|site|report|urls|scopes|token|tokens|run|package-lock|pnpm-workspace|tsconfig|openapi|receipt|keys|_payload|__data|x\.\w+|node|wrangler|meridian\.config(?=\.json)|sitemap\w*|style|main)\.\w+$|^(?:https?|node_modules|dist|\.meridian|\.wrangler)\b/;
 
 const LINK = /\[[^\]]*\]\(([^)\s]+)\)/g;
 
