@@ -17,7 +17,6 @@ import {
   FACTS_FIELD,
   FINDING_FIELD,
   type Finding,
-  ORIGIN_CHECKED_FORMAT,
   OTHER_RELEASE_STATUS,
   type RequestContext,
   type ResponseFacts,
@@ -61,12 +60,12 @@ export function headersOf(fields: Fields): Record<string, string> | Headers {
   return headers;
 }
 
-/** A request for a node's `/request`, with its context in the format `v`. */
-export function toNodeInit(request: TierRequest, v: number = 1): RequestInit {
+/** A request for a node's `/request`, with its context. */
+export function toNodeInit(request: TierRequest): RequestInit {
   return {
     // The platform sends no content with a GET.
     method: request.context.content?.method ?? request.method,
-    headers: withInternal(request.fields, CONTEXT_FIELD, v === 1 ? request.context : { ...request.context, v }),
+    headers: withInternal(request.fields, CONTEXT_FIELD, request.context),
     redirect: "manual",
     encodeResponseBody: "manual",
     body: (request.upload ?? request.content) as BodyInit | undefined,
@@ -74,10 +73,10 @@ export function toNodeInit(request: TierRequest, v: number = 1): RequestInit {
 }
 
 /** A report for a shard's `/learn`: its request, with the finding in a field. */
-export function toReportInit({ request, ...finding }: SharingReport, v?: number): RequestInit {
+export function toReportInit({ request, ...finding }: SharingReport): RequestInit {
   const fields = Fields.from(request.fields);
   fields.set(FINDING_FIELD, JSON.stringify(finding));
-  return toNodeInit({ ...request, fields }, v);
+  return toNodeInit({ ...request, fields });
 }
 
 /** Reverses `toReportInit`, for a request that `readTierRequest` has read. */
@@ -105,8 +104,7 @@ export async function readTierRequest(request: Request): Promise<TierRequest | u
   const received = Fields.from(request.headers);
   const text = received.get(CONTEXT_FIELD);
   if (text === undefined) return undefined;
-  const sent = JSON.parse(text) as { readonly v: number };
-  const context = (sent.v === ORIGIN_CHECKED_FORMAT ? { ...sent, v: 1 } : sent) as RequestContext;
+  const context = JSON.parse(text) as RequestContext;
   if (context.v !== 1) return undefined;
   const fields = received.only((name) => name !== CONTEXT_FIELD && name !== COUNTS_FIELD);
   if (context.content === undefined)

@@ -17,7 +17,6 @@ import { type ShardReply, type SharingReport, type TierRequest, timeOnTheWay } f
 import { type BehindResponse, OTHER_RELEASE_STATUS } from "../tier/wire.ts";
 import { factsFromReceiver, sentExactly } from "./exactness.ts";
 import { knownNodes } from "./known-nodes.worker.ts";
-import { formatFor, keepsRoute } from "./origin-guard.worker.ts";
 import { type NodeRequest, reach } from "./reach.worker.ts";
 
 /** How a request is sent. */
@@ -34,7 +33,6 @@ export async function askShard(
   shardId: ShardId,
   request: TierRequest,
   { tally, isForAll, ...waiting }: ShardCall,
-  format: number = formatFor(configOf(env), request.context),
 ): Promise<ShardReply> {
   const { region, shard } = shardId;
   const { budgetMillis, segment, demand } = request.context;
@@ -43,7 +41,7 @@ export async function askShard(
   // Each download waits for its segment before it requests another, and refusing one would waste all before it.
   const isContinued = segment !== undefined && demand?.waits !== false;
   if (!isContinued && !isForAll && !load.admits(requestAt)) return overloaded(request, tally);
-  const { init, arrived } = sendAlong(shardId, toNodeInit(sentExactly(request), format));
+  const { init, arrived } = sendAlong(shardId, toNodeInit(sentExactly(request)));
   const isAnswering = (): boolean => load.isAnswering(now());
   const call = { path: "/request", init, budgetMillis, isAnswering, ...waiting };
   const reached = await reach(() => nodesOf(env).shard(region, shard), call);
@@ -75,12 +73,7 @@ export async function askShard(
     return behind === undefined ? { kind: "refused" } : { kind: "behind", vector: behind.vector };
   }
   await response.body?.cancel();
-  if (response.status === OTHER_RELEASE_STATUS) {
-    const isRepeatable = format !== 1 && request.upload === undefined;
-    return isRepeatable && (await keepsRoute(nodesOf(env).shard(region, shard), request.context, waiting.after))
-      ? askShard(env, shardId, request, { tally, isForAll, ...waiting }, 1)
-      : { kind: "other-release" };
-  }
+  if (response.status === OTHER_RELEASE_STATUS) return { kind: "other-release" };
   if (response.status === STORAGE_FAILED_STATUS) return { kind: "lost", storage: true };
   return { kind: "refused" };
 }
@@ -92,8 +85,7 @@ export async function reportSharing(
   report: SharingReport,
   after: After,
 ): Promise<void> {
-  const init = toReportInit(report, formatFor(configOf(env), report.request.context));
-  const call = { path: "/learn", init, budgetMillis: SHARD_LIMITS.syncTimeoutMillis, after };
+  const call = { path: "/learn", init: toReportInit(report), budgetMillis: SHARD_LIMITS.syncTimeoutMillis, after };
   const reached = await reach(() => nodesOf(env).shard(region, shard), call);
   if (reached.kind === "response") await reached.response.body?.cancel();
 }

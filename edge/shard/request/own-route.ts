@@ -18,8 +18,6 @@ export function underOwnRoute(config: Config, request: TierRequest): TierRequest
 }
 
 function ownRoute(config: Config, method: string, url: string): Route | undefined {
-  // `keepsRoute` sends no URL.
-  if (url === "") return undefined;
   const { host, pathname: path } = new URL(url);
   const choice = chooseRoute(config.routes, { host, path, method }, config.strictPaths ? "strict" : "as-written");
   return choice.kind === "route" ? choice.route : undefined;

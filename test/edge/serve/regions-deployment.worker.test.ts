@@ -3,13 +3,8 @@
 import { expect, test } from "vitest";
 import type { Environment } from "../../../config/node/environment.worker.ts";
 import { deploymentOf } from "../../../config/node/node-facts.worker.ts";
-import { after } from "../../../config/runtime/timers.worker.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
-import { Fields } from "../../../edge/http/fields.ts";
-import { edgeTally } from "../../../edge/observe/tally.worker.ts";
 import { matchOfRegions } from "../../../edge/serve/regions-deployment.worker.ts";
-import { CONTEXT_FIELD, OTHER_RELEASE_STATUS, type RequestContext } from "../../../edge/tier/wire.ts";
-import { askShard } from "../../../edge/upstream/ask-shard.worker.ts";
 
 const MERIDIAN_CONFIG = compiledText({
   origins: { site: { url: "https://site.test" }, blog: { url: "https://blog.test" } },
@@ -28,24 +23,6 @@ function withObjects(answer: (name: string, request: Request) => Response): Envi
   };
   return { MERIDIAN_CONFIG, VERSION: { id: "new" }, SHARD: objects, HUB: objects } as unknown as Environment;
 }
-
-test.each([
-  ["all", ["all"]],
-  ["blog", []],
-])("of a request for the route %s, a shard of 0.17.0 without the blog handles %j", async (route, expected) => {
-  const handled: string[] = [];
-  const env = withObjects((_, { url, headers }) => {
-    const context = JSON.parse(headers.get(CONTEXT_FIELD) ?? "") as RequestContext;
-    if (context.v !== 1) return new Response(null, { status: OTHER_RELEASE_STATUS });
-    if (context.route !== "all") new URL(context.url);
-    if (url.endsWith("/request")) handled.push(context.route);
-    return Response.json([]);
-  });
-  const context = { v: 1, route, url: "https://a.test/", budgetMillis: 60_000 } as RequestContext;
-  const request = { method: "GET", fields: new Fields(), context };
-  await askShard(env, { region: "weur", shard: 0 }, request, { tally: edgeTally("weur"), after });
-  expect(handled).toEqual(expected);
-});
 
 test.each([
   ["no node", 200, "same"],
