@@ -64,7 +64,7 @@ test.each([1, 2, 3])("the most requested pages are counted within a tenth, with 
 
   const traffic = sumTraffic([sumTraffic([...quarters, ledger.stored().quarter as Quarter], now)], now);
   const { urls, total } = trafficAnswer(
-    { traffic, missing: [], purges: [], activations: [], sites: [] },
+    { traffic, regions: [], missing: [], purges: [], activations: [], sites: [] },
     READER,
     24,
     now,
