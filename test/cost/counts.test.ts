@@ -29,7 +29,7 @@ test.each([
   ["often", 40],
   ["rarely", 0.2],
 ])(
-  "every request is counted once when clients ask %s, and then no object is billed, and only hubs wake by themselves",
+  "every request is counted once when clients ask %s, and then only the heartbeat is billed, and only hubs wake by themselves",
   async (_, rate) => {
     const run = new Run({ start, isolates: 10 }, { regions: REGIONS, shards: 2, rate, hits: 0.5 });
     await run.clients(150);
@@ -39,7 +39,10 @@ test.each([
     run.forget();
     await run.pass(600_000);
     const { shard, hub, meter } = run.usage.activeMillis;
-    expect([shard, meter]).toEqual([0, 0]);
+    // Shards are awake only for the millisecond in which they answer the heartbeat, once a minute.
+    const { touch } = run.usage.requests;
+    expect(touch).toBeLessThanOrEqual(10 * 2 * REGIONS.length);
+    expect([shard, meter]).toEqual([touch, 0]);
     expect(hub).toBeLessThan(0.01 * 600_000);
     expect(await counted(run)).toBe(150);
   },
