@@ -55,7 +55,8 @@ export async function chooseServers(
       return {
         kind: "answer",
         status: 200,
-        fields: new Fields(),
+        // A shard is taken to get a cacheable response, and an edge a private one.
+        fields: Fields.from(shard ? [["cache-control", "max-age=60"]] : []),
         body: { kind: "none" },
         origin: servers[0],
         ...times,
