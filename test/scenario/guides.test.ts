@@ -140,7 +140,8 @@ describe("a configuration stores and shares what its page says", () => {
     ["images", "/a.jpg?w=1&q=2", "/a.jpg?q=2&x=3&w=1", {}, true],
     ["images", "/a.jpg?w=1", "/a.jpg?w=1", { accept: "image/avif" }, false],
     ["images", "/a.jpg?w=1", "/a.jpg?w=2", {}, false],
-    ["an-api", "/silent?a=1&b=2", "/silent?b=2&a=1", {}, true],
+    ["an-api", "/a?b=2", "/a?b=2", {}, true],
+    ["an-api", "/silent", "/silent", {}, false],
     ["an-api", "/me/a", "/me/a", { authorization: "Bearer a" }, false],
   ])("%s: after %s, %s with %j is from the cache: %s", async (guide, first, second, fields, shared) => {
     expect(await isShared(guide, first, second, fields)).toBe(shared);
