@@ -3,10 +3,12 @@
 import { hash } from "node:crypto";
 import { once } from "node:events";
 import type { ServerResponse } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
 import { brotliDecompressSync } from "node:zlib";
 import { afterEach, expect, test } from "vitest";
 import type { Explanation } from "../../config/runtime/explanation.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { LONG_POLL_MILLIS } from "../../edge/shard/fetch/observations.ts";
 import { SITE } from "./fixture/platform.node.ts";
 import { listen } from "./fixture/relay.node.ts";
 import { CACHEABLE, THREE_REGIONS, useSite } from "./fixture/site.node.ts";
@@ -218,4 +220,32 @@ test("after a restart, stored pages come from disk, and purged ones do not come 
   await platform.restart();
   expect(await textsOf("/kept")).toEqual(inAll("first"));
   expect(await textsOf("/purged")).toEqual(inAll("second"));
+});
+
+test("shards that tell each other of many long polls still reach their hub", async () => {
+  const { platform } = site;
+  const held: ServerResponse[] = [];
+  const answer = (response: ServerResponse) => response.writeHead(200, CACHEABLE).end("late");
+  const textsAt = (path: string) =>
+    Promise.all(
+      Array.from({ length: 24 }, async (_, n) => (await platform.fetch(`${path}?${n}`, { from: "weur" })).text),
+    );
+  const scouted = new Set<string | undefined>();
+  site.serve("/late", ({ url }, response) => {
+    if (scouted.has(url)) held.push(response);
+    else answer(response);
+    scouted.add(url);
+  });
+  const polls = textsAt("/late").then(() => textsAt("/late"));
+  await expect.poll(() => held.length).toBeGreaterThanOrEqual(8);
+  await sleep(LONG_POLL_MILLIS);
+  // The news arrives after its receivers' leases have ended.
+  await platform.set({ slow: { to: "shard", millis: 6_000 } });
+  site.serve("/late", (_, response) => answer(response));
+  held.forEach(answer);
+  await sleep(4_000);
+  await platform.set({ slow: null });
+  await polls;
+  page("/afterwards");
+  expect(await textsAt("/afterwards")).toEqual(Array(24).fill("first"));
 });
