@@ -70,6 +70,9 @@ durable_objects.bindings = [
   { name = "METER", class_name = "Meter" },
 ]`;
 
+/** A wrangler that no package manager has started lacks the project's commands. Windows' shell has no such prefix. */
+const BUILD = process.platform === "win32" ? "meridian build" : "PATH=$PATH:node_modules/.bin meridian build";
+
 /**
  * The settings of a clone's wrangler.toml, which gives their reasons. `up` leads from the file to the project. The build
  * command has no npx, which refuses a project that demands pnpm, and finds nothing under Yarn's Plug'n'Play.
@@ -88,7 +91,7 @@ name = "${name}"
 
 main = "${up}${SCRIPT}"
 no_bundle = true
-build = { command = "meridian build", watch_dir = ["${up}${basename(PROJECT.configuration)}", "${up}meridian.worker.ts"] }
+build = { command = "${BUILD}", watch_dir = ["${up}${basename(PROJECT.configuration)}", "${up}meridian.worker.ts"] }
 compatibility_date = "${COMPATIBILITY.date}"
 compatibility_flags = ["${COMPATIBILITY.flags.join('", "')}"]
 preview_urls = false

@@ -25,7 +25,7 @@ test.each([undefined, "staging"])("it has the settings of a clone's file in the 
 
 test("its build command needs no package manager", () => {
   const config = addWranglerFile(join(scratch, "any manager"));
-  expect(unstable_readConfig({ config }).build.command).toBe("meridian build");
+  expect(unstable_readConfig({ config }).build.command).toBe("PATH=$PATH:node_modules/.bin meridian build");
 });
 
 test.each(["wrangler.toml", "wrangler.json", "../wrangler.jsonc", ".dev.vars"])(
