@@ -167,7 +167,7 @@ test("a deployment gets the WebAssembly that the dry run lists, and no module of
   const sum = "new WebAssembly.Instance(wasm).exports.add(1, 2)";
   useFile(
     "meridian.worker.ts",
-    `import wasm from "./add.wasm"; export default { fetch: () => Response.json(${sum}) };`,
+    `import wasm from "./add.wasm"; export default { fetch: () => new Response(String(${sum})) };`,
   );
   project.write(".meridian/script/earlier.wasm", "");
   const listed = (await project.run(`${DEPLOY} --dry-run`)).match(/[\w-]+\.wasm/g);
