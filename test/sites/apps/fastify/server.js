@@ -22,6 +22,8 @@ export async function startApi({ port, app, productChanged }) {
   await api.register(rateLimit, {
     global: false,
     keyGenerator: (request) => request.headers["x-device"] ?? request.ip,
+    // The default message has the remaining time, which differs between two servers.
+    errorResponseBuilder: () => ({ statusCode: 429, message: "Rate limit exceeded" }),
   });
 
   const names = new Map();
