@@ -36,7 +36,7 @@ class Components {
       JSON.stringify(whole).replaceAll('"#/$defs/', '"#/components/schemas/'),
     ) as { readonly $defs?: Members; readonly properties?: Members };
     for (const [name, { id: _id, ...definition }] of Object.entries($defs))
-      this.schemas[name] = forGenerators(name, definition, $defs);
+      this.schemas[name] = forGenerators(definition);
     return properties.it ?? {};
   }
 
@@ -64,18 +64,13 @@ class Components {
 }
 
 /** A component in the form from which generators such as openapi-typescript make usable types. */
-function forGenerators(name: string, component: JsonSchema, { Receipt }: Members): JsonSchema {
+function forGenerators(component: JsonSchema): JsonSchema {
   if (component.properties === undefined) return component;
   const properties: Record<string, JsonSchema> = {};
   for (const [member, { default: usual, ...schema }] of Object.entries(component.properties as Members)) {
     // The keyword `default` would make the member required.
     const description = [schema.description, factsOf({ default: usual })].filter(Boolean).join(". ");
     properties[member] = description === "" ? schema : { ...schema, description };
-  }
-  // A purge answers with a receipt or a dry run, and a program can read only the members that both declare.
-  for (const member of name === "DryRun" ? ["id", "state"] : []) {
-    const ofReceipt = (Receipt?.properties as Members | undefined)?.[member];
-    properties[member] = { ...ofReceipt, description: "Always absent: only a receipt has it" };
   }
   return { ...component, properties };
 }

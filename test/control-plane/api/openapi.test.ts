@@ -420,11 +420,13 @@ describe("the document", () => {
     expect(document.paths["/v1/purges"]?.post?.operationId).toBe("purge");
   });
 
-  test("lets a generated client omit members with defaults, and read the state of any answer to a purge", () => {
+  test("lets a generated client omit members with defaults, and tell a receipt from a dry run by its state", () => {
     const { schemas } = document.components;
     expect(JSON.stringify(schemas)).not.toContain('"default":');
     expect(schemas.PurgeRequest).toHaveProperty("properties.timeoutSeconds.description", "Default: 30");
-    expect(schemas.DryRun).toHaveProperty("properties.state.enum", expect.arrayContaining(["complete"]));
+    expect(schemas.Receipt).toHaveProperty("required", expect.arrayContaining(["id", "state"]));
+    // With an optional member, `"state" in data` would not narrow the type.
+    for (const member of ["id", "state"]) expect(schemas.DryRun).not.toHaveProperty(`properties.${member}`);
   });
 
   test("describes path parameters as required and query parameters as they are", () => {
