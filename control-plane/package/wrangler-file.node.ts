@@ -40,7 +40,7 @@ export function addWranglerFile(project: string = PROJECT.folder, site?: string)
   const file = wranglerFile(project);
   if (existsSync(file)) return undefined;
   mkdirSync(dirname(file), { recursive: true });
-  const text = wranglerText(workerName(project, site), dirname(file) === project ? "" : "../");
+  const text = wranglerText(workerName(project, site), dirname(file) === project ? "" : "../", buildCommand(project));
   writeFileSync(file, withDocumentPaths(text), { flag: "wx" });
   return file;
 }
@@ -70,16 +70,21 @@ durable_objects.bindings = [
   { name = "METER", class_name = "Meter" },
 ]`;
 
-/** A wrangler that no package manager has started lacks the project's commands. Windows' shell has no such prefix. */
-const BUILD = process.platform === "win32" ? "meridian build" : "PATH=$PATH:node_modules/.bin meridian build";
+/** Projects' files name this path, so it must stay. */
+const LAUNCHER = "node_modules/meridian/control-plane/cli/meridian.mjs";
 
 /**
- * The settings of a clone's wrangler.toml, which gives their reasons. `up` leads from the file to the project. The build
- * command has no npx, which refuses a project that demands pnpm, and finds nothing under Yarn's Plug'n'Play.
+ * A command for every shell and package manager; npx refuses a project that demands pnpm. With the path, it also works
+ * if wrangler is started directly. Workspaces and Yarn's Plug'n'Play keep the package elsewhere.
  */
+const buildCommand = (project: string): string =>
+  existsSync(join(project, LAUNCHER)) ? `node ${LAUNCHER} build` : "meridian build";
+
+/** The settings of a clone's wrangler.toml, which gives their reasons. `up` leads from the file to the project. */
 const wranglerText = (
   name: string,
   up: string,
+  build: string,
 ): string => `# How \`npx meridian deploy\` deploys Meridian: see docs/reference/deploying.md
 
 name = "${name}"
@@ -91,7 +96,7 @@ name = "${name}"
 
 main = "${up}${SCRIPT}"
 no_bundle = true
-build = { command = "${BUILD}", watch_dir = ["${up}${basename(PROJECT.configuration)}", "${up}meridian.worker.ts"] }
+build = { command = "${build}", watch_dir = ["${up}${basename(PROJECT.configuration)}", "${up}meridian.worker.ts"] }
 compatibility_date = "${COMPATIBILITY.date}"
 compatibility_flags = ["${COMPATIBILITY.flags.join('", "')}"]
 preview_urls = false

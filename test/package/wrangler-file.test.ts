@@ -1,6 +1,6 @@
 // The short wrangler configuration that `init` writes: what it says, and where it goes.
 
-import { readFileSync, rmSync } from "node:fs";
+import { readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { unstable_readConfig } from "wrangler";
@@ -23,9 +23,11 @@ test.each([undefined, "staging"])("it has the settings of a clone's file in the 
   expect(unstable_readConfig({ config, env }).name).toBe(`meridian-my-shop${env ? "-staging" : ""}`);
 });
 
-test("its build command needs no package manager", () => {
-  const config = addWranglerFile(join(scratch, "any manager"));
-  expect(unstable_readConfig({ config }).build.command).toBe("PATH=$PATH:node_modules/.bin meridian build");
+test("its build command needs neither npx nor a particular shell", () => {
+  const commandIn = (name) => unstable_readConfig({ config: addWranglerFile(join(scratch, name)) }).build.command;
+  symlinkSync(ROOT, join(new Project(join(scratch, "installed/node_modules")).folder, "meridian"));
+  expect(commandIn("installed")).toBe("node node_modules/meridian/control-plane/cli/meridian.mjs build");
+  expect(commandIn("workspace")).toBe("meridian build");
 });
 
 test.each(["wrangler.toml", "wrangler.json", "../wrangler.jsonc", ".dev.vars"])(
