@@ -13,11 +13,8 @@ export function widenedWarnings(
 ): NonNullable<UnsignedReceipt["warnings"]> {
   const nameOf = (scope: Scope): string => {
     if (scope.kind === "tag") return mayPurge(token, scope) ? `all tags ${scope.tag}` : "all tags of one kind";
-    return scope.kind !== "host"
-      ? "everything"
-      : mayPurge(token, scope)
-        ? `the whole host ${scope.host}`
-        : "a whole host";
+    if (scope.kind === "host") return mayPurge(token, scope) ? `the whole host ${scope.host}` : "a whole host";
+    return "everything";
   };
   return [...new Set(widened.map(nameOf))].map((name) => ({
     code: "widened",
