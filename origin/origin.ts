@@ -193,7 +193,7 @@ export class OriginClient<Body, Socket = never> {
       if (connection?.kind === "none-free") {
         // The breaker may have opened while the request waited.
         if (this.#breaker.state !== "closed") return this.#fail("breaker-open", millis(1000));
-        const lent = urgency?.().lendsSlot ? this.#connections?.lent.lend() : undefined;
+        const lent = urgency?.().lendsSlot ? this.#connections?.lent.lend(this.name) : undefined;
         // mutant: lent-slots-uncounted
         if (lent !== undefined) holder = lent.returned;
         // mutant: gate-ignores-lent-slots

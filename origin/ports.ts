@@ -35,6 +35,10 @@ export type ResponseHeader = Pick<OriginResponse<never>, "status" | "fields">;
 /** A slot at the gate that an edge uses. */
 export interface LentSlot {
   readonly id: string;
+  /** The name of the origin whose gate it is. */
+  readonly origin: string;
+  /** Returns a slot that no edge has got. */
+  readonly cancel: () => void;
   /** Resolves to the header that the edge got, or to undefined if it got none or the slot has lapsed. */
   readonly header: Promise<ResponseHeader | undefined>;
   /** Resolves when the origin is no longer busy with the edge's request, or the slot has lapsed. */

@@ -49,6 +49,7 @@ export class PurgeSet {
   #ahead: { readonly since: Vector; readonly vector: Vector } | undefined;
   #heard: Vector = EMPTY_VECTOR;
   #version = 0;
+  #anyTagPurgedAt: EpochMillis | undefined;
   /** By scope key, the least recently changed first. */
   readonly #records = new Map<string, PurgeRecord>();
   /** By the keys with which targets are looked up. Several scopes may share a probe, which then has their join. */
@@ -241,6 +242,11 @@ export class PurgeSet {
     return latest;
   }
 
+  /** The latest `purgedAt` that a response can have because of its tags. */
+  get anyTagPurgedAt(): EpochMillis | undefined {
+    return this.#anyTagPurgedAt;
+  }
+
   /** From now on, `canonicalUrls` gives other URLs. */
   respell = (): void => this.#rebuild([...this.#records.values()], new Map());
 
@@ -281,6 +287,10 @@ export class PurgeSet {
     const probes = probesOf(record.scope, this.#canonicalUrls);
     if (stem !== undefined) raise(this.#probes.stem, stem, joined);
     else for (const probe of probes) raise(this.#probes[record.scope.kind], probe, joined);
+    if (stem !== undefined || record.scope.kind === "tag") {
+      const ends = Object.values(settles ?? {}).flatMap((ofHub) => ofHub.map(endOf));
+      this.#anyTagPurgedAt = [at, ...ends].reduce(later, this.#anyTagPurgedAt);
+    }
     this.#sweepDots();
     if (now !== undefined) {
       for (const settle of newSettles(before?.settles, settles)) {

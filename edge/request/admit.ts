@@ -70,6 +70,8 @@ export interface Admitted {
   readonly secureUrl?: string;
   /** Set if it goes to the origin only because no shard can help. */
   readonly fallback?: FallbackCause;
+  /** The replica whose slot a shard has lent for it. */
+  readonly replica?: string | undefined;
 }
 
 /** One admitted request, with everything that is sent to a region or an origin with it. */

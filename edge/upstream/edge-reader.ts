@@ -1,5 +1,6 @@
 // What an edge takes from a replica when it asks the origin itself (replicas.ts). An edge does not know when something
 // was purged, so it takes only private responses. It requests a cacheable one again from the primary.
+// After a handover, it asks the server whose slot the shard has lent.
 
 import { parseHttpDate } from "../http/http-date.ts";
 import { selectDirectives } from "../http/targeted.ts";
@@ -12,20 +13,22 @@ import type { Doubt, Reader } from "./replicas.ts";
 
 const CACHEABLE: Doubt = { kind: "primary-first", reason: "cacheable" };
 
-/** An edge measures from its visitor. */
+/** An edge measures from its visitor, or from its data centre if the visitor's place is unknown. */
 export function edgeReader(request: UpstreamRequest, admitted: Admitted): Reader {
-  const { place, route, fallback } = admitted;
+  const { route, fallback, replica } = admitted;
+  const { source, coordinates, dataCentre } = admitted.place;
+  const place = source === "region" ? (dataCentre?.place ?? coordinates) : coordinates;
+  // mutant: handovers-to-the-primary
+  if (replica !== undefined) return { place, replica, doubt: async () => undefined };
+  // mutant: handovers-fail-over
+  if (fallback === "no-free-connection") return { place, doubt: async () => ({ ...CACHEABLE, kind: "primary-only" }) };
   const doubt: Reader["doubt"] = async (answer) => {
     // mutant: edges-trust-replicas
     if (route.mode !== "cache") return undefined;
     if (answer === undefined) return fallback !== undefined || request.fields.has("range") ? CACHEABLE : undefined;
-    // The shard that has handed the request over might have refused this answer.
-    const isHandedOver = fallback === "no-free-connection";
-    const isPartial = answer.status === 304 || answer.status === 206;
-    if (!(isHandedOver && isPartial) && !isCacheable(answer, request, admitted)) return undefined;
-    return isHandedOver ? { ...CACHEABLE, kind: "primary-only" } : CACHEABLE;
+    return answer === "unseen" || isCacheable(answer, request, admitted) ? CACHEABLE : undefined;
   };
-  return { place: place.coordinates, doubt };
+  return { place, doubt };
 }
 
 function isCacheable(

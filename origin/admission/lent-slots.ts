@@ -32,13 +32,14 @@ export class LentSlots {
   }
 
   /** Begins a loan. The caller leaves the gate once the slot is `returned`. */
-  lend(): LentSlot {
+  lend(origin: string): LentSlot {
     const { now, after } = this.#clock;
     // The time keeps a restarted shard from taking reports that are meant for its predecessor.
     const id = `${now()}.${++this.#count}`;
     const header = Promise.withResolvers<ResponseHeader | undefined>();
     const returned = Promise.withResolvers<void>();
     const end = (): void => {
+      stopTimer();
       this.#listeners.delete(id);
       header.resolve(undefined);
       returned.resolve();
@@ -51,7 +52,7 @@ export class LentSlots {
       if (report.state === "ended") end();
       else stopTimer = lapseLater();
     });
-    return { id, header: header.promise, returned: returned.promise };
+    return { id, origin, cancel: end, header: header.promise, returned: returned.promise };
   }
 
   /** Renews or returns a slot. A report on one that has lapsed changes nothing. */

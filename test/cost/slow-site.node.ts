@@ -30,6 +30,7 @@ export interface SiteOptions {
   /** Settings of the origin and of the route. */
   readonly origin?: object;
   readonly route?: object;
+  readonly otherOrigins?: object;
   readonly pageAt: (path: string, request: Request) => Page;
 }
 
@@ -70,9 +71,9 @@ export class SlowSite {
     return site;
   }
 
-  constructor(start: StartIsolate, { shards = 1, origin, route, pageAt }: SiteOptions) {
+  constructor(start: StartIsolate, { shards = 1, origin, otherOrigins, route, pageAt }: SiteOptions) {
     const config = {
-      origins: { site: { url: "https://origin.test", shield: "enam", ...origin } },
+      origins: { site: { url: "https://origin.test", shield: "enam", ...origin }, ...otherOrigins },
       regions: { enam: { shards }, weur: { shards }, apac: { shards } },
       routes: [{ name: "all", origin: "site", ...route }],
     };
@@ -144,6 +145,6 @@ export class SlowSite {
       ? { "content-type": streams }
       : { "content-type": "text/html", "content-length": `${body.length}` };
     const headers = { "cache-control": cacheControl, ...content, ...more };
-    return new Response(method === "HEAD" ? null : body, { status, headers });
+    return new Response(method === "HEAD" || status === 304 ? null : body, { status, headers });
   }
 }

@@ -1819,4 +1819,14 @@ export const SPEED_MUTANTS: readonly Mutation[] = [
 ];
 
 /** One for each tag. */
-export const MUTATIONS: readonly Mutation[] = [...MUTANTS, ...SPEED_MUTANTS];
+/** For rules that act on handovers, segments or validators. test/cost/replicas.test.ts has a situation for each. */
+export const REPLICA_MUTANTS: readonly Mutation[] = [
+  { name: "handovers-to-the-primary", change: { part: "condition", to: "false" } },
+  { name: "handovers-fail-over", change: { part: "condition", to: "false" } },
+  { name: "replicas-always-lent", change: { part: "value" } },
+  { name: "segments-from-one-server", change: { part: "value", to: "false" } },
+  { name: "replica-304-unchecked", change: { part: "value", to: "false" } },
+  { name: "stored-tags-unchecked", change: { part: "value" } },
+];
+
+export const MUTATIONS: readonly Mutation[] = [...MUTANTS, ...SPEED_MUTANTS, ...REPLICA_MUTANTS];

@@ -99,12 +99,14 @@ export class ShieldAsker {
   }
 
   async #askOrigin(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
-    const { region, shard, origin } = this.#ports;
+    const { config, region, shard, origin } = this.#ports;
     // mutant: repeats-forwarded, with false
     if (request.context.isRepeat && mayBePrivate(request)) return FAILURES.heldBack;
     const result = await origin(request, route);
     if (result.kind === "answer" || !lacksConnection(result)) return result;
-    return { ...result, handover: { region, slot: result.slot && { shard, id: result.slot.id } } };
+    const { slot } = result;
+    const replica = config.origins[route.origin]?.replicas?.find((name) => name === slot?.origin);
+    return { ...result, handover: { region, slot: slot && { shard, id: slot.id }, replica } };
   }
 
   /**

@@ -1,6 +1,6 @@
 // Which servers a shard and an edge in Europe ask, if the primary `us` has the replica `eu`.
 
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { regionPlace } from "../../../config/schema/places.ts";
 import type { ConfigInput, Origin, Route } from "../../../config/schema/schema.ts";
@@ -182,6 +182,23 @@ describe("a shard", () => {
     expect(await site.read()).toBe("eu: eu");
   });
 
+  test.each([
+    ["nothing", () => undefined, 0],
+    ["a purge of another URL", (site) => site.purge({ kind: "url", url: `${URL_A}/other` }), 0],
+    ["a purge of any tag", (site) => site.purge({ kind: "tag", tag: "other" }), 1],
+    ["a change of any group", (site) => site.lag.note({ ...changeOf(), groups: ["other"] }), 1],
+    ["the loss of its lease and of the primary", (site) => Object.assign(site, { leases: false }), 0],
+  ])("decides after %s whether an edge may use the replica's slot", async (_name, happen, cancelled) => {
+    const slot = { origin: "eu", cancel: vi.fn() };
+    const site = Object.assign(new Site(), { down: ["eu", "us"], failure: { ...NO_FREE_CONNECTION, slot } });
+    await site.read();
+    slot.cancel.mockClear();
+    site.now = epochMillis(site.now + 60_000);
+    happen(site);
+    await site.read();
+    expect(slot.cancel).toHaveBeenCalledTimes(cancelled);
+  });
+
   test("asks the next server for a segment only if its ETag differs", () => {
     const request = requestWith({}, { segment: { etag: '"1"', total: 9 } } as Partial<RequestContext>);
     const sites = ['"1"', '"2"'].map((etag) => Object.assign(new Site(), { status: 206, fields: { etag } }));
@@ -205,7 +222,7 @@ describe("an edge", () => {
     ["a page with only a cookie", undefined, { fields: { "set-cookie": "a=1" } }, "eu: eu"],
     ["a fallback", "shards-unavailable", {}, "us: cacheable"],
     ["a fallback without the primary", "shards-unavailable", { down: ["us"] }, "us eu: eu"],
-    ["a handover without the primary", "no-free-connection", { down: ["us"] }, "us eu us: fails"],
+    ["a handover without the primary", "no-free-connection", { down: ["us"] }, "us: fails"],
   ])("chooses the servers for %s", async (_name, fallback, state, expected) => {
     const site = Object.assign(new Site(), state);
     const request = requestWith({ fields: fieldsOf({ cookie: "session=1" }) }, { passes: true });

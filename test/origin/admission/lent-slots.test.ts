@@ -8,7 +8,7 @@ const header = { status: 200, fields: [] };
 
 function lend(world = new World()) {
   const slots = new LentSlots(world.ports);
-  const { id, returned, header: reported } = slots.lend();
+  const { id, returned, header: reported } = slots.lend("site");
   const returns = [];
   void returned.then(async () => returns.push(await reported));
   return { world, slots, id, returns, reported };

@@ -1,0 +1,178 @@
+// The rules for replicas that act on handovers, segments and validators. The deployed script runs on virtual time, with
+// six connections. Visitors are in Tokyo, beside a replica that never catches up. Each rule fails with its mutant.
+
+import { describe, expect, test } from "vitest";
+import { MiB } from "../../config/runtime/units.ts";
+import { fetchFields, subresourceFields } from "../fixtures/browser-fields.ts";
+import { REPLICA_MUTANTS } from "../sim/mutants.ts";
+import { mutableScript } from "./isolate.node.ts";
+import { SlowSite } from "./slow-site.node.ts";
+
+const scriptWith = await mutableScript();
+
+const NEWS = { kind: "tag", tag: "news" };
+const TAGGED = { "surrogate-key": "news" };
+const slowPage = (server) => ({ takes: 1_000, body: server, headers: TAGGED });
+
+/** `pageOf` gets "primary" or "replica", and the request. */
+const siteOf = (script, pageOf, primary = {}) =>
+  SlowSite.start(script, {
+    origin: { place: "enam", replicas: ["tokyo"], ...primary },
+    otherOrigins: { tokyo: { url: "https://replica.test", place: "apac" } },
+    pageAt: (path, request) =>
+      path.startsWith("/start/") ? {} : pageOf(request.url.includes("replica") ? "replica" : "primary", request),
+  });
+
+const visit = (site, path, fields) => site.until(site.visit(path, { from: "NRT", fields }));
+
+async function purge(site, scope, severity = "hard") {
+  const command = { v: 1, scopes: [scope], severity, by: "test", wait: "complete", timeoutSeconds: 30 };
+  await site.until(site.platform.command("enam", "/purges", command));
+}
+
+/** Requests 30 new images, far more than a shard has connections. Returns the different bodies, or statuses of errors. */
+async function burst(site) {
+  const image = (_, one) => site.visit(`/${one}.png`, { from: "NRT", fields: subresourceFields("image") });
+  const visits = await site.until(Promise.all(Array.from({ length: 30 }, image)));
+  return [...new Set(visits.map(({ status, text }) => (status === 200 ? text : status)))];
+}
+
+/** A page whose 304 repeats neither its tags nor its lifetime. */
+function validatedPage(server, request) {
+  const etag = `"${server}"`;
+  return request.headers.get("if-none-match")?.includes(etag)
+    ? { status: 304, cacheControl: "", headers: { etag } }
+    : { body: server, headers: { etag, ...TAGGED } };
+}
+
+const FILE_BYTES = 20 * MiB;
+
+/** A file of which each server has its own version and ETag. */
+function largeFile(server, { headers: asked }) {
+  const etag = `"${server}"`;
+  const wanted = (asked.get("if-range") ?? etag) === etag ? asked.get("range") : null;
+  const [range, first = 0, last] = /^bytes=(\d+)-(\d*)$/.exec(wanted ?? "") ?? [];
+  const end = Math.min(last ? Number(last) + 1 : FILE_BYTES, FILE_BYTES);
+  const part = range && { "content-range": `bytes ${first}-${end - 1}/${FILE_BYTES}` };
+  const body = new Uint8Array(end - Number(first)).fill(server.charCodeAt(0));
+  return {
+    takes: 4_000,
+    status: range ? 206 : 200,
+    body,
+    headers: { "content-type": "application/zip", etag, ...part },
+  };
+}
+
+const RULES = [
+  {
+    rule: "a burst of misses stays at the nearest server, also after a purge of another URL",
+    mutant: "handovers-to-the-primary",
+    gives: ["replica"],
+    async play(script) {
+      const site = await siteOf(script, slowPage);
+      await purge(site, { kind: "url", url: "https://other.test/page" });
+      return burst(site);
+    },
+  },
+  {
+    rule: "after a purge by tag, a burst gets the primary's responses",
+    mutant: "replicas-always-lent",
+    gives: ["primary"],
+    async play(script) {
+      const site = await siteOf(script, slowPage);
+      await purge(site, NEWS);
+      return burst(site);
+    },
+  },
+  {
+    rule: "while the primary fails, a burst gets nothing that was purged",
+    mutant: "handovers-fail-over",
+    gives: [503],
+    async play(script) {
+      const site = await siteOf(script, (server) => ({
+        ...slowPage(server),
+        status: server === "primary" ? 503 : 200,
+      }));
+      await purge(site, NEWS);
+      return burst(site);
+    },
+  },
+  {
+    rule: "a download stays whole if the minute after a purge ends during it",
+    mutant: "segments-from-one-server",
+    gives: FILE_BYTES,
+    async play(script) {
+      const site = await siteOf(script, largeFile);
+      await purge(site, { kind: "everything" });
+      for (const _ of ["scout", "fill"]) await visit(site, "/a.zip", { ...fetchFields(), range: "bytes=0-999" });
+      await site.pass(43_000);
+      const { text } = await visit(site, "/a.zip", fetchFields()).catch(() => ({ text: "" }));
+      return /^p*/.exec(text)[0].length;
+    },
+  },
+  {
+    rule: "a replica does not confirm a browser's copy of a purged page",
+    mutant: "replica-304-unchecked",
+    gives: "primary",
+    async play(script) {
+      const site = await siteOf(script, validatedPage);
+      await purge(site, NEWS);
+      return (await visit(site, "/page", { "if-none-match": '"replica"', cookie: "PHPSESSID=1" })).text;
+    },
+  },
+  {
+    rule: "a replica does not confirm a stored page after a soft purge of its tag",
+    mutant: "stored-tags-unchecked",
+    gives: "primary",
+    async play(script) {
+      const site = await siteOf(script, (...asked) => ({ ...validatedPage(...asked), cacheControl: "max-age=600" }));
+      for (const _ of ["scout", "fill"]) await visit(site, "/page");
+      await purge(site, NEWS, "soft");
+      await visit(site, "/page");
+      await site.pass(3_000);
+      return (await visit(site, "/page")).text;
+    },
+  },
+];
+
+describe.each(RULES)("$rule", ({ mutant, gives, play }) => {
+  test("with the production code", async () => {
+    expect(await play(scriptWith())).toEqual(gives);
+  });
+
+  test(`but not with the mutant ${mutant}`, async () => {
+    expect(await play(scriptWith(mutant))).not.toEqual(gives);
+  });
+});
+
+test("each of these mutants has a situation", () => {
+  expect(RULES.map(({ mutant }) => mutant).sort()).toEqual(REPLICA_MUTANTS.map(({ name }) => name).sort());
+});
+
+test("a burst that leaves its replica keeps the primary's maxConcurrent", async () => {
+  const arrivals = [];
+  const pageOf = (server) => {
+    if (server === "primary") arrivals.push(site.time.now);
+    return slowPage(server);
+  };
+  const site = await siteOf(scriptWith(), pageOf, { maxConcurrent: 8 });
+  await purge(site, NEWS);
+  expect(await burst(site)).toEqual(["primary"]);
+  const atOnce = arrivals.map((at) => arrivals.filter((other) => other >= at && other < at + 800).length);
+  expect(Math.max(...atOnce)).toBe(8);
+});
+
+test("a minute after a purge by tag, a burst is at its replica again", async () => {
+  const site = await siteOf(scriptWith(), slowPage);
+  await purge(site, NEWS);
+  await site.pass(61_000);
+  expect(await burst(site)).toEqual(["replica"]);
+});
+
+test("a burst goes to the primary if its replica fails", async () => {
+  const site = await siteOf(scriptWith(), (server) => ({
+    ...slowPage(server),
+    status: server === "replica" ? 503 : 200,
+  }));
+  expect(await burst(site)).toEqual(["primary"]);
+});
