@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { freePort } from "../../control-plane/local/prepare/free-ports.node.ts";
+import { freePort } from "../fixtures/free-ports.node.ts";
 import { cpuMicrosOf } from "./processor.node.ts";
 import type { Server } from "./server.node.ts";
 

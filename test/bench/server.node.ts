@@ -11,8 +11,8 @@ import type { Plugin } from "esbuild";
 import { convertV4MiniflareOptions, Miniflare, NoOpLog } from "miniflare";
 import type * as Compiled from "../../config/version/compiled.ts";
 import type * as Bundle from "../../control-plane/local/bundle/bundle.node.ts";
-import { freePort } from "../../control-plane/local/prepare/free-ports.node.ts";
 import { listProcesses } from "../../control-plane/local/supervision/processes.node.ts";
+import { freePort } from "../fixtures/free-ports.node.ts";
 import { cpuMicrosOf } from "./processor.node.ts";
 
 export interface Server {

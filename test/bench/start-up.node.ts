@@ -9,9 +9,9 @@ import { convertV4MiniflareOptions, Miniflare, NoOpLog } from "miniflare";
 import example from "../../config/example.config.ts";
 import { compiledText } from "../../config/version/compiled.ts";
 import { bundleWorker, COMPATIBILITY } from "../../control-plane/local/bundle/bundle.node.ts";
-import { freePort } from "../../control-plane/local/prepare/free-ports.node.ts";
 import { listProcesses } from "../../control-plane/local/supervision/processes.node.ts";
 import { moduleFile } from "../../control-plane/package/locations.node.ts";
+import { freePort } from "../fixtures/free-ports.node.ts";
 import { cpuMicrosOf } from "./processor.node.ts";
 import { ratiosTo, type Spread, spreadOf } from "./ratios.ts";
 

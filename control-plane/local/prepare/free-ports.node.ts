@@ -97,14 +97,6 @@ export async function holdFreePort(
   throw new Error("no free port between 28000 and 32000");
 }
 
-/** A free port that no process holds. */
-export async function freePort(taken: Set<number>): Promise<number> {
-  const held = new HeldPorts();
-  const port = await holdFreePort(held, taken);
-  await held.release();
-  return port;
-}
-
 /** Waits a short time until a port is free again. Returns whether it is. */
 export async function becomesFree(port: number): Promise<boolean> {
   for (let round = 0; round < 50; round++) {

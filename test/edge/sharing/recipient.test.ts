@@ -92,9 +92,9 @@ describe("the fields that Meridian sets for each client", () => {
       varies = true;
       const reload = { "cache-control": "no-cache" };
       expect((await world.get("/a", reload, "GET", { country: "DE" })).text).toBe("DE");
-      const { key } = cacheKey({ url: URL, fields: new Fields() }, routeOf(route));
-      const stored = [world.shard, world.shield].flatMap(({ store }) => store.allInMemory(key));
-      expect(stored.filter(({ response }) => response.fields.has("vary"))).toEqual([]);
+      const keyed = cacheKey({ url: URL, fields: new Fields() }, routeOf(route));
+      const stored = [world.shard, world.shield].flatMap(({ store }) => store.variantsOf(keyed));
+      expect(stored.filter(({ entry }) => entry.response.fields.has("vary"))).toEqual([]);
     });
   });
 
@@ -121,10 +121,8 @@ describe("the fields that Meridian sets for each client", () => {
   test("make a response that an earlier release has stored count as absent", async () => {
     const world = new TwoTiers({}, () => ({ fields: PUBLIC }));
     await world.get("/a");
-    const route = routeOf({});
-    const [entry = expect.unreachable()] = world.shard.store.allInMemory(
-      cacheKey({ url: URL, fields: new Fields() }, route).key,
-    );
+    const keyed = cacheKey({ url: URL, fields: new Fields() }, routeOf({}));
+    const { entry } = world.shard.store.variantsOf(keyed)[0] ?? expect.unreachable();
     entry.response.fields.set("vary", "Meridian-Country");
     expect((await world.get("/a")).cache).toContain("meridian-shard;fwd=vary-miss");
   });
