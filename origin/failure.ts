@@ -42,7 +42,7 @@ const TABLE = {
   /** No slot became free in time: the origin is slower than its limit of requests allows. */
   connection_limit_reached: { status: 503, elsewhere: "all" },
   "queue-full": { status: 503, proxyError: "connection_limit_reached", elsewhere: "all" },
-  /** It had a slot, but the platform's connections were taken (connections.ts). Its edge sends it instead. */
+  /** It had a slot, but the platform's connections were taken (admission/connections.ts). Its edge sends it instead. */
   "no-free-connection": { status: 503, proxyError: "connection_limit_reached", elsewhere: "none" },
   /** The beginning of the upload was too slow or incomplete: the origin was not contacted. */
   "upload-too-slow": { status: 408, proxyError: "http_request_error", elsewhere: "none" },

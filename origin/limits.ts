@@ -3,7 +3,7 @@
 export const ORIGIN_LIMITS = {
   /** How long a request for an origin's `checkPath` may take: longer than a new connection across the world. */
   checkMillis: 5_000,
-  /** The part of the slots and of the queue that one page, one client or all uploads may take. */
+  /** The part of the slots and of the queue that one page, one client, all uploads or all crawlers may take. */
   largestShare: 3 / 4,
   /** How often an edge tells a shard that it still uses a lent slot. Most responses end sooner. */
   lentSlotRenewedMillis: 2_000,

@@ -19,14 +19,14 @@ export interface OriginCheck {
   readonly clientHost?: string | undefined;
 }
 
-/** How a request competes for the connections of a Durable Object (connections.ts). */
+/** How a request competes for the connections of a Durable Object (admission/connections.ts). */
 export interface Urgency {
   readonly priority: "low" | "normal" | "high";
   /** How long it waits for a connection. Absent: for as long as a request may take. */
   readonly patience?: Millis;
   /** How many visitors want its response. */
   readonly visitors?: number;
-  /** If it gets no connection, an edge sends it, and needs its slot for that (lent-slots.ts). */
+  /** If it gets no connection, an edge sends it, and needs its slot for that (admission/lent-slots.ts). */
   readonly lendsSlot?: boolean;
 }
 

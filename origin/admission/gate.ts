@@ -19,7 +19,7 @@ export interface GateLimits {
   readonly timeoutFrom?: "arrival" | "progress";
 }
 
-/** Every this many slots the longest waiter gets one, regardless of rank. */
+/** After this many slots the longest waiter gets one, regardless of rank. */
 const SLOTS_BY_RANK = 3;
 
 /** A property that several requests share, and how much of the gate they may use together. `most` is at least 1. */
