@@ -182,11 +182,9 @@ export class Admission {
 
   /** Passes the ceiling to the gate. */
   #update(): void {
-    const before = this.#places.ceiling;
     // mutant: no-ceiling, with Number.POSITIVE_INFINITY
     const ceiling = this.#ceiling.update(this.#clock.now(), this.#slots);
     this.#places.limit(ceiling, this.#ceiling);
-    if (ceiling > before) this.#slots.recheck();
     this.#updateLater();
   }
 

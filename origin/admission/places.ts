@@ -40,9 +40,11 @@ export class Places {
   limit(ceiling: number, { isInTrial }: { readonly isInTrial: boolean }): void {
     const slots = this.#slots;
     const isCrawled = slots.queued(CRAWLERS) > 0 && slots.queued(ALL) - slots.queued(CRAWLERS) <= FEW;
+    const before = { ceiling: this.#ceiling, forVisitors: this.#forVisitors };
     this.#ceiling = ceiling;
     if (!isCrawled) this.#forVisitors = 0;
     else if (!isInTrial) this.#forVisitors = Math.max(BESIDE_CRAWLERS, ceiling, slots.held(CRAWLERS));
+    if (ceiling > before.ceiling || this.#forVisitors > before.forVisitors) slots.recheck();
   }
 
   /** The shares that make up a request's place. The queries of a page such as /search count as a folder. */

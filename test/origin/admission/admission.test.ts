@@ -155,3 +155,15 @@ test("a crowd's page goes first, then a known one, then a new one, and then one 
   for (const index of [0, 1, 2, 3]) await site.answer(index);
   expect(site.sent()).toEqual(["/first", "/crowd", "/known", "/new", "/old"]);
 });
+
+test("a waiting visitor gets the room that a crawlers' queue gives to visitors", async () => {
+  const site = siteWith();
+  await site.burst(6, "/shop");
+  await site.world.advance(5_500);
+  await site.ask("/search/1", { wants: "crawl" });
+  await site.ask("/shop/tea");
+  expect(site.sent()).not.toContain("/shop/tea");
+  await site.ask("/search/2", { wants: "crawl" });
+  await site.world.advance(250);
+  expect(site.sent()).toContain("/shop/tea");
+});
