@@ -204,7 +204,7 @@ export const routeSchema = z.strictObject({
    * `serve`: it serves cached responses for up to a minute more, and then revalidates them. `revalidate`: it
    * revalidates every cached response before it serves it. `refuse`: it answers 503. With `revalidate` or `refuse`, the
    * first request after about 20 idle seconds waits for a round trip to other regions. With `serve`, that happens only
-   * after about a minute.
+   * after a day without visitors.
    */
   whenCutOff: z.enum(["serve", "revalidate", "refuse"]).default("serve"),
   /**
