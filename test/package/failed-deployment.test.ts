@@ -1,7 +1,7 @@
 // Deployments that go wrong, with the installed package and the real wrangler, against the stand-in for Cloudflare.
 // Each behaviour runs once here. test/control-plane/deploy/publish/publish.test.ts has the variations, and every step.
 
-import { readdirSync, rmSync, symlinkSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, inject, test } from "vitest";
 import { addWranglerFile } from "../../control-plane/package/wrangler-file.node.ts";
@@ -107,6 +107,10 @@ test("a route that still spreads is given back if the origin refuses Meridian, a
   const { shown, code } = await atTerminal(shop, `env -u CLOUDFLARE_API_TOKEN ${DEPLOY}`);
   expect(shown).toMatch(/gives Meridian 403.*Adding www.*with 200 before, and with 403.*the site is as before/s);
   expect([code, network.spreading, await visit()]).toEqual([1, 0, [PAGE, "the server"]]);
+  const folder = join(scratch, ".wrangler/logs");
+  const logs = readdirSync(folder).map((name) => readFileSync(join(folder, name), "utf8"));
+  expect(account.login).toBeDefined();
+  expect(logs.join()).not.toContain(account.login);
 });
 
 test("an owner who keeps the DNS record of the control host's name keeps the site too", async () => {

@@ -9,7 +9,7 @@ import { ROOT } from "../tidy/source-tree.ts";
 import { ACCOUNT_ID, API_TOKEN, EMPTY_ACCOUNT_ID } from "./cloudflare/account.node.ts";
 import { StandInNetwork } from "./cloudflare/network.node.ts";
 import { StandInResolver } from "./cloudflare/resolver.node.ts";
-import { makeScratch, Project } from "./project.node.ts";
+import { makeScratch, Project, withoutNpx } from "./project.node.ts";
 import { atTerminal, CTRL_C, CTRL_D } from "./pseudo-terminal.node.ts";
 
 const guide = readFileSync(`${ROOT}docs/reference/deploying.md`, "utf8");
@@ -62,7 +62,7 @@ function useFile(name: string, text: string | Uint8Array): void {
 }
 
 /** Runs a command without a terminal, and returns its output with a last line for its exit code. */
-const inPipeline = (line: string): Promise<string> => project.run("sh -c", `${line}; echo "exit $?"`);
+const inPipeline = (line: string): Promise<string> => project.run("sh -c", `${withoutNpx(line)}; echo "exit $?"`);
 
 test.each([
   ["no", "no", 1],

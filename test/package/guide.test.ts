@@ -8,7 +8,7 @@ import { afterAll, afterEach, beforeAll, expect, inject, onTestFinished, test } 
 import { ROOT } from "../tidy/source-tree.ts";
 import { PAGE, StandInNetwork } from "./cloudflare/network.node.ts";
 import { StandInResolver } from "./cloudflare/resolver.node.ts";
-import { makeScratch, Project } from "./project.node.ts";
+import { makeScratch, Project, withoutNpx } from "./project.node.ts";
 
 const sections = readFileSync(`${ROOT}docs/reference/deploying.md`, "utf8").split(/^## /m);
 const section = (title: string): string => sections.find((text) => text.startsWith(title)) ?? expect.unreachable(title);
@@ -50,7 +50,7 @@ afterAll(async () => {
 });
 
 /** Runs a command of the page, with the origin's key as its input. */
-const run = (line: string): Promise<string> => project.run("sh -c", `echo ${KEY} | ${line}`);
+const run = (line: string): Promise<string> => project.run("sh -c", `echo ${KEY} | ${withoutNpx(line)}`);
 
 /** Runs a command that must exit with `code`. */
 async function failing(line: string, code = 1): Promise<string> {

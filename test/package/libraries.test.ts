@@ -9,7 +9,7 @@ import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";
-import { makeScratch, Project } from "./project.node.ts";
+import { makeScratch, Project, withoutNpx } from "./project.node.ts";
 
 const LIBRARIES =
   "itty-router@5.0.24 @microlabs/otel-cf-workers@0.9.1 @opentelemetry/api@1.9.1 @sentry/cloudflare@11.27.0";
@@ -51,8 +51,8 @@ export default instrument(handler, { exporter: { url: "SITE/v1/traces" }, servic
 const scratch = makeScratch();
 const [project, shop] = [new Project(join(scratch, "my site")), new Project(join(scratch, "my shop"))];
 const port = await freeFrontDoor();
-const DEV = `npx meridian wrangler dev --ip 127.0.0.1 --port ${port} --inspector-port ${port + 31}`;
-const UP = `npx meridian up --port ${port} --no-delay --regions weur`;
+const DEV = withoutNpx(`npx meridian wrangler dev --ip 127.0.0.1 --port ${port} --inspector-port ${port + 31}`);
+const UP = withoutNpx(`npx meridian up --port ${port} --no-delay --regions weur`);
 const ask = (path: string) => fetch(`http://127.0.0.1:${port}${path}`, { redirect: "manual" });
 
 const posted: string[] = [];

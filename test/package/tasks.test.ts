@@ -18,7 +18,7 @@ import { buildProgram } from "../../control-plane/cli/program.node.ts";
 import { checkDeployment } from "../../control-plane/deploy/checks/deploy-checks.ts";
 import type * as MeridianTest from "../../control-plane/testing/cdn.node.ts";
 import { ROOT, readTree } from "../tidy/source-tree.ts";
-import { makeScratch, Project } from "./project.node.ts";
+import { makeScratch, Project, withoutNpx } from "./project.node.ts";
 import { OWN_TTL, SECRETS, type StandIn, startStandIn, TAGS } from "./task-origins.node.ts";
 
 interface Block {
@@ -210,8 +210,7 @@ class Terminal {
   }
 
   async #run(script: string): Promise<string> {
-    // npx itself would double the time of each command.
-    const output = await this.#project.run("bash -ec", script.replace("npx meridian", "node_modules/.bin/meridian"));
+    const output = await this.#project.run("bash -ec", withoutNpx(script));
     // A reader takes longer to type the next command than the CDN takes to cache a page.
     await this.#cdn?.originRequests();
     this.#token = /mrd_[\w-]+/.exec(output)?.[0] ?? this.#token;

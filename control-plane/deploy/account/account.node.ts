@@ -95,6 +95,9 @@ export async function openAccount(settings: PlatformSettings): Promise<Account |
 
 /** The credentials that wrangler would use now, or its error output. */
 async function credentialsOf(settings: PlatformSettings): Promise<z.infer<typeof credentialsShape> | string> {
+  // Starting wrangler takes seconds, and it prefers only a global key to this token.
+  const { CLOUDFLARE_API_TOKEN: token, CLOUDFLARE_API_KEY, CF_API_KEY } = process.env;
+  if (token && !CLOUDFLARE_API_KEY && !CF_API_KEY) return { token };
   // wrangler would also write the token to its log file, and prints nothing at a quieter level.
   const variables = { WRANGLER_WRITE_LOGS: "false", WRANGLER_LOG: "log" };
   const { out, err } = await runWrangler(
