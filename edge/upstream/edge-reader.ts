@@ -15,7 +15,9 @@ const CACHEABLE: Doubt = { kind: "primary-first", reason: "cacheable" };
 
 /** An edge measures from its visitor, or from its data centre if the visitor's place is unknown. */
 export function edgeReader(request: UpstreamRequest, admitted: Admitted): Reader {
-  const { route, fallback, replica } = admitted;
+  const { config, route, fallback } = admitted;
+  // During a deployment, the shard may have other replicas than this edge.
+  const replica = config.origins[route.origin]?.replicas?.find((name) => name === admitted.replica);
   const { source, coordinates, dataCentre } = admitted.place;
   const place = source === "region" ? (dataCentre?.place ?? coordinates) : coordinates;
   // mutant: handovers-to-the-primary

@@ -191,8 +191,7 @@ describe("a shard", () => {
   ])("decides after %s whether an edge may use the replica's slot", async (_name, happen, cancelled) => {
     const slot = { origin: "eu", cancel: vi.fn() };
     const site = Object.assign(new Site(), { down: ["eu", "us"], failure: { ...NO_FREE_CONNECTION, slot } });
-    await site.read();
-    slot.cancel.mockClear();
+    // The site begins with two purges by tag.
     site.now = epochMillis(site.now + 60_000);
     happen(site);
     await site.read();
@@ -227,6 +226,19 @@ describe("an edge", () => {
     const site = Object.assign(new Site(), state);
     const request = requestWith({ fields: fieldsOf({ cookie: "session=1" }) }, { passes: true });
     const admitted = { config: site.config, route: site.route, place: { coordinates: site.place }, fallback };
+    expect(await site.read(request, edgeReader(request, admitted as Admitted))).toBe(expected);
+  });
+
+  // During a deployment, the shard may have another configuration.
+  test.each([
+    ["eu", "eu: eu"],
+    ["spare", "us: cacheable"],
+    ["unknown", "us: cacheable"],
+  ])("follows a handover to %s only if it knows that server as a replica", async (replica, expected) => {
+    const site = new Site();
+    const request = requestWith({}, { passes: true });
+    const { config, route, place: coordinates } = site;
+    const admitted = { config, route, place: { coordinates }, fallback: "no-free-connection", replica };
     expect(await site.read(request, edgeReader(request, admitted as Admitted))).toBe(expected);
   });
 
