@@ -238,6 +238,7 @@ test("shards that tell each other of many long polls still reach their hub", asy
   });
   const polls = textsAt("/late").then(() => textsAt("/late"));
   await expect.poll(() => held.length).toBeGreaterThanOrEqual(8);
+  // Only its duration makes a response a long poll.
   await sleep(LONG_POLL_MILLIS);
   // The news arrives after its receivers' leases have ended.
   await platform.set({ slow: { to: "shard", millis: 6_000 } });

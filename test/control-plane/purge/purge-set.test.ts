@@ -349,3 +349,15 @@ describe("a set that grows too large", () => {
     expect(set.verdict(purgeTarget("https://h/", []), { [HUBS[0]]: 40 })).toBe("hard");
   });
 });
+
+test("the time of the last purge by tag includes settle times and stems, but no other scope", () => {
+  const set = new PurgeSet();
+  set.apply(purge(HUBS[0], 1, [url("https://a.test/"), EVERYTHING]));
+  expect(set.anyTagPurgedAt).toBeUndefined();
+  set.apply({ ...purge(HUBS[0], 2, [tag("news")]), settleSeconds: 30 });
+  set.apply(purge(HUBS[0], 3, [tag("other")]));
+  expect(set.anyTagPurgedAt).toBe(30_000);
+  const hard = { [HUBS[1]]: 1 };
+  set.merge({ v: 1, vector: hard, records: [{ scope: EVERYTHING, stem: "product-", hard, soft: {}, at: 40_000 }] });
+  expect(set.anyTagPurgedAt).toBe(40_000);
+});

@@ -51,3 +51,11 @@ test("a restarted shard ignores a report for its predecessor", async () => {
   await world.settle();
   expect(returns).toEqual([]);
 });
+
+test("a cancelled slot returns at once, and leaves no timer", async () => {
+  const world = new World();
+  const slot = new LentSlots(world.ports).lend("site");
+  slot.cancel();
+  expect(world.timers).toBe(0);
+  expect(await Promise.all([slot.header, slot.returned])).toEqual([undefined, undefined]);
+});
