@@ -1,0 +1,20 @@
+// Which of an origin's answers a shard keeps to judge its load.
+
+import { expect, test } from "vitest";
+import { epochMillis } from "../../../config/runtime/units.ts";
+import { Answers } from "../../../origin/admission/answers.ts";
+
+/** Adds 600 answers, one in each `interval`. */
+function addSteady(answers: Answers, interval: number, took: number): Answers {
+  for (let one = 1; one <= 600; one++) answers.add({ at: epochMillis(one * interval), took });
+  return answers;
+}
+
+test.each([
+  ["the last second's quick answers", 50, 10, 21],
+  ["slow answers for as long as they took", 50, 3_000, 61],
+  ["twelve answers of a quiet origin", 5_000, 10, 12],
+  ["at most 512 answers of a busy origin", 1, 10, 512],
+])("a shard keeps %s", (_name, interval, took, kept) => {
+  expect(addSteady(new Answers(), interval, took).slowerThan(0)).toBe(kept);
+});
