@@ -20,6 +20,7 @@ import { holdCoder } from "./coding/encode.worker.ts";
 import { Instances } from "./instances.ts";
 import { Observed } from "./observed.ts";
 import { IsolateKnowledge } from "./purges/isolate-knowledge.ts";
+import { RecentChanges } from "./purges/replica-lag.ts";
 import { Frequencies } from "./shelf/frequencies.ts";
 
 /** What a region's shards have in common in this isolate. */
@@ -51,6 +52,14 @@ export const allowance = new FillAllowance();
 
 let entries: EntryStore | undefined;
 const byRegion = new Map<RegionId, InIsolate>();
+const changesByShard = new Map<string, RecentChanges>();
+
+/** What the instances of the shard with this name have noted here. Call it after `dropIfMoved`. */
+export function recentChangesOf(name: string): RecentChanges {
+  const changes = changesByShard.get(name) ?? new RecentChanges();
+  changesByShard.set(name, changes);
+  return changes;
+}
 
 /** The isolate's store, which evicts entries if flights or the predictor need their memory. */
 export function entriesOfIsolate({ memoryMiB }: Config): EntryStore {
@@ -94,13 +103,14 @@ export function allowEarlyFills(stored: Pick<SyncKvStorage, "get">, { shelfMiB }
 
 /**
  * Call it when a shard starts. A shard that moves from isolate A to B and back finds its old entries in A, although a
- * POST may have invalidated them in B. So entries and predictions are dropped, and edges are assumed to have copies.
- * Purges, leases and versions stay, because they come from the hub. A row is written only after a move.
+ * POST may have invalidated them in B. So entries, predictions and recent changes are dropped, and edges are assumed to
+ * have copies. Purges, leases and versions stay, because they come from the hub. A row is written only after a move.
  */
 export function dropIfMoved(name: string, stored: Pick<SyncKvStorage, "get" | "put">, isolate: InIsolate): void {
   const last = stored.get<string>(LAST_ISOLATE);
   if (last === isolateName()) return;
   stored.put(LAST_ISOLATE, isolateName());
+  changesByShard.delete(name);
   if (last !== undefined) isolate.copyList.assumeCopies();
   if (![...isolate.shards.values()].includes(name)) return;
   entries?.deleteWhere(name, () => true);
