@@ -1,5 +1,6 @@
-// The rules for replicas that act on handovers, segments and validators. The deployed script runs on virtual time, with
-// six connections. Visitors are in Tokyo, beside a replica that never catches up. Each rule fails with its mutant.
+// The rules for replicas that act on handovers, segments, validators, errors and idle shards. The deployed script runs
+// on virtual time, with six connections. Visitors are in Tokyo, beside a replica that lags. Each of `RULES` fails with
+// its mutant.
 
 import { describe, expect, test } from "vitest";
 import { MiB } from "../../config/runtime/units.ts";
@@ -175,4 +176,86 @@ test("a burst goes to the primary if its replica fails", async () => {
     status: server === "replica" ? 503 : 200,
   }));
   expect(await burst(site)).toEqual(["primary"]);
+});
+
+test.each([409, 410, 500])("a burst gets the primary's responses if its replica answers %i", async (status) => {
+  const site = await siteOf(scriptWith(), (server) => ({
+    ...slowPage(server),
+    ...(server === "replica" && { status }),
+  }));
+  expect(await burst(site)).toEqual(["primary"]);
+});
+
+test.each([
+  [500, 429, "primary"],
+  [404, 500, "replica"],
+])("a replica's %i and the primary's %i give the %s's error", async (replica, primary, expected) => {
+  const site = await siteOf(scriptWith(), (server) => ({ body: server, status: { replica, primary }[server] }));
+  expect((await visit(site, "/logout", { cookie: "PHPSESSID=1" })).text).toBe(expected);
+});
+
+/** The script, in which each new instance of a shard starts in the isolate that `where` names. */
+const withMovingShards = (where) => (around) => {
+  const isolates = { A: scriptWith()(around) };
+  function Shard(ctx, env) {
+    isolates[where()] ??= scriptWith()(around);
+    return new isolates[where()].Shard(ctx, env);
+  }
+  return { ...isolates.A, Shard };
+};
+
+test.each([
+  ["stays in its isolate", "A", "A", "replica"],
+  ["moves after the form", "A", "B", "primary"],
+  ["is elsewhere during the form", "B", "A", "primary"],
+])("an idle shard that %s knows what a form may have changed", async (_name, during, afterwards, ofOtherPage) => {
+  let isolate = "A";
+  const site = await siteOf(
+    withMovingShards(() => isolate),
+    (server) => ({ body: server }),
+  );
+  await site.pass(25_000);
+  isolate = during;
+  await site.until(site.visit("/contact", { method: "POST" }));
+  await site.pass(25_000);
+  isolate = afterwards;
+  expect((await visit(site, "/contact")).text).toBe("primary");
+  expect((await visit(site, "/other")).text).toBe(ofOtherPage);
+});
+
+test("bursts with handovers get no old page after a purge, while the replica lags and the primary fails", async () => {
+  const editedAt = [];
+  let isDown = false;
+  const site = await SlowSite.start(scriptWith(), {
+    shards: 2,
+    origin: { place: "enam", replicas: ["tokyo"], backups: ["spare"] },
+    otherOrigins: { tokyo: { url: "https://replica.test", place: "apac" }, spare: { url: "https://backup.test" } },
+    pageAt(_path, { url }) {
+      const [server] = new URL(url).hostname.split(".");
+      const version = editedAt.filter((at) => server !== "replica" || site.time.now - at >= 20_000).length;
+      return { ...slowPage(`${server} ${version}`), status: isDown && server === "origin" ? 503 : 200 };
+    },
+  });
+  const handedTo = new Set();
+  for (const scope of [NEWS, { kind: "everything" }]) {
+    editedAt.push(site.time.now);
+    await purge(site, scope);
+    // The last burst comes when the replica may answer again.
+    for (const [pause, fails] of [
+      [0, false],
+      [2_000, true],
+      [65_000, false],
+    ]) {
+      await site.pass(pause);
+      isDown = fails;
+      const image = (_, one) =>
+        site.visit(`/${pause}/${one % 24}.png`, { from: "NRT", fields: subresourceFields("image") });
+      for (const { status, text, cacheStatus } of await site.until(Promise.all(Array.from({ length: 36 }, image)))) {
+        const [server, version] = text.split(" ");
+        expect([status, Number(version)], cacheStatus).toEqual([200, editedAt.length]);
+        if (cacheStatus.includes("no-free-connection")) handedTo.add(server);
+      }
+    }
+  }
+  expect([...handedTo].sort()).toEqual(["backup", "origin", "replica"]);
 });

@@ -23,7 +23,7 @@ const BECAUSE: Readonly<Record<PrimaryReason, string>> = {
   "cut-off": "the region is cut off and may have missed a purge",
   "no-cookies": "a client without cookies cannot show that it has just written",
   cacheable: "the response may be cacheable, and an edge knows no purges",
-  checked: "a replica may not have the page or the login yet",
+  checked: "a replica may not have the page or the login yet, and cannot write",
 };
 
 /** The servers in their order. `shard`: the one that would send the request; without it, the edge does. */
@@ -65,9 +65,9 @@ export async function chooseServers(
   );
   const primary = admitted.route.origin;
   const whyPrimary = result.kind === "answer" ? result.whyPrimary : undefined;
-  const again = shard ? " or a response with a tag that was just purged" : " or a cacheable response";
+  const again = shard ? ", or a response with a tag that was just purged" : ", or a cacheable response";
   const text = whyPrimary
     ? `the primary, because ${BECAUSE[whyPrimary]}`
-    : `the nearest replica; ${primary} is asked again after a 401, 403 or 404${admitted.route.mode === "cache" ? again : ""}`;
+    : `the nearest replica; ${primary} is asked again after any error but 429${admitted.route.mode === "cache" ? again : ""}`;
   return { names, choice: { primary, whyPrimary, text } };
 }

@@ -8,6 +8,7 @@ import { validate } from "../../../config/schema/validate.ts";
 import { NO_BODY } from "../../../edge/body/source.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import type { Admitted } from "../../../edge/request/admit.ts";
+import { markWriter } from "../../../edge/request/writer-cookie.ts";
 import { shieldsBefore } from "../../../edge/route/shields.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import { ReplicaLag } from "../../../edge/shard/purges/replica-lag.ts";
@@ -129,7 +130,14 @@ describe("a shard", () => {
     ["a static file without one", requestWith({}, { url: `${URL_A}.png` }), { fields: IMAGE }, "eu: eu"],
     ["a program's public page", own({}), {}, "eu: eu"],
     ["a browser's private page", own({ cookie: "session=1" }), { fields: PRIVATE }, "eu: eu"],
+    ["a redirect", requestWith(), { status: 308 }, "eu: eu"],
+    ["a 400", requestWith(), { status: 400 }, "eu us: checked"],
     ["a 404", requestWith(), { status: 404 }, "eu us: checked"],
+    ["a 409", requestWith(), { status: 409 }, "eu us: checked"],
+    ["a 429", requestWith(), { status: 429 }, "eu: eu"],
+    ["a 500", requestWith(), { status: 500 }, "eu us: checked"],
+    ["a 500 without the primary", requestWith(), { status: 500, down: ["us"] }, "eu us: eu"],
+    ["a 503 that failover has left", requestWith(), { status: 503 }, "eu: eu"],
     ["a 404 without the primary", requestWith(), { status: 404, down: ["us"] }, "eu us: eu"],
     ["a 404 to hand over", requestWith(), { status: 404, down: ["us"], failure: NO_FREE_CONNECTION }, "eu us: fails"],
     ["a 304 for the client's copy", own({}), { status: 304, fields: {} }, "eu us: checked"],
@@ -215,6 +223,7 @@ describe("a shard", () => {
 describe("an edge", () => {
   test.each<[string, Admitted["fallback"], Partial<Site>, string]>([
     ["a private page", undefined, { fields: PRIVATE }, "eu: eu"],
+    ["a private error", undefined, { status: 500, fields: PRIVATE }, "eu us: checked"],
     ["a public page", undefined, {}, "eu us: cacheable"],
     ["a page with Expires", undefined, { fields: { expires: "Fri, 01 Jan 2100 00:00:00 GMT" } }, "eu us: cacheable"],
     ["a public page with a cookie", undefined, { fields: { ...PUBLIC, "set-cookie": "a=1" } }, "eu us: cacheable"],
@@ -251,6 +260,17 @@ describe("an edge", () => {
   ])("decides whether %s marks its client", async (_name, method, input, state, isMarked) => {
     const fields = await Object.assign(new Site(input), state).visit(method);
     expect(fields.all("set-cookie").some((line) => line.startsWith("meridian-wrote=1;"))).toBe(isMarked);
+  });
+
+  // A browser drops a `Secure` cookie over HTTP, and withholds a `Lax` one from another site's fetches.
+  test.each([
+    ["https", "SameSite=None; Secure"],
+    ["http", "SameSite=Lax"],
+  ])("marks a writer over %s with %s", (scheme, reach) => {
+    const { config, route } = new Site();
+    const response = new Fields();
+    markWriter(response, 200, "POST", { config, route, client: { scheme } });
+    expect(response.all("set-cookie")).toEqual([`meridian-wrote=1; Path=/; Max-Age=10; HttpOnly; ${reach}`]);
   });
 
   test.each([
