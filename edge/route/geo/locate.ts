@@ -12,10 +12,10 @@ import type { Place } from "./place.ts";
 
 /** The client's place in `request.cf`, as text. Country T1 is Tor, XX is unknown. */
 export interface CfPlace {
-  readonly country?: string | undefined;
-  readonly continent?: string | undefined;
-  readonly latitude?: string | undefined;
-  readonly longitude?: string | undefined;
+  readonly country?: string | null | undefined;
+  readonly continent?: string | null | undefined;
+  readonly latitude?: string | null | undefined;
+  readonly longitude?: string | null | undefined;
   /** The code of the data centre that accepted the connection. */
   readonly colo?: string | undefined;
 }
@@ -68,17 +68,17 @@ function placeFrom(text: string, input: LocateInput): Place | NoPlace | undefine
 
 function placeOfCf(cf: CfPlace | undefined): Place | undefined {
   if (cf === undefined) return undefined;
-  const known = placeOfCountry(cf.country, "cf");
+  const known = placeOfCountry(cf.country ?? undefined, "cf");
   const latitude = degrees(cf.latitude, 90);
   const longitude = degrees(cf.longitude, 180);
   // One coordinate alone is ignored: the country's point is better than one at the equator or the prime meridian.
   if (latitude === undefined || longitude === undefined) return known;
-  const continent = cf.continent !== undefined && isContinent(cf.continent) ? cf.continent : known?.continent;
+  const continent = cf.continent && isContinent(cf.continent) ? cf.continent : known?.continent;
   return { coordinates: { latitude, longitude }, country: known?.country, continent, source: "cf" };
 }
 
-function degrees(text: string | undefined, most: number): number | undefined {
-  if (text === undefined || text.trim() === "") return undefined;
+function degrees(text: string | null | undefined, most: number): number | undefined {
+  if (!text?.trim()) return undefined;
   const value = Number(text);
   return Math.abs(value) <= most ? value : undefined;
 }

@@ -149,3 +149,7 @@ test("every input gives a place on the earth or an error", () => {
     }),
   );
 });
+
+test.each(Object.keys(CF))("a %s that is null counts as missing", (name) => {
+  expect(at({ cf: { ...CF, [name]: null } })).toEqual(at({ cf: { ...CF, [name]: undefined } }));
+});
