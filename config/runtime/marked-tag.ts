@@ -8,8 +8,11 @@ const MARKED = new RegExp(`^(?:[Ww]/)?(.*)${MARK}("?)$`);
 /** A tag in a list, or in the brackets of WebDAV's `If` (RFC 4918 section 10.4). */
 const TAG = /(?:[Ww]\/)?"[^"]*"|[^\s,[\]]+/g;
 
-/** Marks an origin's strong tag. */
-export const marked = (tag: string): string => `W/${tag.replace(/"?$/, `${MARK}$&`)}`;
+/** Marks a strong tag and leaves it strong, for a body whose coding may still change. Idempotent. */
+export const markedStrong = (tag: string): string => unmarked(tag).replace(/"?$/, `${MARK}$&`);
+
+/** Marks a strong tag for a body whose coding has changed. */
+export const marked = (tag: string): string => `W/${markedStrong(tag)}`;
 
 /** A header's value with the origin's tags in place of marked ones. All else stays as it is written. */
 export const unmarked = (value: string): string =>

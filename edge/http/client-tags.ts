@@ -1,13 +1,19 @@
 // Translates entity tags between a client and the tiers, so that the origin gets back exactly the tag that it sent.
 // **Decided: only the edge marks the tag of a compressed response.** Shards store and exchange it as `W/"v1"`, with a
 // note that it was strong (compression.ts). So entries and nodes of every release work together, also after a rollback.
+// **Decided: a tag that the platform may weaken is marked, but stays strong.** The zone's settings decide what it compresses.
+// A tag that returns strong shows that the client has the origin's bytes, so its download can be resumed.
 
-import { marked, unmarked } from "../../config/runtime/marked-tag.ts";
-import { plainFacts } from "./compression.ts";
+import { marked, markedStrong, unmarked } from "../../config/runtime/marked-tag.ts";
+import { acceptedForm } from "./accept-encoding.ts";
+import { listsDirective } from "./cache-control.ts";
+import { isCompressible, plainFacts } from "./compression.ts";
 import { isWeak, tagsIn } from "./entity-tag.ts";
 import { Fields } from "./fields.ts";
 
 const CONDITIONS = ["if-match", "if-none-match", "if-range", "if"];
+/** The shortest body that the platform compresses (Cloudflare, "Content compression"). */
+const PLATFORM_COMPRESSES_FROM_BYTES = 48;
 
 /** A client's fields with the origin's tags in their conditions. */
 export function withOriginTags(request: Fields): Fields {
@@ -17,6 +23,7 @@ export function withOriginTags(request: Fields): Fields {
     if (value === undefined || unmarked(value) === value) continue;
     fields = Fields.from(fields);
     fields.set(name, unmarked(value));
+    if (!tagsIn(value).some(isWeak)) continue;
     // The client has other bytes than the origin's tag names, so it gets the whole body (RFC 9110 section 13.1.5).
     if (name === "if-range" || name === "if-match") for (const part of ["range", "if-range"]) fields.delete(part);
   }
@@ -31,8 +38,20 @@ export function tagForClient(
   const given = fields.get("etag");
   if (given === undefined) return undefined;
   const tag = isWeak(given) && plainFacts(fields)?.strong ? marked(given.slice(2)) : given;
-  if (status !== 304) return tag;
+  if (status !== 304 && status !== 206) return tag;
   // The client's cache finds its copy by this tag (RFC 9111 section 4.3.4). That copy may have another coding.
-  const held = tagsIn(request.get("if-none-match") ?? "");
+  // A part must also have the tag of the download that it continues (section 3.4).
+  const condition =
+    status === 304 ? request.get("if-none-match") : (request.get("if-range") ?? request.get("if-match"));
+  const held = tagsIn(condition ?? "");
   return held.includes(tag) ? tag : (held.find((one) => unmarked(one) === unmarked(tag)) ?? tag);
+}
+
+/** Marks the strong tag in a response's final `fields` if the platform may compress its body, or compress it anew. */
+export function markForPlatform(fields: Fields, status: number, request: Fields): void {
+  const tag = fields.get("etag");
+  if (status !== 200 || !tag?.startsWith('"') || acceptedForm(request.get("accept-encoding") ?? "") === "") return;
+  if (!isCompressible(fields.get("content-type")) || listsDirective(fields, "no-transform")) return;
+  if (Number(fields.get("content-length")) < PLATFORM_COMPRESSES_FROM_BYTES) return;
+  fields.set("etag", markedStrong(tag));
 }

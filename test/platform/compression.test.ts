@@ -108,3 +108,31 @@ test("members get their own page if it differs only after its first zstd frame",
   await expect.poll(() => download("/frames", pageOf(), zstd)).toMatch(/;hit/);
   for (const name of "abcdefgh") await download("/frames", pageOf(name), { ...zstd, cookie: `reader=${name}` });
 });
+
+describe("text that only the platform may compress for a client", () => {
+  const browser = { "accept-encoding": "gzip, br" };
+
+  test("can be saved with the tag just read, whether the platform has weakened it or not", async () => {
+    await site.platform.set({ rules: { compression: false } });
+    site.serve("/note", ({ method, headers }, response) => {
+      const fields = { "content-type": "application/json", "cache-control": "private", etag: '"1"' };
+      if (method === "GET") response.writeHead(200, fields).end(PAGE);
+      else response.writeHead(headers["if-match"] === '"1"' ? 204 : 412).end();
+    });
+    const { etag } = (await site.platform.fetch("/note", { headers: browser })).headers;
+    const save = async (tag: string) =>
+      (await site.platform.fetch("/note", { method: "PUT", headers: { ...browser, "if-match": tag } })).status;
+    expect([await save(`W/${etag}`), await save(`${etag}`), await save('W/"1"')]).toEqual([204, 204, 412]);
+  });
+
+  test.each(["if-range", "if-match"])("is resumed with %s only if its tag has stayed strong", async (condition) => {
+    await site.platform.set({ rules: { compression: false } });
+    const path = `/resumed-${condition}.txt`;
+    serveFile(path, PAGE.subarray(0, 100), '"1"');
+    await site.platform.store(path, { headers: browser });
+    const { etag } = (await site.platform.fetch(path, { headers: browser })).headers;
+    const resume = (tag: string) => site.platform.fetch(path, { headers: { range: "bytes=5-", [condition]: tag } });
+    expect(await resume(`${etag}`)).toMatchObject({ status: 206, headers: { etag } });
+    expect((await resume(`W/${etag}`)).status).toBe(200);
+  });
+});

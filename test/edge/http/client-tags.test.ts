@@ -1,7 +1,7 @@
 // The tags that clients get, and those that the origin gets back.
 
 import { expect, test } from "vitest";
-import { tagForClient, withOriginTags } from "../../../edge/http/client-tags.ts";
+import { markForPlatform, tagForClient, withOriginTags } from "../../../edge/http/client-tags.ts";
 import { fieldsInCoding, identityFields } from "../../../edge/http/compression.ts";
 import { evaluateConditions, notModifiedFields } from "../../../edge/http/validate.ts";
 import { fieldsOf } from "./exchange.ts";
@@ -53,3 +53,25 @@ test.each([
 ])("a read of a compressed response with %j: %s", (asked, expected) => {
   expect(evaluateConditions(withOriginTags(fieldsOf(asked)), { status: 200, fields: STORED })).toBe(expected);
 });
+
+const STRONG = '"v1~meridian"';
+
+test.each<[Record<string, string>, number, string, string]>([
+  [{}, 200, "br", STRONG],
+  [{ vary: "*", "content-length": "48" }, 200, "gzip", STRONG],
+  [{ "content-encoding": "gzip" }, 200, "gzip, br", STRONG],
+  [{ etag: STRONG }, 200, "br", STRONG],
+  [{ etag: 'W/"v1"' }, 200, "br", 'W/"v1"'],
+  [{ "content-length": "47" }, 200, "gzip", '"v1"'],
+  [{ "content-type": "image/png" }, 200, "br", '"v1"'],
+  [{ "cache-control": "no-transform" }, 200, "br", '"v1"'],
+  [{}, 206, "br", '"v1"'],
+  [{}, 200, "identity", '"v1"'],
+])(
+  "JSON with %j and status %i, for a client that accepts %s, reaches the platform as %s",
+  (own, status, codings, tag) => {
+    const fields = fieldsOf({ etag: '"v1"', "content-type": "application/json", ...own });
+    markForPlatform(fields, status, fieldsOf({ "accept-encoding": codings }));
+    expect(fields.get("etag")).toBe(tag);
+  },
+);
