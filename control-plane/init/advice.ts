@@ -14,7 +14,7 @@ import { cookieNamesOf, htmlOf, pathOnly, variesBy } from "../site/response.ts";
 import { isFromZoneCache, ZONE_SIGNS } from "../site/zone-signs.ts";
 import { isAmongPages, patternsOf } from "./editors.ts";
 import { FILE_NOTES, fileSettingFor } from "./file-lifetime.ts";
-import { isPrivate, isPurgedByItself, purgeWarnings, saysHowLong } from "./lifetimes.ts";
+import { guessedSeconds, isPrivate, isPurgedByItself, purgeWarnings, saysHowLong } from "./lifetimes.ts";
 import type { MobileTheme } from "./mobile-theme.ts";
 import { type OriginAdvice, originAdvice } from "./origin-advice.ts";
 import { type Recognized, recognize } from "./programs.ts";
@@ -181,7 +181,7 @@ function routesFor(
     );
   }
   const setting = fileSettingFor(seen, { cachePages, hasSilentFiles });
-  if (setting !== undefined || translated.length > 0 || mobileTheme !== undefined) {
+  if (setting !== undefined || framework === "wordpress" || translated.length > 0 || mobileTheme !== undefined) {
     const built = framework === "next" ? ["/_next/static/*", "/_next/image"] : [];
     const paths = [...built, ...FILE_ENDINGS.map((ending) => `*.${ending}`)];
     add(
@@ -193,6 +193,7 @@ function routesFor(
         ...(setting && { ttl: { [setting]: SHORT_LIFE_SECONDS } }),
       },
       setting !== undefined && FILE_NOTES[setting],
+      setting === undefined && framework === "wordpress" && "The rules for pages do not apply to files.",
       translated.length > 0 && "Files are stored once for all languages.",
       mobileTheme !== undefined && "Files are stored once for all devices.",
     );
@@ -249,7 +250,7 @@ function routesOnDisk(
   seen: readonly Seen[],
   settings: Omit<RouteInput, "name">,
 ): AdvisedRoute[] {
-  if (onDisk.length === 0) return [];
+  if (onDisk.every((one) => (guessedSeconds(one) ?? 0) >= SHORT_LIFE_SECONDS)) return [];
   const isStatic = seen.every((one) => one.status !== 200 || htmlOf(one) === "" || isPageOnDisk(one));
   const exact = [...new Set(onDisk.map(exactPath))];
   const paths = isStatic ? ["*.html", ...exact.filter((path) => !path.endsWith(".html"))] : exact;

@@ -36,6 +36,12 @@ export function ownSeconds(one: Seen): number | undefined {
   return source === "origin" ? freshFor / 1000 : undefined;
 }
 
+/** The seconds that a file gets from its date, without any setting; undefined if it gets no such guess. */
+export function guessedSeconds(one: Seen): number | undefined {
+  const { source, freshFor } = lifetimeOn(PLAIN_ROUTE, one);
+  return source === "heuristic" ? freshFor / 1000 : undefined;
+}
+
 /** Whether a response has a lifetime, or refuses one. */
 export const saysHowLong = (one: Seen): boolean => ownSeconds(one) !== undefined;
 

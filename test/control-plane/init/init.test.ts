@@ -361,6 +361,21 @@ describe("a lifetime", () => {
     expect([files?.name, files?.ttl]).toEqual(["files", { fileSeconds: 300 }]);
   });
 
+  const OLD_FILE = { ...DATED, date: "Tue, 08 Dec 2026 10:00:00 GMT", "accept-ranges": "bytes" };
+  const LINKS = "<script src=/a.js></script><img src=/captcha.png>";
+
+  test.each([
+    ["a program", seen(LINKS, {}), []],
+    ["a file server", seen(LINKS, OLD_FILE), []],
+    ["WordPress", { ...wordPress(DOOR), body: LINKS }, ["all"]],
+  ])("is not given to the dated files of %s, so a captcha is not shared", async (_, home, routes) => {
+    const captcha = seen("", { "content-type": "image/png" });
+    const site: Site = (_, path) => ({ "/": home, "/a.js": seen("", OLD_FILE) })[path] ?? captcha;
+    expect(await withLifetime(site)).toEqual(routes);
+    expect(await secondsFor(site, "/a.js", seen("", OLD_FILE))).toBe(300);
+    expect(await secondsFor(site, "/captcha.png", captcha)).toBe(0);
+  });
+
   test("is given to WordPress's pages unless the plugin gives one", async () => {
     expect(await withLifetime(() => wordPress(DOOR))).toEqual(["files", "all"]);
     expect(await withLifetime(() => wordPress(DOOR, { "meridian-cdn-cache-control": "max-age=9" }))).toEqual(["files"]);
@@ -412,9 +427,9 @@ describe("a lifetime", () => {
   test("is given to pages that are files, and to their kind only if there are no others", async () => {
     const file = seen("<a href=docs><a href=/me/>", { ...DATED, "accept-ranges": "bytes" });
     const server: Site = (_, path) => (path === "/docs" ? redirect("/docs/") : file);
-    expect((await routesOf(server))[1]?.match?.paths).toEqual(["*.html", "/", "/me/", "/docs/"]);
+    expect((await routesOf(server))[0]?.match?.paths).toEqual(["*.html", "/", "/me/", "/docs/"]);
     const mixed = await routesOf((_, path) => (path === "/me/" ? seen("<p>", {}) : server({}, path)));
-    expect([mixed[1]?.match?.paths, mixed[2]?.ttl]).toEqual([["/", "/docs/"], undefined]);
+    expect([mixed[0]?.match?.paths, mixed[1]?.ttl]).toEqual([["/", "/docs/"], undefined]);
   });
 });
 
