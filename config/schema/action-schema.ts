@@ -5,6 +5,7 @@
 import * as z from "zod";
 import { LIMITS } from "../limits.ts";
 import { KEY_ID } from "../runtime/spelling/signed-url.ts";
+import { sparedBy } from "../runtime/spelling/spared-paths.ts";
 import { KiB } from "../runtime/units.ts";
 import { parseIpNetwork } from "../runtime/world/ip-network.ts";
 import { whyNotAnswered, whyNotSent, whyNotTaken } from "./action-fields.ts";
@@ -96,7 +97,9 @@ const namesRecipient = rule(
   "audience",
 );
 const leadsAway = rule(({ from, to }: FromTo) => {
-  const loops = from.endsWith("*") ? to.startsWith(from.slice(0, -1)) : to.replace(/[?#].*/, "") === from;
+  const target = to.replace(/[?#].*/, "");
+  // A client resolves dot segments, so it would never arrive at such a target.
+  const loops = target === from || sparedBy({ from, to }).some((spared) => /\/\.\.?(?:[/*]|$)/.test(spared));
   return loops ? `must lead away from ${from}, or the redirect would loop` : undefined;
 }, "to");
 

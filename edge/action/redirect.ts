@@ -2,6 +2,7 @@
 // step. `Location` is always an absolute URL. A relative one such as `//evil.example`, which a client can request,
 // would lead to another host (RFC 9110 section 10.2.2, RFC 3986 section 4.2).
 
+import { isSpared, sparedBy } from "../../config/runtime/spelling/spared-paths.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
 import { type PathRule, pathRule, targetOf } from "../request/path-pattern.ts";
 import { isCertificateChallenge } from "../request/plain-http.ts";
@@ -9,6 +10,7 @@ import { isCertificateChallenge } from "../request/plain-http.ts";
 /** A rule with its position in the list. */
 interface RedirectPath extends PathRule {
   readonly position: number;
+  readonly spared: readonly string[];
   readonly status: Redirect["status"];
   readonly query: "keep" | "drop";
   /** The target's own query with its "?", and its fragment with its "#". Each may be empty. */
@@ -39,8 +41,9 @@ export function redirectRules({ https, hosts, paths = [] }: NonNullable<Actions[
     const { from, to, suffix, open } = pathRule({ from: written.from, to: site + (path || "/") });
     const { search, hash } = rest === "" ? { search: "", hash: "" } : new URL(rest, "https://any.invalid");
     const rules = open ? prefixes : exact;
+    const { status, query } = written;
     if (!rules.has(from))
-      rules.set(from, { from, to, suffix, open, position, status: written.status, query: written.query, search, hash });
+      rules.set(from, { from, to, suffix, open, position, status, query, search, hash, spared: sparedBy(written) });
   }
   const prefixLengths = [...new Set([...prefixes.keys()].map(({ length }) => length))].sort((a, b) => a - b);
   return { https, hosts: hosts && { from: new Set(hosts.from), to: hosts.to }, exact, prefixes, prefixLengths };
@@ -52,7 +55,8 @@ function firstRule({ exact, prefixes, prefixLengths }: RedirectRules, path: stri
   for (const length of prefixLengths) {
     if (length > path.length) break;
     const rule = prefixes.get(path.slice(0, length));
-    if (rule !== undefined && (first === undefined || rule.position < first.position)) first = rule;
+    if (rule === undefined || isSpared(rule.spared, path)) continue;
+    if (first === undefined || rule.position < first.position) first = rule;
   }
   return first;
 }

@@ -3,6 +3,7 @@
 // warning only if it applies on none of them. A whole route that is hidden is an error (validate-routes.ts).
 
 import { spellPart } from "../../runtime/spelling/normal-url.ts";
+import { isSpared, sparedBy } from "../../runtime/spelling/spared-paths.ts";
 import type { Actions } from "../action-schema.ts";
 import { below, type Report } from "../rules.ts";
 import type { Config, Route } from "../schema.ts";
@@ -100,10 +101,15 @@ function* pathRulesOf(actions: Actions, paths: readonly string[], taken: Pattern
     [["rewrite"], actions.rewrite],
   ] as const;
   for (const [list, rules = []] of lists) {
-    const before = new PatternIndex<string>();
+    const before = new PatternIndex<{ readonly from: string; readonly spared: readonly string[] }>();
     const whyUnreached = (from: string, shown: string): string | undefined => {
       const [rule, route] = [before.covering(from), taken.covering(from)];
-      if (rule !== undefined) return `the earlier rule for ${inline(rule)} matches ${shown}; put this rule first`;
+      const getsSpared =
+        rule !== undefined &&
+        spellPart(rule.from) !== from &&
+        (isSpared(rule.spared, from) || rule.spared.some((one) => patternCovers(from, one)));
+      if (rule !== undefined && !getsSpared)
+        return `the earlier rule for ${inline(rule.from)} matches ${shown}; put this rule first`;
       if (route !== undefined) return `the earlier route ${route} matches ${shown}; move this rule there`;
       return isMatched(from) ? undefined : `the route does not match ${shown}; add that to match.paths`;
     };
@@ -114,7 +120,7 @@ function* pathRulesOf(actions: Actions, paths: readonly string[], taken: Pattern
         place: [...list, index, "from"],
         whyUnreached: whyUnreached(path, inline(from)),
       };
-      before.add(path, from);
+      before.add(path, { from, spared: list[0] === "redirect" ? sparedBy({ from, to }) : [] });
     }
   }
 }

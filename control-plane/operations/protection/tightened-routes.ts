@@ -3,6 +3,7 @@
 // is a tightening.** Settings that only decide what is cached never are, because such a data centre caches nothing.
 
 import { spellPart } from "../../../config/runtime/spelling/normal-url.ts";
+import { sparedBy } from "../../../config/runtime/spelling/spared-paths.ts";
 import { networkSet } from "../../../config/runtime/world/ip-network.ts";
 import type { Actions } from "../../../config/schema/action-schema.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
@@ -159,12 +160,14 @@ function enforcesCors({ cors }: RouteRules, { cors: deployed }: RouteRules): boo
 function enforcesRedirects({ redirect }: RouteRules, { redirect: deployed, match }: RouteRules): boolean {
   if (!redirect) return true;
   if ((redirect.https && !deployed?.https) || !isSubset(redirect.hosts?.from, deployed?.hosts?.from)) return false;
-  const redirected = new Set(deployed?.paths?.map(({ from }) => spellPart(from)));
+  const redirected = new Map(deployed?.paths?.map((rule) => [spellPart(rule.from), sparedBy(rule)] as const).reverse());
   const served = (match.paths ?? ["*"]).map(spellPart);
   return (redirect.paths ?? []).every((rule) => {
     const from = spellPart(rule.from);
-    if (redirected.has(from) || !served.some((pattern) => overlaps(from, pattern))) return true;
-    return patternsFor(from).some((pattern) => redirected.has(pattern));
+    const isEnforcedBy = (pattern: string) =>
+      redirected.get(pattern)?.every((spared) => !overlaps(from, spared) || sparedBy(rule).includes(spared));
+    if (isEnforcedBy(from) || !served.some((pattern) => overlaps(from, pattern))) return true;
+    return patternsFor(from).some(isEnforcedBy);
   });
 }
 

@@ -142,7 +142,8 @@ describe("invalid", () => {
     [redirects("/a/*", "javascript:alert(1)"), /redirect\.paths\[0\]\.to: must be/],
     [redirects("/a/*", "/b?c=*"), /redirect\.paths\[0\]\.to: must be/],
     [redirects("/a", "/a"), /redirect\.paths\[0\]\.to: must lead away from \/a/],
-    [redirects("/a/*", "/a/b/*"), /redirect\.paths\[0\]\.to: must lead away/],
+    [redirects("/a/*", "/a/*?b"), /redirect\.paths\[0\]\.to: must lead away/],
+    [redirects("/a/*", "/a/b/../*"), /redirect\.paths\[0\]\.to: must lead away/],
     [
       { redirect: { paths: [{ from: "/a", to: "/b", status: 300 }] } },
       /redirect\.paths\[0\]\.status: must be 301 or 302/,

@@ -272,3 +272,16 @@ test("the manual's examples and the example shop get no warning", () => {
   expect(configs.length).toBeGreaterThan(25);
   expect(configs.flatMap(settingWarnings)).toEqual([]);
 });
+
+test.each([
+  ["/de/old", 0],
+  ["/d*", 0],
+  ["/old", 1],
+  ["/*", 1],
+])("after a redirect from /* to /de/*, one from %s gets %i warnings", (from, count) => {
+  const paths = [
+    { from: "/*", to: "/de/*" },
+    { from, to: "https://b.example/" },
+  ];
+  expect(warned({ actions: { redirect: { paths } } })).toHaveLength(count);
+});

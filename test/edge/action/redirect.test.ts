@@ -64,6 +64,24 @@ describe("paths", () => {
     expect(() => rules(paths({ from: "/a", to }))).toThrow("would loop");
   });
 
+  test.each([
+    ["/*", "/de/*", "/tea?a=1", "/de/tea?a=1"],
+    ["/*", "/de/*", "/", "/de/"],
+    ["/*", "/de/*", "/design", "/de/design"],
+    ["/*", "/é/*?a", "/tea", "/%C3%A9/tea?a"],
+    ["/docs/*", "/docs/v2/*", "/docs/a", "/docs/v2/a"],
+    ["/*", "/closed", "/closed/a", "/closed"],
+    ["/a/*", "/a/", "/a/b", "/a/"],
+  ])("%s to %s leads from %s to %s, and no further", (from, to, path, target) => {
+    expect(go(paths({ from, to }), `https://h${path}`)).toBe(`302 https://h${target}`);
+    expect(go(paths({ from, to }), `https://h${target}`)).toBeUndefined();
+  });
+
+  test("a rule leaves its target's folder to later rules, also without the slash", () => {
+    const two = paths({ from: "/*", to: "/de/*" }, { from: "/de/old/*", to: "/de/new/*" });
+    expect([go(two, "https://h/de/old/a"), go(two, "https://h/de")]).toEqual(["302 https://h/de/new/a", undefined]);
+  });
+
   test("the first matching rule applies", () => {
     const two = paths({ from: "/a/*", to: "/b" }, { from: "/a/c", to: "/d" });
     expect(go(two, "https://h.example/a/c")).toBe("302 https://h.example/b");

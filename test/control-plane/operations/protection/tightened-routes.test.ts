@@ -48,6 +48,7 @@ test.each([
   ["redirect", undefined, { hosts: { from: ["a.example"], to: "b.example" } }],
   ["redirect", undefined, away("/secret")],
   ["redirect", away("/secret/"), away("/secret/*")],
+  ["redirect", away("/a/*", "/a/b/*"), away("/a/*", "/c/*")],
   ["cors", { origins: "any" }, { origins: ["https://app.example"] }],
   ["request", undefined, { remove: ["X-User"] }],
   ["response", undefined, { set: { "X-Frame-Options": "DENY" } }],
