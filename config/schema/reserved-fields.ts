@@ -42,7 +42,7 @@ const CLAIMS: ReadonlySet<string> = new Set([
  * A field name as CGI, WSGI and similar gateways map it: there `X_Real.IP` equals `X-Real-IP` (RFC 3875 section
  * 4.1.18).
  */
-const asGatewaysRead = (name: string): string => name.replace(/[^0-9a-z]/g, "-");
+export const asGatewaysRead = (name: string): string => name.replace(/[^0-9a-z]/g, "-");
 
 /**
  * Whether a client's field could be mistaken for `own`, a lower-case name that only Meridian may set: directly, or in

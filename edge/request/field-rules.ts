@@ -4,8 +4,8 @@
 // callers of `toOrigin` pass only those, and an unknown fact sets nothing.
 
 import type { Actions } from "../../config/schema/action-schema.ts";
-import { readsAs } from "../../config/schema/reserved-fields.ts";
-import { Fields } from "../http/fields.ts";
+import { asGatewaysRead, readsAs } from "../../config/schema/reserved-fields.ts";
+import type { Fields } from "../http/fields.ts";
 import type { Device } from "./device.ts";
 
 /** Facts about a client that the origin may be sent. */
@@ -19,8 +19,8 @@ export interface ClientFacts {
 
 /** The client's request without the fields that the route removes. */
 export function withoutRemoved(fields: Fields, names: readonly string[]): Fields {
-  const gone = new Set(names);
-  return Fields.from([...fields].filter(([name]) => !gone.has(name)));
+  // A gateway such as PHP's reads `X_Market` as `X-Market`.
+  return fields.only((name) => !names.includes(name) && !names.includes(asGatewaysRead(name)));
 }
 
 /** Sets and adds the route's fields in the origin's request. If a fact is unknown, `set` removes the field. */

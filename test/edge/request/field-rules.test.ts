@@ -46,3 +46,9 @@ test("removed fields lose all their lines, and the others stay unchanged", () =>
     ["accept", "y"],
   ]);
 });
+
+test("a removed header also goes in the spellings that a gateway reads as that header", () => {
+  const fields = Fields.from(["x-market", "x_market", "x.market"].map((name) => [name, "EU"] as const));
+  expect([...withoutRemoved(fields, ["x-market"])]).toEqual([]);
+  expect(withoutRemoved(fields, ["x_market"]).has("x-market")).toBe(true);
+});
