@@ -8,11 +8,10 @@
 import { normalHost } from "../../config/runtime/spelling/normal-host.ts";
 import { withoutSignature } from "../../config/runtime/spelling/signed-url.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import { keysByToken } from "../http/credentials.ts";
 import { type FieldLine, Fields } from "../http/fields.ts";
 import type { Admitted, RefusedRequest } from "../request/admit.ts";
 import { withoutRemoved } from "../request/field-rules.ts";
-import { challenge, type JwtRule, takeToken, wrongClaim } from "../request/jwt.ts";
+import { challenge, type JwtRule, takeToken, withoutUnkeyedToken, wrongClaim } from "../request/jwt.ts";
 import { accessOf } from "./access.ts";
 import { isPreflight, preflightFields } from "./cors.ts";
 import type { ErrorPages } from "./error-page.ts";
@@ -233,7 +232,7 @@ async function checkJwt(
   { admitted, fields, said }: Before & { kind: "on" },
   { checkToken }: BeforePorts,
 ): Promise<Before & { kind: "on" | "refused" }> {
-  const { token, fields: without } = takeToken(rule, fields);
+  const { token } = takeToken(rule, fields);
   if (token === undefined) {
     const where = rule.cookie === undefined ? "Authorization: Bearer" : `the cookie ${rule.cookie}`;
     const detail = isPreflight(method, fields)
@@ -253,8 +252,8 @@ async function checkJwt(
     const detail = `The token's claim "${claim}" does not permit this.`;
     return refuse(403, "token-claims", detail, [...said, challenge("insufficient_scope")]);
   }
-  const isKeyed = rule.cookie === undefined && keysByToken(admitted.route);
-  return { kind: "on", admitted, fields: admitted.handling === "lookup" && !isKeyed ? without : fields, said };
+  const kept = admitted.handling === "lookup" ? withoutUnkeyedToken(admitted.route, fields) : fields;
+  return { kind: "on", admitted, fields: kept, said };
 }
 
 /** `also`: what is not usual for a refusal of this status. */

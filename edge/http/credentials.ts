@@ -2,11 +2,12 @@
 // their names. A wrong guess in one direction costs hits, and in the other it leaves the origin's `Vary` to keep
 // clients apart. Cookies have their own file (request/cookies.ts).
 
+import { sha256 } from "@noble/hashes/sha2.js";
+import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { memoized, memoizedFor } from "../../config/runtime/memoized.ts";
 import { whyReserved } from "../../config/schema/reserved-fields.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import type { Fields } from "./fields.ts";
-import { ownNames } from "./vary.ts";
 
 /** Fields that browsers, media players and monitoring scripts send to every site. */
 const USUAL =
@@ -34,6 +35,15 @@ export const kindOfField = memoized((name): "usual" | "reserved" | "credential" 
 /** Whether a field, named in lower case, seems to say who its client is. */
 export const isCredential = (name: string): boolean => kindOfField(name) === "credential";
 
+/** A cookie's value of this length may be a secret, whatever its name. Currencies and languages are shorter. */
+export const SECRET_COOKIE_CHARACTERS = 16;
+
+/**
+ * What replaces a credential in keys and variants, which are stored and shown. Two credentials with one digest would read
+ * each other's responses, so the fast hash that places keys does not suffice.
+ */
+export const credentialDigest = (value: string): string => bytesToHex(sha256(utf8ToBytes(value)));
+
 /**
  * Whether a field is removed from shared fills as a credential, and makes the response to a request that has it
  * personal. Besides Authorization, these are the credentials that only `forward: "all"` would send. One that the route
@@ -58,6 +68,6 @@ export function hasOwnCredential(fields: Fields, route: Route): boolean {
 }
 
 const namedBy = memoizedFor((route: Route): readonly string[] => {
-  const listed = [...route.key.headers, ...ownNames(route), ...Object.keys(route.actions?.request?.set ?? {})];
+  const listed = [...route.key.headers, ...route.variantHeaders, ...Object.keys(route.actions?.request?.set ?? {})];
   return listed.map((name) => name.toLowerCase());
 });

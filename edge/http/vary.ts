@@ -7,6 +7,7 @@
 import { memoized, memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { acceptedForm } from "./accept-encoding.ts";
+import { credentialDigest, isCredential, SECRET_COOKIE_CHARACTERS } from "./credentials.ts";
 import { Fields } from "./fields.ts";
 import { isToken, membersOf } from "./list.ts";
 
@@ -44,12 +45,22 @@ export function variantKey(names: readonly string[], request: Fields): string {
   for (const name of names) {
     const value = request.get(name) ?? (name === "accept-encoding" ? "" : undefined);
     // A value cannot contain a line feed, so it cannot imitate another field.
-    key += value === undefined ? `${name}\n` : `${name}:${normaliseSelecting(name, value)}\n`;
+    key += value === undefined ? `${name}\n` : `${name}:${inVariant(name, value)}\n`;
   }
   return key;
 }
 
-/** The request fields that select a variant, from its key. */
+/** A digest begins with a space, which no client's value does (RFC 9110 section 5.5). So nobody can log in with one. */
+const DIGEST = /^ [0-9a-f]{64}$/;
+const SECRET_COOKIE = new RegExp(`=[^;]{${SECRET_COOKIE_CHARACTERS}}`);
+
+/** A value as a variant's key has it, with a digest in place of a credential. Idempotent. */
+function inVariant(name: string, value: string): string {
+  const isSecret = name === "cookie" ? SECRET_COOKIE.test(value) : isCredential(name);
+  return isSecret && !DIGEST.test(value) ? ` ${credentialDigest(value)}` : normaliseSelecting(name, value);
+}
+
+/** The request fields that select a variant, from its key. Credentials remain digests. */
 export function fieldsOfVariant(variant: string): Fields {
   const lines = variant.split("\n").filter((line) => line.includes(":"));
   return Fields.from(lines.map((line) => [line.slice(0, line.indexOf(":")), line.slice(line.indexOf(":") + 1)]));

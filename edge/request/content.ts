@@ -9,7 +9,7 @@
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { Fields } from "../http/fields.ts";
-import { takeToken } from "./jwt.ts";
+import { withoutUnkeyedToken } from "./jwt.ts";
 
 /** Whether responses to this method may be cached by the request's content. */
 export const isCachedByContent = (method: string, { safePost }: Pick<Route, "safePost">): boolean =>
@@ -20,8 +20,8 @@ export const onlyReads = (method: string, { safePost }: Pick<Route, "safePost">,
   method === "QUERY" || safePost === "always" || isGraphqlQuery(fields, content);
 
 /** The fields of a request that is cached by its content. */
-export function fieldsWithContent(method: string, { actions }: Pick<Route, "actions">, sent: Fields): Fields {
-  const fields = Fields.from(actions?.jwt === undefined ? sent : takeToken(actions.jwt, sent).fields);
+export function fieldsWithContent(method: string, route: Route, sent: Fields): Fields {
+  const fields = Fields.from(withoutUnkeyedToken(route, sent));
   for (const name of method === "POST" ? [...RANGES, ...CONDITIONS] : RANGES) fields.delete(name);
   return fields;
 }

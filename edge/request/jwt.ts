@@ -1,9 +1,11 @@
 // Requests with a token of an identity provider (`actions.jwt`). If a cache may answer the request, the token is
 // removed once it has been checked: clients that may use the route share its responses. Other requests, such as
-// uploads, bring it to the origin.
+// uploads, bring it to the origin. So do all requests if the token is in the route's key.
 
 import { isJsonObject } from "../../config/runtime/parse-json.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
+import type { Route } from "../../config/schema/schema.ts";
+import { keysByToken } from "../http/credentials.ts";
 import { Fields } from "../http/fields.ts";
 import { takeCookie } from "../http/take-cookie.ts";
 
@@ -24,6 +26,14 @@ export function takeToken(
   const without = Fields.from(fields);
   without.delete("authorization");
   return { token, fields: without };
+}
+
+/** The fields of a request that a cache may answer. The route's token stays only if it is in the key. */
+export function withoutUnkeyedToken(route: Route, fields: Fields): Fields {
+  const rule = route.actions?.jwt;
+  if (rule === undefined) return fields;
+  const isKeyed = rule.cookie === undefined ? keysByToken(route) : route.key.cookies.includes(rule.cookie);
+  return isKeyed ? fields : takeToken(rule, fields).fields;
 }
 
 /** The first claim that has none of the required values; undefined if all are right. A claim may be a list. */

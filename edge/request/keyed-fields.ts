@@ -1,14 +1,18 @@
 // The request fields and cookies in a route's key. The key and the origin's request use the same values, so that
 // one determines the other. The key of a page also has its locale cookies (cookies.ts).
 
-import { sha256 } from "@noble/hashes/sha2.js";
-import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { Route } from "../../config/schema/schema.ts";
-import { hasOwnCredential, isOwnCredential } from "../http/credentials.ts";
+import {
+  credentialDigest,
+  hasOwnCredential,
+  isCredential,
+  isOwnCredential,
+  SECRET_COOKIE_CHARACTERS,
+} from "../http/credentials.ts";
 import type { Fields } from "../http/fields.ts";
 import { candidateNames, normaliseSelecting } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import { cookiesIn, cookiesOf } from "./cookies.ts";
+import { commonRoleOf, cookiesIn, cookiesOf } from "./cookies.ts";
 import { namesFile } from "./static-files.ts";
 
 /**
@@ -23,21 +27,25 @@ export function selectingValue(fields: Fields, name: string): string | undefined
 
 /**
  * The values of the route's key fields, in the route's order; null if the request does not have them. Keys are stored
- * and shown, so Authorization is replaced by its digest.
+ * and shown, so a credential is replaced by its digest.
  */
 export const keyHeaders = (fields: Fields, route: Route): readonly (string | null)[] =>
   route.key.headers.map((name) => {
     const value = selectingValue(fields, name.toLowerCase()) ?? null;
-    return value !== null && isToken(name) ? tokenDigest(value) : value;
+    return value !== null && isCredential(name.toLowerCase()) ? credentialDigest(value) : value;
   });
 
-/** Two tokens with one digest would read each other's responses, so the fast hash that places keys does not suffice. */
-const tokenDigest = (token: string): string => bytesToHex(sha256(utf8ToBytes(token)));
+/** The values of the route's key cookies, with a digest in place of each that may be a login. */
+export const keyCookies = (fields: Fields, route: Route): readonly (readonly string[])[] =>
+  keyCookieValues(fields, route).map((values, index) => {
+    const { isSession } = commonRoleOf(route.key.cookies[index] ?? "");
+    return values.map((value) =>
+      isSession || value.length >= SECRET_COOKIE_CHARACTERS ? credentialDigest(value) : value,
+    );
+  });
 
-const isToken = (name: string): boolean => name.toLowerCase() === "authorization";
-
-/** The values of the route's key cookies: for each name, in the route's order, all values in the request's order. */
-export function keyCookies(fields: Fields, route: Route): readonly (readonly string[])[] {
+/** For each key cookie, in the route's order, all its values in the request's order. */
+function keyCookieValues(fields: Fields, route: Route): readonly (readonly string[])[] {
   if (route.key.cookies.length === 0) return [];
   const cookies = cookiesOf(fields, route);
   return route.key.cookies.map((name) =>
@@ -45,10 +53,10 @@ export function keyCookies(fields: Fields, route: Route): readonly (readonly str
   );
 }
 
-/** A Cookie field with only the key cookies, derived from `keyCookies`; undefined if the request has none. */
+/** A Cookie field with only the key cookies; undefined if the request has none. */
 export function keyCookieField(fields: Fields, route: Route): string | undefined {
   if (route.key.cookies.length === 0) return undefined;
-  const values = keyCookies(fields, route);
+  const values = keyCookieValues(fields, route);
   const pairs = route.key.cookies.flatMap((name, index) => (values[index] ?? []).map((value) => `${name}=${value}`));
   return pairs.length === 0 ? undefined : pairs.join("; ");
 }
@@ -87,11 +95,11 @@ export const wholeCookieField = (fields: Fields): string => fields.all("cookie")
 /**
  * Whether a value by which the route distinguishes responses is longer than `EDGE_LIMITS.selectingCharacters`: one of
  * its key or variant fields, or its key cookies together. The response would not be worth its memory, so no cache takes
- * part. A token may have any length, because only its digest is kept.
+ * part. A credential in a header may have any length, because only its digest is kept.
  */
 export const selectsByTooMuch = (fields: Fields, route: Route): boolean =>
   [route.key.headers, candidateNames(route)].some((names) =>
-    names.some((name) => !isToken(name) && isTooLong(selectingValue(fields, name.toLowerCase()))),
+    names.some((name) => !isCredential(name.toLowerCase()) && isTooLong(selectingValue(fields, name.toLowerCase()))),
   ) || isTooLong(keyCookieField(fields, route));
 
 const isTooLong = (value: string | undefined): boolean => (value?.length ?? 0) > EDGE_LIMITS.selectingCharacters;

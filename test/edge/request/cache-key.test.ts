@@ -8,6 +8,7 @@ import { type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { probesOf, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { parsePrefixScope } from "../../../control-plane/purge/scope.ts";
 import { Fields } from "../../../edge/http/fields.ts";
+import { fieldsOfVariant, variantKey } from "../../../edge/http/vary.ts";
 import { cacheKey, canonicalUrls, wholeTarget } from "../../../edge/request/cache-key.ts";
 import { matchRoute } from "../../../edge/route/match-route.ts";
 import type { KeyedContent } from "../../../edge/tier/wire.ts";
@@ -334,4 +335,34 @@ describe("a request that is cached by its content", () => {
     expect(canonicalUrls([reads, searches])(purged)).toEqual([purged]);
     expect(canonicalUrls([reads, { ...searches, safePost: "always" }])(purged)).toEqual([purged, url]);
   });
+});
+
+describe.each([
+  ["authorization", "Bearer secret", { headers: ["Authorization"] }],
+  ["x-api-key", "secret", { headers: ["X-Api-Key"] }],
+  ["cookie", "h3=secret0123456789", { cookies: ["h3"] }],
+])("a credential in %s", (name, value, rules) => {
+  const keyWith = (sent: string) => key("http://site.test/", keyed(rules), [[name, sent]]).key;
+  const variantWith = (sent: string) => variantKey([name], Fields.from([[name, sent]]));
+
+  test.each([
+    ["key", keyWith],
+    ["variant", variantWith],
+  ])("selects a %s that neither shows it nor replaces it", (_, textWith) => {
+    const text = textWith(value);
+    expect(text).not.toContain("secret");
+    const digest = /[0-9a-f]{64}/.exec(text)?.[0] ?? "";
+    expect([`${value}x`, digest, `h3=${digest}`].map(textWith)).not.toContain(text);
+  });
+
+  test("is found again by the fields of its variant", () => {
+    expect(variantKey([name], fieldsOfVariant(variantWith(value)))).toBe(variantWith(value));
+  });
+});
+
+test("a short cookie is hidden in a key only if it is a login", () => {
+  const { key: text } = key("http://site.test/", keyed({ cookies: ["sid", "currency"] }), [
+    ["cookie", "sid=ann; currency=EUR"],
+  ]);
+  expect(text).toMatch(/\[\["[0-9a-f]{64}"\],\["EUR"\]\]$/);
 });

@@ -65,6 +65,16 @@ describe("the cache gets the fields of a request", () => {
     expect(namesFor("QUERY", {})).toEqual(["authorization", "content-type", "if-none-match", "if-match"]);
   });
 
+  test.each([
+    ["authorization", "Bearer token", {}, { headers: ["Authorization"] }],
+    ["cookie", "id=token", { cookie: "id" }, { cookies: ["id"] }],
+  ])("with a checked token in %s, if that is in the key", (name, value, where, key) => {
+    const jwt = { issuer: "https://login.example", audience: "api", keys: "https://login.example/keys", ...where };
+    const kept = (rules: object) =>
+      fieldsWithContent("POST", route({ actions: { jwt }, ...rules }), Fields.from([[name, value]])).get(name);
+    expect([kept({ key }), kept({})]).toEqual([value, undefined]);
+  });
+
   test("without the token that the edge has checked", () => {
     const jwt = { issuer: "https://login.example", audience: "api", keys: "https://login.example/keys" };
     expect(namesFor("POST", { actions: { jwt } })).toEqual(["content-type"]);
