@@ -275,3 +275,13 @@ const namespaceOf = memoizedFor((route: Route): string => {
   const rules = forward === "all" ? 3 : 2;
   return shortHash(JSON.stringify([rules, name, key, forward, variantHeaders, ...asks, ...changed]));
 });
+
+/**
+ * Equal for two routes that divide requests into the same keys and variants, and make the same fills for them
+ * (key-agreement.ts). The lists of cookies count, because they take locale cookies out of the key.
+ */
+export const keyRulesOf = memoizedFor((route: Route): string => {
+  const { ignoreCookies, bypassCookies, storePersonal, safePost, actions } = route;
+  const others = [ignoreCookies, bypassCookies, storePersonal, safePost, actions?.signed !== undefined];
+  return shortHash(JSON.stringify([namespaceOf({ ...route, name: "" }), ...others]));
+});

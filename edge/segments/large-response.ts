@@ -151,7 +151,8 @@ export class LargeResponse {
       const result = await segment(segmentRequest(this.#request, this.#manifest, asked, need));
       const opened = segmentIn(result, { ...segments, index });
       if (isFirst && result.kind === "answer") first = result;
-      const source = near?.storing(index, opened.source) ?? opened.source;
+      const hasOtherKeyRules = result.kind === "answer" && result.facts?.hasSameKeyRules === false;
+      const source = near === undefined || hasOtherKeyRules ? opened.source : near.storing(index, opened.source);
       return { source, isStored: opened.isStored && !this.#fetchedEarly.has(index) };
     };
     const answer = withContent(this.#request, this.#manifest, (range: ByteRange) => {

@@ -21,6 +21,7 @@ import {
 import type { Outcome } from "../http/cache-status.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { canonicalUrls, keyOf, routeOfRequest } from "../request/cache-key.ts";
+import { withOwnKeyRules } from "../request/key-agreement.ts";
 import type { OtherShards } from "../ring/own-ring.ts";
 import { withBodies } from "../segments/manifest.ts";
 import { presentOf } from "../sharing/predictor.ts";
@@ -72,6 +73,11 @@ export interface ShardPorts
   readonly touchStorage: () => void;
 }
 
+const namingKeyRules = (others: OtherShards, config: Config): OtherShards => ({
+  ...others,
+  ask: (shard, request, signal) => others.ask(shard, withOwnKeyRules(config, request), signal),
+});
+
 export class ShardCore {
   readonly #ports: ShardPorts;
   readonly #flights: Flights;
@@ -85,10 +91,10 @@ export class ShardCore {
   #readAt: EpochMillis;
 
   constructor(ports: ShardPorts) {
-    const { others } = ports;
+    const others = ports.others && namingKeyRules(ports.others, ports.config);
     this.#readAt = ports.now();
     const upstream = others === undefined ? ports.upstream : behindEarlierOwners(others, ports.upstream);
-    this.#ports = { ...ports, upstream: normaliseAnswers(withBodies(upstream)) };
+    this.#ports = { ...ports, others, upstream: normaliseAnswers(withBodies(upstream)) };
     this.#judge = new Judge(ports);
     this.#reloads = new Reloads(ports);
     const ways = {

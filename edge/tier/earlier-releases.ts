@@ -1,11 +1,11 @@
-// Reads what nodes of releases up to 0.15.0 send in another form, so that no decision needs to know those forms.
+// Reads and writes what nodes of earlier releases have in another form, so that no decision needs to know those forms.
 
 import { NO_BODY } from "../body/source.ts";
 import { Fields } from "../http/fields.ts";
 import type { SharingReport, TierRequest, TierResponse } from "./tier.ts";
 import type { RequestContext, ResponseFacts, ResponseOutline } from "./wire.ts";
 
-/** Adds the facts that such a node gives only as words of `Cache-Status`. */
+/** Adds the facts that a node of a release up to 0.15.0 gives only as words of `Cache-Status`. */
 export function withTypedFacts(facts: ResponseFacts): ResponseFacts {
   const { answered, cacheStatus, failure, isTooLarge } = facts;
   if (failure === undefined && answered.by === "none")
@@ -31,3 +31,9 @@ export const reportTaken = (): TierResponse => ({
   body: NO_BODY,
   facts: { v: 1, answered: { outcome: "bypass", by: "origin" }, cacheStatus: [], timings: {}, referred: "scout" },
 });
+
+/** Without this mark, releases up to 0.18.0 assume that the sender normalises URLs, and declare shared responses private. */
+export function markedExact(request: TierRequest): TierRequest {
+  const { askedAs, tier } = request.context;
+  return { ...request, context: { ...request.context, exactFor: askedAs === "earlier-owner" ? askedAs : tier } };
+}

@@ -3,7 +3,7 @@
 // can process is not sent any (shedding.ts).
 
 import type { Environment } from "../../config/node/environment.worker.ts";
-import { configOf, nodesOf } from "../../config/node/nodes.worker.ts";
+import { nodesOf } from "../../config/node/nodes.worker.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
 import { STORAGE_FAILED_STATUS, storageFault } from "../../config/runtime/storage-fault.ts";
 import type { After } from "../../config/runtime/timers.ts";
@@ -11,11 +11,12 @@ import { now } from "../../config/runtime/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { sendAlong } from "../observe/tally.worker.ts";
+import { underOwnKeyRules } from "../request/key-agreement.ts";
 import type { ShardId } from "../ring/known-rings.ts";
+import { markedExact } from "../tier/earlier-releases.ts";
 import { readNodeAnswer, toNodeInit, toReportInit } from "../tier/message.worker.ts";
 import { type ShardReply, type SharingReport, type TierRequest, timeOnTheWay } from "../tier/tier.ts";
 import { type BehindResponse, OTHER_RELEASE_STATUS } from "../tier/wire.ts";
-import { factsFromReceiver, sentExactly } from "./exactness.ts";
 import { knownNodes } from "./known-nodes.worker.ts";
 import { type NodeRequest, reach } from "./reach.worker.ts";
 
@@ -41,7 +42,7 @@ export async function askShard(
   // Each download waits for its segment before it requests another, and refusing one would waste all before it.
   const isContinued = segment !== undefined && demand?.waits !== false;
   if (!isContinued && !isForAll && !load.admits(requestAt)) return overloaded(request, tally);
-  const { init, arrived } = sendAlong(shardId, toNodeInit(sentExactly(request)));
+  const { init, arrived } = sendAlong(shardId, toNodeInit(markedExact(request)));
   const isAnswering = (): boolean => load.isAnswering(now());
   const call = { path: "/request", init, budgetMillis, isAnswering, ...waiting };
   const reached = await reach(() => nodesOf(env).shard(region, shard), call);
@@ -65,8 +66,7 @@ export async function askShard(
     // How long an upload takes depends on its client.
     const onTheWay = request.upload === undefined ? timeOnTheWay(answer) : undefined;
     if (onTheWay !== undefined) load.answered(answer.facts.isIdle ? millis(0) : onTheWay, answer.responseAt);
-    const facts = factsFromReceiver(request, { fields: answer.fields, facts: answer.facts }, configOf(env));
-    return { kind: "answer", answer: { ...answer, facts } };
+    return underOwnKeyRules(request, answer);
   }
   if (response.status === 409) {
     const behind = await response.json<BehindResponse>().catch(() => undefined);

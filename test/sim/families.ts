@@ -8,6 +8,7 @@ import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
 import { heldClocks, withBusyMachines } from "./busy-machines.ts";
 import { Chance } from "./chance.ts";
+import { changedKeys } from "./changed-keys.ts";
 import { comparisons } from "./comparisons.ts";
 import { crowds, followers, outages } from "./crowds.ts";
 import { deployments } from "./deployments.ts";
@@ -77,6 +78,7 @@ export const FAMILIES = [
   "first-after-version",
   "evidence",
   "deployments",
+  "changed-keys",
   "shared-leases",
   "comparisons",
   "repeated-fills",
@@ -143,6 +145,7 @@ export const FAMILIES = [
  * `frequent-edits`, `webhooks`: purges overtake every fetch, or come before the origin has the change (edits.ts).
  * `typing`: saves share a purge, and their hub may restart before it (edits.ts).
  * `folded-tags`: shards fold a purge of a tag into its stem (folded-tags.ts).
+ * `changed-keys`: edges, shards and shields have different headers in a key (changed-keys.ts).
  * `rollbacks`: old and new hubs run side by side, and earlier files return (rollbacks.ts).
  */
 export type Family = (typeof FAMILIES)[number];
@@ -153,6 +156,7 @@ const AMONG_MIXED: Readonly<Record<number, Family>> = {
   4: "lost-regions",
   8: "early-writes",
   12: "comparisons",
+  14: "changed-keys",
   16: "routed-writes",
   18: "closed-paths",
   20: "expired-pages",
@@ -229,6 +233,7 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed" | "scarce-mixed">, Sit
   webhooks,
   typing,
   rollbacks,
+  "changed-keys": changedKeys,
   crowds,
   outages,
   customers,

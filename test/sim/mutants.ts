@@ -55,6 +55,22 @@ export const MUTANTS: readonly Mutant[] = [
     caughtWithin: 200,
   },
   {
+    name: "granted-under-other-key-rules",
+    breaks: "during a deployment, an edge copies or shares one customer's response under the key of all",
+    check: "wrong-variant",
+    change: { part: "condition", to: "false" },
+    caughtWithin: 30,
+    family: "changed-keys",
+  },
+  {
+    name: "stored-under-other-key-rules",
+    breaks: "during a deployment, a shard stores one customer's response under the key of all",
+    check: "wrong-variant",
+    change: { part: "value", to: "false" },
+    caughtWithin: 30,
+    family: "changed-keys",
+  },
+  {
     name: "replaced-versions-return",
     breaks: "a rollback brings back the version that a deployment replaced",
     check: "version-returned",

@@ -137,6 +137,13 @@ export type Step = { readonly at: number } & (
   | { readonly kind: "deploy-lease"; readonly region: RegionId; readonly seconds: number; readonly release?: "earlier" }
   /** A deploy reaches the region's hub. `files` names its routes and origins, and is empty at first. */
   | { readonly kind: "deploy-files"; readonly region: RegionId; readonly files: string }
+  /** A deploy with these `key.headers` restarts the region's edges or its shards. */
+  | {
+      readonly kind: "deploy-key";
+      readonly region: RegionId;
+      readonly to: "edges" | "shards";
+      readonly headers: readonly string[];
+    }
   /** The region's hub must use the latest applied version, or else the deployed files. */
   | { readonly kind: "expect-version"; readonly region: RegionId; readonly isApplied: boolean }
   /** The origin refuses connections. */
@@ -188,6 +195,8 @@ export interface Plan extends OriginPlan {
   readonly lists?: ListsPlan;
   /** A cookie that is part of the key. */
   readonly keyCookie?: string;
+  /** The selector's field is in the key of only some deployments. */
+  readonly changesKey?: true;
   /** Whether pending timers hold clocks back, as on the platform (held-clock.ts). */
   readonly holdsClocks?: boolean;
   /** Whether shards encode text. Otherwise all their coders are busy. */

@@ -35,6 +35,7 @@ import type { ChangeReply, ChangeReport } from "../../edge/changes/invalidation.
 import { Unshielding } from "../../edge/changes/unshielding.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import { SHARD_LIMITS } from "../../edge/limits.ts";
+import { factsForSender, isForOtherKeys, underOwnKeyRules } from "../../edge/request/key-agreement.ts";
 import { KnownRings, type ShardId } from "../../edge/ring/known-rings.ts";
 import { OwnRing } from "../../edge/ring/own-ring.ts";
 import { RegionHealth } from "../../edge/route/region-health.ts";
@@ -494,22 +495,24 @@ export class Instance {
 
   async handle(request: TierRequest): Promise<ShardAnswer> {
     const arrivedAt = this.#clock.now();
-    const core = this.#around.version === undefined ? this.core : (await this.versions.for(request))?.parts.core;
-    if (core === undefined) return undefined;
+    const deployed = { parts: this, config: this.#around.config() };
+    const found = this.#around.version === undefined ? deployed : await this.versions.for(request);
+    if (found === undefined || isForOtherKeys(found.config, request)) return undefined;
     const { releases, fetches } = this.#around;
     const arrival = releases.arrived(this, request);
     const object = objectAt(new URL(request.context.url).pathname);
     const left = fetches.waits(this, object, request.context.requestId);
-    const answer = await core.handle(request, undefined, arrivedAt);
+    const answer = await found.parts.core.handle(request, undefined, arrivedAt);
     left();
     if (this.knowledge.leaseLeft > 0) this.#recall.resume();
     if (this.shelf.isDue) this.shelf.write();
     if (!("status" in answer)) return answer;
+    const facts = factsForSender(found.config, request, answer.facts);
     // The owner has released it, for the time that it says. This shard is only on the way.
-    if (this.#forwarded.has(answer.facts.answered)) return answer;
+    if (this.#forwarded.has(answer.facts.answered)) return { ...answer, facts };
     const watched = releases.released(arrival, answer);
     const version = this.versions.newsFor(request.context);
-    return { ...answer, fields: Fields.from(answer.fields), facts: copy({ ...answer.facts, version }), body: watched };
+    return { ...answer, fields: Fields.from(answer.fields), facts: copy({ ...facts, version }), body: watched };
   }
 
   async learn(report: SharingReport): Promise<void> {
@@ -585,7 +588,7 @@ export class Instance {
     if (answer === "overloaded") return { kind: answer };
     if (!("status" in answer)) return { kind: "behind", vector: answer.vector };
     const body = this.#site.around.links.carry(from, this.life, answer.body);
-    return { kind: "answer", answer: received(answer, body, requestAt, this.#clock.now()) };
+    return underOwnKeyRules(request, received(answer, body, requestAt, this.#clock.now()));
   }
 
   async #tell({ region, shard }: ShardId, news: ApplyRequest): Promise<"applied" | "failed"> {

@@ -19,7 +19,7 @@ const copied = (chance: Chance, objects: readonly number[]): Step[] =>
     ...requests(chance, object, 2, 4_500, 6_000),
   ]);
 
-const dataCentres = (chance: Chance): Partial<Plan> => ({
+export const dataCentres = (chance: Chance): Partial<Plan> => ({
   edgeCache: true,
   edges: { isolates: chance.between(2, 3), churn: chance.pick([0.05, 0.25]), store: UNRELIABLE },
   objects: OBJECTS.map(() => chance.pick(["tagged", "tagged", "varied"])),

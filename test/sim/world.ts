@@ -98,6 +98,8 @@ class World {
   readonly #regions = new Map<RegionId, Region>();
   /** The configuration of each region's nodes: a deploy reaches them one after the other. */
   readonly #deployed = new Map<RegionId, Config>();
+  /** That of its edges, if a deploy reaches them at another time. */
+  readonly #deployedToEdges = new Map<RegionId, Config>();
   /** Bytes that earlier runs of this process left behind. */
   readonly #bufferedBefore = flightMemory.held;
   #asked = 0;
@@ -243,7 +245,7 @@ class World {
       coalesces: this.#plan.coalesces,
       selector: this.#plan.selector,
       keepsWrites: this.#plan.keepsWrites,
-      config,
+      config: () => this.#deployedToEdges.get(region) ?? config(),
       releases: this.#releases,
       changes: this.#changes,
       replicas:
@@ -263,6 +265,15 @@ class World {
   #newIsolates(): readonly Isolate[] {
     const { shardsApart, capacity, lists } = this.#plan;
     return Array.from({ length: shardsApart ? MOST_SHARDS : 1 }, () => newIsolate(capacity, lists));
+  }
+
+  #deployKey({ at, region, to, headers }: Step & { readonly kind: "deploy-key" }): void {
+    const config = configOf(this.#plan, "whole", headers);
+    const ofEdges = this.#deployedToEdges.get(region) ?? configOf(this.#plan);
+    this.#deployedToEdges.set(region, to === "edges" ? config : ofEdges);
+    if (to === "edges") return;
+    this.#deployed.set(region, config);
+    this.#take({ at, kind: "lose-isolate", region });
   }
 
   #take(step: Step): void {
@@ -381,6 +392,9 @@ class World {
         return;
       case "deploy":
         this.#deployed.set(step.region, configOf(this.#plan, step.ring));
+        return;
+      case "deploy-key":
+        this.#deployKey(step);
         return;
       case "deploy-files":
         this.#region(step.region).hub.deployFiles(step.files);
@@ -631,7 +645,7 @@ const EDITORS: ConfigInput["routes"][number] = {
   invalidation: "site",
 };
 
-function configOf(plan: Plan, ring: "whole" | "smaller" = "whole"): Config {
+function configOf(plan: Plan, ring: "whole" | "smaller" = "whole", headers: readonly string[] = []): Config {
   const { regions, shields, whenCutOff, edgeCache, edgeLease = 1, residency, keyCookie, bypassed = [] } = plan;
   const { ringOverlap, forward, selector, formsIn, closed, gate, germanShields } = plan;
   const weights = (shards: number): number[] =>
@@ -657,7 +671,7 @@ function configOf(plan: Plan, ring: "whole" | "smaller" = "whole"): Config {
       {
         name: "pages",
         origin: "shop",
-        key: keyCookie === undefined ? key : { ...key, cookies: [keyCookie] },
+        key: { ...key, headers: [...headers], cookies: keyCookie === undefined ? [] : [keyCookie] },
         ttl: { byStatus: { 404: 5 }, ...(plan.objects.includes("page") && PAGE_TTL) },
         whenCutOff,
         forward,

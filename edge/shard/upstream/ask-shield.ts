@@ -10,6 +10,7 @@ import type { PurgeNews } from "../../../control-plane/purge/wire.ts";
 import type { Connections } from "../../../origin/admission/connections.ts";
 import { discard } from "../../body/source.ts";
 import { routeOfRequest } from "../../request/cache-key.ts";
+import { withOwnKeyRules } from "../../request/key-agreement.ts";
 import { KnownRings, type ShardId } from "../../ring/known-rings.ts";
 import { askInOrder, mustArriveOnce } from "../../route/ask-in-order.ts";
 import { RegionHealth } from "../../route/region-health.ts";
@@ -93,7 +94,7 @@ export class ShieldAsker {
       { health: this.#health, now },
     );
     if (outcome.kind === "answer") return outcome.answer;
-    // A shield of another release: until it is updated, each region asks the origin itself.
+    // A shield of another release or with other key rules: until the deployment ends, each region asks the origin itself.
     if (outcome.kind === "other-release" && request.upload === undefined) return this.#askOrigin(inTime(), route);
     return SHIELD_FAILURES[outcome.kind];
   }
@@ -144,7 +145,7 @@ export class ShieldAsker {
     const onSilent = isPatient ? () => this.#health.failed(to.region, now()) : undefined;
     for (let attempt = 0; attempt < 2; attempt += 1) {
       const dated = { ...request, context: { ...context, sentAt: context.sentAt && now() } };
-      const reply = await this.#ports.request(to, dated, { isPatient, onSilent });
+      const reply = await this.#ports.request(to, withOwnKeyRules(config, dated), { isPatient, onSilent });
       if (reply.kind === "answer") {
         this.#rings.learn(to.region, reply.answer.facts?.ring);
         if (!context.isRepeat && wasTooSlow(reply.answer)) {

@@ -55,6 +55,19 @@ describe("a large object that a shard has answered", () => {
     expect(world.served).toEqual({ stored: stored + TOTAL + 2, fetched });
   });
 
+  test("leaves no segment in the data centre that an owner with other key rules has sent", async () => {
+    const { world, near } = site();
+    const { segment } = world.owners;
+    vi.spyOn(world.owners, "segment").mockImplementation(async (request) => {
+      const result = await segment(request);
+      return result.kind === "answer" && result.facts
+        ? { ...result, facts: { ...result.facts, hasSameKeyRules: false } }
+        : result;
+    });
+    await near();
+    expect([...world.dataCentre.records.keys()].filter((name) => /^segment \d/.test(name))).toEqual([]);
+  });
+
   test("needs only a confirmation without a lease, and asks no owner for its segments", async () => {
     const { world, origin, near, download } = site();
     await near();

@@ -32,7 +32,7 @@ export interface Visit extends HttpRequest {
   readonly askedAt: number;
 }
 
-type SharingPlan = Pick<Plan, "isCalm" | "mostErrors" | "replacedAt" | "keepsFile" | "keyCookie">;
+type SharingPlan = Pick<Plan, "isCalm" | "mostErrors" | "replacedAt" | "keepsFile" | "keyCookie" | "changesKey">;
 
 export class SharingChecks {
   readonly #findings: Findings;
@@ -40,6 +40,7 @@ export class SharingChecks {
   readonly #origin: Origin;
   readonly #isCalm: boolean;
   readonly #hasKeyCookie: boolean;
+  readonly #changesKey: boolean;
   readonly #replacedAt: number;
   readonly #keepsFile: Plan["keepsFile"];
   #errorsLeft: number;
@@ -57,6 +58,7 @@ export class SharingChecks {
     this.#origin = origin;
     this.#isCalm = isCalm;
     this.#hasKeyCookie = plan.keyCookie !== undefined;
+    this.#changesKey = plan.changesKey === true;
     this.#replacedAt = replacedAt ?? Number.POSITIVE_INFINITY;
   }
 
@@ -91,6 +93,8 @@ export class SharingChecks {
   #checkVariant(visit: Visit, { fetch, variant }: Content): void {
     const own = this.#origin.variantFor(visit.object, visit.fields);
     if (variant === undefined || variant === own) return;
+    // While a header is neither in the key nor in `Vary`, fills lack it (docs/reference/caching.md#keys-and-variants).
+    if (this.#changesKey && variant === "none") return;
     this.#report("wrong-variant", visit, `gets fetch ${fetch.id}, made for ${variant} instead of ${own}`);
   }
 

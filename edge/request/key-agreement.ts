@@ -1,0 +1,73 @@
+// No node keeps or shares a response under other key rules than it was made for. During a deployment, a shard may have
+// Authorization in a key and its edge not, so the edge would copy one token's response for everybody. So a request names
+// its sender's rules, and the answer says whether the receiver has the same. If they differ:
+//
+//     an edge    gets the response without grants, so the region's hits continue
+//     a shard    does without its shield or neighbour, and stores what the origin sends it
+//
+// Releases up to 0.18.0 say nothing, which counts as a difference. So both sides enforce the rule.
+
+import type { Config } from "../../config/schema/schema.ts";
+import { discard } from "../body/source.ts";
+import { routeNamed } from "../route/match-route.ts";
+import type { TierRequest, UpstreamAnswer } from "../tier/tier.ts";
+import type { KeyRules, RequestContext, ResponseFacts } from "../tier/wire.ts";
+import { keyRulesOf } from "./cache-key.ts";
+
+/** A request that a shard only forwards to its key's owner remains on its hop. */
+function hopOf({ askedAs, segment, tier }: RequestContext): KeyRules["hop"] {
+  if (askedAs === "earlier-owner" || segment?.fromWhole !== undefined) return "to-neighbour";
+  return tier === "shield" ? "to-shield" : "from-edge";
+}
+
+function ownRules(config: Config, context: RequestContext): string | undefined {
+  const route = routeNamed(config, context.route);
+  return route && keyRulesOf(route);
+}
+
+function agrees(config: Config, context: RequestContext): boolean {
+  const { keyRules } = context;
+  return keyRules?.hop === hopOf(context) && keyRules.hash === ownRules(config, context);
+}
+
+/** Whether the sender is a shard that may store the response. */
+const isForStore = (context: RequestContext): boolean => !context.passes && hopOf(context) !== "from-edge";
+
+const NO_GRANTS = { hasSameKeyRules: false, copyable: undefined, share: undefined } as const;
+
+/** A request that a shard sends on. It names the shard's rules, unless the response is for an edge. */
+export function withOwnKeyRules<Sent extends TierRequest>(config: Config, request: Sent): Sent {
+  const { context } = request;
+  const hash = isForStore(context) ? ownRules(config, context) : undefined;
+  return hash === undefined
+    ? request
+    : { ...request, context: { ...context, keyRules: { hop: hopOf(context), hash } } };
+}
+
+/** Whether a shard must decline a request, because its sender would store the response under other rules. */
+export function isForOtherKeys(config: Config, { context }: TierRequest): boolean {
+  // mutant: stored-under-other-key-rules
+  return isForStore(context) && !agrees(config, context);
+}
+
+/** The facts that a shard sends with its answer to a request that it has not declined. */
+export function factsForSender(config: Config, { context }: TierRequest, facts: ResponseFacts): ResponseFacts {
+  // mutant: granted-under-other-key-rules
+  if (!isForStore(context) && !agrees(config, context)) return { ...facts, ...NO_GRANTS };
+  // After forwarding, the owner's word counts.
+  return { ...facts, hasSameKeyRules: facts.hasSameKeyRules ?? true };
+}
+
+/** Another node's answer, as far as its receiver may use it. The body of an unusable one is discarded. */
+export function underOwnKeyRules(
+  { context }: TierRequest,
+  answer: UpstreamAnswer,
+): { readonly kind: "answer"; readonly answer: UpstreamAnswer } | { readonly kind: "other-release" } {
+  const { facts } = answer;
+  if (facts === undefined || facts.hasSameKeyRules) return { kind: "answer", answer };
+  if (!isForStore(context)) return { kind: "answer", answer: { ...answer, facts: { ...facts, ...NO_GRANTS } } };
+  // A client's own response is stored nowhere, and must not be requested twice. But a 304 would renew a stored one.
+  if (facts.personal && answer.status !== 304) return { kind: "answer", answer };
+  discard(answer.body);
+  return { kind: "other-release" };
+}

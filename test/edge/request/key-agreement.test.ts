@@ -1,0 +1,105 @@
+// What two nodes may keep of each other's responses if their key rules differ, or if one is of a release that names none.
+
+import { describe, expect, test } from "vitest";
+import { configSchema, type Route } from "../../../config/schema/schema.ts";
+import { NO_BODY } from "../../../edge/body/source.ts";
+import { Fields } from "../../../edge/http/fields.ts";
+import { keyRulesOf } from "../../../edge/request/cache-key.ts";
+import {
+  factsForSender,
+  isForOtherKeys,
+  underOwnKeyRules,
+  withOwnKeyRules,
+} from "../../../edge/request/key-agreement.ts";
+import { markedExact } from "../../../edge/tier/earlier-releases.ts";
+import type { TierRequest, UpstreamAnswer } from "../../../edge/tier/tier.ts";
+import type { RequestContext, ResponseFacts } from "../../../edge/tier/wire.ts";
+
+const configWith = (rules: object) =>
+  configSchema.parse({ origins: {}, regions: { weur: {} }, routes: [{ name: "pages", origin: "shop", ...rules }] });
+const KEYED = { key: { headers: ["Authorization"] } };
+const [plain, keyed] = [configWith({}), configWith(KEYED)];
+const GRANTS = { v: 1, copyable: { vary: [] }, share: { vary: [] } } as unknown as ResponseFacts;
+const UNGRANTED = { v: 1, hasSameKeyRules: false } as ResponseFacts;
+
+/** The request of an edge whose route has these rules. */
+function requestOf(rules: object, more: object = {}): TierRequest {
+  const keyRules = { hop: "from-edge", hash: keyRulesOf(configWith(rules).routes[0] as Route) };
+  const context = { tier: "shard", route: "pages", keyRules, ...more } as RequestContext;
+  return { method: "GET", fields: new Fields(), context };
+}
+
+function taken(request: TierRequest, facts: ResponseFacts, status = 200) {
+  const reply = underOwnKeyRules(request, { status, facts, body: NO_BODY } as UpstreamAnswer);
+  return reply.kind === "answer" ? reply.answer.facts : reply.kind;
+}
+
+describe("an edge", () => {
+  test.each([
+    KEYED,
+    { key: { cookies: ["plan"] } },
+    { key: { query: "none" } },
+    { key: { country: true } },
+    { variantHeaders: ["X-Plan"] },
+    { forward: "all" },
+    { ignoreCookies: ["lang"] },
+    { bypassCookies: ["lang"] },
+    { storePersonal: "explicit" },
+    { safePost: "graphql" },
+  ])("is answered without grants if only one side has %j", (rules) => {
+    expect(isForOtherKeys(plain, requestOf(rules))).toBe(false);
+    expect(factsForSender(plain, requestOf(rules), GRANTS)).toEqual(UNGRANTED);
+    expect(factsForSender(configWith(rules), requestOf({}), GRANTS)).toEqual(UNGRANTED);
+  });
+
+  test.each([{}, { name: "renamed" }, { ttl: { defaultSeconds: 7 } }])("keeps its grants with %j", (rules) => {
+    const request = requestOf(rules);
+    expect(taken(request, factsForSender(plain, request, GRANTS))).toMatchObject(GRANTS);
+  });
+
+  test("has no grants if it or its shard is of an earlier release", () => {
+    expect(factsForSender(plain, requestOf({}, { keyRules: undefined }), GRANTS)).toEqual(UNGRANTED);
+    expect(taken(requestOf({}), GRANTS)).toEqual(UNGRANTED);
+  });
+
+  test("is compared with the owner to which its request is forwarded", () => {
+    const forwarded = withOwnKeyRules(keyed, requestOf({}, { askedAs: "owner" }));
+    expect(factsForSender(keyed, forwarded, GRANTS)).toEqual(UNGRANTED);
+    expect(factsForSender(plain, requestOf({}), UNGRANTED)).toEqual(UNGRANTED);
+  });
+});
+
+describe.each([
+  ["its shield", { tier: "shield" }],
+  ["an earlier owner", { askedAs: "earlier-owner" }],
+  ["the shard with a manifest", { askedAs: "owner", segment: { fromWhole: "any" } }],
+])("a shard that asks %s", (_, role) => {
+  const copied = requestOf(KEYED, role);
+  const request = withOwnKeyRules(plain, copied);
+
+  test("is answered only under its own rules, whatever its edge has", () => {
+    expect([plain, keyed].map((config) => isForOtherKeys(config, request))).toEqual([false, true]);
+    expect(taken(request, factsForSender(plain, request, GRANTS))).toMatchObject(GRANTS);
+  });
+
+  test("is declined if it is of an earlier release, and has copied its edge's rules", () => {
+    expect(isForOtherKeys(keyed, copied)).toBe(true);
+  });
+
+  test("takes only a client's own response from an earlier release", () => {
+    const own = { v: 1, personal: true } as ResponseFacts;
+    expect([taken(request, GRANTS), taken(request, own, 304), taken(request, own)]).toEqual([
+      "other-release",
+      "other-release",
+      own,
+    ]);
+  });
+});
+
+test("an upload passes a shield with other rules", () => {
+  expect(isForOtherKeys(keyed, withOwnKeyRules(plain, requestOf({}, { tier: "shield", passes: true })))).toBe(false);
+});
+
+test("a shield of an earlier release is told that spellings are exact", () => {
+  expect(markedExact(requestOf({}, { tier: "shield" })).context.exactFor).toBe("shield");
+});
