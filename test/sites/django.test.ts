@@ -2,6 +2,7 @@
 // writes.
 
 import { randomUUID } from "node:crypto";
+import { utimes } from "node:fs/promises";
 import type { Page } from "playwright-core";
 import { beforeAll, expect, test } from "vitest";
 import { load, send, workingCopy } from "./app.node.ts";
@@ -20,7 +21,11 @@ let ways: Ways;
 beforeAll(async () => {
   await requirePackages(["python3-django"]);
   const env = { PORT: String(ports.site), PASSWORD };
-  return (await serve(ports.site, "/usr/bin/python3", ["news.py"], { cwd: await workingCopy("django"), env })).stop;
+  const cwd = await workingCopy("django");
+  // A file without a TTL is fresh for a tenth of its age, and these were just copied.
+  const yesterday = Date.now() / 1000 - 86_400;
+  for (const name of ["site.css", "site.js"]) await utimes(`${cwd}/static/${name}`, yesterday, yesterday);
+  return (await serve(ports.site, "/usr/bin/python3", ["news.py"], { cwd, env })).stop;
 });
 beforeAll(async () => {
   const browser = await openBrowser();
