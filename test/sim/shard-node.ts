@@ -41,7 +41,7 @@ import { OwnRing } from "../../edge/ring/own-ring.ts";
 import { RegionHealth } from "../../edge/route/region-health.ts";
 import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
-import { ReplicaLag } from "../../edge/shard/purges/replica-lag.ts";
+import { RecentChanges, ReplicaLag } from "../../edge/shard/purges/replica-lag.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
 import { ShardVersions, type VersionRules } from "../../edge/shard/shard-versions.ts";
 import { Frequencies } from "../../edge/shard/shelf/frequencies.ts";
@@ -155,6 +155,7 @@ export class ShardNode {
   #instance: Instance | undefined;
   /** The isolate of its last instance. */
   #isolate: Isolate | undefined;
+  #changes = new RecentChanges();
 
   constructor(site: Site, index: number, around: ShardSurroundings) {
     this.site = site;
@@ -168,6 +169,7 @@ export class ShardNode {
     const isolate = this.#around.isolate(this.site.region, this.index);
     // Like `dropIfMoved` in `edge/shard/isolate.worker.ts`.
     if (this.#isolate !== undefined && this.#isolate !== isolate) {
+      this.#changes = new RecentChanges();
       isolate.copyList.assumeCopies();
       isolate.entries.deleteWhere(`shard:${this.site.region}:${this.index}`, () => true);
     }
@@ -188,7 +190,7 @@ export class ShardNode {
         return typeof member === "function" ? member.bind(used) : member;
       },
     });
-    instance = new Instance(this.site, this.index, this.#around, disk);
+    instance = new Instance(this.site, this.index, this.#around, disk, this.#changes);
     return instance;
   }
 
@@ -296,7 +298,7 @@ export class Instance {
   /** How responses were answered that came from the owners of their keys. */
   readonly #forwarded = new WeakSet<ResponseFacts["answered"]>();
 
-  constructor(site: Site, index: number, around: ShardSurroundings, disk: Disk) {
+  constructor(site: Site, index: number, around: ShardSurroundings, disk: Disk, changes: RecentChanges) {
     const { region } = site;
     const config = around.config();
     this.#site = site;
@@ -336,7 +338,7 @@ export class Instance {
       now,
       isolate.knowledge,
     );
-    this.#replicaLag = new ReplicaLag({ disk: disk.kv, knowledge: this.knowledge, now });
+    this.#replicaLag = new ReplicaLag({ disk: disk.kv, knowledge: this.knowledge, now }, changes);
     this.#recall = new CopyRecall({
       copyList: isolate.copyList,
       now,
