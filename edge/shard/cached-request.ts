@@ -45,6 +45,7 @@ import { clearanceOf } from "../sharing/comparisons.ts";
 import type { SharingDecision, Wait } from "../sharing/decide.ts";
 import { needsGate } from "../sharing/gated.ts";
 import type { Known } from "../sharing/known.ts";
+import type { PrivateReason } from "../sharing/reasons.ts";
 import type { Entry } from "../store/entry.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { TierResponse, UpstreamAnswer, UpstreamFailure } from "../tier/tier.ts";
@@ -343,10 +344,13 @@ export class CachedRequest {
     const shardRequest = this.#request;
     const { context } = shardRequest.request;
     if (wantsOnlyStored(shardRequest)) return this.#fail(FAILURES.notCached);
-    // mutant: no-referrals
-    if (sharing.kind === "private" && this.#isReferable(round) && sharing.reason !== "fill-fails") {
-      flights.observer.observe(shardRequest, { kind: "referred", visitor: shardRequest.visitor });
-      return done(releaser.referral(shardRequest, sharing.reason));
+    if (sharing.kind === "private" && sharing.reason !== "fill-fails") {
+      const { visitor, waits, arrivedAt } = shardRequest;
+      const isReferable = this.#isReferable(round, sharing.reason);
+      if (isReferable || this.#known.markers.length > 0)
+        flights.observer.observe(shardRequest, { kind: "passed", visitor, arrivedAt, hasWaited: waits.length > 0 });
+      // mutant: no-referrals
+      if (isReferable) return done(releaser.referral(shardRequest, sharing.reason));
     }
     const left = timeLeft(shardRequest, ports.now());
     const stored = round.standby ?? found;
@@ -368,10 +372,12 @@ export class CachedRequest {
   }
 
   /** Whether the edge may forward this request itself, if it is private. */
-  #isReferable(round: Round): boolean {
-    const { visitor, request } = this.#request;
+  #isReferable(round: Round, reason: PrivateReason): boolean {
+    const { key, request, visitor, arrivedAt } = this.#request;
+    // An edge cannot report that a page has lost its token, so one request at a time stays here.
+    if (reason === "form-token" && !this.#parts.flights.isFetching(key)) return false;
     // mutant: crawled-paths-predicted
-    if (needsGate(this.#known, visitor, request.fields)) return false;
+    if (needsGate(this.#known, visitor, request.fields, arrivedAt)) return false;
     // A shield refers nothing, because the shard below must see the response to learn from it. A request with a
     // standby stays here too: if the origin fails, the edge would have nothing to serve.
     return request.context.referable === true && request.context.tier === "shard" && !this.#hasStandby(round);

@@ -1,21 +1,25 @@
 // Decides which private requests wait at the origin's gate. The edge forwards the others itself (referral.ts), so no
 // limit applies to them. That suits a checkout, which must not wait behind a crowd, and a long poll, which would occupy
 // a slot. But a crawler of /search would overload the origin that way, and it may look like any guest.
+// It differs from a crowd in that it rarely repeats a URL. So the guests of a popular URL skip the gate. They cannot share
+// a request, and would all queue for the slots of that URL's one shard, however idle the origin is.
 // A client with a login cookie counts as a member, whatever its name: its pages reach no shard (request/cookies.ts).
 
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Fields } from "../http/fields.ts";
 import { deviceOf } from "../request/device.ts";
-import { markersFor } from "./hit-for-pass.ts";
+import { isPopular, markersFor } from "./hit-for-pass.ts";
 import type { Known } from "./known.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
-/** Whether a private request with these fields is a crawler's, or asks for a guest's page. */
-export function needsGate(known: Known, visitor: VisitorFacts, fields: Fields): boolean {
+/** Whether a private request with these fields is a crawler's, or a guest's for a page that is not popular. */
+export function needsGate(known: Known, visitor: VisitorFacts, fields: Fields, arrivedAt: EpochMillis): boolean {
   if (visitor.wants === "events" || visitor.unkeyed === "credentials") return false;
   // PHP labels its answers to polls and beacons as HTML too. Only browsers send a destination.
   if (fields.has("sec-fetch-dest") && fields.get("sec-fetch-mode") !== "navigate") return false;
   if (deviceOf(fields) === "bot") return true;
   const markers = markersFor(known.markers, visitor);
+  if (markers.some((marker) => isPopular(marker, arrivedAt))) return false;
   // An overloaded origin's page is as slow as a long poll, but a poll does not ask for HTML.
   if (markers.some(({ weight }) => weight === "held") && !/html/i.test(fields.get("accept") ?? "")) return false;
   return !visitor.hasOwnCookie && markers.some(({ isHtml }) => isHtml);

@@ -9,6 +9,9 @@
 // | `status`: an early 404, a refused robot | nobody                | those who waited              |
 // | `success`                               | those who waited      | all, while it is used         |
 // | `held`: a long poll                     | all, while it is used |                               |
+//
+// A URL is *popular* while its requests are only seconds apart. Once a request has waited in vain for a second `status`,
+// that marker holds for all while the URL stays popular. Otherwise each visitor of a busy 404 would wait for two requests.
 
 import { hash32 } from "../../config/runtime/hash.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
@@ -18,6 +21,8 @@ import type { VisitorFacts } from "./visitor.ts";
 
 /** A private URL that nobody has requested for this long needs a scout again. Long polls return sooner. */
 export const PRIVATE_IDLE_MILLIS = 120_000;
+/** The longest pause between the requests of a popular URL. A crawler takes longer to come back to one. */
+export const POPULAR_MILLIS = 5_000;
 /** Visitor groups per URL. A forgotten group costs one more scout. */
 const MOST_MARKERS = 16;
 
@@ -36,6 +41,15 @@ export interface HitForPass extends PrivateResponse {
   /** Whether a second response was private, or a waiting request has used a marker of the weight `success`. */
   readonly isConfirmed: boolean;
   readonly at: EpochMillis;
+  /** When the last request arrived. For a `status`, only those count that this marker has sent to the origin. */
+  readonly askedAt?: EpochMillis | undefined;
+}
+
+/** A request that is sent to the origin as private. */
+export interface Passed {
+  readonly visitor: VisitorFacts;
+  readonly hasWaited: boolean;
+  readonly arrivedAt: EpochMillis;
 }
 
 type Markers = readonly HitForPass[];
@@ -63,27 +77,37 @@ export const privateBy = (
   hasWaited: boolean,
   now: EpochMillis,
 ): PrivateReason | undefined =>
-  markersFor(markers, visitor).find((marker) => isLive(marker, now) && holds(marker, hasWaited))?.reason;
+  markersFor(markers, visitor).find((marker) => isLive(marker, now) && holds(marker, hasWaited, now))?.reason;
 
 /** Why the last response for this visitor's group was private, even if its marker is not confirmed. */
 export const lastReason = (markers: Markers, visitor: VisitorFacts, now: EpochMillis): PrivateReason | undefined =>
   markersFor(markers, visitor).find((marker) => isLive(marker, now))?.reason;
 
 /** Adds a visitor's private response. */
-export function marked(markers: Markers, visitor: VisitorFacts, response: PrivateResponse, now: EpochMillis): Markers {
+export function marked(
+  markers: Markers,
+  visitor: VisitorFacts,
+  { sentAt, ...response }: PrivateResponse & { readonly sentAt: EpochMillis },
+  now: EpochMillis,
+): Markers {
   const group = visitorGroupOf(visitor);
-  const isConfirmed = markers.some((marker) => marker.group === group && isLive(marker, now));
+  const earlier = markers.find((marker) => marker.group === group && isLive(marker, now));
+  const askedAt = response.weight === "status" ? earlier?.askedAt : later(sentAt, earlier?.askedAt);
   const others = markers.filter((marker) => marker.group !== group);
-  return [{ ...response, group, isConfirmed, at: now }, ...others].slice(0, MOST_MARKERS);
+  return [{ ...response, group, isConfirmed: earlier !== undefined, at: now, askedAt }, ...others].slice(
+    0,
+    MOST_MARKERS,
+  );
 }
 
 /** Renews the markers that have sent a visitor to the origin. The edge reports if the response was cacheable. */
-export function used(markers: Markers, visitor: VisitorFacts, now: EpochMillis): Markers {
+export function used(markers: Markers, { visitor, hasWaited, arrivedAt }: Passed, now: EpochMillis): Markers {
   const own = markersFor(markers, visitor).filter((marker) => isLive(marker, now));
   const use = (marker: HitForPass): HitForPass => ({
     ...marker,
     isConfirmed: marker.isConfirmed || marker.weight === "success",
     at: now,
+    askedAt: holds(marker, hasWaited, now) ? later(arrivedAt, marker.askedAt) : marker.askedAt,
   });
   return markers.map((marker) => (own.includes(marker) ? use(marker) : marker));
 }
@@ -104,10 +128,17 @@ export const lapsed = (markers: Markers): Markers => markers.map((marker) => ({ 
 
 const isLive = ({ at }: HitForPass, now: EpochMillis): boolean => now - at < PRIVATE_IDLE_MILLIS;
 
-function holds({ weight, isConfirmed }: HitForPass, hasWaited: boolean): boolean {
+const later = (one: EpochMillis, other = one): EpochMillis => epochMillis(Math.max(one, other));
+
+/** Whether a request has arrived soon after another for the marker's URL. */
+export const isPopular = ({ askedAt }: HitForPass, arrivedAt: EpochMillis): boolean =>
+  askedAt !== undefined && arrivedAt - askedAt < POPULAR_MILLIS;
+
+function holds(marker: HitForPass, hasWaited: boolean, now: EpochMillis): boolean {
+  const { weight, isConfirmed } = marker;
   switch (weight) {
     case "status":
-      return isConfirmed && hasWaited;
+      return isConfirmed && (hasWaited || isPopular(marker, now));
     case "success":
       return isConfirmed || hasWaited;
     case "held":

@@ -15,7 +15,15 @@ import type { ResponseOutline } from "../tier/wire.ts";
 import { verdictOf } from "./agreement.ts";
 import { agreed, differed, forgetAgreement, type HashedTrait, type Sample } from "./comparisons.ts";
 import { uncleared } from "./decide.ts";
-import { lapsed, marked, type PrivateResponse, unmarked, unmarkedForGuests, used } from "./hit-for-pass.ts";
+import {
+  lapsed,
+  marked,
+  type Passed,
+  type PrivateResponse,
+  unmarked,
+  unmarkedForGuests,
+  used,
+} from "./hit-for-pass.ts";
 import {
   expectedOf,
   type Fills,
@@ -58,7 +66,7 @@ export type Observation =
   /** The origin has answered a visitor's own request with an error. For a 429, with the hash of its address. */
   | { readonly kind: "error"; readonly limitedClient?: string | undefined }
   /** A visitor was sent to the origin as private. */
-  | { readonly kind: "referred"; readonly visitor: VisitorFacts }
+  | ({ readonly kind: "passed" } & Passed)
   /** The cache that this one asks, such as the origin shield, has cleared these traits. */
   | { readonly kind: "cleared"; readonly traits: readonly HashedTrait[] }
   /** A request with a new credential is forwarded for comparison. */
@@ -99,8 +107,8 @@ export function learn(known: Known, observation: Observation, now: EpochMillis):
       return afterPrivate(known, observation, now);
     case "error":
       return afterError(known, observation);
-    case "referred":
-      return { ...known, markers: used(markers, observation.visitor, now) };
+    case "passed":
+      return { ...known, markers: used(markers, observation, now) };
     case "cleared":
       return { ...known, comparisons: agreed(comparisons, observation.traits, now) };
     case "sampling":
@@ -246,7 +254,7 @@ function afterPrivate(known: Known, observed: Observed<"private">, now: EpochMil
   const isLikeFill = fills.kind === "doubted" && response.unless === undefined && visitor.traits.length === 0;
   return {
     ...(isLikeFill ? withFills(known, UNKNOWN) : known),
-    markers: marked(known.markers, visitor, { ...response, isHtml }, now),
+    markers: marked(known.markers, visitor, { ...response, isHtml, sentAt }, now),
     comparisons: differed(known.comparisons, blamed, sentAt, now),
   };
 }

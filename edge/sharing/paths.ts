@@ -56,7 +56,7 @@ export function learnOfPath(
       if (!isNews || (path !== undefined && path.kind !== "private")) return known;
       return { kind: "private", reason: response.reason, urls: (path?.urls ?? 0) + 1, isHtml, at: now };
     }
-    case "referred":
+    case "passed":
       return path?.kind === "private" ? { ...path, at: now } : known;
     case "shared":
       if (!observation.isLongPoll) return path?.kind === "held" ? known : { kind: "cacheable", at: now };

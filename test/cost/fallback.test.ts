@@ -76,15 +76,12 @@ describe("behind slow requests for other URLs", () => {
       expect(slowest(visits)).toBeLessThan(2_000);
     });
 
-    test.each([
-      ["customers", { cookie: "cart=1" }, 2_000],
-      ["guests, who wait at the gate,", {}, 3_000],
-    ])("of %s gets its private pages, each with one request", async (_who, fields, within) => {
+    test("gets its private pages, each with one request", async () => {
       const site = await siteWith();
       await occupy(site);
-      const visits = await site.until(many(60, (index) => site.visit("/cart", { ...visitor(index), fields })));
+      const visits = await site.until(many(60, (index) => site.visit("/cart", visitor(index))));
       expect([statuses(visits), askedFor(site, "/cart")]).toEqual([[200], 60]);
-      expect(slowest(visits)).toBeLessThan(within);
+      expect(slowest(visits)).toBeLessThan(2_000);
     });
   });
 

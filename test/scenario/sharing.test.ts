@@ -227,8 +227,7 @@ describe("private requests", () => {
   });
 
   test("end when an edge reports that the page has become cacheable", async () => {
-    // As HTML, a guest's draft would pass the shard.
-    pages.set("/draft", () => ({ fields: { ...PRIVATE, "content-type": "text/plain" }, body: "a draft" }));
+    pages.set("/draft", () => ({ fields: PRIVATE, body: "a draft" }));
     for (const _ of ["first", "second"]) await cdn.prime("/draft", "NL");
     pages.set("/draft", () => ({ fields: PUBLIC, body: PAGE }));
     expect(cacheStatusOf(await cdn.visit("/draft", "NL"))).toMatch(/^meridian-edge;fwd=/);

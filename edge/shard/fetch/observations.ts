@@ -130,7 +130,7 @@ function privateResponse(
   { reason, unless }: Shareability & { readonly kind: "private" },
   answer: UpstreamAnswer,
 ): PrivateResponse {
-  // Only a shard can see that a page has lost its token, so requests that have not waited keep coming here.
+  // Only a shard can see that a page has lost its token, so its requests stay scouts unless it is popular.
   if (reason === "form-token") return { reason, weight: "status" };
   const isSuccess = answer.status < 300 || answer.status === 304;
   const weight = isSuccess && isLongPoll(answer) ? "held" : isSuccess || unless !== undefined ? "success" : "status";

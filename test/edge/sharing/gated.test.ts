@@ -12,5 +12,5 @@ test.each([
   ["an app's call does not wait", { "user-agent": "okhttp/4.12.0", accept: "*/*" }, false],
 ])("after a slow private answer, %s at the gate", (_, fields, waits) => {
   const known = { markers: [{ group: GUESTS, weight: "held", isHtml: true, isConfirmed: true }] };
-  expect(needsGate(known, { wants: "page", traits: [] }, Fields.from(Object.entries(fields)))).toBe(waits);
+  expect(needsGate(known, { wants: "page", traits: [] }, Fields.from(Object.entries(fields)), 0)).toBe(waits);
 });

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { AGREEING_VALUES } from "../../../edge/sharing/comparisons.ts";
-import { PRIVATE_IDLE_MILLIS } from "../../../edge/sharing/hit-for-pass.ts";
+import { POPULAR_MILLIS, PRIVATE_IDLE_MILLIS } from "../../../edge/sharing/hit-for-pass.ts";
 import { PRIVATE_URLS_OF_PATH } from "../../../edge/sharing/paths.ts";
 import { PREDICTOR_BYTES } from "../../../edge/sharing/predictor.ts";
 import { fetchFields, navigationFields, subresourceFields, withCookie } from "../../fixtures/browser-fields.ts";
@@ -95,7 +95,7 @@ describe("a crowd on a cacheable page", () => {
 
 describe("a private page", () => {
   test.each([
-    ["no-store", { ...PRIVATE, "content-type": "application/json" }],
+    ["no-store", PRIVATE],
     ["no-freshness", { etag: '"a"' }],
     ["no-freshness", { etag: '"a"', "cache-control": "public, max-age=0, must-revalidate" }],
   ])("is requested once by each visitor, past the queue after the first (%s)", async (reason, fields) => {
@@ -171,12 +171,15 @@ describe("a private page", () => {
     },
   );
 
-  test("of guests is requested once by each of them, through the shield", async () => {
-    const world = new TwoTiers({}, (seen) => ({ fields: PRIVATE, body: cookieOf(seen) }));
-    const all = await crowd(world);
-    expect(all.map(({ text }) => text)).toEqual(all.map((_, number) => visitor(number).cookie));
-    expect(world.seen).toHaveLength(all.length);
-    for (const { cache } of all) expect(cache).toContain("meridian-shield;fwd=");
+  test.each([
+    ["a guest", POPULAR_MILLIS - 1_000, "edge", link],
+    ["a guest", POPULAR_MILLIS, "shield", link],
+    ["a named crawler", 0, "shield", robot],
+  ])("that %s wants %i ms after others is requested by the %s", async (_, pause, tier, fields) => {
+    const world = new TwoTiers({}, () => ({ fields: PRIVATE }));
+    await crowd(world);
+    await world.pass(pause);
+    expect((await world.get("/a", fields)).cache).toMatch(new RegExp(`^meridian-${tier};fwd=`));
   });
 
   test.each([400, 401, 500])("is what visitors get if the origin answers fills with %i", async (status) => {
@@ -419,7 +422,7 @@ test("whatever visitors send and the origin answers, each response is made from 
 
 test("URLs that clients make up push old hints out, instead of filling the memory", async () => {
   const world = new TwoTiers({}, () => ({ fields: PRIVATE }));
-  const cacheOfKnown = async () => (await world.get("/known", fetchFields(1))).cache;
+  const cacheOfKnown = async () => (await world.get("/known", visitor(1))).cache;
   await cacheOfKnown();
   await cacheOfKnown();
   expect(await cacheOfKnown()).toContain("fwd=bypass");
