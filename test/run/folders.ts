@@ -122,7 +122,12 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/shard/coding/": ["scenario/compression", ...platform("coders compression")],
   "edge/shard/segments/": ["scenario/large-objects", "platform/downloads"],
   "edge/shard/shelf/": scenarios("restart upgrade"),
-  "edge/sharing/": [...scenarios("differential one-cdn sharing"), "platform/coders", ...sites("express wordpress")],
+  "edge/sharing/": [
+    ...scenarios("differential one-cdn sharing"),
+    "platform/coders",
+    "cost/popular-pages",
+    ...sites("express wordpress"),
+  ],
   "edge/store/": scenarios("memory restart"),
   "edge/tier/": [...scenarios("deploys one-cdn overload"), "platform/scenarios", "sim/simulate", "cost/frequent-edits"],
   "edge/upstream/": [
