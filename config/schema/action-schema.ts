@@ -221,8 +221,8 @@ export const actionsSchema = z.strictObject({
     })
     .optional(),
   /**
-   * Only requests with a valid JSON Web Token (RFC 7519) are answered. A cache never sees it, so clients share
-   * responses.
+   * Only requests with a valid JSON Web Token (RFC 7519) are answered. Clients share responses, unless the token is in
+   * the key.
    */
   jwt: z
     .strictObject({

@@ -100,7 +100,12 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "package/examples",
   ],
   "edge/regions/": scenarios("places drain residency"),
-  "edge/request/": [...scenarios("one-cdn hostile-requests"), "platform/plain-http", ...sites("graphql sveltekit")],
+  "edge/request/": [
+    ...scenarios("one-cdn hostile-requests"),
+    "platform/plain-http",
+    "cost/changed-keys",
+    ...sites("graphql sveltekit"),
+  ],
   "edge/ring/": ["scenario/region-shards", "platform/hot-keys"],
   "edge/route/": scenarios("places guides residency"),
   "edge/segments/": ["scenario/large-objects", "platform/downloads", "cost/round-trips"],

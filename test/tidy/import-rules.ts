@@ -155,7 +155,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   hono: ["control-plane/api/", "config/own-worker/", "config/meridian."],
   meridian: ["config/examples/", "config/own-worker/", "config/meridian."],
   zod: ["config/", "control-plane/"],
-  "@noble/hashes": ["edge/request/"],
+  "@noble/hashes": ["edge/http/"],
   aws4fetch: ["origin/"],
   ws: ["origin/example/"],
   jose: ["config/"],
