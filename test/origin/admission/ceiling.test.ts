@@ -93,7 +93,9 @@ describe("an overloaded origin", () => {
   test("is not blocked by long polls that take all slots of the lowered limit", async () => {
     const site = new LoadedSite(pool(8));
     site.ask(1_500, 100);
-    expect((await site.run(23)).leastLimit).toBeLessThanOrEqual(4);
+    // The first trial begins after ten seconds, and eight workers need nineteen for the burst.
+    expect((await site.run(11)).leastLimit).toBe(4);
+    await site.run(8);
     site.capacity = UNLIMITED;
     site.ask(60, 60_000);
     site.ask(20, 100);
