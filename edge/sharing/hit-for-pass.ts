@@ -32,11 +32,13 @@ export interface PrivateResponse {
   readonly reason: PrivateReason;
   readonly weight: "status" | "success" | "held";
   readonly isHtml?: boolean;
+  /** When its request arrived. */
+  readonly askedAt: EpochMillis;
   /** The response was private for setting these cookies, so the marker spares visitors who already have them. */
   readonly unless?: readonly string[] | undefined;
 }
 
-export interface HitForPass extends PrivateResponse {
+export interface HitForPass extends Omit<PrivateResponse, "askedAt"> {
   readonly group: string;
   /** Whether a second response was private, or a waiting request has used a marker of the weight `success`. */
   readonly isConfirmed: boolean;
@@ -84,20 +86,13 @@ export const lastReason = (markers: Markers, visitor: VisitorFacts, now: EpochMi
   markersFor(markers, visitor).find((marker) => isLive(marker, now))?.reason;
 
 /** Adds a visitor's private response. */
-export function marked(
-  markers: Markers,
-  visitor: VisitorFacts,
-  { sentAt, ...response }: PrivateResponse & { readonly sentAt: EpochMillis },
-  now: EpochMillis,
-): Markers {
+export function marked(markers: Markers, visitor: VisitorFacts, response: PrivateResponse, now: EpochMillis): Markers {
   const group = visitorGroupOf(visitor);
   const earlier = markers.find((marker) => marker.group === group && isLive(marker, now));
-  const askedAt = response.weight === "status" ? earlier?.askedAt : later(sentAt, earlier?.askedAt);
+  const askedAt = response.weight === "status" ? earlier?.askedAt : later(response.askedAt, earlier?.askedAt);
   const others = markers.filter((marker) => marker.group !== group);
-  return [{ ...response, group, isConfirmed: earlier !== undefined, at: now, askedAt }, ...others].slice(
-    0,
-    MOST_MARKERS,
-  );
+  const isConfirmed = earlier !== undefined;
+  return [{ ...response, group, isConfirmed, at: now, askedAt }, ...others].slice(0, MOST_MARKERS);
 }
 
 /** Renews the markers that have sent a visitor to the origin. The edge reports if the response was cacheable. */

@@ -254,7 +254,7 @@ function afterPrivate(known: Known, observed: Observed<"private">, now: EpochMil
   const isLikeFill = fills.kind === "doubted" && response.unless === undefined && visitor.traits.length === 0;
   return {
     ...(isLikeFill ? withFills(known, UNKNOWN) : known),
-    markers: marked(known.markers, visitor, { ...response, isHtml, sentAt }, now),
+    markers: marked(known.markers, visitor, { ...response, isHtml }, now),
     comparisons: differed(known.comparisons, blamed, sentAt, now),
   };
 }

@@ -37,7 +37,7 @@ const CLIENT_FAULTS: ReadonlySet<number> = new Set([400, 414, 431]);
 /** A response that takes this long may be a long poll. No request should wait for two of those in a row. */
 export const LONG_POLL_MILLIS = 2_000;
 
-type Asked = Pick<ShardRequest, "visitor" | "policy">;
+type Asked = Pick<ShardRequest, "visitor" | "policy" | "arrivedAt">;
 
 const dated = (answer: UpstreamAnswer): StoreResponse => ({
   ...answer,
@@ -80,7 +80,7 @@ export function ofOwnAnswer(
   // lacks.
   const isBlamed = (shareability.unless ?? []).every(isDeletion) && (answer.status < 400 || known.page !== undefined);
   const blamed = isBlamed ? visitor.traits.filter(({ proof }) => proof !== "none").map(hashedTrait) : [];
-  const response = privateResponse(shareability, answer);
+  const response = privateResponse(shareability, answer, request.arrivedAt);
   return { kind: "private", visitor, response, isHtml: isHtml(answer.fields.get("content-type")), blamed, sentAt };
 }
 
@@ -98,7 +98,7 @@ export function ofUnstoredFill(request: Asked, { answer, reason }: Unkept): Obse
   return {
     kind: "private",
     visitor,
-    response: privateResponse(shareability, answer),
+    response: privateResponse(shareability, answer, request.arrivedAt),
     isHtml: isHtml(answer.fields.get("content-type")),
     blamed: [],
     sentAt: answer.requestAt,
@@ -129,10 +129,11 @@ export function evidenceOf(seen: Evidence["seen"], response: Pick<UpstreamAnswer
 function privateResponse(
   { reason, unless }: Shareability & { readonly kind: "private" },
   answer: UpstreamAnswer,
+  askedAt: EpochMillis,
 ): PrivateResponse {
   // Only a shard can see that a page has lost its token, so its requests stay scouts unless it is popular.
-  if (reason === "form-token") return { reason, weight: "status" };
+  if (reason === "form-token") return { reason, weight: "status", askedAt };
   const isSuccess = answer.status < 300 || answer.status === 304;
   const weight = isSuccess && isLongPoll(answer) ? "held" : isSuccess || unless !== undefined ? "success" : "status";
-  return { reason, unless, weight };
+  return { reason, unless, weight, askedAt };
 }
