@@ -136,6 +136,13 @@ function isSharedPage({ status, fields }: DatedResponse, selected: Selected, url
 /** A younger file may have been written for this request. Dates have whole seconds, so one would be too few. */
 const SETTLED_MILLIS = 2_000;
 
+/** Whether a response was not made for its request: it is a file from a disk, or has an earlier date. */
+export function predatesRequest(response: DatedResponse): boolean {
+  const modifiedAt = parseHttpDate(response.fields.get("last-modified"));
+  if (modifiedAt === undefined) return false;
+  return isFileOnDisk(response.fields) || between(modifiedAt, dateOf(response)) >= SETTLED_MILLIS;
+}
+
 /** Whether a response is an asset that existed before its request, and that nothing marks as personal or live. */
 function isSharedAsset(response: DatedResponse, selected: Selected, url: string | undefined): boolean {
   const { status, fields } = response;

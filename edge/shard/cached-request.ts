@@ -42,7 +42,7 @@ import {
 } from "../sharing/after-fetch.ts";
 import { needsWholeBody } from "../sharing/agreement.ts";
 import { clearanceOf } from "../sharing/comparisons.ts";
-import type { SharingDecision, Wait } from "../sharing/decide.ts";
+import { mayWaitFor, type SharingDecision, type Wait } from "../sharing/decide.ts";
 import { needsGate } from "../sharing/gated.ts";
 import type { Known } from "../sharing/known.ts";
 import type { PrivateReason } from "../sharing/reasons.ts";
@@ -302,7 +302,8 @@ export class CachedRequest {
   }
 
   /** The next phase of a request that no stored response answers. */
-  #miss({ round, sharing, found, needs }: Omit<Fetching, "flightKind">): Phase {
+  #miss(missed: Omit<Fetching, "flightKind">): Phase {
+    const { round, sharing, found, needs } = { ...missed, ...this.#apartFromOthers(missed.sharing) };
     const { judge, flights } = this.#parts;
     const shardRequest = this.#request;
     const { flightKind, awaitsOthers } = planMiss(shardRequest, {
@@ -319,6 +320,15 @@ export class CachedRequest {
       ? sharing.mayWait && flights.observer.clearing(shardRequest, sharing.traits)
       : flights.observer.fillsOf(shardRequest.key);
     return ended ? { at: "wait", round, for: isCompared ? "comparison" : "fill", ended } : fetching;
+  }
+
+  /** Nobody waits for another's one-off. One fill at a time goes on, to notice when the URL stops changing. */
+  #apartFromOthers({ kind }: SharingDecision): Pick<Fetching, "sharing"> | Pick<Fetching, "needs"> {
+    const { key, visitor, waits } = this.#request;
+    const unconfirmed = kind === "stored" || kind === "fill" ? this.#known.unconfirmed : undefined;
+    if (unconfirmed === undefined || (!unconfirmed.keepsChanging && mayWaitFor(waits, "fill"))) return {};
+    if (this.#parts.flights.observer.fillsOf(key) === undefined) return {};
+    return visitor.isFill ? { needs: "own-fill" } : { sharing: { kind: "private", reason: "no-freshness" } };
   }
 
   /** Waits for others' flights. If the origin fails them, the stored response may answer. */
@@ -496,9 +506,12 @@ export class CachedRequest {
     const sharing = isLeader && flight.isWhole ? undefined : judge.decide(this.#request, result.entry);
     if (sharing !== undefined && sharing.kind !== "stored")
       return this.#miss({ round: phase.round, sharing, found: OTHER_VARIANT });
+    if (result.isUnconfirmed && !isLeader) return this.#lookAfter("fill", phase.round);
     const why = whyForwarded(phase);
     const own = isRefused ? releaser.overtaken(this.#request, result, why) : releaser.kept(this.#request, result, why);
-    const ending = flight.shared ? this.#shared(phase.round, own, result.entry, result.vary) : done(own);
+    let ending = done(own);
+    if (result.isUnconfirmed) ending = done({ ...own, facts: { ...own.facts, isUnconfirmed: true } });
+    else if (flight.shared) ending = this.#shared(phase.round, own, result.entry, result.vary);
     return isRefused ? this.#overtaken(ending, result) : this.#fetched(ending, result);
   }
 
@@ -631,6 +644,7 @@ export class CachedRequest {
     if (found.kind !== "entry" || found.reuse.kind !== "revalidate") return false;
     // Since the lookup the lease may have expired and a purge may have arrived.
     if (!answersFromPart(this.#request.request, found.entry) || judge.trust(this.#request) === "ask") return false;
+    if (this.#known.unconfirmed?.keepsChanging) return false;
     const { usableOnErrorUntil } = found.reuse;
     return (
       usableOnErrorUntil !== undefined && usableOnErrorUntil > ports.now() && judge.entryVerdict(found.entry) !== "hard"

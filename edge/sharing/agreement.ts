@@ -1,11 +1,13 @@
 // Checks that the origin answers a fill as it answers visitors. A fill is Meridian's own request, without any visitor's
 // headers, so an origin may refuse it for lacking Accept-Language, or redirect it to /en. Its response is shared only
-// if it has the status, media type and redirect target that visitors got. In two cases the bodies must be equal too:
+// if it has the status, media type and redirect target that visitors got. In three cases the bodies must be equal too:
 //
 // - The fill's response sets a cookie, such as `csrftoken`, whose value the body may contain.
 // - A guest got another strong ETag. A different body alone proves nothing, because many pages have a timestamp.
+// - The fill may be a one-off (one-off.ts), and does not have the visitor's ETag.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import { equalsWeakly } from "../http/entity-tag.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import type { Sample } from "./comparisons.ts";
 import { uncleared } from "./decide.ts";
@@ -30,13 +32,18 @@ export const needsWholeBody = ({ page }: Known): boolean =>
   page?.digest !== undefined && page.isFile !== true && setsGuestCookies(page);
 
 /** Compares a fill's response with visitors' responses. `unknown`: that needs a body which is not known yet. */
-export function judgeFill(fill: ResponseOutline, expected: readonly ResponseOutline[]): ContentVerdict {
+export function judgeFill(
+  fill: ResponseOutline,
+  expected: readonly ResponseOutline[],
+  { mayBeOneOff = false }: { readonly mayBeOneOff?: boolean } = {},
+): ContentVerdict {
   const setsCookies = setsGuestCookies(fill);
   if (expected.length === 0 && !setsCookies) return "same";
   const verdicts = expected
     .filter((other) => agrees(fill, other))
     .map((other) => {
-      const needsContent = setsCookies || (other.isGuests && haveOtherTags(fill, other));
+      const needsContent =
+        setsCookies || (mayBeOneOff && mayDiffer(fill, other)) || (other.isGuests && haveOtherTags(fill, other));
       if (!needsContent) return "same";
       const verdict = compareContent(fill, other);
       // Different ETags alone prove nothing: one file may have another tag when gzipped, or on a second server.
@@ -44,6 +51,10 @@ export function judgeFill(fill: ResponseOutline, expected: readonly ResponseOutl
     });
   return verdicts.includes("same") ? "same" : verdicts.includes("unknown") ? "unknown" : "different";
 }
+
+/** Whether tags leave open that two responses differ. A scout from before a purge has lost its tag, and shows nothing. */
+const mayDiffer = (fill: ResponseOutline, scout: ResponseOutline): boolean =>
+  fill.etag === undefined || (scout.etag !== undefined && !equalsWeakly(fill.etag, scout.etag));
 
 /** Compares a visitor's own response with the shared response `page`. */
 export function verdictOf({ outline, traits }: Sample, page: ResponseOutline | undefined): ContentVerdict {

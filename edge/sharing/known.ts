@@ -26,6 +26,7 @@ import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import { type Comparisons, NO_COMPARISONS, type Sample } from "./comparisons.ts";
 import type { HitForPass } from "./hit-for-pass.ts";
+import type { Unconfirmed } from "./one-off.ts";
 import type { Disagreement } from "./reasons.ts";
 
 /** The states of the diagram. `scout` is the visitor's response that a fill has to match. */
@@ -53,6 +54,7 @@ export interface Known {
   readonly page?: (ResponseOutline & { readonly isPurged?: true }) | undefined;
   /** Present while the body of `page` arrives. `agreedOn`: the earlier response for which traits were cleared. */
   readonly arriving?: { readonly agreedOn?: ResponseOutline | undefined } | undefined;
+  readonly unconfirmed?: Unconfirmed | undefined;
   readonly comparisons: Comparisons;
   /** Visitors' responses that will be compared when a fill's body is known, oldest first. */
   readonly samples: readonly Sample[];

@@ -33,6 +33,7 @@ import {
   RETRY_VISITORS,
   SPARE_FILLS,
 } from "./known.ts";
+import { afterUnconfirmed, type Unconfirmed } from "./one-off.ts";
 import { agrees, compareContent, hasContent, haveOtherLanguages, haveOtherTags, withoutContent } from "./outline.ts";
 import type { Disagreement } from "./reasons.ts";
 import { headOf } from "./suitability.ts";
@@ -45,12 +46,12 @@ const MOST_SAMPLES = 10;
 const LIMITED_MILLIS = 60_000;
 
 export type Observation =
-  /** The headers of a visitor's own response show that it is cacheable. `hasOnlyTag`: see suitability.ts. */
+  /** The headers of a visitor's own response show that it is cacheable. `mayBeOneOff`: see one-off.ts. */
   | {
       readonly kind: "cacheable";
       readonly visitor: VisitorFacts;
       readonly outline: ResponseOutline;
-      readonly hasOnlyTag?: boolean;
+      readonly mayBeOneOff?: boolean;
     }
   /** The body of that response has ended. The sample has its digest, if one could be computed. */
   | { readonly kind: "content"; readonly sample: Sample }
@@ -86,6 +87,9 @@ export type Observation =
       readonly isLongPoll: boolean;
       readonly isArriving?: true | undefined;
     }
+  /** A fill has brought a response that may be a one-off, or has shown that the URL has none (one-off.ts). */
+  | { readonly kind: "unconfirmed"; readonly fill: Unconfirmed }
+  | { readonly kind: "confirmed" }
   /** A fill's response is unlike what visitors got. Without `outline`, it is private. */
   | { readonly kind: "fill-differs"; readonly outline?: ResponseOutline | undefined }
   /** A fill has got an error. For a 429, with the end of its `Retry-After`, or else its own time. */
@@ -119,6 +123,10 @@ export function learn(known: Known, observation: Observation, now: EpochMillis):
       return { ...known, spareFills: Math.max(0, known.spareFills - 1), isFillDue: false, hasHit: false, triedAt: now };
     case "shared":
       return afterShared(known, observation, now);
+    case "unconfirmed":
+      return { ...known, unconfirmed: afterUnconfirmed(known.unconfirmed, observation.fill) };
+    case "confirmed":
+      return { ...known, unconfirmed: undefined };
     case "fill-differs":
       return withFills({ ...known, limitEndsAt: undefined }, afterDifferentFill(known, observation.outline));
     case "fill-fails":
@@ -143,7 +151,7 @@ const withFills = (known: Known, fills: Fills): Known =>
   fills === known.fills ? known : { ...known, fills, isFillDue: fills.kind === "scouted" && known.spareFills > 0 };
 
 function afterCacheable(known: Known, observed: Observed<"cacheable">, now: EpochMillis): Known {
-  const { visitor, outline, hasOnlyTag = false } = observed;
+  const { visitor, outline, mayBeOneOff = false } = observed;
   const { fills, page, retryAfter } = known;
   const isLikeGuest = uncleared(known, visitor, headOf(outline), now).length === 0;
   const counted = { ...known, markers: unmarked(known.markers, visitor, isLikeGuest), passed: known.passed + 1 };
@@ -172,7 +180,7 @@ function afterCacheable(known: Known, observed: Observed<"cacheable">, now: Epoc
         fills: withScout({ ...fills, cookies: fills.cookies?.filter((name) => cookies.includes(name)) }, outline),
       };
     case "doubted":
-      return withFills(counted, afterSecondScout(fills, scouted, { isLikeGuest, hasOnlyTag }));
+      return withFills(counted, afterSecondScout(fills, scouted, { isLikeGuest, mayBeOneOff }));
     case "refused":
       if (known.limitEndsAt === undefined || isPaused(known, now)) return counted;
       return { ...counted, fills: { ...scouted, hasFailed: true } };
@@ -201,7 +209,7 @@ function withScout(fills: Fills & { readonly kind: "scouted" }, scout: ResponseO
 function afterSecondScout(
   doubt: Fills & { readonly kind: "doubted" },
   scouted: Fills & { readonly kind: "scouted" },
-  { isLikeGuest, hasOnlyTag }: { readonly isLikeGuest: boolean; readonly hasOnlyTag: boolean },
+  { isLikeGuest, mayBeOneOff }: { readonly isLikeGuest: boolean; readonly mayBeOneOff: boolean },
 ): Fills {
   const { scout: first, fill } = doubt;
   const second = scouted.scout;
@@ -210,10 +218,11 @@ function afterSecondScout(
     if (!isLikeGuest) return doubt;
     return agrees(second, first) ? refused(first, "fill-differs") : { ...doubt, scout: second };
   }
+  // Three requests with three tags may be a webcam's image or a captcha. Only a TTL says that it is for everybody.
+  if (mayBeOneOff && haveOtherTags(first, fill) && haveOtherTags(second, fill)) return refused(first, "fill-differs");
   if (!first.isGuests || !agrees(first, fill) || !haveOtherTags(first, fill) || second.etag === fill.etag) return again;
   if (!second.isGuests) return doubt;
-  // Three requests with three tags may be a webcam's image or a captcha. Only a lifetime says that it is for everybody.
-  return second.etag === first.etag || hasOnlyTag ? refused(first, "fill-differs") : again;
+  return second.etag === first.etag ? refused(first, "fill-differs") : again;
 }
 
 function afterContent(before: Known, sample: Sample, now: EpochMillis): Known {
@@ -346,6 +355,7 @@ function afterPurge(known: Known): Known {
     page: page && { ...page, isPurged: true },
     comparisons: forgetAgreement(known.comparisons),
     samples: [],
+    unconfirmed: undefined,
     markers: lapsed(known.markers),
     spareFills: SPARE_FILLS,
     isFillDue: isScouted,

@@ -4,9 +4,8 @@
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { Fields } from "../http/fields.ts";
-import { hasRenderedTag, isAsset, isStaticFile, lifetimeOf } from "../http/freshness.ts";
+import { hasRenderedTag } from "../http/freshness.ts";
 import { allowsOthers, decideStore, isListedError, isOriginError, type StoreResponse } from "../http/store.ts";
-import { streamPartOf } from "../http/stream-parts.ts";
 import { selectDirectives } from "../http/targeted.ts";
 import type { Policy, StoredResponse } from "../http/terms.ts";
 import { varyOf } from "../http/vary.ts";
@@ -130,15 +129,6 @@ function shareabilityOfContent(answer: StoreResponse, visitor: VisitorFacts, pol
     objectionTo(stored, { ...visitor, parameters: [], clientFields }, policy) ??
     (answer.status === 206 ? objectionToRest(stored) : undefined);
   return reason === undefined ? { kind: "shareable" } : { kind: "private", reason };
-}
-
-/** Whether a cacheable response has a file's type, but no lifetime, and no sign of a file server or a live stream. */
-export function hasOnlyTag(response: StoreResponse, { url }: VisitorFacts, policy: Policy): boolean {
-  const { fields } = response;
-  if (!isStaticFile(fields) || isAsset(fields) || fields.has("last-modified")) return false;
-  if (streamPartOf(fields, url) !== undefined) return false;
-  const whole = { ...response, status: wholeStatus(response.status) };
-  return lifetimeOf(whole, selectDirectives(fields, policy.targets), policy, url).freshFor === 0;
 }
 
 /** Whether a stored response is a static file, or a page that the origin means caches to share. */

@@ -13,6 +13,7 @@ import { isOriginError } from "../../http/store.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
 import { judgeFill } from "../../sharing/agreement.ts";
 import { digesting, digestOf } from "../../sharing/content.ts";
+import { mayBeOneOff } from "../../sharing/one-off.ts";
 import {
   type ContentVerdict,
   haveOtherLanguages,
@@ -39,7 +40,10 @@ export function digested(ports: FetchPorts, fetch: Fetch, result: FetchResult): 
   const { status, fields, body } = answer;
   const { visitor } = fetch;
   const isWanted =
-    visitor.cookies.length > 0 || isStrong(fields.get("etag")) || doubtedTraits(answer, visitor).length > 0;
+    visitor.cookies.length > 0 ||
+    isStrong(fields.get("etag")) ||
+    doubtedTraits(answer, visitor).length > 0 ||
+    mayBeOneOff(answer, fetch);
   const most = isTaggedFile(answer) ? COMPARED_FILE_BYTES : EDGE_LIMITS.entryBytes;
   if (!isWanted || status === 206 || status === 304 || (lengthOf(body) ?? 0) > most) return result;
   if (body.kind !== "stream") {
@@ -99,7 +103,8 @@ function verdictOn(
   // An origin that never expected a cache chooses the language without saying so in `Vary`.
   const isTranslated = outlines.some((other) => haveOtherLanguages(fill, other));
   if (isTranslated && hasPageLifetime({ ...answer, bornAt: answer.responseAt }, policy, url)) return "different";
-  const byHeader = judgeFill(withContent(fill, answer, undefined), outlines);
+  const doubts = { mayBeOneOff: expects.follows === "scout" && mayBeOneOff(answer, { policy, url }) };
+  const byHeader = judgeFill(withContent(fill, answer, undefined), outlines, doubts);
   if (byHeader !== "unknown" || body.kind !== "bytes" || status === 206) return byHeader;
-  return judgeFill(withContent(fill, answer, digestOf(digester, fields, body.bytes)), outlines);
+  return judgeFill(withContent(fill, answer, digestOf(digester, fields, body.bytes)), outlines, doubts);
 }

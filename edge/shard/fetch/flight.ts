@@ -19,7 +19,7 @@ export type FetchResult = Kept | Unkept | { readonly kind: "failed"; readonly fa
 /** A purge has overtaken a 304, and a newer flight fetches the response already. Waiting requests look up again. */
 export const SUPERSEDED: FetchResult = { kind: "failed", failure: FAILURES.alwaysPurged };
 
-/** A response that is being stored. All waiting requests may use it, even if one of the three flags prevents storing. */
+/** A response that is being stored. Waiting requests may use it, even if one of the three flags prevents storing. */
 export interface Kept {
   readonly kind: "kept";
   readonly entry: Entry;
@@ -28,6 +28,8 @@ export interface Kept {
   readonly variant: string;
   /** The origin may still be sending old content after a purge (purges/settling.ts). */
   readonly settling: boolean;
+  /** It may be a one-off, so it answers only the request that began its flight (sharing/one-off.ts). */
+  readonly isUnconfirmed?: boolean;
   /** Its known or expected length exceeds an entry's. */
   readonly isTooLarge?: boolean;
   /** A POST to its URL, or a new configuration, arrived before its header. */

@@ -12,16 +12,10 @@ import { isDeletion } from "../../sharing/guest-cookies.ts";
 import type { PrivateResponse } from "../../sharing/hit-for-pass.ts";
 import type { Known } from "../../sharing/known.ts";
 import type { Observation } from "../../sharing/learn.ts";
+import { mayBeOneOff } from "../../sharing/one-off.ts";
 import { outlineOf } from "../../sharing/outline.ts";
 import type { Evidence } from "../../sharing/predictor.ts";
-import {
-  doubtedTraits,
-  equalsFill,
-  hasOnlyTag,
-  headOf,
-  type Shareability,
-  shareabilityOf,
-} from "../../sharing/suitability.ts";
+import { doubtedTraits, equalsFill, headOf, type Shareability, shareabilityOf } from "../../sharing/suitability.ts";
 import { asFill, type VisitorFacts } from "../../sharing/visitor.ts";
 import { FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
@@ -74,7 +68,7 @@ export function ofOwnAnswer(
   if (shareability.kind === "nothing" || CLIENT_FAULTS.has(answer.status)) return undefined;
   if (shareability.kind === "shareable") {
     const observed = cacheable(visitor, outlineOf(answer, visitor.parameters));
-    return { ...observed, hasOnlyTag: hasOnlyTag(dated(answer), visitor, request.policy) };
+    return { ...observed, mayBeOneOff: mayBeOneOff(answer, { policy: request.policy, url: visitor.url }) };
   }
   // No cookie is blamed for a 404 where no shared page is known, or for a response that sets a cookie the visitor
   // lacks.

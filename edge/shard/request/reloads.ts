@@ -36,6 +36,7 @@ export function reloadOf(judge: Judge, shardRequest: ShardRequest): ReloadOf | u
   const { found } = judge.plan(shardRequest);
   if (found.kind !== "entry" || found.reuse.kind !== "revalidate") return undefined;
   if (found.reuse.reason === "request") return "fresh";
+  if (judge.knownOf(shardRequest).known.unconfirmed?.keepsChanging) return undefined;
   return insistence === "reload" ? "stale" : undefined;
 }
 

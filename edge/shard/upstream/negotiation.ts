@@ -38,6 +38,7 @@ import { isPersonal } from "../../request/keyed-fields.ts";
 import { purgeTagsOf } from "../../request/purge-tags.ts";
 import { selectingNames } from "../../request/withheld.ts";
 import { withoutGuestCookies } from "../../sharing/guest-cookies.ts";
+import { mayBeOneOff } from "../../sharing/one-off.ts";
 import { type MadeFor, mayAnswer, mayAnswerOthers } from "../../sharing/recipient.ts";
 import { visitorOf } from "../../sharing/visitor.ts";
 import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
@@ -187,7 +188,12 @@ export class Negotiation {
       throw cause;
     });
     const isJoined = inFlight.followers.length > 0;
-    if (answer.kind !== "plain" || !isForAllCodings(answer.answer.fields) || !(answer.encodable || isJoined)) {
+    if (
+      answer.kind !== "plain" ||
+      !isForAllCodings(answer.answer.fields) ||
+      !(answer.encodable || isJoined) ||
+      mayBeOneOff(answer.answer, wanted)
+    ) {
       end();
       return answer.kind === "plain" ? this.#inCoding(wanted, answer) : answer;
     }

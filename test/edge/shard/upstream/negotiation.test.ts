@@ -136,6 +136,18 @@ describe("requests in other codings that wait for a fetch", () => {
     expect(world.asked).toEqual([]);
   });
 
+  test("do not get a response without a TTL, which may be made for one request", async () => {
+    const world = new World({ ...CONFIG, routes: [{ ...ROUTE, forward: "all" }] });
+    const first = world.get("br");
+    await world.settle();
+    const all = [first, world.get("gzip")];
+    await world.answer(200, { "content-type": "application/json", etag: 'W/"1"' }, `1 ${TEXT}`);
+    await world.pass(1);
+    await world.answer(200, { "content-type": "application/json", etag: 'W/"2"' }, `2 ${TEXT}`);
+    const texts = await Promise.all(all.map(async (response) => textOf(await response)));
+    expect(texts).toEqual([`<br>1 ${TEXT}</br>`, `<gzip>2 ${TEXT}</gzip>`]);
+  });
+
   test("do not get a response that varies by its client's country", async () => {
     const world = new World({ ...CONFIG, routes: [{ ...ROUTE, forward: "all" }] });
     const first = world.get("br");

@@ -1,0 +1,48 @@
+// A *one-off* is a response that the origin makes anew for each request, such as a captcha. Its headers can be those of
+// a script that browsers must revalidate: `max-age=0` and an `ETag`. Only a second response tells the two apart.
+//
+// So a response without a TTL reaches a second request only once the origin has *confirmed* it, by a 304 or by sending
+// it again. Usually a scout has got it before the fill (agreement.ts). If not, as after an edit, the fill answers only
+// the request that began it, and the others share a revalidation. If that is new again, they stop waiting for each other.
+
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import { isStaticFile, lifetimeOf, predatesRequest } from "../http/freshness.ts";
+import { isOriginError, type StoreResponse } from "../http/store.ts";
+import { streamPartOf } from "../http/stream-parts.ts";
+import { selectDirectives } from "../http/targeted.ts";
+import type { Policy } from "../http/terms.ts";
+import { wholeStatus } from "./outline.ts";
+
+/** A fill that begins this soon after another should bring the same version. Edits are further apart. */
+const IN_A_ROW_MILLIS = 1_000;
+
+/** A URL's last fill, which the origin has not confirmed. */
+export interface Unconfirmed {
+  readonly tag: string | undefined;
+  readonly requestAt: EpochMillis;
+  readonly responseAt: EpochMillis;
+  /** Two fills in a row were new, and none has been confirmed since. */
+  readonly keepsChanging?: boolean;
+}
+
+/** Whether nothing in a cacheable response or its route says that it is for more than one request. */
+export function mayBeOneOff(
+  { status, fields, responseAt }: Pick<StoreResponse, "status" | "fields"> & { readonly responseAt: EpochMillis },
+  { policy, url }: { readonly policy: Policy; readonly url: string },
+): boolean {
+  const response = { status: wholeStatus(status), fields, bornAt: responseAt };
+  const selected = selectDirectives(fields, policy.targets);
+  const { noCache, staleIfError, staleWhileRevalidate = policy.staleWhileRevalidateSeconds } = selected.directives;
+  // `assetSeconds` is for files, and whether this is one is the question.
+  const { freshFor, source } = lifetimeOf(response, selected, { ...policy, assetSeconds: undefined }, url);
+  if (freshFor > 0 && source !== "heuristic" && !noCache) return false;
+  if (isOriginError(status) || predatesRequest(response) || streamPartOf(fields, url) !== undefined) return false;
+  const mayBeServedStale = !noCache && source !== "silent" && Boolean(staleWhileRevalidate || staleIfError);
+  return isStaticFile(fields) || !mayBeServedStale;
+}
+
+/** The record of a URL after an unconfirmed `fill`. */
+export const afterUnconfirmed = (last: Unconfirmed | undefined, fill: Unconfirmed): Unconfirmed => ({
+  ...fill,
+  keepsChanging: last !== undefined && (last.keepsChanging || fill.requestAt - last.responseAt < IN_A_ROW_MILLIS),
+});

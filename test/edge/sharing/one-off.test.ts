@@ -1,0 +1,82 @@
+// Responses without a TTL: a captcha is each visitor's own, and a crowd at an unchanged file collapses.
+
+import { describe, expect, test } from "vitest";
+import { subresourceFields, withCookie } from "../../fixtures/browser-fields.ts";
+import { TwoTiers } from "../../fixtures/two-tiers.ts";
+
+const GUEST = subresourceFields("image", 1);
+const VISITORS = { guests: () => GUEST, members: (n) => withCookie(GUEST, `PHPSESSID=m${n}`) };
+const IMAGE = { "content-type": "image/png", "cache-control": "public, max-age=0, must-revalidate" };
+const ASSETS = { ttl: { assetSeconds: 300 } };
+const ROUTES = [{}, ASSETS, { forward: "all" }, { forward: "all", ...ASSETS }];
+
+/** A site whose response has the version that `versionOf` gives for each request's number. */
+function siteWith(route, versionOf, fieldsOf = (version) => ({ ...IMAGE, etag: `"${version}"` })) {
+  const world = new TwoTiers(route, (request) => {
+    const body = `${versionOf(world.seen.length, request)}`;
+    const fields = fieldsOf(body);
+    return fields.etag && request.fields.get("if-none-match") === fields.etag
+      ? { status: 304, fields }
+      : { fields, body };
+  });
+  return world;
+}
+
+async function crowd(world, visitor = VISITORS.guests) {
+  const visits = Array.from({ length: 12 }, (_, n) => world.get("/code.png", visitor(n)));
+  return (await Promise.all(visits)).map(({ text }) => text);
+}
+
+describe.each(ROUTES)("on a route with %j", (route) => {
+  describe.each(Object.entries(VISITORS))("%s", (_, visitor) => {
+    test.each([
+      ["a strong tag", undefined],
+      ["no validator", () => ({ "content-type": "image/png", "cache-control": "max-age=0" })],
+      ["only a weak tag", (version) => ({ "content-type": "application/json", etag: `W/"${version}"` })],
+    ])("each get their own response with %s", async (_, fieldsOf) => {
+      const world = siteWith(route, (number) => number, fieldsOf);
+      const texts = [...(await crowd(world, visitor)), ...(await crowd(world, visitor))];
+      expect(new Set(texts.map(Number)).size).toBe(24);
+    });
+
+    test("share the requests for a file, also after its edit", async () => {
+      let version = "old";
+      const world = siteWith(route, () => version);
+      expect(await crowd(world, visitor)).toEqual(Array(12).fill("old"));
+      version = "new";
+      await world.pass(301_000);
+      expect(await crowd(world, visitor)).toEqual(Array(12).fill("new"));
+      expect(world.seen).toHaveLength(4);
+    });
+  });
+
+  test("a file that turns into a captcha is not shared, until it is a file again", async () => {
+    let isFile = true;
+    const world = siteWith(route, (number) => (isFile ? "file" : number));
+    await crowd(world);
+    isFile = false;
+    await world.pass(301_000);
+    expect(new Set(await crowd(world)).size).toBe(12);
+    isFile = true;
+    for (let visit = 0; visit < 3; visit += 1) await world.get("/code.png", GUEST);
+    world.seen.length = 0;
+    expect(await crowd(world)).toEqual(Array(12).fill("file"));
+    expect(world.seen.length).toBeLessThanOrEqual(1);
+  });
+});
+
+test("a member's captcha is made with that member's session", async () => {
+  const world = siteWith({}, (number, { fields }) => `${fields.get("cookie")}#${number}`);
+  const sessions = (await crowd(world, VISITORS.members)).map((text) => /=m(\d+)/.exec(text)?.[1]);
+  expect(sessions).toEqual(Array.from({ length: 12 }, (_, n) => `${n}`));
+});
+
+test("a crowd shares an unchanged file without a validator", async () => {
+  const world = siteWith(
+    {},
+    () => "file",
+    () => ({ "content-type": "image/png", "cache-control": "max-age=0" }),
+  );
+  expect(await crowd(world)).toEqual(Array(12).fill("file"));
+  expect(world.seen).toHaveLength(2);
+});
