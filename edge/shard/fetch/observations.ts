@@ -31,7 +31,7 @@ const CLIENT_FAULTS: ReadonlySet<number> = new Set([400, 414, 431]);
 /** A response that takes this long may be a long poll. No request should wait for two of those in a row. */
 export const LONG_POLL_MILLIS = 2_000;
 
-type Asked = Pick<ShardRequest, "visitor" | "policy" | "arrivedAt">;
+type Asked = Pick<ShardRequest, "visitor" | "policy">;
 
 const dated = (answer: UpstreamAnswer): StoreResponse => ({
   ...answer,
@@ -52,7 +52,7 @@ export function cacheable(visitor: VisitorFacts, outline: ResponseOutline): Obse
 
 /** What the answer to a client's whole request shows. `isTransient`: see stored-errors.ts. */
 export function ofOwnAnswer(
-  request: Asked & Pick<ShardRequest, "request">,
+  request: ShardRequest,
   answer: UpstreamAnswer,
   {
     known,
@@ -79,7 +79,7 @@ export function ofOwnAnswer(
 }
 
 /** The observation for a shared fill whose response was not stored. */
-export function ofUnstoredFill(request: Asked, { answer, reason }: Unkept): Observation | undefined {
+export function ofUnstoredFill(request: ShardRequest, { answer, reason }: Unkept): Observation | undefined {
   if (isErrorOfOrigin(answer)) return { kind: "fill-fails", limitEndsAt: limitEndOf(answer) };
   const visitor = asFill(request.visitor);
   const shareability = shareabilityOfAnswer({ ...request, visitor }, answer);
