@@ -118,6 +118,12 @@ export const routeSchema = z.strictObject({
    */
   unknownCookies: z.enum(["compare", "ignore", "origin"]).optional(),
   /**
+   * Your word that the origin answers all visitors alike, as a bucket does (docs/reference/caching.md). A URL's first
+   * request is then cached, and cookies and credentials change nothing. Guards, `bypassCookies`, `Vary`, `private` and
+   * `Set-Cookie` still hold. If you are wrong, a member may get the guests' response, but nobody gets a member's.
+   */
+  sameForAll: z.boolean().optional(),
+  /**
    * Whether a reload (`no-cache` or `max-age=0` in the request) makes Meridian revalidate with the origin, at most once
    * a second for each response. `except-reload`: F5 in a browser is a hit, but a hard reload and programs such as apt
    * still revalidate.

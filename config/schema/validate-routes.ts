@@ -32,6 +32,7 @@ export function checkRoutes(config: Config, report: Report): void {
     }
     checkRegionsOfRoute(route, config, reportRoute);
     checkCookiesAndVariants(route, reportRoute);
+    checkSameForAll(route, reportRoute);
     checkSafePost(route, reportRoute);
     checkEdgeLease(route, reportRoute);
     checkTimes(route, config, reportRoute);
@@ -75,6 +76,17 @@ function checkCookiesAndVariants(route: Route, report: Report): void {
 
 const matchesPattern = (name: string, pattern: string): boolean =>
   pattern.endsWith("*") ? name.startsWith(pattern.slice(0, -1)) : name === pattern;
+
+function checkSameForAll(route: Route, report: Report): void {
+  if (!route.sameForAll) return;
+  const refuse = (setting: keyof Route, reason: string): void =>
+    report(`contradicts sameForAll, because ${reason}; remove ${setting}: "${route[setting]}", or sameForAll`, setting);
+  if (route.mode === "bypass") refuse("mode", "it caches nothing");
+  if (route.forward === "all") refuse("forward", "one visitor's headers would shape everybody's response");
+  if (route.storePersonal === "explicit") refuse("storePersonal", "a member's response would be cached for everybody");
+  if ((route.unknownCookies ?? "ignore") !== "ignore")
+    refuse("unknownCookies", "cookies would send visitors to the origin");
+}
 
 function checkSafePost({ safePost, mode, match, storePost }: Route, report: Report): void {
   if (safePost === "never") return;

@@ -75,6 +75,7 @@ export interface Policy {
   readonly clientCacheControl: Route["clientCacheControl"];
   readonly storeSetCookie: Route["storeSetCookie"];
   readonly storePersonal: Route["storePersonal"];
+  readonly sameForAll?: Route["sameForAll"];
   /** Lower-case names of the fields that take precedence over `Cache-Control` for this cache, Meridian's own first. */
   readonly targets: readonly string[];
   readonly notModified: Route["notModified"];
@@ -112,6 +113,7 @@ export function policyOf(route: Route, maxRetentionSeconds: number): Policy {
     clientCacheControl: route.clientCacheControl,
     storeSetCookie: route.storeSetCookie,
     storePersonal: route.storePersonal,
+    sameForAll: route.sameForAll,
     targets: targetsOf(route),
     notModified: route.notModified,
     maxRetentionSeconds: seconds(maxRetentionSeconds),

@@ -273,7 +273,9 @@ const namespaceOf = memoizedFor((route: Route): string => {
   const changed = changedIn === undefined && address === undefined ? [] : [{ changedIn, address }];
   // Up to release 0.4.0, routes that forward everything could store one client's response for another.
   const rules = forward === "all" ? 3 : 2;
-  return shortHash(JSON.stringify([rules, name, key, forward, variantHeaders, ...asks, ...changed]));
+  // No scout has checked these fills, so they must end with the owner's word.
+  const word = route.sameForAll ? ["sameForAll"] : [];
+  return shortHash(JSON.stringify([rules, name, key, forward, variantHeaders, ...asks, ...changed, ...word]));
 });
 
 /**

@@ -82,6 +82,7 @@ export function decideUnstored(known: Known, waiter: Waiter, fetched: Unstored, 
   const { visitor, isLeader } = waiter;
   const { answer, madeFor, vary, reason } = fetched;
   if (waiter.isWhole) return isLeader ? TAKE : { kind: "retry" };
+  if (contradictsWord(waiter, fetched)) return retryAs("own-request");
   const isLimitedItself = known.limitedClients?.includes(shortHash(waiter.sender));
   if (mayBeLimitOfFills(known, waiter, fetched) && !isLimitedItself)
     return mayWaitFor(waiter.waits, "fill") ? DECIDE_AGAIN : retryAs("own-request");
@@ -101,6 +102,18 @@ export function decideUnstored(known: Known, waiter: Waiter, fetched: Unstored, 
   const fillSuffices = answer.status === 416 || (isCacheable && (isLikeFill || isCleared));
   if (isLeader && (isLikeFill || fillSuffices)) return TAKE;
   return insteadOfResponse(waiter, fetched, { isLikeFill, fillSuffices });
+}
+
+/**
+ * Whether a fill's response shows that `sameForAll` is wrong for a visitor with cookies or credentials. A guest's new
+ * session, for example, would log a member out.
+ */
+function contradictsWord({ visitor, policy }: Waiter, { answer, shared, vary }: Unstored): boolean {
+  if (!visitor.isVouchedFor || visitor.traits.length === 0 || shared || vary !== undefined) return false;
+  const { status, fields } = answer;
+  if (status === 401 || status === 403 || fields.has("set-cookie")) return true;
+  const { directives } = selectDirectives(fields, policy.targets);
+  return Boolean(directives.private) || mayAnswer(answer, visitor, "same-variant") !== "yes";
 }
 
 /**

@@ -9,6 +9,8 @@
 // 2. Bob's request becomes a fill, unless one has followed the scout already. That response is stored.
 // 3. Eve has an unknown cookie. Her request is forwarded whole, as a *comparison* with the stored page
 //    (comparisons.ts).
+//
+// On a route with `sameForAll`, all three count as equal to a fill (visitor.ts), so Ann's request is the fill.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Policy, StoredResponse } from "../http/terms.ts";

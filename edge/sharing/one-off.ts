@@ -33,6 +33,8 @@ export function mayBeOneOff(
   const response = { status: wholeStatus(status), fields, bornAt: responseAt };
   const selected = selectDirectives(fields, policy.targets);
   const { noCache, staleIfError, staleWhileRevalidate = policy.staleWhileRevalidateSeconds } = selected.directives;
+  // With the owner's word, a TTL that is only assumed counts too.
+  if (policy.sameForAll && !noCache && lifetimeOf(response, selected, policy, url).freshFor > 0) return false;
   // `assetSeconds` is for files, and whether this is one is the question.
   const { freshFor, source } = lifetimeOf(response, selected, { ...policy, assetSeconds: undefined }, url);
   if (freshFor > 0 && source !== "heuristic" && !noCache) return false;

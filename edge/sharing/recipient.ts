@@ -10,6 +10,7 @@ import type { StoredResponse } from "../http/terms.ts";
 import { variantKey, varyOf } from "../http/vary.ts";
 import type { ResponseFacts } from "../tier/wire.ts";
 import { guestCookiesOf, missesCookies } from "./guest-cookies.ts";
+import { isCookie } from "./traits.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
 /** The request for which a response was fetched: the fields that selected it, sorted, and their values as one text. */
@@ -81,5 +82,7 @@ export const isUnvetted = ({ forward }: Route, facts: ResponseFacts): boolean =>
 const isSameVariant = ({ asked, madeFor }: Pairing): boolean => variantKey(madeFor.vary, asked) === madeFor.variant;
 
 /** `Vary: Authorization` is taken to cover the other ways to log in, too. */
-const isCredentialOf = ({ credentials, unkeyed }: VisitorFacts, name: string): boolean =>
-  credentials.includes(name) || (name === "authorization" && unkeyed === "credentials");
+const isCredentialOf = ({ credentials, unkeyed, traits }: VisitorFacts, name: string): boolean =>
+  credentials.includes(name) ||
+  (name === "authorization" &&
+    (unkeyed === "credentials" || traits.some((one) => one.proof === "none" && !isCookie(one))));

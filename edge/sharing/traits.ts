@@ -20,7 +20,7 @@ type Shared = Pick<ResponseOutline, "status" | "allowsOrigins" | "vary">;
 
 /** The traits that must be cleared before a visitor gets `shared`. `isFile`: that response is a static file. */
 export function traitsInDoubt(visitor: VisitorFacts, shared: Shared, isFile: boolean): readonly Trait[] {
-  if (visitor.unkeyed === "nothing") return [];
+  if (visitor.unkeyed === "nothing" && !visitor.isVouchedFor) return [];
   const isSuccess = shared.status < 300;
   // Cookies are not compared for assets: a page has dozens of scripts and images, and a stream thousands of segments.
   const isAsset = isFile && visitor.wants === "asset";

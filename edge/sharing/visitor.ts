@@ -16,6 +16,7 @@ import type { RequestContext } from "../tier/wire.ts";
 /**
  * The most personal thing that a fill would omit: a `session` cookie, `credentials` in a header, unknown `cookies`,
  * unusual header `fields`, only the `usual` things such as the address and User-Agent, or `nothing`.
+ * With `sameForAll`, only what the owner's word does not cover counts.
  */
 export type Unkeyed = "session" | "credentials" | "cookies" | "fields" | "usual" | "nothing";
 
@@ -29,7 +30,7 @@ export type Proof =
   | "value"
   /** Nothing else, and its visitor gets no shared page during an outage either. */
   | "login"
-  /** It needs no comparison, because the route ignores unknown cookies. */
+  /** It needs no comparison, because the route ignores unknown cookies or has `sameForAll`. */
   | "none";
 
 /** What may change a response without being in its key (traits.ts). */
@@ -68,6 +69,8 @@ export interface VisitorFacts {
   readonly isCrossOrigin: boolean;
   /** Its fill keeps its credentials, and the origin may declare that response public (`storePersonal`). */
   readonly isTrusted: boolean;
+  /** A fill lacks parts of it, but stands for it on the owner's word (`sameForAll`). */
+  readonly isVouchedFor: boolean;
   /** It is a shared fill already: that of the tier below, or a prefetch. */
   readonly isFill: boolean;
 }
@@ -105,6 +108,11 @@ export function visitorOf(fields: Fields, context: VisitorContext, route: Route)
   else if (hasOwnCookie) unkeyed = "cookies";
   else if (unusual.length > 0) unkeyed = "fields";
 
+  const isCovered = route.sameForAll === true && unkeyed !== "session" && unkeyed !== "nothing";
+  // A bucket sends CORS headers only if the request has an Origin, so another site's request still needs a scout.
+  if (isCovered) unkeyed = isCrossOrigin ? "usual" : "nothing";
+  const proof = isCovered ? "none" : "sample";
+
   const isTrusted =
     route.storePersonal === "explicit" &&
     (hasOwnCookie || hasOwnCredential(fields, route)) &&
@@ -113,7 +121,7 @@ export function visitorOf(fields: Fields, context: VisitorContext, route: Route)
     tokens.every((name) => credentials.includes(name));
   const traits = (): Trait[] => [
     ...(removesCookies(route) ? [] : cookies.flatMap((cookie) => traitOf(cookie, context.logins, route))),
-    ...tokens.map((name): Trait => ({ name: shortened(name), value: fields.get(name) ?? "", proof: "sample" })),
+    ...tokens.map((name): Trait => ({ name: shortened(name), value: fields.get(name) ?? "", proof })),
   ];
   return {
     url,
@@ -131,6 +139,7 @@ export function visitorOf(fields: Fields, context: VisitorContext, route: Route)
     parameters,
     isCrossOrigin,
     isTrusted,
+    isVouchedFor: isCovered && !isCrossOrigin,
     isFill: fill !== undefined,
   };
 }
@@ -138,6 +147,7 @@ export function visitorOf(fields: Fields, context: VisitorContext, route: Route)
 function traitOf({ name: own, value, role }: JudgedCookie, logins: RequestContext["logins"], route: Route): Trait | [] {
   if (role === "ignored") return [];
   const name = `${shortened(own)}=`;
+  if (route.sameForAll && role !== "session") return { name, value, proof: "none" };
   const login = logins?.find((one) => one.name === own);
   if (login !== undefined && !login.isGuess) return { name, value: `${value};${login.since ?? ""}`, proof: "login" };
   if (role === "session") return { name, value, proof: "sample" };
@@ -158,6 +168,7 @@ export const asFill = (visitor: VisitorFacts): VisitorFacts => ({
   credentials: [],
   parameters: [],
   isTrusted: false,
+  isVouchedFor: false,
   isFill: true,
 });
 

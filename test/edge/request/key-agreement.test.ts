@@ -46,6 +46,7 @@ describe("an edge", () => {
     { bypassCookies: ["lang"] },
     { storePersonal: "explicit" },
     { safePost: "graphql" },
+    { sameForAll: true },
   ])("is answered without grants if only one side has %j", (rules) => {
     expect(isForOtherKeys(plain, requestOf(rules))).toBe(false);
     expect(factsForSender(plain, requestOf(rules), GRANTS)).toEqual(UNGRANTED);

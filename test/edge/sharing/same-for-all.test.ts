@@ -1,0 +1,119 @@
+// A route with `sameForAll`: the first request is the fill, and a wrong word gives nobody a member's response.
+
+import { describe, expect, test } from "vitest";
+import { FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
+import { configSchema } from "../../../config/schema/schema.ts";
+import { checkRoutes } from "../../../config/schema/validate-routes.ts";
+import { Fields } from "../../../edge/http/fields.ts";
+import { cacheKey } from "../../../edge/request/cache-key.ts";
+import { navigationFields, subresourceFields } from "../../fixtures/browser-fields.ts";
+import { type Seen, TwoTiers } from "../../fixtures/two-tiers.ts";
+
+const WORD = { sameForAll: true };
+const PAGE = { "content-type": "text/html", "cache-control": "max-age=60" };
+const { cookie: _, ...GUEST } = navigationFields(1);
+const member = (name: string) => ({ ...GUEST, cookie: `session=${name}` });
+const senderOf = ({ fields }: Seen) =>
+  fields.get("cookie") ?? fields.get("authorization") ?? fields.get("x-api-key") ?? "guest";
+
+/** An origin that names each request's sender, so the word is wrong. */
+const siteWith = (fields = {}, route = {}) =>
+  new TwoTiers({ ...WORD, ...route }, (seen) => ({ fields: { ...PAGE, ...fields }, body: senderOf(seen) }));
+
+async function inTurn(world: TwoTiers, ...visitors: Record<string, string>[]) {
+  const texts: string[] = [];
+  for (const visitor of visitors) texts.push((await world.get("/a", visitor)).text);
+  return texts;
+}
+
+describe.each([
+  {},
+  { cookie: "session=ann" },
+  { cookie: "cart=1; lang=de" },
+  { authorization: "Bearer ann" },
+  { "x-api-key": "ann" },
+])("with %j", (own) => {
+  const visitor = { ...GUEST, ...own };
+
+  test("the first request is a fill from the key alone, and the next are hits", async () => {
+    const world = siteWith();
+    expect(await inTurn(world, visitor, GUEST, member("bob"), visitor)).toEqual(Array(4).fill("guest"));
+    expect(world.seen.map(({ fields }) => fields.get("user-agent"))).toEqual([FILL_AGENT]);
+  });
+
+  test("a crowd costs one request", async () => {
+    const world = siteWith();
+    await Promise.all(Array.from({ length: 12 }, () => world.get("/a", visitor)));
+    expect(world.seen).toHaveLength(1);
+  });
+
+  test.each([{ "cache-control": "private" }, { "set-cookie": "id=new" }, { vary: "Cookie, Authorization" }])(
+    "%j still holds",
+    async (fields) => {
+      const [name = "guest"] = Object.values(own);
+      const visitors = [visitor, GUEST, member("bob"), visitor, GUEST];
+      const expected = [name, "guest", "session=bob", name, "guest"];
+      expect(await inTurn(siteWith(fields), ...visitors)).toEqual(expected);
+      const world = siteWith(fields);
+      expect(await Promise.all(visitors.map(async (one) => (await world.get("/a", one)).text))).toEqual(expected);
+    },
+  );
+});
+
+test("bypassCookies still hold", async () => {
+  const world = siteWith({}, { bypassCookies: ["session"] });
+  expect(await inTurn(world, member("ann"), GUEST, member("bob"))).toEqual(["session=ann", "guest", "session=bob"]);
+});
+
+test.each(["accept-language", "user-agent", "x-tenant"])("Vary: %s still holds", async (name) => {
+  const world = new TwoTiers(WORD, ({ fields }) => ({ fields: { ...PAGE, vary: name }, body: fields.get(name) }));
+  const values = ["de", "fr", "de", "fr"];
+  expect(await inTurn(world, ...values.map((value) => ({ ...member(value), [name]: value })))).toEqual(values);
+});
+
+test("another site gets a bucket's CORS headers, which a fill without Origin lacks", async () => {
+  const cors = { "access-control-allow-origin": "*", vary: "Origin" };
+  const world = new TwoTiers(WORD, ({ fields }) => ({ fields: { ...PAGE, ...(fields.has("origin") && cors) } }));
+  await world.get("/a", GUEST);
+  const { answer } = await world.get("/a", { ...GUEST, origin: "https://other.test" });
+  expect(answer.fields.get("access-control-allow-origin")).toBe("*");
+});
+
+test.each([
+  ["with assetSeconds needs no confirmation", { ttl: { assetSeconds: 300 } }, 1],
+  ["without any TTL may still be a captcha", {}, 6],
+])("an image %s", async (_, route, versions) => {
+  const world = new TwoTiers({ ...WORD, ...route }, () => {
+    const body = `${world.seen.length}`;
+    return { fields: { "content-type": "image/png", "cache-control": "public, max-age=0", etag: `"${body}"` }, body };
+  });
+  const got = await Promise.all(Array.from({ length: 6 }, () => world.get("/a.png", subresourceFields("image", 1))));
+  expect(new Set(got.map(({ text }) => text)).size).toBe(versions);
+});
+
+const configWith = (rules: object) =>
+  configSchema.parse({
+    origins: { site: { url: "https://origin.test" } },
+    regions: { weur: {} },
+    routes: [{ name: "all", origin: "site", ...rules }],
+  });
+
+test("what was stored on the word is not found without it", () => {
+  const keyWith = (rules: object) =>
+    cacheKey({ url: "https://a.test/", fields: new Fields() }, configWith(rules).routes[0]).key;
+  expect(keyWith(WORD)).not.toBe(keyWith({}));
+  expect(keyWith({ sameForAll: false })).toBe(keyWith({}));
+});
+
+test.each([
+  ["mode", "bypass"],
+  ["forward", "all"],
+  ["storePersonal", "explicit"],
+  ["unknownCookies", "origin"],
+  ["unknownCookies", "compare"],
+])("%s: %j is refused beside the word", (name, value) => {
+  const faults: string[] = [];
+  for (const sameForAll of [true, false])
+    checkRoutes(configWith({ sameForAll, [name]: value }), (text) => faults.push(text));
+  expect(faults).toEqual([expect.stringContaining(`remove ${name}: "${value}", or sameForAll`)]);
+});
