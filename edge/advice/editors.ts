@@ -139,10 +139,10 @@ export function editorsAdvice(evidence: Evidence, names: Set<string>): Advice[] 
         causes: [],
         paths,
         pathCount: paths.length,
-        finding: `editors save here, and nothing purges the pages of ${hosts.join(", ") || "this host"}.`,
+        finding: `if editors save here, nothing purges the pages of ${hosts.join(", ") || "this host"}.`,
         steps: [...before, ...steps],
         share: 0,
-        price: "After each save, the origin renders every page once more.",
+        price: "After each save, the origin renders every page once more. Skip this if these requests change no page.",
       },
     ];
   });

@@ -1,6 +1,7 @@
 // What one write shows about where editors save. Edges count it in the list `saves`, and editors.ts turns that into
 // advice. In doubt a member's write is a save: a needless purge costs a fetch, and a missing one leaves old pages.
 
+import { isEventStream } from "../../config/runtime/event-stream.ts";
 import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { type AnsweredRequest, isEdit, isWrite, namesNoEdit, senderKindOf } from "../request/edits.ts";
 import { senderPathOf, updatesItsPage } from "./hazards.ts";
@@ -8,9 +9,9 @@ import { withoutQuery } from "./miss.ts";
 import { firstFolderOf } from "./patterns.ts";
 
 /**
- * `save`: a member writes here. `public`: a guest does, or it is a login or a cart. `no-save`: a guest comments on this
- * page. `outside`: the write came from a page in another folder. `announced`: the origin purges. Release 0.15 reports
- * some saves as `item-save`, and both guests and members' scripts as `no-save`.
+ * `save`: a member writes here. `public`: a guest does, or it is a login, a cart or an event stream, such as a chat's.
+ * `no-save`: a guest comments on this page. `outside`: the write came from a page in another folder. `announced`: the
+ * origin purges. Release 0.15 reports some saves as `item-save`, and both guests and members' scripts as `no-save`.
  */
 const SAVE_KINDS = ["save", "item-save", "public", "no-save", "outside", "announced"] as const;
 
@@ -44,7 +45,7 @@ export function saveKindsOf(answered: AnsweredRequest): Save["kind"][] {
   const { method, url, status, response } = answered;
   if (!isWrite(answered)) return [];
   if (response.has("x-cache-invalidate")) return ["announced"];
-  if (namesNoSave(withoutQuery(url))) return ["public"];
+  if (namesNoSave(withoutQuery(url)) || isEventStream(response.get("content-type"))) return ["public"];
   const folder = firstFolderOf(partsOfUrl(url).path);
   // A save at the top level stands for the whole site. A search or a call of /graphql is too little for that.
   if (namesNoEdit(url) || (folder === "" && method === "POST" && [200, 204].includes(status))) return [];

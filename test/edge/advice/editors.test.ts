@@ -52,6 +52,18 @@ test.each([
   expect(purgingPaths(routesAfter(await site([[line, fields, said]])))).toEqual(paths);
 });
 
+const CHAT = ["POST /api/chat", MEMBER, { fields: { "content-type": "text/event-stream" } }];
+
+test("a URL that answers with an event stream takes no saves, even if it also answers with JSON", async () => {
+  expect(purgingPaths(routesAfter(await site([CHAT, ["POST /api/chat", MEMBER, JSON_TYPE]])))).toBeUndefined();
+});
+
+test("the advice is a condition, and exempts an event stream in the editors' folder", async () => {
+  const cdn = await site([CHAT, ["PUT /api/pages/tea", MEMBER, JSON_TYPE]]);
+  expect(adviceOn(cdn).map(({ finding }) => finding)).toContainEqual(expect.stringMatching(/^if editors save here/));
+  expect(routesAfter(cdn).find(({ name }) => name === "no-edits").match.paths).toEqual(["/api/chat"]);
+});
+
 test.each([
   ["POST /index.php?action=add", {}, undefined],
   ["POST /korb/neu", from("/tea"), undefined],
