@@ -60,6 +60,10 @@ export function summaryOf(survey: SiteSurvey, advice: Advice): readonly string[]
       ? [row("Zone", "Cloudflare answers for the server, and may change its responses")]
       : []),
     ...[...groups].map(([treatment, group]) => treatmentRow(treatment, group)),
+    // "Not cached: /downloads/" is only about the folder's page.
+    ...(groups.has(BY_SOURCE.silent) && !groups.has(BY_SOURCE.heuristic) && !groups.has(BY_SOURCE.route)
+      ? [row("Files", "those with Last-Modified are cached even without a TTL, for a tenth of their age at most")]
+      : []),
     ...(last?.variantHeaders?.includes("Accept-Language")
       ? [row("Languages", "each language of a page is cached apart")]
       : []),
@@ -174,7 +178,8 @@ function treatmentOf(one: Seen, survey: SiteSurvey, routes: readonly Route[]): T
     return "Not cached: for new visitors, who get a cookie; returning ones get hits";
   if (!["stale", "no-freshness", "never-usable"].includes(cause)) return `Not cached: ${explainCause(cause).text}`;
   const seconds = ownSeconds(one);
-  if (seconds === undefined) return BY_SOURCE.silent;
+  // The guess for a new file is still zero, but grows with its age.
+  if (seconds === undefined) return BY_SOURCE[source === "heuristic" ? source : "silent"];
   return `Rechecked: the site is asked each time whether they have changed${seconds > 0 ? ", because it never purges" : ""}`;
 }
 

@@ -274,6 +274,18 @@ test("the summary names the programs, the host, and what is cached", async () =>
   ]);
 });
 
+test("the summary calls a file cached that is still too new for its guessed TTL", async () => {
+  const date = "Tue, 08 Dec 2026 10:00:00 GMT";
+  const file = seen("", { "content-type": "image/png", date, "last-modified": date });
+  const found = await surveyed((_, path) => (path === "/a.png" ? file : seen("<img src=/a.png>")));
+  expect(summaryOf(found, adviceOn(found)).join("\n")).toMatch(/^Cached: +\/a\.png \(for a tenth/m);
+});
+
+test("the summary says that files get a guessed TTL, although their folder's page is not cached", async () => {
+  const found = await surveyed(() => seen("<a href=/apt/>", {}));
+  expect(summaryOf(found, adviceOn(found)).join("\n")).toMatch(/^Not cached: .*\/apt\/.*\nFiles: .*a tenth/m);
+});
+
 const lasting = (fields: Seen["fields"]): Seen => seen("<p>", { "cache-control": "max-age=600", ...fields });
 
 test.each<[string, Site, RegExp]>([
