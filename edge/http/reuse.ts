@@ -47,6 +47,7 @@ export function decideReuse(
   const fresh = ttl > 0 && verdict === "alive" && !terms.alwaysRevalidate;
   const tolerance = toleranceOf(request.fields, policy, age, ttl);
   if (fresh && tolerance.fresh) return { kind: "fresh", age, ttl };
+  if (fresh && tolerance === INSISTENT && acceptsRecent(request.fields, age)) return { kind: "fresh", age, ttl };
 
   const staleAllowed = mayServeStale && !terms.mustRevalidate && !terms.alwaysRevalidate;
   // A soft purge makes it stale early, but its stale windows still end at their original times.
@@ -61,6 +62,16 @@ export function decideReuse(
     usableOnErrorUntil: staleAllowed ? usableOnErrorUntil(terms, now) : undefined,
   };
 }
+
+/** How long a validation satisfies ranges that demand one. */
+const RECENT_VALIDATION_MILLIS = 1_000;
+
+/**
+ * A map's reader sends `no-cache` with each of its many ranges, and compares their entity tags itself. A range with
+ * `If-Range` resumes a download instead, such as that of apt's index, which must be as new as the files beside it.
+ */
+const acceptsRecent = (fields: Fields, age: Millis): boolean =>
+  age < RECENT_VALIDATION_MILLIS && fields.has("range") && !fields.has("if-range");
 
 /** Whether the client accepts only a stored response; the caller then answers 504 instead of forwarding. */
 export function onlyIfCached(fields: Fields, policy: Policy): boolean {

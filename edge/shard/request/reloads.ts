@@ -11,8 +11,8 @@ import { insistenceOf } from "../../http/reuse.ts";
 import type { Judge } from "../judge.ts";
 import { type ShardRequest, timeLeft } from "./shard-request.ts";
 
-/** Reloads revalidate a fresh response at most once in this time. Those in between wait. */
-export const RELOAD_PAUSE_MILLIS = 1_000;
+/** Reloads revalidate a fresh response at most once in this time. Those in between wait, as pip may for every page. */
+export const RELOAD_PAUSE_MILLIS = 100;
 /** Keys whose last reload a shard remembers. The next reload of a forgotten key does not wait. */
 const RELOADED_KEYS = 1_024;
 

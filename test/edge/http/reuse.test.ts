@@ -30,6 +30,23 @@ function reuse(
 const SWR: Partial<Terms> = { staleWhileRevalidateFor: millis(10_000) };
 const SIE: Partial<Terms> = { staleIfErrorFor: millis(20_000) };
 
+describe("a range that demands revalidation", () => {
+  const request = { range: "bytes=0-9", "cache-control": "no-cache" };
+
+  it("accepts that of the last second", () => {
+    expect([0.999, 1].map((age) => reuse(age, { request }).kind)).toEqual(["fresh", "revalidate"]);
+  });
+
+  test.each<[string, Parameters<typeof reuse>[1]]>([
+    ["it resumes a download", { request: { ...request, "if-range": '"1"' } }],
+    ["the response is purged", { verdict: "soft", terms: SWR }],
+    ["the response has expired", { terms: { ...SWR, freshFor: millis(100) } }],
+    ["the origin demands it too", { terms: { alwaysRevalidate: true } }],
+  ])("gets its own if %s", (_, options) => {
+    expect(reuse(0.5, { request, ...options }).kind).toBe("revalidate");
+  });
+});
+
 describe("RFC 9111 section 4.2: fresh and stale", () => {
   test.each<[number, string]>([
     [-5, "fresh"],

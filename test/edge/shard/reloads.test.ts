@@ -78,6 +78,22 @@ describe("a reload", () => {
     expect(statusOf(await world.send("/page"))).toMatch(/;hit/);
   });
 
+  test("in a flood waits a tenth of a second, and the origin gets ten requests a second", async () => {
+    const world = await stored();
+    let [waiting, revalidations] = [0, 0];
+    for (let elapsed = 0; elapsed < 1_000; elapsed += 10) {
+      waiting += 1;
+      void world.send("/page", RELOAD).then(() => waiting--);
+      await world.settle();
+      revalidations += world.asked.length;
+      for (const asked of world.asked.splice(0)) asked.answer(304, versioned(1));
+      await world.settle();
+      expect(waiting).toBeLessThanOrEqual(10);
+      await world.pass(10);
+    }
+    expect(revalidations).toBe(10);
+  });
+
   test("ends with its time, while it waits for its round", async () => {
     const world = await stored("s-maxage=600");
     void world.send("/page", RELOAD, { budgetMillis: millis(60_000) });
