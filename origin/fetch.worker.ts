@@ -27,7 +27,7 @@ import { contentTypeOf, OriginClient } from "./origin.ts";
 import { aroundOrigin, HookFailed } from "./own-code.worker.ts";
 import { OWN_FETCH_FIELD, ownFetchMark, withKnownHost } from "./own-host.worker.ts";
 import type { OriginPorts, OriginReply, OriginRequest, Sending } from "./ports.ts";
-import { NEUTRAL_FIELDS, platformOptions, resolveOrigin, type Target } from "./resolve-origin.ts";
+import { isCachedByPlatform, NEUTRAL_FIELDS, platformOptions, resolveOrigin, type Target } from "./resolve-origin.ts";
 import { askBucket, bucketFields } from "./s3.worker.ts";
 import { gatherUpload, watchUpload } from "./upload.worker.ts";
 
@@ -76,19 +76,20 @@ export function originSender(
 
   /** The function that sends a request, with the origin's secret and signature. Undefined if that is not allowed. */
   function prepare({ path: asked, fields, clientHost }: Addressed): Prepared | undefined {
-    const headers = headersFor(environment, origin, fields);
+    const given = headersFor(environment, origin, fields);
     const path = origin.s3 ? s3Path(asked) : asked;
     const target = binding
       ? resolveOrigin(origin, path, "binding", clientHost)
       : resolveOrigin(withKnownHost(environment, origin, clientHost), path, "global-fetch");
-    if (headers === undefined || target.kind === "refused") return undefined;
-    if (!hasSecrets && origin.secretHeader !== undefined) delete headers[origin.secretHeader.name];
+    if (given === undefined || target.kind === "refused") return undefined;
+    if (!hasSecrets && origin.secretHeader !== undefined) delete given[origin.secretHeader.name];
     // The local runtime ignores the override, and would send the request and its secret to the server named by `host`.
     if (target.resolveOverride !== undefined && ownRegion(environment) !== undefined) return undefined;
     const { url } = target;
     const ask = ({ method, body, signal }: Content): Promise<Response> => {
+      const headers = isCachedByPlatform(method) ? withNeutralFields(given) : given;
       const init: RequestInit = {
-        ...platformOptions(target),
+        ...platformOptions(target, method),
         method,
         headers,
         body,
@@ -105,7 +106,7 @@ export function originSender(
       };
       return origin.s3 ? askBucket(environment, origin.s3, { method, path, url, headers }, send) : send();
     };
-    return { url, contentLength: headers["content-length"] ?? null, ask };
+    return { url, contentLength: given["content-length"] ?? null, ask };
   }
 
   return (request) => {
@@ -140,7 +141,7 @@ export async function sendOnward(request: Request, target: Target): Promise<Resp
   const headers = new Headers(request.headers);
   headers.delete(OWN_FETCH_FIELD);
   // Without a `cf` of its own, the request would keep the one with which it arrived.
-  const options = { cf: {}, ...platformOptions(target) };
+  const options = { cf: {}, ...platformOptions(target, request.method) };
   const init = { ...options, headers, redirect: "manual", encodeResponseBody: "manual" } as const;
   const response = await fetch(request, init);
   if (response.webSocket) return response;
@@ -224,12 +225,18 @@ function headersFor(
     const before = headers[name];
     headers[name] = before === undefined ? value : `${before}, ${value}`;
   }
-  // The runtime replaces an empty field too.
-  for (const [name, value] of NEUTRAL_FIELDS) headers[name] ||= value;
   if (secretHeader === undefined) return headers;
   const secret = secretNamed(environment, secretHeader.secret)?.trim();
   if (secret === undefined || NOT_IN_VALUE.test(secret)) return undefined;
   headers[secretHeader.name] = secret;
+  return headers;
+}
+
+/** A copy, because a team's hook may send the same fields with another method. */
+function withNeutralFields(given: PlainHeaders): PlainHeaders {
+  const headers = { ...given };
+  // The runtime replaces an empty field too.
+  for (const [name, value] of NEUTRAL_FIELDS) headers[name] ||= value;
   return headers;
 }
 

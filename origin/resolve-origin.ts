@@ -69,12 +69,19 @@ export function resolveOrigin(origin: Origin, path: string, reach: Reach, client
   return { kind: "target", url: withPort, resolveOverride: base.hostname };
 }
 
+/**
+ * Whether the platform's cache could answer this method. Bypassing it adds a `Cache-Control`, which an upload must not
+ * get: a bucket would store that with the object.
+ */
+export const isCachedByPlatform = (method: string): boolean => method === "GET" || method === "HEAD";
+
 /** What the platform's `fetch` is told besides the request: members of a Worker's `RequestInit`. */
-export function platformOptions({ resolveOverride }: Pick<Target, "resolveOverride">) {
+export function platformOptions({ resolveOverride }: Pick<Target, "resolveOverride">, method = "GET") {
+  const cache = isCachedByPlatform(method) ? "no-store" : undefined;
   // The platform's own cache lies between a Worker's fetch and the origin. It could return bytes from before a purge,
   // although their fetch seems to begin now. Only this mode bypasses it (Workers documentation, "Fetch").
   // mutant: the-platforms-cache
-  return { cache: "no-store", ...(resolveOverride !== undefined && { cf: { resolveOverride } }) } as const;
+  return { cache, ...(resolveOverride !== undefined && { cf: { resolveOverride } }) } as const;
 }
 
 /**

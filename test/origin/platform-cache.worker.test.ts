@@ -21,11 +21,10 @@ async function sent(method: string, fields: readonly (readonly [string, string])
   return request;
 }
 
-describe("every fetch of an origin disables the platform's cache", () => {
+describe("every read from an origin disables the platform's cache", () => {
   test.each([
     ["GET", []],
     ["HEAD", []],
-    ["POST", []],
     ["GET", [["range", "bytes=0-1"]]],
     ["GET", [["upgrade", "websocket"]]],
   ] as const)("%s with %o", async (method, fields) => {
@@ -45,4 +44,10 @@ describe.each([
   test("keeps a client's own value", async () => {
     expect((await sent("GET", [[name, "no-cache"]]))?.headers.get(name)).toBe("no-cache");
   });
+});
+
+test.each(["PUT", "POST"])("a %s has only its client's Cache-Control, which a bucket stores", async (method) => {
+  const { cache, headers } = (await sent(method)) ?? expect.unreachable();
+  expect([cache, headers.get("cache-control"), headers.get("pragma")]).toEqual(["default", null, null]);
+  expect((await sent(method, [["cache-control", "max-age=60"]]))?.headers.get("cache-control")).toBe("max-age=60");
 });

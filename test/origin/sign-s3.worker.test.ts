@@ -104,7 +104,7 @@ test("a preflight has its CORS fields, and nothing else of a visitor or a proxy"
     ...Object.entries(cors),
     ...others.map((name) => [name, "x"] as const),
   ]);
-  expect(Object.fromEntries(fields)).toEqual({ ...cors, ...OF_PLATFORM, "user-agent": USER_AGENT });
+  expect(Object.fromEntries(fields)).toEqual({ ...cors, "user-agent": USER_AGENT });
 });
 
 test("the owner's fields are sent without a visitor's values, and Amazon's among them are signed", async () => {
