@@ -23,10 +23,9 @@ export function multipartOf(
 ): Multipart {
   const encoder = new TextEncoder();
   const type = contentType === undefined ? "" : `Content-Type: ${contentType}\r\n`;
-  const heads = parts.map(({ first, last }, index) =>
-    encoder.encode(
-      `${index === 0 ? "" : "\r\n"}--${boundary}\r\n${type}Content-Range: bytes ${first}-${last}/${total}\r\n\r\n`,
-    ),
+  // The line break before the first boundary is optional, but zsync needs it.
+  const heads = parts.map(({ first, last }) =>
+    encoder.encode(`\r\n--${boundary}\r\n${type}Content-Range: bytes ${first}-${last}/${total}\r\n\r\n`),
   );
   const tail = encoder.encode(`\r\n--${boundary}--\r\n`);
   const inParts = parts.reduce((sum, { first, last }) => sum + last - first + 1, 0);

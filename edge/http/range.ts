@@ -8,8 +8,8 @@ import { equalsStrongly } from "./entity-tag.ts";
 import type { Fields } from "./fields.ts";
 import { parseHttpDate } from "./http-date.ts";
 
-/** Ranges of one request; a field with more is ignored, because hundreds of small parts are a known attack. */
-export const MOST_RANGES = 16;
+/** Ranges of one request; zsync sends 20. A field with more is ignored: hundreds of small parts are a known attack. */
+export const MOST_RANGES = 32;
 /** Ranges closer than this are sent as one: a part has about as much overhead (RFC 9110 section 15.3.7.2). */
 const RANGE_GAP_BYTES = 80;
 

@@ -67,7 +67,7 @@ describe("several parts", () => {
     const text = String.fromCharCode(...body);
     expect(text.endsWith(`\r\n--${boundary}--\r\n`)).toBe(true);
     return text
-      .split(new RegExp(`(?:^|\r\n)--${boundary}(?:--)?\r\n`))
+      .split(new RegExp(`\r\n--${boundary}(?:--)?\r\n`))
       .slice(1, -1)
       .map((part) => {
         const end = part.indexOf("\r\n\r\n");

@@ -67,8 +67,8 @@ describe("several ranges of a thousand bytes", () => {
     ["all beyond the end", "bytes=1000-,2000-2001,-0", unsatisfiable],
     ["one that goes backwards spoils the set", "bytes=0-1,900-899", whole],
     ["one that is none spoils the set", "bytes=0-1,x", whole],
-    ["sixteen", `bytes=${Array.from({ length: 16 }, () => "0-0").join()}`, part(0, 0)],
-    ["seventeen are ignored", `bytes=${Array.from({ length: 17 }, () => "0-0").join()}`, whole],
+    ["thirty-two", `bytes=${Array.from({ length: 32 }, () => "0-0").join()}`, part(0, 0)],
+    ["thirty-three are ignored", `bytes=${Array.from({ length: 33 }, () => "0-0").join()}`, whole],
   ])("%s", (_name, range, expected) => {
     expect(selectRange(range, undefined, STORED, 1000)).toEqual(expected);
   });
@@ -78,7 +78,7 @@ describe("several ranges of a thousand bytes", () => {
       fc.tuple(fc.nat(1200), fc.nat(1200)).map(([a, b]) => [Math.min(a, b), Math.max(a, b)] as const),
     );
     fc.assert(
-      fc.property(fc.array(member, { minLength: 1, maxLength: 16 }), (members) => {
+      fc.property(fc.array(member, { minLength: 1, maxLength: 32 }), (members) => {
         const field = `bytes=${members.map(([a, b]) => `${a}-${b}`).join()}`;
         const selection = selectRange(field, undefined, STORED, 1000);
         const chosen = selection.kind === "parts" ? selection.parts : selection.kind === "part" ? [selection] : [];
