@@ -19,9 +19,11 @@ export const COMPRESS_TO_BYTES = EDGE_LIMITS.entryBytes;
 /**
  * Internal field of a stored response that the origin sent plain. It travels between tiers and never to clients. Its
  * values: `shared`, the origin sends the same for every Accept-Encoding; `strong`, the origin's tag was strong; `file`, a
- * file server sent it, which an encoded response may no longer show.
+ * file server sent it, which an encoded response may no longer show; `content-length=5` and the like, see `RESTORED`.
  */
 export const PLAIN_FIELD = "meridian-internal-plain";
+/** Fields that encoding removes and decoding restores, because a client needs them to resume a download. */
+const RESTORED = ["content-length", "accept-ranges"];
 
 /**
  * Subtypes of `application/` that are text or similarly compressible. Types with a `+suffix` are judged by the suffix.
@@ -131,6 +133,10 @@ export function identityFields(fields: Fields): Fields {
   const varies = vary.kind === "any" || vary.names.includes("accept-encoding");
   const words = ["plain", ...(varies ? [] : ["shared"]), ...(tag !== "" && !isWeak(tag) ? ["strong"] : [])];
   if (isFromFileServer(fields)) words.push("file");
+  for (const name of RESTORED) {
+    const value = fields.get(name);
+    if (value !== undefined) words.push(`${name}=${value.replaceAll(" ", "")}`);
+  }
   marked.set(PLAIN_FIELD, words.join(" "));
   return withVary(marked);
 }
@@ -163,12 +169,14 @@ export function fieldsInCoding(identity: Fields, coding: Coding | undefined): Fi
   return encoded;
 }
 
-/**
- * The fields of the identity variant, derived from an encoded sibling. Those that described the plain bytes are lost.
- */
+/** The fields of the identity variant, derived from an encoded sibling. The digests of the plain bytes are lost. */
 export function decodedFields(encoded: Fields): Fields {
   const identity = withoutPlainBytes(encoded);
   identity.delete("content-encoding");
+  for (const word of encoded.get(PLAIN_FIELD)?.split(" ") ?? []) {
+    const [name = "", value = ""] = word.split("=");
+    if (RESTORED.includes(name)) identity.set(name, value);
+  }
   const tag = originTag(encoded);
   if (tag !== undefined) identity.set("etag", tag);
   return identity;

@@ -5,7 +5,7 @@
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import { once } from "../../body/body-parts.ts";
-import { type Body, type ByteSource, unsized } from "../../body/source.ts";
+import type { Body, ByteSource } from "../../body/source.ts";
 import { ACCEPTED_FORMS, type AcceptedForm, type Coding } from "../../http/accept-encoding.ts";
 import { decodedFields, fieldsInCoding, plainFacts } from "../../http/compression.ts";
 import { Fields } from "../../http/fields.ts";
@@ -76,11 +76,11 @@ export function answerFromSibling(ports: SiblingPorts, wanted: CodingRequest): U
   }
   const plain = ports.decode(once(bytes), from);
   if (plain === undefined) return undefined;
-  return {
-    ...answer,
-    status: 200,
-    ...inCoding(ports, { fields: decodedFields(fields), body: unsized(plain) }, wanted.coding),
-  };
+  const identity = decodedFields(fields);
+  // Only a body with a length can answer a range.
+  const length = identity.has("content-length") ? Number(identity.get("content-length")) : undefined;
+  const decoded: Body = { kind: "stream", length, open: () => plain };
+  return { ...answer, status: 200, ...inCoding(ports, { fields: identity, body: decoded }, wanted.coding) };
 }
 
 interface PlainBody {

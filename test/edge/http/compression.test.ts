@@ -101,6 +101,8 @@ describe("the fields of an encoded representation", () => {
     "cache-tag": "a",
   });
 
+  const MARK = `plain shared strong file content-length=${origin.get("content-length")} accept-ranges=bytes`;
+
   it("name the coding and what it varies by, weaken the tag, and omit everything about the plain bytes", () => {
     expect(record(fieldsInCoding(identityFields(origin), "br"))).toEqual({
       "content-type": "text/html; charset=utf-8",
@@ -110,14 +112,14 @@ describe("the fields of an encoded representation", () => {
       "accept-ranges": "none",
       vary: "Accept-Language, Accept-Encoding",
       "cache-tag": "a",
-      [PLAIN_FIELD]: "plain shared strong file",
+      [PLAIN_FIELD]: MARK,
     });
   });
 
   it("are the origin's own for the identity variant, except for Vary", () => {
     const { vary, [PLAIN_FIELD]: mark, ...rest } = record(identityFields(origin));
     const { vary: _vary, ...own } = record(origin);
-    expect([rest, vary, mark]).toEqual([own, "Accept-Language, Accept-Encoding", "plain shared strong file"]);
+    expect([rest, vary, mark]).toEqual([own, "Accept-Language, Accept-Encoding", MARK]);
   });
 
   it("name Accept-Encoding once, and share nothing, if the origin varies by it", () => {
@@ -150,10 +152,15 @@ describe("the fields of an encoded representation", () => {
     expect(originTag(fieldsOf({ etag: 'W/"abc"', "content-encoding": "gzip" }))).toBe('W/"abc"');
   });
 
+  it.each(["none", undefined])("offer no ranges after decoding if the origin's Accept-Ranges was %s", (said) => {
+    const plain = identityFields(fieldsOf({ ...TEXT, ...(said && { "accept-ranges": said }) }));
+    expect(decodedFields(fieldsInCoding(plain, "br")).get("accept-ranges")).toBe(said);
+  });
+
   it("lose in decoding only what described the encoded bytes", () => {
     const decoded = record(decodedFields(fieldsInCoding(identityFields(origin), "zstd")));
     expect(decoded).not.toHaveProperty("content-encoding");
-    expect(decoded).not.toHaveProperty("accept-ranges");
+    expect(decoded).toMatchObject({ "accept-ranges": "bytes", "content-length": origin.get("content-length") });
     expect(decoded).toMatchObject({ etag: '"abc"', vary: "Accept-Language, Accept-Encoding", "cache-tag": "a" });
   });
 });

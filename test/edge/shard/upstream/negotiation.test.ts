@@ -661,3 +661,18 @@ describe("requests outside its scope", () => {
     ]);
   });
 });
+
+test("a download resumes with a 206 although only its compressed form is stored", async () => {
+  const world = new World();
+  const [text, segment] = ["0123456789".repeat(150_000), 2 ** 20];
+  const file = { ...PAGE, "content-type": "text/csv", "accept-ranges": "bytes" };
+  const first = world.get("br");
+  await world.answer(200, file, text);
+  await textOf(await first);
+  await world.pass(1);
+  const resumed = world.get("", { range: "bytes=1000003-" });
+  await world.answer(206, { ...file, "content-range": `bytes 0-${segment - 1}/1500000` }, text.slice(0, segment));
+  const rest = await resumed;
+  expect([rest.status, rest.fields.get("accept-ranges")]).toEqual([206, "bytes"]);
+  expect((await textOf(rest)) === text.slice(1_000_003)).toBe(true);
+});
