@@ -10,7 +10,7 @@ const setOf = (...lines: readonly string[]): ReadonlySet<string> => new Set(line
 const ASSETS = setOf(
   "css js mjs wasm woff woff2 ttf otf eot",
   "png jpg jpeg gif webp avif jxl svg ico bmp tif tiff",
-  "m4s ts aac",
+  "m4s ts aac cmfv cmfa cmft",
 );
 const DOWNLOADS = setOf(
   "mp4 m4v m4a webm mkv mov avi mp3 ogg opus flac wav",
