@@ -58,9 +58,14 @@ export interface MatchingPurge {
   readonly known: boolean;
 }
 
+/** Why a response is not written to disk: its size, being a range, its `Cache-Groups`, or its short lifetime. */
+export const MEMORY_ONLY = ["large", "part", "groups", "short-lived"] as const;
+export type MemoryOnly = (typeof MEMORY_ONLY)[number];
+
 /** One stored response for a URL, without its content. */
 export interface StoredVariant {
   readonly tiers: readonly ("memory" | "disk")[];
+  readonly memoryOnly?: MemoryOnly;
   /** Whether it is the variant for the request's fields. */
   readonly matches: boolean;
   /** The request fields that select it, with their normalized values; empty if it answers every request. */

@@ -5,11 +5,9 @@
 // RFC 9110 also lets a `Last-Modified` serve for `If-Range` (sections 8.8.2.2, 13.1.5), but it is not used:
 // reproducible builds and restored backups keep one date over all versions, so a download could mix them unnoticed.
 
-import type { Bytes } from "../../config/runtime/units.ts";
 import { MiB } from "../../config/runtime/units.ts";
 import type { Fields } from "../http/fields.ts";
 import { type ByteRange, rangeSpecs, readContentRange } from "../http/range.ts";
-import { EDGE_LIMITS } from "../limits.ts";
 import { tagOfSegments } from "../sharing/ranges.ts";
 import type { SegmentAsked, SegmentSet } from "../tier/wire.ts";
 
@@ -18,17 +16,16 @@ import type { SegmentAsked, SegmentSet } from "../tier/wire.ts";
  * ratio.
  */
 export const SEGMENT_BYTES = 1 * MiB;
-/** An object larger than this share of the memory for entries is stored in segments: whole ones unbalance shards. */
-const SEGMENTED_ABOVE_SHARE = 1 / 20;
+/**
+ * A larger object is stored in segments if possible, and otherwise stays in memory. With its header, this much fits
+ * the platform's row of 2 MB. Less would split most parts of video streams, which multiplies the requests to shards.
+ */
+export const WHOLE_BYTES = 1.75 * MiB;
 
 /** An owner's status when the object has been replaced, or a purge has invalidated its manifest. */
 export const SEGMENT_REPLACED = 412;
 /** A shard's status when it does not have the segment, and was not to fetch it. */
 export const SEGMENT_ABSENT = 416;
-
-/** Objects larger than this are stored in segments if possible, in bytes. `entries`: memory for all entries. */
-export const segmentedAbove = (entries: Bytes): number =>
-  Math.min(EDGE_LIMITS.entryBytes, Math.max(SEGMENT_BYTES, entries * SEGMENTED_ABOVE_SHARE));
 
 /** The segments for an object of `total` bytes; undefined if it has to stay in one piece. */
 export function segmentSetOf(

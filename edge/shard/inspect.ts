@@ -25,6 +25,7 @@ import type { Judge, JudgePorts } from "./judge.ts";
 import type { Trust } from "./purges/cut-off.ts";
 import type { ReplicaLag } from "./purges/replica-lag.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
+import { whyMemoryOnly } from "./shelf/shelf.ts";
 import type { HeldVariant } from "./store/shard-store.ts";
 
 /**
@@ -77,6 +78,7 @@ export function inspect(
     const length = segments?.total ?? body?.byteLength ?? response.fields.get("content-length");
     return {
       tiers: candidate.tiers,
+      memoryOnly: candidate.tiers.includes("disk") ? undefined : whyMemoryOnly(candidate.entry, now()),
       matches: matches(candidate),
       selectedBy: selectedBy(candidate.variant),
       status,

@@ -61,7 +61,7 @@ export const REQUEST_BYTES = 32 * KiB;
 export const JUST_READ_MILLIS = 2_000;
 
 export interface ShardPorts
-  extends Omit<FetchPorts, "finished" | "learned" | "large" | "wholeUpTo" | "longPolls" | "failedClients">,
+  extends Omit<FetchPorts, "finished" | "learned" | "large" | "longPolls" | "failedClients">,
     CopyPorts,
     ChangePorts {
   readonly config: Config;
@@ -103,9 +103,8 @@ export class ShardCore {
     };
     this.#large = new LargeObjects({ ...this.#ports, ...ways }, this.#judge);
     const longPolls = others && new LongPollNews(others, ports.now);
-    const large = { large: this.#large, wholeUpTo: this.#large.wholeUpTo };
     this.#flights = new Flights(
-      { ...this.#ports, ...large, longPolls, failedClients: new FailedClients() },
+      { ...this.#ports, large: this.#large, longPolls, failedClients: new FailedClients() },
       this.#judge,
     );
     this.#changes = new Changes(ports, ports.config.routes);

@@ -76,8 +76,9 @@ import { CLIENT_TRACES_BURST, CLIENT_TRACES_PER_SECOND } from "../../edge/observ
 import { REQUEST_FIELD_BYTES } from "../../edge/request/admit.ts";
 import { KEYED_CONTENT_BYTES, KEYED_CONTENT_MILLIS } from "../../edge/request/request-content.worker.ts";
 import { DETECTED_FIELDS } from "../../edge/request/withheld.ts";
+import { WHOLE_BYTES } from "../../edge/segments/segments.ts";
 import { MOST_FOLLOWERS } from "../../edge/shard/fetch/flights.ts";
-import { SHELF_BODY_BYTES, SHELF_WRITE_BURST, SHELF_WRITES_PER_SECOND } from "../../edge/shard/shelf/shelf.ts";
+import { SHELF_LIFE_MILLIS, SHELF_WRITE_BURST, SHELF_WRITES_PER_SECOND } from "../../edge/shard/shelf/shelf.ts";
 import { MOST_VARIANTS } from "../../edge/store/entries.ts";
 import { ORIGIN_READER_GONE_MILLIS } from "../../origin/body.worker.ts";
 import { ORIGIN_HEADER_BYTES } from "../../origin/failure.ts";
@@ -162,7 +163,16 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       size(EDGE_LIMITS.entryBytes),
       "It is forwarded, and not cached.",
     ],
-    ["Body or segment on disk", size(SHELF_BODY_BYTES), "It is cached in memory only."],
+    [
+      "Body on disk in one piece",
+      `${WHOLE_BYTES / MiB} MiB`,
+      "It is stored in [segments](caching.md#large-objects), or without a strong `ETag` or a length in memory only.",
+    ],
+    [
+      "Whole response on disk",
+      `usable for ${SHELF_LIFE_MILLIS / 1_000} seconds or more, and without \`Cache-Groups\``,
+      "It is cached in memory only.",
+    ],
     [
       "Responses that a shard writes to disk",
       rate(SHELF_WRITE_BURST, SHELF_WRITES_PER_SECOND),

@@ -22,6 +22,7 @@ import { REQUEST_FIELD_BYTES } from "../../edge/request/admit.ts";
 import { VERY_SLOW_FROM_MILLIS } from "../../edge/route/region-health.ts";
 import { SEGMENTS_AHEAD } from "../../edge/segments/assemble.ts";
 import { STORE_SEGMENTS } from "../../edge/segments/near-segments.ts";
+import { SEGMENT_BYTES, WHOLE_BYTES } from "../../edge/segments/segments.ts";
 import { SILENT_INSTANCE_MILLIS } from "../../edge/shard/instances.ts";
 import { LEASE_SHORT_MILLIS } from "../../edge/shard/purges/purge-knowledge.ts";
 import { JUST_READ_MILLIS } from "../../edge/shard/shard.ts";
@@ -90,6 +91,9 @@ const RELATIONS: readonly (readonly [why: string, needed: number, limit: number]
     2 * (STORE_SEGMENTS + 2),
     STORE_CALLS,
   ],
+  ["a segment fits on disk", SEGMENT_BYTES, WHOLE_BYTES],
+  ["an edge can copy what is too small for segments", WHOLE_BYTES, EDGE_LIMITS.copyBytes],
+  ["a whole response fits the platform's row", WHOLE_BYTES + ORIGIN_HEADER_BYTES + 2 * LIMITS.urlCharacters, 2_000_000],
   ["the largest copy fits into a record", EDGE_LIMITS.copyBytes + ENTRY_HEAD_BYTES, STORE_RECORD_BYTES],
   [
     "an entry has room for an origin's fields, its key and its URL",

@@ -2,7 +2,7 @@
 // client's place to the origin with the cache key and the rules that apply. It computes nothing: the edge has.
 
 import { generalRemedyOf } from "../../../config/runtime/causes.ts";
-import type { LiveRegion, StoredVariant } from "../../../config/runtime/explanation.ts";
+import type { LiveRegion, MemoryOnly, StoredVariant } from "../../../config/runtime/explanation.ts";
 import { bytes, millis } from "../../../config/runtime/units.ts";
 import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { ApiExplanation } from "../../api/observe/explanation.ts";
@@ -42,7 +42,7 @@ export function explanationText(
     withOwnColoursOnly(colours.bold(paint(sentence))),
     "",
     `${method} ${url}`,
-    ...[...steps, ...caveatsOf(explanation, terminal)].map(step(terminal)),
+    ...[...steps, ...memorySteps(live, details), ...caveatsOf(explanation, terminal)].map(step(terminal)),
     ...(details.verbose ? ruleText(explanation, now, terminal) : []),
     ...(details.live && live.length > 0 ? ["", ...storedText(live, terminal)] : []),
     ...whatToDo(advice, [...new Set(remedies.flatMap((one) => one || []))], terminal),
@@ -124,6 +124,22 @@ function wayOf(explanation: ApiExplanation, now: number, { colours }: Terminal):
   for (const other of otherOrigins) steps.push(["if it fails", `${other.name}, ${other.url}`]);
   steps.push(["key", explanation.key ?? "none: it is never stored"]);
   return steps;
+}
+
+const NOT_ON_DISK: Readonly<Record<MemoryOnly, string>> = {
+  large:
+    "it is too large for the disk in one piece. Segments need a strong ETag, a Content-Length, and no compression on the way",
+  part: "it is only a range of the file",
+  groups: "it has Cache-Groups",
+  "short-lived": "it must be revalidated within a minute",
+};
+
+/** Why the request's response does not reach the disk. Losing a short-lived one costs little, so that is a detail. */
+function memorySteps(live: readonly LiveRegion[], details: Details): Step[] {
+  const reasons = live.flatMap(({ stored }) => stored.find(({ matches }) => matches)?.memoryOnly ?? []);
+  return [...new Set(reasons)]
+    .filter((reason) => details.live || reason !== "short-lived")
+    .map((reason) => ["stored", `in memory only: ${NOT_ON_DISK[reason]}`]);
 }
 
 /** What may make the verdict wrong. */

@@ -1,13 +1,12 @@
 // A shard's part in large objects, which are stored as a *manifest* without a body, and as segments spread over the shards
 // (edge/segments/manifest.ts). It serves manifests and its own segments, and holds a body while the segments' owners read it.
 
-import { sharesOf } from "../../../config/runtime/memory-budget.ts";
 import type { Millis } from "../../../config/runtime/units.ts";
 import { lengthOf } from "../../body/body-parts.ts";
 import { received } from "../../body/received.ts";
 import { type Body, discard } from "../../body/source.ts";
 import type { ByteRange } from "../../http/range.ts";
-import { segmentedAbove } from "../../segments/segments.ts";
+import { WHOLE_BYTES } from "../../segments/segments.ts";
 import { type Entry, type Manifest, segmentsOfManifest } from "../../store/entry.ts";
 import { FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
@@ -28,8 +27,6 @@ export interface LargePorts extends OwnerPorts {
 }
 
 export class LargeObjects {
-  /** Objects larger than this are stored in segments if possible, in bytes. */
-  readonly wholeUpTo: number;
   readonly unsteady: UnsteadyObjects;
   readonly #ports: LargePorts;
   readonly #judge: Judge;
@@ -40,7 +37,6 @@ export class LargeObjects {
   constructor(ports: LargePorts, judge: Judge) {
     this.#ports = ports;
     this.#judge = judge;
-    this.wholeUpTo = segmentedAbove(sharesOf(ports.config.memoryMiB).entries);
     this.unsteady = new UnsteadyObjects(ports);
     this.#store = new SegmentStore(ports);
     this.#owner = new SegmentOwner(ports, this.#store);
@@ -81,7 +77,7 @@ export class LargeObjects {
 
   /** Whether a shield ignores a range of a large unsegmented object. A 206 would suggest that the origin has ranges. */
   sendsWholeObject({ request }: ShardRequest, entry: Entry, body: Body): boolean {
-    return request.context.tier === "shield" && (lengthOf(body) ?? 0) > this.wholeUpTo && entry.part === undefined;
+    return request.context.tier === "shield" && (lengthOf(body) ?? 0) > WHOLE_BYTES && entry.part === undefined;
   }
 
   /** Answers a request for a segment. */

@@ -34,6 +34,7 @@ export class Eviction {
 
   /** Evicts rows that are worth less than the new one until `needed` bytes are free. Returns whether they are. */
   makeRoomFor(row: SizedRow, needed: number): boolean {
+    if (needed > this.#capacity) return false;
     const fits = (): boolean => this.#rows.size + needed <= this.#capacity;
     const worth = this.#worthOf(row);
     for (let round = 0; round < SHELF_EVICTION_ROUNDS && !fits(); round += 1) {

@@ -3,6 +3,7 @@
 // memory. Writes are batched, and shelf.worker.ts schedules them. Invariant: a POST to /a is answered only after the
 // rows of /a are deleted. Otherwise the old page could come back after a restart.
 
+import type { MemoryOnly } from "../../../config/runtime/explanation.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { type Bucket, takeFrom } from "../../../config/runtime/token-bucket.ts";
 import { type Bytes, between, type EpochMillis, MiB } from "../../../config/runtime/units.ts";
@@ -13,7 +14,7 @@ import type { Fields } from "../../http/fields.ts";
 import type { Policy } from "../../http/terms.ts";
 import { DROPPED_AT_FIELD } from "../../http/validate.ts";
 import { variantKey } from "../../http/vary.ts";
-import { SEGMENT_BYTES } from "../../segments/segments.ts";
+import { WHOLE_BYTES } from "../../segments/segments.ts";
 import type { ScoutNote } from "../../sharing/predictor.ts";
 import { type Entry, isManifest } from "../../store/entry.ts";
 import { bytesHeld } from "../../store/held-bytes.ts";
@@ -53,10 +54,8 @@ export const SHELF_FIRST_WRITES_PER_SECOND = 0.1;
 const SHELF_WRITE_MILLIS = 1_000;
 /** A batch of this size is written at once, in 5 to 15 ms. Each shard may hold this much besides its entries. */
 export const SHELF_BATCH_BYTES = 1 * MiB;
-/** The largest body on disk. It blocks the shard for 10 ms when it is read, and for 20 ms when it is written. */
-export const SHELF_BODY_BYTES = SEGMENT_BYTES;
 /** An entry that becomes unusable sooner is not written. */
-const SHELF_LIFE_MILLIS = 60_000;
+export const SHELF_LIFE_MILLIS = 60_000;
 /** Keys for which the last request's id is remembered: more than a shard has scouts in progress. */
 const SHELF_USERS = 256;
 /** Keys that are remembered to have no rows: more than there are requests in progress. */
@@ -271,7 +270,7 @@ export class Shelf {
   /** Adds an entry to the batch, if the rate limit allows writing the whole batch. */
   #offer(rowKey: RowKey, entry: Entry, policy: Policy): void {
     const now = this.#ports.now();
-    if (entry.isShelved || this.batch === "full" || !isWorthARow(entry, now)) return;
+    if (entry.isShelved || this.batch === "full" || whyMemoryOnly(entry, now) !== undefined) return;
     const kind = kindOf(entry);
     if (takeFrom(this.#budgets[kind], RATES[kind], now, this.#offers.size + 1).kind === "refused") return;
     const size = bytesHeld(entry, rowKey, rowKey.variant);
@@ -357,20 +356,18 @@ export class Shelf {
 }
 
 /**
- * Excludes entries with `Cache-Groups`, since rows cannot be found by group, and those that expire soon. A large object
- * is written even then, because a 304 saves its whole body.
+ * Why an entry is not written; undefined if it may be. Rows cannot be found by `Cache-Groups`. A large object is written
+ * even if it expires soon, because a 304 saves its whole body.
  */
-function isWorthARow(entry: Entry, now: EpochMillis): boolean {
+export function whyMemoryOnly(entry: Entry, now: EpochMillis): MemoryOnly | undefined {
   const { response, body, part } = entry;
   const { fields, terms } = response;
+  if (part !== undefined) return "part";
+  if ((body?.byteLength ?? 0) > WHOLE_BYTES) return "large";
+  if (fields.has("cache-groups")) return "groups";
   const usableFor = terms.freshFor + Math.max(terms.staleWhileRevalidateFor, terms.staleIfErrorFor);
   const isUsable = !terms.alwaysRevalidate && usableFor - between(terms.bornAt, now) >= SHELF_LIFE_MILLIS;
-  return (
-    part === undefined &&
-    (body?.byteLength ?? 0) <= SHELF_BODY_BYTES &&
-    (isLarge(entry) || isUsable || fields.has(DROPPED_AT_FIELD)) &&
-    !fields.has("cache-groups")
-  );
+  return isLarge(entry) || isUsable || fields.has(DROPPED_AT_FIELD) ? undefined : "short-lived";
 }
 
 /** Remembers keys without rows, because each miss looks twice and SQLite is slow. All writes must go through it. */

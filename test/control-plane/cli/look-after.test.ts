@@ -325,6 +325,16 @@ describe("meridian explain", () => {
     expect(out).toContain("weur.k3f9x2.17 (tag product-7): older than the response in apac");
   });
 
+  it("says why a response stays in memory only", async () => {
+    const live = EXAMPLES.explanation.live.map((region) => ({
+      ...region,
+      stored: region.stored.map((variant) => ({ ...variant, memoryOnly: "large" })),
+    }));
+    const address = await api.start(() => ({ status: 200, body: { ...EXPLANATION, live } }));
+    const { out } = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--api", address]);
+    expect(out).toMatch(/stored +in memory only: it is too large.*ETag/s);
+  });
+
   it("begins with the verdict of the running CDN, and keeps the way and the rules for --verbose", async () => {
     const next = { outcome: "fetched", text: "A new response from the origin." };
     const live = [{ region: "weur", state: "alive", drained: false, shard: 0, stored: [], next }];

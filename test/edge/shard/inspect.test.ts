@@ -6,6 +6,7 @@ import type { Scope } from "../../../control-plane/purge/event.ts";
 import { identityFields } from "../../../edge/http/compression.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
+import { WHOLE_BYTES } from "../../../edge/segments/segments.ts";
 import type { Inspection } from "../../../edge/shard/inspect.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 
@@ -46,6 +47,21 @@ test.each([
   (await world.only()).answer(200, FRESH, "x".repeat(length));
   await answer;
   expect(await inspected(world, "/a")).toMatchObject({ lookup: "fresh", notCopied });
+});
+
+test.each([
+  [WHOLE_BYTES, {}, undefined],
+  [WHOLE_BYTES + 1, {}, "large"],
+  [1, { "cache-groups": '"news"' }, "groups"],
+  [1, { "cache-control": "max-age=5, must-revalidate" }, "short-lived"],
+])("of a body of %i bytes with %j, the reason against the disk is %s", async (length, fields, memoryOnly) => {
+  const world = new ShardWorld();
+  const answer = world.send("/a");
+  (await world.only()).answer(200, { ...FRESH, ...fields }, "x".repeat(length));
+  await answer;
+  await world.pass(1_000);
+  const tiers = memoryOnly === undefined ? ["memory", "disk"] : ["memory"];
+  expect((await inspected(world, "/a")).stored).toMatchObject([{ tiers, memoryOnly }]);
 });
 
 test("a stored response is described with its tier, age, freshness, size and tags", async () => {

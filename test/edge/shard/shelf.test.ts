@@ -329,6 +329,17 @@ describe("more than memory holds", () => {
 });
 
 describe("limits", () => {
+  test("a body that is larger than the disk evicts nothing", async () => {
+    const world = new ShardWorld({ ...CONFIG, shelfMiB: 1 });
+    await fetched(world, "/fits", "x".repeat(0.9 * MiB));
+    await world.pass(1_000);
+    const answer = world.send("/large", {}, PREFETCH);
+    (await world.only()).answer(200, FRESH, "x".repeat(1.1 * MiB));
+    await answer;
+    await world.pass(1_000);
+    expect(world.shelf.counts).toMatchObject({ written: 1, evicted: 0 });
+  });
+
   test("rows are evicted before the disk is full, but not for what is requested less", async () => {
     const world = new ShardWorld({ ...CONFIG, shelfMiB: 1 });
     const page = "x".repeat(200_000);

@@ -94,9 +94,7 @@ export function pagesOf(scope: Scope): readonly Page[] {
   });
 }
 
-/**
- * Above one twentieth of 20 MiB, the size from which objects are stored in segments (docs/reference/caching.md, "Large objects").
- */
+/** Enough for an object that is stored in segments (docs/reference/caching.md, "Large objects"). */
 const LARGE_LINES = 120_000;
 
 /** The body of a version. Every line contains the version, so that a mixture of two is visible. */

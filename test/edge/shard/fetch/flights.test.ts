@@ -32,7 +32,6 @@ function begin() {
     after: (delay, act) => world.after(delay, act),
     // No object here is large enough for segments.
     large: undefined as never,
-    wholeUpTo: Number.POSITIVE_INFINITY,
     hold: () => undefined,
   };
   const flights = new Flights(ports, new Judge(ports));

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import { absoluteUrls, EVERYTHING } from "../../../../control-plane/purge/scope.ts";
 import { PurgeCheck } from "../../../../edge/observe/purge-check.ts";
-import { SEGMENT_BYTES } from "../../../../edge/segments/segments.ts";
+import { SEGMENT_BYTES, WHOLE_BYTES } from "../../../../edge/segments/segments.ts";
 import { addedBy, countPurged, countSpared, dryRun } from "../../../../edge/shard/store/count-purged.ts";
 import { EdgeWorld } from "../../../fixtures/edge-world.ts";
 import { bodyOf, LargeOrigin, untilDone } from "../../../fixtures/large-origin.ts";
@@ -79,7 +79,7 @@ describe("the disk", () => {
     expect(await isHit(restarted(world), "/file")).toBe(false);
   });
 
-  test.each([SEGMENT_BYTES + 1, 3 * SEGMENT_BYTES])("keeps the segments of a file of %i bytes", async (total) => {
+  test.each([SEGMENT_BYTES + 1, WHOLE_BYTES + 1, 3 * SEGMENT_BYTES])("keeps a file of %i bytes", async (total) => {
     const origin = new LargeOrigin(total);
     origin.fields = FILE;
     const download = async (world: ShardWorld): Promise<number> => {
