@@ -124,9 +124,9 @@ export const routeSchema = z.strictObject({
    */
   sameForAll: z.boolean().optional(),
   /**
-   * Whether a reload (`no-cache` or `max-age=0` in the request) makes Meridian revalidate with the origin, at most once
-   * a second for each response. `except-reload`: F5 in a browser is a hit, but a hard reload and programs such as apt
-   * still revalidate.
+   * Whether a reload (`no-cache` or `max-age=0` in the request) makes Meridian revalidate with the origin, at most ten
+   * times a second for each response. `except-reload`: F5 in a browser is a hit, but a hard reload and programs such as
+   * apt still revalidate.
    */
   clientCacheControl: z.enum(["honour", "except-reload", "ignore"]).default("honour"),
   /**

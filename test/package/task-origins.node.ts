@@ -48,6 +48,18 @@ function siteAnswer({ method, url = "", headers }: IncomingMessage): Answer {
   }
 }
 
+/** A file server. Only the playlist that a low-latency player waits for has a TTL. */
+function fileAnswer({ url = "", headers }: IncomingMessage): Answer {
+  const fields = {
+    "content-type": url.includes(".m3u8") ? "application/vnd.apple.mpegurl" : "application/octet-stream",
+    "last-modified": "Mon, 01 Jan 2024 00:00:00 GMT",
+    etag: '"65920080-6"',
+    ...(url.includes("_HLS_msn") && { "cache-control": "max-age=60" }),
+  };
+  if (headers["if-none-match"] === fields.etag) return [304, fields, ""];
+  return [200, { ...fields, "content-length": "6" }, "A file"];
+}
+
 function answerOf({ url, s3, secretHeader }: Origin, request: IncomingMessage): Answer {
   const { headers } = request;
   if (secretHeader && headers[secretHeader.name.toLowerCase()] !== SECRETS.ORIGIN_KEY) return [403, {}, ""];
@@ -55,6 +67,7 @@ function answerOf({ url, s3, secretHeader }: Origin, request: IncomingMessage): 
     const isSigned = headers.authorization?.includes(`Credential=${SECRETS.S3_KEY_ID}/`);
     return isSigned ? [200, { "content-type": "application/pdf", etag: '"1"' }, "The menu"] : [403, {}, ""];
   }
+  if (url.includes("files-origin")) return fileAnswer(request);
   if (url.includes("registry")) {
     const layer = { "content-type": "application/octet-stream", "cache-control": "max-age=31536000", etag: '"1"' };
     return [200, layer, "A layer"];

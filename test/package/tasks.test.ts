@@ -48,6 +48,7 @@ const blocksOf = (section: string): Block[] =>
     return { language, text, file: /^(?:\/\/|#) (meridian\.\w+\.ts|\.dev\.vars)\n/.exec(text)?.[1] };
   });
 const blocks = pages.flatMap(({ text }) => blocksOf(text));
+const player = blocks.find(({ text }) => text.includes("new Hls("));
 /** An example without a configuration of its own has the one that a reader begins with. */
 const FIRST_CONFIG = blocksOf(pages.find(({ path }) => path.endsWith("your-site.md"))?.text ?? "").find(
   ({ file }) => file === CONFIG,
@@ -97,11 +98,11 @@ function configOf(files: Example["files"]): Config {
   return checked.config;
 }
 
-test("every block is a file that has a check, a check, an origin's headers, or commands for an account", () => {
+test("every block is a file that has a check, a check, an origin's headers, the player, or commands for an account", () => {
   const linesOf = (kind: string) =>
     blocks.flatMap(({ language, text }) => (language === kind ? text.trim().split("\n") : []));
   const isKnown = (block: Block) => block.file !== undefined || isCheck(block) || /^(?:sh|http)$/.test(block.language);
-  expect(blocks.filter((block) => !isKnown(block) && !isWorkflow(block))).toEqual([]);
+  expect(blocks.filter((block) => !isKnown(block) && !isWorkflow(block))).toEqual([player]);
   const steps = blocks.filter(isWorkflow).flatMap(({ text }) => text.match(/(?<=run: ).+/g) ?? []);
   expect([...linesOf("sh"), ...steps].filter((line) => !NEEDS_ACCOUNT_OR_TERMINAL.test(line))).toEqual([]);
   const sent = Object.entries({ ...OWN_TTL, ...TAGS }).map((field) => field.join(": "));
@@ -110,6 +111,22 @@ test("every block is a file that has a check, a check, an origin's headers, or c
   const saved = examples.flatMap(({ files }) => Object.values(files));
   expect(blocks.filter(({ file, text }) => file !== undefined && !saved.includes(text))).toEqual([]);
   expect(examples.length).toBeGreaterThan(20);
+});
+
+test("the player sends a link's signature once with each request in its folder, and nowhere else", () => {
+  const [folder, query] = ["https://site.test/paid/tea/", "meridian-prefix=%2Fpaid%2Ftea%2F&meridian-signature=abc"];
+  const link = `${folder}index.m3u8?${query}`;
+  const opened: string[] = [];
+  class Hls {
+    constructor({ xhrSetup }: { xhrSetup(xhr: object, address: string): void }) {
+      const xhr = { open: (_: string, url: string) => opened.push(url) };
+      for (const address of [link, `${folder}1.ts?v=2`, "https://ads.test/1.ts"]) xhrSetup(xhr, address);
+    }
+    loadSource = vi.fn();
+    attachMedia = vi.fn();
+  }
+  runInNewContext(`${player?.text}`, { Hls, URL, link, video: {} });
+  expect(opened).toEqual([link, `${folder}1.ts?v=2&${query}`]);
 });
 
 test("every command of a block or a sentence exists, with its options", async () => {

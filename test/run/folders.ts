@@ -78,6 +78,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "docs/reference/recipes.md": ["scenario/guides", ...sites("api deployments graphql images nginx")],
   "docs/guide/": ["package/tasks"],
   "docs/guide/tutorial.md": ["package/tutorial"],
+  "docs/guide/video.md": ["sites/video"],
 
   "edge/": [...scenarios("overload memory"), ...platform("scenarios objects clock")],
   "edge/advice/": [...scenarios("top-cookies local/doctor-site test-api"), ...sites("gitit laravel tiddlywiki")],
