@@ -220,6 +220,7 @@ export interface Explanation {
     readonly key: Readonly<Record<string, unknown>>;
     readonly residency?: readonly RegionId[];
     readonly whenCutOff: "serve" | "revalidate" | "refuse";
+    readonly sameForAll?: boolean | undefined;
     readonly unknownCookies?: "compare" | "ignore" | "origin" | undefined;
   };
 }

@@ -77,15 +77,21 @@ function checkCookiesAndVariants(route: Route, report: Report): void {
 const matchesPattern = (name: string, pattern: string): boolean =>
   pattern.endsWith("*") ? name.startsWith(pattern.slice(0, -1)) : name === pattern;
 
+const AGAINST_SAME_FOR_ALL = [
+  ["mode", "bypass", "it caches nothing"],
+  ["forward", "all", "one visitor's headers would shape everybody's response"],
+  ["storePersonal", "explicit", "a member's response would be cached for everybody"],
+  ["unknownCookies", "compare", "cookies would send visitors to the origin"],
+  ["unknownCookies", "origin", "cookies would send visitors to the origin"],
+] as const;
+
+/** The settings of a route that rule out `sameForAll`, each with its value and the reason. */
+export const contradictionsOfSameForAll = (route: Route): (typeof AGAINST_SAME_FOR_ALL)[number][] =>
+  AGAINST_SAME_FOR_ALL.filter(([setting, value]) => route[setting] === value);
+
 function checkSameForAll(route: Route, report: Report): void {
-  if (!route.sameForAll) return;
-  const refuse = (setting: keyof Route, reason: string): void =>
-    report(`contradicts sameForAll, because ${reason}; remove ${setting}: "${route[setting]}", or sameForAll`, setting);
-  if (route.mode === "bypass") refuse("mode", "it caches nothing");
-  if (route.forward === "all") refuse("forward", "one visitor's headers would shape everybody's response");
-  if (route.storePersonal === "explicit") refuse("storePersonal", "a member's response would be cached for everybody");
-  if ((route.unknownCookies ?? "ignore") !== "ignore")
-    refuse("unknownCookies", "cookies would send visitors to the origin");
+  for (const [setting, value, reason] of route.sameForAll ? contradictionsOfSameForAll(route) : [])
+    report(`contradicts sameForAll, because ${reason}; remove ${setting}: "${value}", or sameForAll`, setting);
 }
 
 function checkSafePost({ safePost, mode, match, storePost }: Route, report: Report): void {

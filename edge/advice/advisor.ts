@@ -13,6 +13,7 @@ import { changingCookiesAdvice } from "./changing-cookies.ts";
 import { checksOf, limitedFills } from "./checks.ts";
 import { editorsAdvice, renewalOf } from "./editors.ts";
 import { type Evidence, routedMisses, routeOf } from "./evidence.ts";
+import { firstRequestsAdvice } from "./first-requests.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
 import { withLearning, wonBy } from "./gain.ts";
 import { isHtml, isRendered, withoutQuery } from "./miss.ts";
@@ -64,7 +65,12 @@ export function advise(evidence: Evidence, about?: string): Advice[] {
     const drafted = groupsOf(remedied, evidence).flatMap(
       (group) => draftAdvice(group, { evidence, ofRoute, remedied, names }) ?? [],
     );
-    return [...drafted, ...checksOf(withoutRemedy, evidence), ...limitedFills(withoutRemedy)];
+    return [
+      ...drafted,
+      ...checksOf(withoutRemedy, evidence),
+      ...limitedFills(withoutRemedy),
+      ...firstRequestsAdvice(ofRoute, evidence, names),
+    ];
   });
   const isWanted = ({ kind, misses, requests, steps }: DraftAdvice): boolean =>
     about === undefined

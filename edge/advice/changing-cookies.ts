@@ -19,7 +19,7 @@ export function changingCookiesAdvice(
   misses: readonly RoutedMiss[],
   { traffic }: Evidence,
 ): Advice | undefined {
-  if (route.mode !== "cache" || (route.unknownCookies ?? "compare") !== "compare") return undefined;
+  if (route.mode !== "cache" || route.sameForAll || (route.unknownCookies ?? "compare") !== "compare") return undefined;
   const having = (names: readonly string[]): RoutedMiss[] =>
     misses.filter(({ miss }) => DIFFERENCES.includes(miss.cause) && miss.cookies.some(anyOf(names)));
   const isDueToNonce = (name: string): boolean =>

@@ -32,7 +32,7 @@ export function limitedFills(misses: readonly RoutedMiss[]): DraftAdvice[] {
   const limited = misses.filter(({ miss, route }) => miss.cause === "fill-limited" && route.forward !== "all");
   const [first, ...others] = limited;
   if (first === undefined) return [];
-  const text = `Exempt fills from that limit. Or send them with a visitor's address, and set on the route ${first.route.name}:`;
+  const text = `Exempt fills from that limit. Or send them with a visitor's address, and set on the route ${first.route.name}${first.route.sameForAll ? ", in place of sameForAll" : ""}:`;
   return [
     {
       kind: "check",

@@ -43,7 +43,9 @@ export function wonBy(misses: readonly RoutedMiss[], urls: "new" | "cached", { t
     // Requests at random times find a response of lifetime L expired once in 1 + rate * L.
     const expiries = (counted * observedFor) / (observedFor + counted * usableFor);
     const compared = same.reduce((all, one) => all + (one.compares ? one.counted : 0), 0);
-    const lost = Math.max(urls === "new" ? FIRST_MISSES : 1, expiries) + Math.min(compared, AGREEING_VALUES);
+    const lost =
+      Math.max(urls === "new" && !same[0]?.route.sameForAll ? FIRST_MISSES : 1, expiries) +
+      Math.min(compared, AGREEING_VALUES);
     won += counted > lost ? sum("requests") * (1 - lost / counted) : 0;
   }
   return won;

@@ -93,7 +93,7 @@ const isDecided = (name: string, route: Route | undefined): boolean =>
 
 /** A route that ignores unknown cookies has comparisons only from before that setting. */
 const stillCosts = ({ misses, notCompared, asLogin }: CostlyCookie, route: Route | undefined): boolean =>
-  route?.unknownCookies === "ignore" ? notCompared + asLogin > 0 : misses > 0;
+  route?.sameForAll || route?.unknownCookies === "ignore" ? notCompared + asLogin > 0 : misses > 0;
 
 /** Counts fade. What speaks against ignoring a cookie is rounded up, so that it outlasts the agreements of its time. */
 function countsOf(sum: (what: CookieCount) => number): CookieCounts {

@@ -187,6 +187,7 @@ export const explanationSchema = z
       key: z.record(z.string(), z.unknown()),
       residency: z.array(region).optional(),
       whenCutOff: z.enum(["serve", "revalidate", "refuse"]),
+      sameForAll: z.boolean().optional().meta({ description: "Absent unless it is set" }),
       unknownCookies: z
         .enum(["compare", "ignore", "origin"])
         .optional()

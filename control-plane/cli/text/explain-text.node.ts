@@ -218,6 +218,8 @@ function ruleLines(rules: ApiExplanation["rules"]): [string, string][] {
     ["ttl", asText(rules.ttl)],
   ];
   if (rules.residency) lines.push(["residency", `${rules.residency.join(", ")} only these may store it`]);
+  if (rules.sameForAll)
+    lines.push(["sharing", "sameForAll: the first request is cached, whatever its cookies and credentials"]);
   if (rules.unknownCookies) lines.push(["cookies", `unknownCookies ${rules.unknownCookies}`]);
   lines.push(["cut off", rules.whenCutOff]);
   return lines;

@@ -76,6 +76,12 @@ function adviceFor(observed: ObservedUrl, aspect: Aspect): string {
 
 /** The setting for an aspect that depends on a part of the request which shared fills do not send. */
 function settingFor(observed: ObservedUrl, aspect: Aspect): string {
+  const setting = settingForPart(observed, aspect);
+  if (!observed.plan.route.sameForAll) return setting;
+  return `Remove sameForAll ${onRoute(observed)}, unless the origin answers everybody alike. ${setting}`;
+}
+
+function settingForPart(observed: ObservedUrl, aspect: Aspect): string {
   const byHeader = headerAdvice(observed, aspect);
   if (byHeader !== undefined) return byHeader;
   const [first, second] = observed.direct.map((visits) => stableValue(visits, aspect));

@@ -88,9 +88,10 @@ function faultsOf(observed: ObservedUrl, names: readonly string[]): CheckResult[
 
 /** The setting that keeps a logged-in user away from the cached response. */
 function loginAdvice(observed: ObservedUrl, names: readonly string[]): string {
-  const { ignoreCookies = [], storePersonal } = observed.plan.route;
+  const { ignoreCookies = [], storePersonal, sameForAll } = observed.plan.route;
   const ignored = ignoreCookies.filter((pattern) => names.some(anyOf([pattern])));
   const cookie = names.length === 1 ? names[0] : "the login's cookie";
+  if (sameForAll) return `Remove sameForAll ${onRoute(observed)}: the origin answers a logged-in user differently`;
   if (ignored.length > 0)
     return `Take ${ignored.join(", ")} out of ignoreCookies ${onRoute(observed)}: a login must not be listed there`;
   if (storePersonal === "explicit") return `Remove storePersonal ${onRoute(observed)}`;

@@ -132,7 +132,10 @@ export function missesOf(observed: ObservedUrl, advice: readonly Advice[]): Chec
     return remedy === undefined ? ok("site cache", detail) : warning("site cache", detail, withoutDoctor(remedy));
   });
   const isUnnoticed =
-    causes.length === 0 && (route.unknownCookies ?? "compare") === "compare" && changesByItself(observed);
+    causes.length === 0 &&
+    !route.sameForAll &&
+    (route.unknownCookies ?? "compare") === "compare" &&
+    changesByItself(observed);
   const isCached = observed.through.flat().some((visit) => /;hit\b/.test(cacheStatusOf(visit).join()));
   const note = ok("site cache", `${CHANGES}, so visitors with unknown cookies get no hits`);
   return isUnnoticed && isCached && !hasAdvice("cookie") ? [note] : results;

@@ -5,6 +5,7 @@ import { epochMillis } from "../../../config/runtime/units.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { routeSchema } from "../../../config/schema/schema.ts";
 import { differencesOf } from "../../../control-plane/doctor/site/differences.ts";
+import { checkLogin } from "../../../control-plane/doctor/site/login-checks.ts";
 import { loginCookiesIn } from "../../../control-plane/doctor/site/login-cookie.ts";
 import { missCauseOf } from "../../../control-plane/doctor/site/misses.ts";
 import { checkSite } from "../../../control-plane/doctor/site/site-checks.ts";
@@ -76,6 +77,32 @@ test.each([
 ])("Cache-Status: %s has the cause %s", (value, cause) => {
   const response = { status: 200, fields: { "cache-status": value }, setCookies: [], body: "", isWhole: true };
   expect(missCauseOf(response)).toBe(cause);
+});
+
+test("a wrong sameForAll is named, for two guests and for a login", () => {
+  const visits = (body: string) =>
+    Array(3).fill({
+      status: 200,
+      fields: { "cache-status": "meridian-shard;hit" },
+      setCookies: [],
+      body,
+      isWhole: true,
+      sent: {},
+      cookies: new Map(),
+    });
+  const route = routeSchema.parse({ name: "all", origin: "site", sameForAll: true });
+  const observed = {
+    url: new URL("https://a.example/"),
+    destination: "document",
+    plan: { route, origin: originSchema.parse({ url: "https://o.example" }), originPath: "/", originFields: {} },
+    direct: [visits("Hello Ann"), visits("Hello guest")],
+    through: [visits("Hello guest"), visits("Hello guest")],
+    faults: {},
+    varied: [],
+  } as const;
+  const named = [{ advice: expect.stringContaining("Remove sameForAll") }];
+  expect(differencesOf(observed)).toMatchObject(named);
+  expect(checkLogin({ kind: "observed", names: ["sid"], urls: [observed] })).toMatchObject(named);
 });
 
 test("an origin that fails only behind Meridian is not referred to the doctor, which has just run", () => {

@@ -1,0 +1,85 @@
+// Advice for a route on which first requests for files cost much: the origin sends each file for a scout, and again for
+// its fill. Traffic cannot show that an origin answers everybody alike. So the advice names that condition, its lines
+// are comments, and a tool's probes never lead to it.
+
+import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { MiB } from "../../config/runtime/units.ts";
+import { contradictionsOfSameForAll } from "../../config/schema/validate-routes.ts";
+import { namesFile } from "../request/static-files.ts";
+import { type Evidence, routeOf } from "./evidence.ts";
+import { forecastOf, type RoutedMiss } from "./forecast.ts";
+import { patternsFor } from "./patterns.ts";
+import type { DraftAdvice } from "./remedies.ts";
+import { additionSteps, asComments, changeSteps, freeName, nameFor } from "./route-steps.ts";
+
+/** First requests cost much from this share of all on, if they are more or larger than those of a cold page. */
+const COSTLY = { share: 0.2, requests: 60, bytes: 16 * MiB };
+const FIRST_CAUSES = ["new", "scout", "query"];
+const CONDITION =
+  "Only if the origin sends these files to everybody alike, whatever their login, uncomment the lines below.";
+
+/** `ofRoute`: all misses of one route. `names`: the route names that are taken. */
+export function firstRequestsAdvice(
+  ofRoute: readonly RoutedMiss[],
+  evidence: Evidence,
+  names: Set<string>,
+): DraftAdvice[] {
+  const firsts = ofRoute.filter(isFirstForFile);
+  const [first, ...rest] = firsts;
+  if (first === undefined || !costsMuch(firsts, evidence)) return [];
+  const { route } = first;
+  if (route.sameForAll !== undefined || contradictionsOfSameForAll(route).length > 0) return [];
+  const hitPages = evidence.hitUrls.filter((url) => !namesFile(url) && routeOf(evidence.routes, url) === route);
+  const others = [
+    ...ofRoute.filter((one) => !isSharedFile(one)).map(({ path }) => path),
+    ...hitPages.map((url) => partsOfUrl(url).path),
+  ];
+  const wanted = [...new Set(firsts.map(({ path }) => path))].filter((path) => !others.includes(path));
+  const paths = patternsFor(wanted, others, route);
+  const changed = { ...route, sameForAll: true };
+  const name = freeName(nameFor(paths), names);
+  const steps =
+    others.length === 0
+      ? changeSteps(route, changed)
+      : additionSteps(route, { ...changed, name, match: { ...route.match, paths } });
+  if (steps === undefined || wanted.length === 0) return [];
+  names.add(name);
+  return [
+    {
+      kind: "setting",
+      misses: [first, ...rest],
+      requests: sumOf(firsts, ({ requests }) => requests) / 2,
+      isUpperBound: true,
+      finding: "the origin sends each new file twice, for its first visitor and for the cache.",
+      steps: [{ text: CONDITION, lines: [] }, ...asComments(steps)],
+      price:
+        "If that is wrong, a member may get the guests' response. Nobody gets a member's. The route's cache starts empty.",
+    },
+  ];
+}
+
+const sumOf = (misses: readonly RoutedMiss[], amountOf: (one: RoutedMiss) => number): number =>
+  misses.reduce((sum, one) => sum + amountOf(one), 0);
+
+const isSharedFile = (one: RoutedMiss): boolean =>
+  namesFile(one.miss.url) &&
+  one.unshared === undefined &&
+  forecastOf({ ...one, miss: one.miss.cause === "stale" ? { ...one.miss, cause: "new" } : one.miss }).kind === "hit";
+
+/** Another site's request needs a scout in any case, and a route would read a `*` in a path as a pattern. */
+const isFirstForFile = (one: RoutedMiss): boolean =>
+  FIRST_CAUSES.includes(one.miss.cause) &&
+  !one.miss.withheld.includes("origin") &&
+  !one.path.includes("*") &&
+  isSharedFile(one);
+
+function costsMuch(firsts: readonly RoutedMiss[], evidence: Evidence): boolean {
+  const requests = sumOf(firsts, (one) => one.requests);
+  if (evidence.traffic === undefined || requests < COSTLY.share * evidence.requests) return false;
+  // A file that is requested once is sent once.
+  const isRepeated = [...Map.groupBy(firsts, ({ miss }) => miss.url)].some(
+    ([url, same]) => sumOf(same, ({ counted }) => counted) > 1 || evidence.hitUrls.includes(url),
+  );
+  const bytes = sumOf(firsts, (one) => one.requests * (Number(one.miss.fields["content-length"]) || 0));
+  return isRepeated && (requests >= COSTLY.requests || bytes >= COSTLY.bytes);
+}
