@@ -1,10 +1,11 @@
-// npm run differential -- [--sites N] [--robots N] [--apps N] [--apis N] [--seed S] [--only CACHE]: plays generated sites through
+// npm run differential -- [--sites N] [--robots N] [--apps N] [--apis N] [--same N] [--seed S] [--only CACHE]: plays generated sites through
 // nginx, Varnish and Meridian, and prints a table. Robots, apps and APIs try only one cache: Meridian, or that of `--only`.
 // It describes the sites at which that cache has failed, and then exits with 1.
 // Visitors connect from 127.0.0.11 to 127.0.0.18, which macOS needs as aliases. A seed determines the requests, but not
 // the order in which a crowd arrives. Whole downloads of large objects and `Vary: User-Agent` are not generated.
 // `--sites 1 --seed 75 --only meridian` plays one site, and `--sites 0 --robots 32` only crawlers, monitors and ranges.
 // `--sites 0 --apps 24` plays only sites with the configuration from `init --cache-pages`.
+// `--same` counts sites on a route with `sameForAll`.
 
 import { randomInt } from "node:crypto";
 import { parseArgs } from "node:util";
@@ -17,7 +18,7 @@ import { type Run, seedsFrom } from "./play.ts";
 import { apiSiteOf } from "./sites/apis.ts";
 import { APP_CYCLE, appSiteOf } from "./sites/apps.ts";
 import { robotSiteOf } from "./sites/robots.ts";
-import { siteOf } from "./sites/site.ts";
+import { siteOf, vouchedSiteOf } from "./sites/site.ts";
 
 const CACHES = { nginx: startNginx, Varnish: startVarnish, Meridian: startMeridian };
 /** A run keeps all its answers in memory. */
@@ -27,15 +28,17 @@ const APPS_AT_ONCE = 2 * APP_CYCLE;
 
 function refuse(reason: string): never {
   console.error(
-    `${reason}\nusage: npm run differential -- [--sites N] [--robots N] [--apps N] [--apis N] [--seed S] [--only nginx|varnish|meridian]`,
+    `${reason}\nusage: npm run differential -- [--sites N] [--robots N] [--apps N] [--apis N] [--same N] [--seed S] [--only nginx|varnish|meridian]`,
   );
   process.exit(2);
 }
 
-function optionsOf(): Partial<Record<"sites" | "robots" | "apps" | "apis" | "seed" | "only", string>> {
+function optionsOf(): Partial<Record<"sites" | "robots" | "apps" | "apis" | "same" | "seed" | "only", string>> {
   const text = { type: "string" } as const;
   try {
-    return parseArgs({ options: { sites: text, robots: text, apps: text, apis: text, seed: text, only: text } }).values;
+    return parseArgs({
+      options: { sites: text, robots: text, apps: text, apis: text, same: text, seed: text, only: text },
+    }).values;
   } catch (error) {
     return refuse((error as Error).message);
   }
@@ -51,13 +54,14 @@ const sites = integerOf("sites", options.sites ?? "400", 0, MOST_SITES);
 const robots = integerOf("robots", options.robots ?? `${Math.floor(sites / 10)}`, 0, MOST_SITES);
 const apps = integerOf("apps", options.apps ?? `${Math.floor(sites / 20)}`, 0, MOST_SITES);
 const apis = integerOf("apis", options.apis ?? `${Math.floor(sites / 10)}`, 0, MOST_SITES);
-if (sites + robots + apps + apis === 0) refuse("--sites 0 needs --robots, --apps or --apis");
+const same = integerOf("same", options.same ?? `${Math.floor(sites / 10)}`, 0, MOST_SITES);
+if (sites + robots + apps + apis + same === 0) refuse("--sites 0 needs --robots, --apps, --apis or --same");
 const seed = integerOf("seed", options.seed ?? `${randomInt(2 ** 30)}`, 0, 2 ** 31);
 const only = options.only?.toLowerCase();
 const chosen = Object.entries(CACHES).filter(([name]) => only === undefined || name.toLowerCase() === only);
 if (chosen.length === 0) refuse(`--only does not know "${options.only}"`);
 
-console.log(`seeds ${seed} to ${seed + Math.max(sites, robots, apps, apis) - 1}`);
+console.log(`seeds ${seed} to ${seed + Math.max(sites, robots, apps, apis, same) - 1}`);
 const runsByCache = new Map<string, readonly Run[]>();
 for (const [name, start] of sites === 0 ? [] : chosen) {
   const beganAt = performance.now();
@@ -76,6 +80,7 @@ for (let done = 0; done < apps; done += APPS_AT_ONCE) {
   runs.push(...(await tryCache(startJudged, seeds.map(appSiteOf))));
 }
 if (apis > 0) runs.push(...(await tryCache(startJudged, seedsFrom(seed, apis).map(apiSiteOf))));
+if (same > 0) runs.push(...(await tryCache(startJudged, seedsFrom(seed, same).map(vouchedSiteOf))));
 const failures = failuresIn(runs, judged.toLowerCase());
 const verdict = `${judged} failed at ${failures.length} of ${runs.length} sites, by its answers or by the origin's load.`;
 console.log(["", ...failures, ...(sites === 0 ? [] : [tableOf(runsByCache)]), verdict].join("\n\n").trimStart());

@@ -8,7 +8,7 @@ import { seedsFrom } from "../differential/play.ts";
 import { API_CYCLE, apiSiteOf } from "../differential/sites/apis.ts";
 import { APP_CYCLE, appSiteOf } from "../differential/sites/apps.ts";
 import { ROBOT_CYCLE, robotSiteOf } from "../differential/sites/robots.ts";
-import { siteOf } from "../differential/sites/site.ts";
+import { siteOf, vouchedSiteOf } from "../differential/sites/site.ts";
 
 /**
  * Seeds that have found a fault in a cold crowd. 221: a range, at a site that gives guests a cookie. 250: variants with
@@ -17,7 +17,7 @@ import { siteOf } from "../differential/sites/site.ts";
 const KEPT_SEEDS = [221, 250];
 
 test.for([
-  ["visitors", [...seedsFrom(1, 80), ...KEPT_SEEDS].map(siteOf)],
+  ["visitors", [...seedsFrom(1, 80), ...KEPT_SEEDS].map(siteOf).concat(seedsFrom(81, 20).map(vouchedSiteOf))],
   ["robots", seedsFrom(1, ROBOT_CYCLE).map(robotSiteOf)],
   ["API clients", seedsFrom(1, API_CYCLE).map(apiSiteOf)],
   ["after init --cache-pages, guests", seedsFrom(1, APP_CYCLE).map(appSiteOf)],

@@ -26,6 +26,7 @@ import { repeatedFills } from "./repeated-fills.ts";
 import { replicaPurges, replicaWrites } from "./replicas.ts";
 import { idle, ringChanges, unaware } from "./ring-changes.ts";
 import { rollbacks } from "./rollbacks.ts";
+import { sameForAll } from "./same-for-all.ts";
 import { fullGates, scarceConnections, withScarceConnections } from "./scarce-connections.ts";
 import { sharedLeases } from "./shared-leases.ts";
 import { apart, asks, BEGINS, FAR, inOrder, NEAR, NOTHING_HERE, purges, regionOf, several } from "./steps.ts";
@@ -79,6 +80,7 @@ export const FAMILIES = [
   "evidence",
   "deployments",
   "changed-keys",
+  "same-for-all",
   "shared-leases",
   "comparisons",
   "repeated-fills",
@@ -146,6 +148,7 @@ export const FAMILIES = [
  * `typing`: saves share a purge, and their hub may restart before it (edits.ts).
  * `folded-tags`: shards fold a purge of a tag into its stem (folded-tags.ts).
  * `changed-keys`: edges, shards and shields have different headers in a key (changed-keys.ts).
+ * `same-for-all`: a route has the owner's word, rightly or not, and deployments switch it (same-for-all.ts).
  * `rollbacks`: old and new hubs run side by side, and earlier files return (rollbacks.ts).
  */
 export type Family = (typeof FAMILIES)[number];
@@ -155,6 +158,7 @@ const AMONG_MIXED: Readonly<Record<number, Family>> = {
   0: "deployments",
   4: "lost-regions",
   8: "early-writes",
+  10: "same-for-all",
   12: "comparisons",
   14: "changed-keys",
   16: "routed-writes",
@@ -234,6 +238,7 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed" | "scarce-mixed">, Sit
   typing,
   rollbacks,
   "changed-keys": changedKeys,
+  "same-for-all": sameForAll,
   crowds,
   outages,
   customers,

@@ -143,6 +143,7 @@ export type Step = { readonly at: number } & (
       readonly region: RegionId;
       readonly to: "edges" | "shards";
       readonly headers: readonly string[];
+      readonly sameForAll?: boolean;
     }
   /** The region's hub must use the latest applied version, or else the deployed files. */
   | { readonly kind: "expect-version"; readonly region: RegionId; readonly isApplied: boolean }
@@ -197,6 +198,8 @@ export interface Plan extends OriginPlan {
   readonly keyCookie?: string;
   /** The selector's field is in the key of only some deployments. */
   readonly changesKey?: true;
+  /** The route has this setting, until a deployment changes it. */
+  readonly sameForAll?: boolean | undefined;
   /** Whether pending timers hold clocks back, as on the platform (held-clock.ts). */
   readonly holdsClocks?: boolean;
   /** Whether shards encode text. Otherwise all their coders are busy. */

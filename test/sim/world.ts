@@ -267,8 +267,8 @@ class World {
     return Array.from({ length: shardsApart ? MOST_SHARDS : 1 }, () => newIsolate(capacity, lists));
   }
 
-  #deployKey({ at, region, to, headers }: Step & { readonly kind: "deploy-key" }): void {
-    const config = configOf(this.#plan, "whole", headers);
+  #deployKey({ at, region, to, headers, sameForAll }: Step & { readonly kind: "deploy-key" }): void {
+    const config = configOf({ ...this.#plan, sameForAll }, "whole", headers);
     const ofEdges = this.#deployedToEdges.get(region) ?? configOf(this.#plan);
     this.#deployedToEdges.set(region, to === "edges" ? config : ofEdges);
     if (to === "edges") return;
@@ -675,6 +675,7 @@ function configOf(plan: Plan, ring: "whole" | "smaller" = "whole", headers: read
         ttl: { byStatus: { 404: 5 }, ...(plan.objects.includes("page") && PAGE_TTL) },
         whenCutOff,
         forward,
+        sameForAll: plan.sameForAll,
         ...routeFor(selector),
         residency: residency && [...residency],
         edgeCache: edgeCache ? "auto" : "never",

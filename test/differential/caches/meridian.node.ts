@@ -22,6 +22,7 @@ const configOf = (originPort: number): ConfigInput => ({
       match: { hosts: [`*.${name}.test`] },
       ...settings,
     })),
+    { name: "same-for-all", origin: "sites", match: { hosts: ["*.same-for-all.test"] }, sameForAll: true },
     // Only APIs use these.
     {
       name: "keyed",

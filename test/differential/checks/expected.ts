@@ -17,11 +17,15 @@ const NEGOTIATED = ["accept", "accept-language", "origin"];
 export const rightResponse = (site: Site, { request, edition, period, right }: Exchange): Response =>
   right ?? respond(site, request, memoryAt(edition, period));
 
-/** The whole response if that request had no fields, and at an app no address. */
+/** The whole response if that request had no fields, and at an app or with `sameForAll` no address. */
 export const anonymousResponse = (site: Site, exchange: Exchange): Response =>
   rightResponse(site, {
     ...exchange,
-    request: { ...exchange.request, fields: {}, ...(site.app && { address: undefined }) },
+    request: {
+      ...exchange.request,
+      fields: {},
+      ...((site.app || site.route === "same-for-all") && { address: undefined }),
+    },
   });
 
 /** The URL under which a cache stores the response. */

@@ -25,7 +25,8 @@ function describe(run: Run, cacheName: string): string {
   ].join("\n");
 }
 
-function optionsFor({ api, app, robot }: Site): string {
+function optionsFor({ api, app, robot, route }: Site): string {
+  if (route === "same-for-all") return "--sites 0 --same 1";
   if (api !== undefined) return "--sites 0 --apis 1";
   if (app !== undefined) return "--sites 0 --apps 1";
   return robot === undefined ? "--sites 1" : "--sites 0 --robots 1";

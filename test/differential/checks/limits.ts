@@ -12,8 +12,9 @@ import { anonymousResponse, bringsBody, differByStrongTags, isSameKind, rightRes
  * - `three-values`: the first three values of a cookie or credential got the guests' response (docs/reference/caching.md,
  *   "Cookies"; docs/reference/caching-rules.md, "Cookies and credentials").
  * - `needed-field`: a field changes only the body, and no strong tag shows that (docs/reference/caching.md, "Who shares a response").
+ * - `wrong-word`: the route has `sameForAll` (docs/reference/caching.md, "Routes that are the same for all").
  */
-export type Limit = "asset" | "three-values" | "needed-field";
+export type Limit = "wrong-word" | "asset" | "three-values" | "needed-field";
 
 /** So many values of a cookie must get the guests' response before the others count as harmless. */
 export const CLEARING_VALUES = 3;
@@ -22,6 +23,7 @@ export const CLEARING_VALUES = 3;
 export function limitFor(run: Run, exchange: Exchange): Limit | undefined {
   const { site } = run;
   if (site.app !== undefined) return endpointOf(exchange.request)?.kind === "stamped" ? "needed-field" : undefined;
+  if (site.route === "same-for-all") return site.declaration === "vary" ? undefined : "wrong-word";
   if (isAssetByVisitor(site)) return "asset";
   if (dependsOnVisitor(site) && !isKnownLogin(exchange) && followsHarmlessValues(run, exchange)) return "three-values";
   return needsField(site) && !showsNeededField(run, exchange) ? "needed-field" : undefined;

@@ -17,12 +17,14 @@ import { appFaultsOf } from "./apps.ts";
 import { bytesAskedIn, bytesSentIn, isSameKind, isWhole, rightResponse, urlOf, variantOf } from "./expected.ts";
 import { hitFaultsOf, repetitionsIn } from "./hits.ts";
 import { robotFaultsOf } from "./robots.ts";
+import { sameForAllFaultsOf } from "./same-for-all.ts";
 
 /** The fields that a cache may replace in a request that is still whole. */
 const REPLACEABLE = ["accept-encoding", "range", "if-none-match", "if-modified-since"];
 
 /** Each way in which the origin's load was not as promised. */
 export function loadFaultsOf(run: Run): string[] {
+  if (run.site.route === "same-for-all") return sameForAllFaultsOf(run);
   if (run.site.api !== undefined) return apiFaultsOf(run, run.site.api);
   if (run.site.app !== undefined) return appFaultsOf(run);
   return run.site.robot === undefined ? visitorFaultsOf(run) : robotFaultsOf(run, run.site.robot);

@@ -37,7 +37,7 @@ export interface Site {
   /** An app's endpoints replace the one resource (apps.ts). */
   readonly app?: App;
   readonly api?: Api;
-  readonly route: RouteKind;
+  readonly route: RouteKind | "same-for-all";
   readonly story: Story;
   /** Whether its content changes before the purge or the expiry. */
   readonly isEdited: boolean;
@@ -117,6 +117,13 @@ export function siteOf(seed: number): Site {
     isEdited: chance.is(0.65),
     ...behaviour(chance),
   };
+}
+
+/** The same site on a route with `sameForAll`, which is wrong for most. Two stories need a scout, and are left out. */
+export function vouchedSiteOf(seed: number): Site {
+  const site = siteOf(seed);
+  const story = site.story === "one-time" || site.story === "stumbling" ? "steady" : site.story;
+  return { ...site, story, route: "same-for-all", host: `site-${seed}.same-for-all.test` };
 }
 
 function spellings(chance: Chance): readonly string[] {

@@ -32,7 +32,10 @@ export interface Visit extends HttpRequest {
   readonly askedAt: number;
 }
 
-type SharingPlan = Pick<Plan, "isCalm" | "mostErrors" | "replacedAt" | "keepsFile" | "keyCookie" | "changesKey">;
+type SharingPlan = Pick<
+  Plan,
+  "isCalm" | "mostErrors" | "replacedAt" | "keepsFile" | "keyCookie" | "changesKey" | "sameForAll"
+>;
 
 export class SharingChecks {
   readonly #findings: Findings;
@@ -41,6 +44,7 @@ export class SharingChecks {
   readonly #isCalm: boolean;
   readonly #hasKeyCookie: boolean;
   readonly #changesKey: boolean;
+  readonly #isSameForAll: boolean;
   readonly #replacedAt: number;
   readonly #keepsFile: Plan["keepsFile"];
   #errorsLeft: number;
@@ -59,6 +63,7 @@ export class SharingChecks {
     this.#isCalm = isCalm;
     this.#hasKeyCookie = plan.keyCookie !== undefined;
     this.#changesKey = plan.changesKey === true;
+    this.#isSameForAll = plan.sameForAll === true;
     this.#replacedAt = replacedAt ?? Number.POSITIVE_INFINITY;
   }
 
@@ -120,6 +125,7 @@ export class SharingChecks {
     if (fetch.client === visit.id && fetch.input === this.#origin.inputOf(visit)) return;
     // A cookie in the key is shared by those who have its value (docs/reference/caching.md#keys-and-variants).
     if (this.#hasKeyCookie && visit.kind === "regular" && fetch.input === REGULAR) return;
+    if (this.#isSameForAll && this.#isCoveredByWord(visit, fetch)) return;
     const detail = `gets fetch ${fetch.id} for ${fetch.client}, made from "${fetch.input}"`;
     const { object, fields } = visit;
     // An origin's error goes to all requests that wait for the same fill (docs/reference/caching-rules.md#shared-errors).
@@ -127,6 +133,14 @@ export class SharingChecks {
       status < 429 && (this.#origin.isPersonal(object, fields) || this.#origin.setsGuestCookie(object, fields));
     if (fetch.input !== "" && fetch.client !== visit.id) this.#report("unkeyed-input-shared", visit, detail);
     else if (fetch.recipients === "one" || hasOwnPage) this.#report("not-from-whole-request", visit, detail);
+  }
+
+  /** A fill may stand for a visitor, unless the origin objects (docs/reference/caching.md#routes-that-are-the-same-for-all). */
+  #isCoveredByWord({ id, kind, object, fields }: Visit, fetch: Fetch): boolean {
+    if (fetch.input !== "") return false;
+    if (fetch.recipients === "one") return fetch.client === id && ["new", "analytics", "campaign"].includes(kind);
+    const variesByCookie = ["by-cookie", "declared-shop"].includes(this.#origin.kindOf(object));
+    return !(variesByCookie && this.#origin.isPersonal(object, fields));
   }
 
   #checkOnce(visit: Visit): void {
