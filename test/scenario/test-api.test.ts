@@ -40,6 +40,7 @@ beforeAll(async () => {
       { name: "api", match: { hosts: ["api.shop.example"] }, origin: "site", ttl: { maxSeconds: 60 } },
       { name: "tls", match: { paths: ["/tls"] }, origin: "site", actions: { redirect: { https: true } } },
       { name: "live", match: { paths: ["/live"] }, origin: "site", mode: "bypass" as const },
+      { name: "alike", match: { paths: ["/alike"] }, origin: "site", sameForAll: true },
       { name: "pages", origin: "site" },
     ],
   };
@@ -65,6 +66,14 @@ test("a page's second request is a hit, without any wait in the test", async () 
     expect(second.cache).toMatchObject({ outcome: "hit", reason: undefined });
     expect(await second.text()).toBe(`/page/${page} 1`);
   }
+});
+
+test("with sameForAll, two members get a miss and a hit for one origin request", async () => {
+  const visit = async (cookie: string) => (await cdn.fetch("/alike", { headers: { cookie } })).cache;
+  expect(await visit("session=ann")).toMatchObject({ outcome: "miss", reason: "new" });
+  expect(await visit("session=bob")).toMatchObject({ outcome: "hit" });
+  expect(await cdn.originRequests("/alike")).toHaveLength(1);
+  expect((await cdn.explain("/alike")).rules.sameForAll).toBe(true);
 });
 
 test("a visitor from Japan gets what Europe has cached without the origin, until a purge of its path", async () => {
