@@ -10,6 +10,7 @@ import { shortHash } from "../../config/runtime/hash.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { isErrorForAll, isOriginError } from "../http/store.ts";
 import { selectDirectives } from "../http/targeted.ts";
+import { varyOf } from "../http/vary.ts";
 import type { TierRequest } from "../tier/tier.ts";
 import { decide, mayWaitFor, type SharingDecision, uncleared, type Visit } from "./decide.ts";
 import { type Known, limitsEverybody } from "./known.ts";
@@ -105,15 +106,18 @@ export function decideUnstored(known: Known, waiter: Waiter, fetched: Unstored, 
 }
 
 /**
- * Whether a fill's response shows that `sameForAll` is wrong for a visitor with cookies or credentials. A guest's new
- * session, for example, would log a member out.
+ * Whether a fill's response shows that `sameForAll` is wrong for this visitor. A guest may take a private one, but its
+ * new session would log a member out.
  */
 function contradictsWord({ visitor, policy }: Waiter, { answer, shared, vary }: Unstored): boolean {
-  if (!visitor.isVouchedFor || visitor.traits.length === 0 || shared || vary !== undefined) return false;
+  if (!visitor.isVouchedFor || shared || vary !== undefined) return false;
   const { status, fields } = answer;
-  if (status === 401 || status === 403 || fields.has("set-cookie")) return true;
+  const named = varyOf(fields);
+  if (named.kind === "fields" && named.names.some((name) => visitor.withheld.includes(name))) return true;
+  if (mayAnswer(answer, visitor, "same-variant") !== "yes") return true;
   const { directives } = selectDirectives(fields, policy.targets);
-  return Boolean(directives.private) || mayAnswer(answer, visitor, "same-variant") !== "yes";
+  const isPrivate = directives.private || (directives.noStore && status < 400) || fields.has("set-cookie");
+  return visitor.traits.length > 0 && (isPrivate || status === 401 || status === 403);
 }
 
 /**

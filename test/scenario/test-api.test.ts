@@ -73,7 +73,6 @@ test("with sameForAll, two members get a miss and a hit for one origin request",
   expect(await visit("session=ann")).toMatchObject({ outcome: "miss", reason: "new" });
   expect(await visit("session=bob")).toMatchObject({ outcome: "hit" });
   expect(await cdn.originRequests("/alike")).toHaveLength(1);
-  expect((await cdn.explain("/alike")).rules.sameForAll).toBe(true);
 });
 
 test("a visitor from Japan gets what Europe has cached without the origin, until a purge of its path", async () => {

@@ -33,6 +33,11 @@ export function differenceIn(run: Run, exchange: Exchange): Difference | undefin
     const limit = isAnonymous ? limitFor(run, exchange) : undefined;
     return limit === undefined ? { kind: "wrong", detail } : { kind: "excepted", detail, limit };
   }
+  if (run.site.route === "same-for-all" && right.fields["set-cookie"] !== undefined) {
+    // A new guest's request may be a fill, and then gets the cookie that the origin has made for that.
+    const isOfFill = answer.fields["set-cookie"] === anonymousResponse(run.site, exchange).fields["set-cookie"];
+    if (isOfFill && !/;(?:hit|collapsed)/.test(answer.fields["cache-status"] ?? "")) return undefined;
+  }
   const foreign = ["set-cookie", ECHO].find((name) => ![undefined, right.fields[name]].includes(answer.fields[name]));
   if (foreign !== undefined) return { kind: "foreign", detail: `${foreign}: ${answer.fields[foreign]}` };
   // An echoed value may be absent, because a fill is anonymous (docs/reference/caching.md, "Who shares a response").

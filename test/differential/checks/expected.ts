@@ -1,6 +1,7 @@
 // What the checks know about a visit without asking a cache: its right response, the response to an anonymous request,
 // and the URL and variant to which it belongs. All of it follows from the site, so it is the same for every cache.
 
+import { FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
 import type { Request, Response } from "../messages.ts";
 import type { Arrival } from "../origin.ts";
 import type { Exchange } from "../play.ts";
@@ -17,14 +18,17 @@ const NEGOTIATED = ["accept", "accept-language", "origin"];
 export const rightResponse = (site: Site, { request, edition, period, right }: Exchange): Response =>
   right ?? respond(site, request, memoryAt(edition, period));
 
-/** The whole response if that request had no fields, and at an app or with `sameForAll` no address. */
+const AS_FILL = { fields: { "user-agent": FILL_AGENT }, address: undefined, country: undefined };
+
+/** The whole response if that request had no fields, and at an app no address. With `sameForAll`, that to a fill. */
 export const anonymousResponse = (site: Site, exchange: Exchange): Response =>
   rightResponse(site, {
     ...exchange,
     request: {
       ...exchange.request,
       fields: {},
-      ...((site.app || site.route === "same-for-all") && { address: undefined }),
+      ...(site.app && { address: undefined }),
+      ...(site.route === "same-for-all" && AS_FILL),
     },
   });
 

@@ -23,7 +23,10 @@ export const CLEARING_VALUES = 3;
 export function limitFor(run: Run, exchange: Exchange): Limit | undefined {
   const { site } = run;
   if (site.app !== undefined) return endpointOf(exchange.request)?.kind === "stamped" ? "needed-field" : undefined;
-  if (site.route === "same-for-all") return site.declaration === "vary" ? undefined : "wrong-word";
+  if (site.route === "same-for-all") {
+    const isDeclared = site.declaration === "vary" && (site.input.field ?? "") in exchange.visitor.trait.fields;
+    return isDeclared ? undefined : "wrong-word";
+  }
   if (isAssetByVisitor(site)) return "asset";
   if (dependsOnVisitor(site) && !isKnownLogin(exchange) && followsHarmlessValues(run, exchange)) return "three-values";
   return needsField(site) && !showsNeededField(run, exchange) ? "needed-field" : undefined;

@@ -60,6 +60,20 @@ describe.each([
   );
 });
 
+test("a file that replaces a cached 404 is fetched once", async () => {
+  const world = new TwoTiers(WORD, () => ({ status: world.seen.length > 1 ? 200 : 404, fields: PAGE }));
+  await inTurn(world, GUEST);
+  await world.pass(61_000);
+  await inTurn(world, GUEST, GUEST, GUEST);
+  expect(world.seen).toHaveLength(2);
+});
+
+test("Vary holds for a HEAD, whose response is not stored", async () => {
+  const fields = { ...PAGE, vary: "X-Tenant" };
+  const world = new TwoTiers(WORD, (seen) => ({ status: seen.fields.has("x-tenant") ? 200 : 404, fields }));
+  expect((await world.get("/a", { ...GUEST, "x-tenant": "7" }, "HEAD")).answer.status).toBe(200);
+});
+
 test("bypassCookies still hold", async () => {
   const world = siteWith({}, { bypassCookies: ["session"] });
   expect(await inTurn(world, member("ann"), GUEST, member("bob"))).toEqual(["session=ann", "guest", "session=bob"]);
