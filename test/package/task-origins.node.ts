@@ -9,7 +9,12 @@ import type { Origin } from "../../config/schema/schema.ts";
 type Answer = readonly [status: number, fields: Readonly<Record<string, string>>, body: string];
 
 /** The values of the secrets that the guide's configurations name. */
-export const SECRETS = { ORIGIN_KEY: "a-long-random-text", S3_KEY_ID: "the-id", S3_SECRET: "the-secret" } as const;
+export const SECRETS = {
+  ORIGIN_KEY: "a-long-random-text",
+  S3_KEY_ID: "the-id",
+  S3_SECRET: "the-secret",
+  URL_KEY: "a-random-text-of-at-least-32-characters",
+} as const;
 
 /** The headers with which the guide lets an origin set a page's TTL. */
 export const OWN_TTL = { "cache-control": "no-cache", "meridian-cdn-cache-control": "max-age=86400" } as const;

@@ -114,7 +114,7 @@ test("every block is a file that has a check, a check, an origin's headers, the 
 });
 
 test("the player sends a link's signature once with each request in its folder, and nowhere else", () => {
-  const [folder, query] = ["https://site.test/paid/tea/", "meridian-prefix=%2Fpaid%2Ftea%2F&meridian-signature=abc"];
+  const [folder, query] = ["https://site.test/paid/tea/", "meridian-prefix=/paid/tea/&meridian-signature=abc"];
   const link = `${folder}index.m3u8?${query}`;
   const opened: string[] = [];
   class Hls {
@@ -126,7 +126,7 @@ test("the player sends a link's signature once with each request in its folder, 
     attachMedia = vi.fn();
   }
   runInNewContext(`${player?.text}`, { Hls, URL, link, video: {} });
-  expect(opened).toEqual([link, `${folder}1.ts?v=2&${query}`]);
+  expect(opened).toEqual([`${folder}1.ts?v=2&${query}`]);
 });
 
 test("every command of a block or a sentence exists, with its options", async () => {
@@ -192,7 +192,11 @@ class Terminal {
 
   constructor(project: Project, site: string, cdn: MeridianTest.Cdn | undefined) {
     [this.#project, this.#site, this.#cdn] = [project, site, cdn];
-    project.variables = { MERIDIAN_API: cdn?.control.api, MERIDIAN_TOKEN: cdn?.control.token };
+    project.variables = {
+      MERIDIAN_API: cdn?.control.api,
+      MERIDIAN_TOKEN: cdn?.control.token,
+      URL_KEY: SECRETS.URL_KEY,
+    };
   }
 
   async perform({ language, text }: Block): Promise<void> {
