@@ -4,11 +4,10 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
-import { sharesOf } from "../../../../config/runtime/memory-budget.ts";
 import { MiB } from "../../../../config/runtime/units.ts";
 import { flightMemory } from "../../../../edge/body/flight-memory.ts";
 import { VERSION_CHECK_MILLIS } from "../../../../edge/segments/large-response.ts";
-import { SEGMENT_BYTES } from "../../../../edge/segments/segments.ts";
+import { SEGMENT_BYTES, WHOLE_BYTES } from "../../../../edge/segments/segments.ts";
 import { bodyOf, bytesOf, LargeOrigin, taken, untilDone } from "../../../fixtures/large-origin.ts";
 import { CONFIG, ShardWorld, statusOf } from "../../../fixtures/shard-world.ts";
 
@@ -122,12 +121,12 @@ describe("the fetched bytes", () => {
   });
 
   test("a small object is fetched whole, whichever range is requested first", async () => {
-    const { origin, ask } = large(2 * SIZE);
+    const { origin, ask } = large(WHOLE_BYTES);
     const got = await ask(`bytes=${SIZE}-${SIZE + 3}`);
     expect(sameBytes(got.bytes, 1, SIZE, SIZE + 3)).toBe(true);
     expect(origin.asked.at(-1)).toBe("whole");
     const count = origin.asked.length;
-    expect((await ask()).bytes.byteLength).toBe(2 * SIZE);
+    expect((await ask()).bytes.byteLength).toBe(WHOLE_BYTES);
     expect(origin.asked).toHaveLength(count);
   });
 });
@@ -170,7 +169,7 @@ describe("boundaries", () => {
     [0, 1],
     [1, 4],
   ])("an object %i bytes from the threshold is stored in one piece or in segments", async (beyond, items) => {
-    const threshold = Math.floor(sharesOf(LIMITS.memoryMiB.default).entries / 20);
+    const threshold = WHOLE_BYTES;
     const { ask, world } = large(threshold + beyond);
     await ask();
     expect(world.entries.held.items).toBe(beyond > 0 ? 1 + Math.ceil((threshold + beyond) / SIZE) : items);
