@@ -10,6 +10,7 @@ import { countryPlace } from "../runtime/world/country-places.ts";
 import { type Actions, actionsSchema, type OwnActions, ownActionsSchema } from "./action-schema.ts";
 import { controlAccessSchema } from "./control-access.ts";
 import { FRAMEWORK_NAMES } from "./frameworks.ts";
+import { imagesSchema } from "./image-schema.ts";
 import { originSchema } from "./origin-schema.ts";
 import { HOP_BY_HOP } from "./reserved-fields.ts";
 import { hostPattern, keySchema, matchSchema, selectingFields, ttlSchema } from "./route-parts.ts";
@@ -232,6 +233,8 @@ export const routeSchema = z.strictObject({
    * unless the response has `no-transform`, is personal or is not cached. `off`: bodies stay as the origin sends them.
    */
   compress: z.enum(["auto", "off"]).default("auto"),
+  /** Resizes JPEG, PNG and WebP files by `?w=`, and converts them by `Accept`, with Cloudflare Images. `{}` is enough. */
+  images: imagesSchema.optional(),
   /**
    * Whether clients may open WebSockets, which go from the edge directly to the origin. By default they may, except
    * with `residency`, and the cache answers handshakes for a URL at which the origin has only a page. `true`: every

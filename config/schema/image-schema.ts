@@ -1,0 +1,23 @@
+// The settings with which a route resizes and converts images (docs/reference/images.md).
+// Cloudflare bills each transformation, so a URL only chooses among these widths and formats.
+// The doc comments are the text of docs/reference/settings.md.
+
+import * as z from "zod";
+
+/** The name of Cloudflare Images' binding in the wrangler file. */
+export const IMAGES_BINDING = "IMAGES";
+
+/** How a route resizes and converts its JPEG, PNG and WebP files. */
+export const imagesSchema = z.strictObject({
+  /** `?w=` or `?width=` is rounded up to one of these pixel widths, or down to the greatest. No image is enlarged. */
+  widths: z.array(z.int().min(16).max(8_192)).min(1).max(16).default([384, 640, 828, 1200, 1920]),
+  /** A browser gets the first of these that its `Accept` names. Other clients get the original's format. */
+  formats: z
+    .array(z.enum(["avif", "webp"]))
+    .max(2)
+    .default(["webp"]),
+  /** The encoder's quality. A `q` in the URL is ignored. */
+  quality: z.int().min(1).max(100).default(75),
+  /** The most transformations that each shard of the shield starts in a day (UTC). Then visitors get originals. */
+  perDay: z.int().min(0).max(1_000_000).default(1_000),
+});
