@@ -109,8 +109,9 @@ export function decideUnstored(known: Known, waiter: Waiter, fetched: Unstored, 
  * Whether a fill's response shows that `sameForAll` is wrong for this visitor. A guest may take a private one, but its
  * new session would log a member out.
  */
-function contradictsWord({ visitor, policy }: Waiter, { answer, shared, vary }: Unstored): boolean {
-  if (!visitor.isVouchedFor || shared || vary !== undefined) return false;
+function contradictsWord({ visitor, policy }: Waiter, { answer, shared, reason }: Unstored): boolean {
+  if (!visitor.isVouchedFor || shared) return false;
+  if (reason === "vary-withheld") return true;
   const { status, fields } = answer;
   const named = varyOf(fields);
   if (named.kind === "fields" && named.names.some((name) => visitor.withheld.includes(name))) return true;

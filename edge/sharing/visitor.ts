@@ -76,6 +76,7 @@ export interface VisitorFacts {
 }
 
 type VisitorContext = Pick<RequestContext, "url" | "content" | "fill" | "logins"> & {
+  readonly tier?: RequestContext["tier"];
   readonly client?: { readonly address?: string | undefined };
 };
 
@@ -110,7 +111,9 @@ export function visitorOf(fields: Fields, context: VisitorContext, route: Route)
 
   const isCovered = route.sameForAll === true && unkeyed !== "session" && unkeyed !== "nothing";
   // A bucket sends CORS headers only if the request has an Origin, so another site's request still needs a scout.
-  if (isCovered) unkeyed = isCrossOrigin ? "usual" : "nothing";
+  // A shield gets a whole request only if its shard has found that a fill will not do.
+  const isVouchedFor = isCovered && !isCrossOrigin && (context.tier !== "shield" || fill !== undefined);
+  if (isCovered) unkeyed = isVouchedFor ? "nothing" : "usual";
   const proof = isCovered ? "none" : "sample";
 
   const isTrusted =
@@ -139,7 +142,7 @@ export function visitorOf(fields: Fields, context: VisitorContext, route: Route)
     parameters,
     isCrossOrigin,
     isTrusted,
-    isVouchedFor: isCovered && !isCrossOrigin,
+    isVouchedFor,
     isFill: fill !== undefined,
   };
 }
