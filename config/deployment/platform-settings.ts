@@ -52,6 +52,7 @@ export interface PlatformSettings {
   readonly compatibility_flags?: readonly string[] | undefined;
   readonly secrets?: { readonly required?: readonly string[] | undefined } | undefined;
   readonly r2_buckets?: Bindings;
+  readonly images?: { readonly binding?: string | undefined } | undefined;
   readonly services?: Bindings;
   readonly mtls_certificates?: Bindings;
   readonly vpc_services?: Bindings;

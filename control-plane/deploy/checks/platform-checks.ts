@@ -7,6 +7,7 @@ import {
   type PlatformSettings,
   sectionOf,
 } from "../../../config/deployment/platform-settings.ts";
+import { IMAGES_BINDING } from "../../../config/schema/image-schema.ts";
 import { originBinding } from "../../../config/schema/origin-binding.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { layersOf } from "../../../config/schema/site-actions.ts";
@@ -116,7 +117,23 @@ export function checkPlatform(settings: PlatformSettings, config: Config): Findi
       detail: "is not used: its name is that of no origin in the configuration",
     });
   }
-  return [...findings, ...checkRates(settings, config), ...checkHosts(settings, config)];
+  return [...findings, ...[checkImages, checkRates, checkHosts].flatMap((check) => check(settings, config))];
+}
+
+/** Without its binding, a route with `images` would serve only originals. A Worker can have only one such binding. */
+function checkImages(settings: PlatformSettings, { routes }: Config): Finding[] {
+  const route = routes.find(({ images }) => images !== undefined);
+  const present = settings.images?.binding;
+  if (route === undefined || present === IMAGES_BINDING) return [];
+  const file = fileOf(settings);
+  const inTheWay = settings.bound?.includes(IMAGES_BINDING) ? IMAGES_BINDING : present;
+  const first = inTheWay === undefined ? "" : `Rename your binding ${inTheWay}, also in your code. `;
+  const line = file.endsWith(".toml")
+    ? `images.binding = "${IMAGES_BINDING}"`
+    : `"images": { "binding": "${IMAGES_BINDING}" },`;
+  const detail = `needs Cloudflare Images as the binding ${IMAGES_BINDING}, which ${file} does not have`;
+  const remedy = { advice: `${first}Write this ${sectionOf(settings)}`, lines: [line] };
+  return [{ ...error(`route ${route.name}: images`, detail), remedy }];
 }
 
 /** A binding has numbers of its own, and `RateLimit` in responses names only the route's. */

@@ -118,3 +118,28 @@ describe("Workers Cache is refused where it is in front of the default entrypoin
     expect(refused("wrangler.jsonc", JSON.stringify(settings))).toEqual([OWN]);
   });
 });
+
+describe("a route with images", () => {
+  const config = { ...configOf(), routes: configOf().routes.map((route) => ({ ...route, images: {} })) };
+
+  test.for([
+    ["wrangler.toml", "LINE"],
+    ["wrangler.jsonc", '{ LINE "workers_dev": true }'],
+  ])("is refused until %s has the line that is named", ([name, text], { onTestFinished }) => {
+    const folder = mkdtempSync(join(tmpdir(), "meridian-images-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const file = join(folder, name);
+    const findings = checkPlatform({ file }, config);
+    expect(findings).toMatchObject([{ severity: "error", path: "route all: images" }]);
+    writeFileSync(file, text.replace("LINE", findings[0].remedy.lines[0]));
+    expect(checkPlatform(readSettings(undefined, file), config)).toEqual([]);
+  });
+
+  test.for([
+    [{ r2_buckets: [{ binding: "IMAGES" }], bound: ["IMAGES"] }, "Rename your binding IMAGES"],
+    [{ images: { binding: "PICTURES" } }, "Rename your binding PICTURES"],
+    [{ environment: "staging" }, "under [env.staging]"],
+  ])("is refused with %j", ([settings, advice]) => {
+    expect(checkPlatform(settings, config)[0].remedy.advice).toContain(advice);
+  });
+});
