@@ -12,6 +12,7 @@ import {
   Log as RuntimeLog,
   type V4WorkerOptions,
 } from "miniflare";
+import { IMAGES_BINDING } from "../../config/schema/image-schema.ts";
 import { packageFile } from "../package/locations.node.ts";
 import { COMPATIBILITY, type Script } from "./bundle/bundle.node.ts";
 import { LOCAL_LIMITS } from "./limits.ts";
@@ -214,6 +215,8 @@ export abstract class Runtime<Options extends RuntimeOptions = RuntimeOptions> {
         },
       ],
     });
+    // Any later version may turn `images` on. A binding of the team's with that name, such as a bucket, comes first.
+    for (const { config } of options.workers) config.env = { [IMAGES_BINDING]: { type: "images" }, ...config.env };
     return { ...options, unsafeEnableSharedStorage: shared !== undefined };
   }
 }

@@ -7,6 +7,7 @@ import { createServer } from "node:http";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { WebSocket } from "ws";
 import { type Cdn, startCdn } from "../../control-plane/testing/cdn.node.ts";
+import { drawPng } from "../../origin/example/pictures.node.ts";
 
 const config = `${import.meta.dirname}/own-bindings/meridian.config.json`;
 const site = createServer(({ url }, response) => response.end(`the page ${url}`));
@@ -46,6 +47,12 @@ test("what one region writes, the others and the test read", async () => {
   const file = await cdn.env.FILES.get("a");
   expect([await cdn.env.NOTES.get("a"), await file.text()]).toEqual(["written", "uploaded"]);
   expect(file).toMatchObject({ size: 8, customMetadata: { by: "code" }, uploaded: expect.any(Date) });
+});
+
+test("both handlers resize with the Images binding, and a bucket keeps the name IMAGES", async () => {
+  await cdn.env.IMAGES.put("a.png", new Uint8Array(drawPng({ hue: 0, version: 1 })));
+  for (const path of ["/shrink?a.png", "/hook/shrink?a.png"])
+    expect(await ask(path)).toMatchObject({ format: "image/webp", width: 32 });
 });
 
 test("both handlers and the imported env read what the test has seeded", async () => {

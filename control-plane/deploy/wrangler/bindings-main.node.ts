@@ -69,9 +69,10 @@ function emulatedBindings(settings: Unstable_Config, folder: string): Emulated {
     name: settings.name ?? "worker",
     folder: join(folder, ".wrangler", "state", "v3"),
     registry: getRegistryPath(),
-    options: Object.fromEntries(
-      EMULATED.map((option) => [option, { ...(Reflect.get(workerOptions, option) as object) }]),
-    ),
+    options: {
+      ...Object.fromEntries(EMULATED.map((option) => [option, { ...(Reflect.get(workerOptions, option) as object) }])),
+      ...(settings.images?.binding !== undefined && { images: { [settings.images.binding]: {} } }),
+    },
     classes: Object.fromEntries(
       unstable_getDurableObjectClassNameToUseSQLiteMap(settings.migrations, settings.exports),
     ),

@@ -3,6 +3,7 @@
 // Invariants: none replaces a binding of the local run itself, and no notice contains a value.
 
 import type { BuildSettings } from "../../../config/deployment/platform-settings.ts";
+import { IMAGES_BINDING } from "../../../config/schema/image-schema.ts";
 import { originBinding } from "../../../config/schema/origin-binding.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { secretNames } from "../../../config/schema/secrets.ts";
@@ -79,6 +80,8 @@ export function givenBindings(
   const unprovided = Object.entries(declared.types).flatMap(([name, type]) =>
     isLacking(name) && !isEmulated(name) ? `${name} (${type})` : [],
   );
+  const hidesImages = IMAGES_BINDING in all || (declared.types[IMAGES_BINDING] ?? "images") !== "images";
+  const unresized = config.routes.flatMap(({ name, images }) => (images && hidesImages ? name : []));
   const listing = (text: string, names: readonly string[]): string[] =>
     names.length === 0 ? [] : [`${text}: ${names.join(", ")}`];
   return {
@@ -91,6 +94,7 @@ export function givenBindings(
       ...listing("these variables are ignored, because Meridian uses such names itself", ignored),
       ...listing("these secrets of secrets.required are not set in .dev.vars", declared.required.filter(isLacking)),
       ...listing("your code lacks these bindings in the local run; npx meridian wrangler dev has them", unprovided),
+      ...listing(`rename your own ${IMAGES_BINDING}, because these routes need that name to resize images`, unresized),
     ],
   };
 }

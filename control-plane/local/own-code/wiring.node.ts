@@ -48,6 +48,8 @@ export function wire(runtime: "region" | "binding-server", given: GivenBindings,
   });
   const bindings = {
     ...options,
+    // A Worker has at most one, so Miniflare takes no list.
+    images: Object.keys(options.images ?? {}).map((binding) => ({ binding }))[0],
     durableObjects: Object.fromEntries(
       objects.map(([at, object]) => [at, isOwn(object) ? own(object.className) : object]),
     ),

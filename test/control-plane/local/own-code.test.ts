@@ -47,6 +47,13 @@ test("no variable takes a name of the local run, and what the code lacks is name
   expect(given.notices.map((text) => text.split(": ")[1])).toEqual(["MERIDIAN_REGION, ORIGIN_SITE", "PAY", "DB (d1)"]);
 });
 
+test("a team's own IMAGES is named only if a route needs that name", () => {
+  const resizing = { ...config, routes: config.routes.map((route) => ({ ...route, images: {} })) };
+  const noticesOf = (used, IMAGES) => `${givenBindings(used, { ...NO_BINDINGS, types: { IMAGES } }, {}).notices}`;
+  expect(noticesOf(resizing, "r2_bucket")).toMatch(/rename your own IMAGES.*: all/);
+  expect(noticesOf(resizing, "images") + noticesOf(config, "r2_bucket")).not.toContain("rename");
+});
+
 test("a site's own wrangler file, and a file in UTF-16, are named and not read", async () => {
   const foreign = await readBindings(among({ "wrangler.toml": 'main = "site.js"\nvars.A = "1"' }), NO_BINDINGS);
   expect([foreign.variables, foreign.unread]).toEqual([{}, expect.stringContaining("does not deploy Meridian")]);
