@@ -82,6 +82,40 @@ test("fragments come only from the shop's own host, and at most 20 for a page", 
   assert.equal(await textOf(cdn.fetch("/many")), "x".repeat(20));
 });
 
+test("tags work as Symfony and others write them, and a fragment that fails is left out", async () => {
+  pages.set("/stock", "7");
+  pages.set("/parts/menu?a=1&b=2", '<nav><esi:include src="../stock" onerror="continue" /></nav>');
+  const cases = [
+    ['<esi:include src="/parts/menu?a=1&amp;b=2" onerror="continue" />', "<nav>7</nav>"],
+    ["<title><esi:include\n src='http://www.example.com/stock'></esi:include> €</title>", "<title>7 €</title>"],
+    ['<esi:include src="/broken"/>', ""],
+    ['<esi:include alt="/stock" src="/broken"/>', "7"],
+    ['<esi:comment text="a > b" /><esi:remove><esi:include src="/stock"/></esi:remove>', ""],
+    ['<!--esi <esi:include src="/stock"/>--><!-- stays -->', " 7<!-- stays -->"],
+  ];
+  pages.set("/tags", cases.map(([written]) => written).join("|"));
+  assert.equal(await textOf(cdn.fetch("https://www.example.com/tags")), cases.map(([, seen]) => seen).join("|"));
+});
+
+test("a fragment that includes itself ends", async () => {
+  pages.set("/loop", 'x<esi:include src="/loop"/>');
+  assert.equal(await textOf(cdn.fetch("/loop")), "x".repeat(21));
+});
+
+test("other types than HTML are assembled only if the shop asks for it, also after a 304", async () => {
+  assert.match(await textOf(cdn.fetch("/plain.json")), /<esi:include/);
+  assert.deepEqual(await jsonOf(cdn.cached("/marked.json")), ["Prices for guests"]);
+  await cdn.advance(3601);
+  assert.deepEqual(await jsonOf(cdn.cached("/marked.json")), ["Prices for guests"]);
+});
+
+test("a conditional request gets the whole page, because its fragments may have changed", async () => {
+  pages.set("/kettles", '<esi:include src="/prices"/>');
+  await cdn.cached("/kettles");
+  const response = await cdn.fetch("/kettles", { headers: { "If-None-Match": "*" } });
+  assert.deepEqual([response.headers.get("ETag"), await response.text()], [null, "Prices for guests"]);
+});
+
 test("a query is cached by id, store, currency and whether there is a token", async () => {
   const url = "/graphql?query={prices}";
   for (const more of [{}, { store: "de" }, { currency: "EUR" }]) {

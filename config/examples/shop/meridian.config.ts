@@ -28,8 +28,6 @@ export default defineConfig({
       // A cookie whose name looks like a login must be listed too.
       ignoreCookies: ["session"],
       actions: {
-        // Only a whole page can be assembled.
-        request: { remove: ["Range"] },
         // No purge reaches a browser's cache.
         response: { set: { "Cache-Control": "no-store" } },
       },

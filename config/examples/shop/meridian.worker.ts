@@ -2,15 +2,13 @@
 // come from KV, so they change without a deployment.
 
 import meridian, { type Environment, type FetchOrigin, type MeridianHandler } from "meridian/worker";
+import { announceEsi, HAS_ESI, withFragments } from "./esi.ts";
 
 interface Env extends Environment {
   /** `redirect:/old` has the new address of that path. `checkout` may be `closed`. */
   readonly SETTINGS: KVNamespace;
 }
 
-const INCLUDE = /<esi:include\s+src="([^"]*)"\s*\/>/g;
-/** Further fragments of a page are left out. */
-const MOST_FRAGMENTS = 20;
 const OUTAGE_SECONDS = 3 * 86_400;
 /** KV refuses a key of more than 512 bytes. */
 const LONGEST_PATH = 500;
@@ -19,21 +17,9 @@ async function fetch(request: Request, env: Env, ctx: ExecutionContext): Promise
   const own = await fromSettings(new URL(request.url), env.SETTINGS);
   if (own !== undefined) return own;
 
-  const fromCache = (asked: Request): Promise<Response> => meridian.fetch(withRouteHeaders(asked), env, ctx);
-  const response = await fromCache(request);
+  const response = await withFragments(request, (asked) => meridian.fetch(withRouteHeaders(asked), env, ctx));
   if (response.headers.get("Cache-Control") === "no-store") response.headers.delete("Age");
-  const isPage = response.headers.get("Content-Type")?.startsWith("text/html") && response.status !== 206;
-  if (!isPage || response.body === null) return response;
-
-  const html = await response.text();
-  const includes = [...html.matchAll(INCLUDE)].slice(0, MOST_FRAGMENTS);
-  const fragments = await Promise.all(includes.map(([, source = ""]) => fragmentAt(source, request, fromCache)));
-  const assembled = html.replace(INCLUDE, () => fragments.shift() ?? "");
-  const page = new Response(assembled, response);
-  for (const name of ["Content-Length", "ETag", "Last-Modified", "Accept-Ranges"]) page.headers.delete(name);
-  // A fragment may be personal.
-  page.headers.set("Cache-Control", "no-store");
-  return page;
+  return response;
 }
 
 /** The response that the settings require, if any. Files need no lookup. */
@@ -56,23 +42,11 @@ function withRouteHeaders(request: Request): Request {
   return new Request(request, { headers });
 }
 
-/** A fragment's HTML. It is empty if the fragment fails, or is on another host, which must not get the cookies. */
-async function fragmentAt(
-  source: string,
-  page: Request,
-  fromCache: (asked: Request) => Promise<Response>,
-): Promise<string> {
-  const url = URL.parse(source.replaceAll("&amp;", "&"), page.url);
-  if (url?.origin !== new URL(page.url).origin) return "";
-  const cookie = page.headers.get("Cookie");
-  const response = await fromCache(new Request(url, { headers: cookie === null ? {} : { Cookie: cookie } }));
-  const html = await response.text();
-  return response.ok ? html : "";
-}
-
-const fetchOrigin: FetchOrigin<Env> = async (request, next) => {
-  const response = await next(request);
+const fetchOrigin: FetchOrigin<Env> = async (request, next, context) => {
+  const response = await announceEsi(request, next, context);
   const { status, headers } = response;
+  // Remove this line if your shop marks its pages with Surrogate-Control, as Symfony does.
+  if (headers.get("Content-Type")?.startsWith("text/html")) headers.set(HAS_ESI, "yes");
   const mayBeCached = ["GET", "HEAD"].includes(request.method) && request.headers.get("Skip-Cache") !== "yes";
   if (!mayBeCached) return response;
 

@@ -23,6 +23,12 @@ export const server = createServer(({ url, headers }, response) => {
     response.setHeader("Cache-Id", `id-of-${group}`);
     return send("application/json", JSON.stringify({ group, store: headers.store, currency: headers.currency }));
   }
+  if (url === "/broken") return response.writeHead(500).end("A stack trace");
+  if (url.endsWith(".json")) {
+    if (url === "/marked.json" && headers["surrogate-capability"]?.includes("ESI/1.0"))
+      response.setHeader("Surrogate-Control", 'content="ESI/1.0"');
+    return send("application/json", `["<esi:include src='/prices'/>"]`);
+  }
   if (/\/(customer|checkout)/.test(url)) return send("text/html", `Hello ${cookies.get("session") ?? "guest"}`);
   send("text/html", pages.get(url) ?? `Prices for ${cookies.get("group") ?? "guests"}`);
 });
