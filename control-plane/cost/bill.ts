@@ -2,8 +2,9 @@
 // (traffic, the Cache API) or small (storage of hubs and meters), and what purges cost: three requests for each region and shard.
 
 import { MiB } from "../../config/runtime/units.ts";
+import type { Config } from "../../config/schema/schema.ts";
 import { HEARTBEAT_MILLIS, hubsPerBeat, shardsPerBeat } from "../hub/peers/heartbeat.ts";
-import { OBJECT_GIGABYTES, PLAN_DOLLARS, PRICES, UNITS } from "./prices.ts";
+import { IMAGE_PRICE, OBJECT_GIGABYTES, PLAN_DOLLARS, PRICES, UNITS } from "./prices.ts";
 import { type Measured, type Ratios, ratiosAt } from "./ratios.ts";
 
 /** An average month, in seconds. */
@@ -133,6 +134,24 @@ function billBy(traffic: Traffic, measured: readonly Measured[], ratios: Ratios)
 /** The bill for the same traffic with the platform's own cache in front of a Worker, which runs for misses only. */
 export const platformCacheBill = ({ requests, hits }: Pick<Traffic, "requests" | "hits">): Bill =>
   priced({ workerRequests: requests, workerMillis: requests * (1 - hits) * EDGE_MILLIS });
+
+/** The most dollars that images can cost in a month. Their number depends on the site, not on its requests. */
+export interface ImageLimits {
+  readonly oneShield: number;
+  /** Any region can be a shield: for another origin, for a replica, or in an outage. */
+  readonly allRegions: number;
+}
+
+/** `shards`: those of each region. Undefined if no route has `images`. */
+export function imageLimitsOf(routes: Config["routes"], shards: readonly number[]): ImageLimits | undefined {
+  const limits = routes.flatMap(({ images }) => images?.perDay ?? []);
+  if (limits.length === 0) return undefined;
+  // A shard has one count for all routes, and the longest month has 31 days.
+  const perShard = 31 * Math.max(...limits);
+  const dollarsAt = (count: number): number =>
+    (Math.max(0, count * perShard - IMAGE_PRICE.included) * IMAGE_PRICE.dollarsPerThousand) / 1000;
+  return { oneShield: dollarsAt(Math.max(...shards)), allRegions: dollarsAt(shards.reduce((sum, one) => sum + one)) };
+}
 
 function priced(amounts: Partial<Record<keyof typeof PRICES, number>>): Bill {
   const items = Object.entries(PRICES).map(([key, { name, dollars, unit, included, billed }]) => {

@@ -40,5 +40,8 @@ export const PRICES = {
   storedBytes: { name: "Stored bytes", dollars: 0.2, unit: "G", included: 5e9, billed: "rounded-up" },
 } as const satisfies Record<string, Price>;
 
+/** Cloudflare Images, a product of its own: the price of transformations, and how many a month are free. */
+export const IMAGE_PRICE = { dollarsPerThousand: 0.5, included: 5_000 } as const;
+
 /** Memory for which an object is billed, however little it uses, in gigabytes. */
 export const OBJECT_GIGABYTES = 0.128;

@@ -8,7 +8,9 @@ import {
   alwaysAwakeBill,
   type Bill,
   billOf,
+  type ImageLimits,
   type Item,
+  imageLimitsOf,
   platformCacheBill,
   type TierUsage,
   tierUsageOf,
@@ -22,7 +24,7 @@ import {
   USUAL_HITS,
   USUAL_ORIGIN_WAIT,
 } from "../../cost/needed-shards.ts";
-import { PLAN_DOLLARS, PRICES_READ_ON, UNITS } from "../../cost/prices.ts";
+import { IMAGE_PRICE, PLAN_DOLLARS, PRICES_READ_ON, UNITS } from "../../cost/prices.ts";
 import { EXIT } from "../exit-codes.ts";
 import { monthlyRequests, wholeNumber } from "../option-values.node.ts";
 import { ownConfiguration } from "../own-configuration.node.ts";
@@ -73,6 +75,8 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       const atShield = shieldShardsForMonth(traffic);
       const average = shards + (atShield - shards) / regions.length;
       const neededAtShield = { shards: atShield, total: billOf({ ...traffic, shards: average }, MEASURED).total };
+      const shardCounts = regions.map((id) => options.shards ?? shardsOf(id).length);
+      const imagesAtMost = imageLimitsOf(config.routes, shardCounts);
       const dates = { pricesReadOn: PRICES_READ_ON, measuredOn: MEASURED_ON };
       const answer = {
         ...traffic,
@@ -83,10 +87,15 @@ export function register(program: Command, terminal: Terminal = processTerminal(
         alwaysAwakeTotal: alwaysAwake.total,
         needed,
         neededAtShield,
+        imagesAtMost,
         ...tiers,
         ...dates,
       };
-      const advice = [...neededLines(needed, traffic.shards), ...shieldLines(neededAtShield, needed)];
+      const advice = [
+        ...imageLines(imagesAtMost),
+        ...neededLines(needed, traffic.shards),
+        ...shieldLines(neededAtShield, needed),
+      ];
       terminal.out(
         options.json ? JSON.stringify(answer) : costText({ bill, platformCache, alwaysAwake }, tiers, advice, terminal),
       );
@@ -131,6 +140,16 @@ function costText(
     "The last column is a Worker behind Cloudflare's cache, at the same hit ratio. A zone's ordinary cache needs no Worker.",
     `What requests cause was emulated on ${MEASURED_ON} (npm run cost, in Meridian's repository), not taken from a bill.`,
   ].join("\n");
+}
+
+function imageLines(limits: ImageLimits | undefined): string[] {
+  if (limits === undefined) return [];
+  const { dollarsPerThousand, included } = IMAGE_PRICE;
+  return [
+    `Images add ${formatDollars(dollarsPerThousand)} for 1000 transformations beyond ${included} a month. Each requested size and format needs one.`,
+    `\`images.perDay\` limits that to ${formatDollars(limits.oneShield)} with one shield, and to ${formatDollars(limits.allRegions)} if every region acts as one.`,
+    "",
+  ];
 }
 
 /** A number of shards, and the bill with them. */

@@ -1,8 +1,15 @@
 // `meridian cost`: amounts between the measured loads, list prices beyond what the plan includes, and the options.
 
 import { describe, expect, test } from "vitest";
+import { imagesSchema } from "../../../../config/schema/image-schema.ts";
 import { register } from "../../../../control-plane/cli/commands/cost.node.ts";
-import { alwaysAwakeBill, billOf, platformCacheBill, tierUsageOf } from "../../../../control-plane/cost/bill.ts";
+import {
+  alwaysAwakeBill,
+  billOf,
+  imageLimitsOf,
+  platformCacheBill,
+  tierUsageOf,
+} from "../../../../control-plane/cost/bill.ts";
 import { MEASURED } from "../../../../control-plane/cost/measured.generated.ts";
 import { type Measured, ratiosAt } from "../../../../control-plane/cost/ratios.ts";
 import { runCommand } from "../run-command.ts";
@@ -196,4 +203,14 @@ test.each([
   ["a hit ratio beyond 100 %", ["--requests", "1M", "--hits", "101"]],
 ])("%s is a usage error", async (_, options) => {
   expect(await runCommand(register, ["cost", ...options])).toMatchObject({ out: "", exit: 2 });
+});
+
+test.each([
+  ["no such route", [], [4], undefined],
+  ["the defaults, as in the guide", [{}], [4, 4, 4], { oneShield: 59.5, allRegions: 183.5 }],
+  ["a limit within the free amount", [{ perDay: 40 }], [4], { oneShield: 0, allRegions: 0 }],
+  ["unequal routes and regions", [{ perDay: 10 }, {}], [1, 4], { oneShield: 59.5, allRegions: 75 }],
+])("the most that images cost with %s", (_, settings, shards, limits) => {
+  const routes = [{}, ...settings.map((images) => ({ images: imagesSchema.parse(images) }))];
+  expect(imageLimitsOf(routes, shards)).toEqual(limits);
 });
