@@ -2,7 +2,7 @@
 // come from KV, so they change without a deployment.
 
 import meridian, { type Environment, type FetchOrigin, type MeridianHandler } from "meridian/worker";
-import { announceEsi, HAS_ESI, withFragments } from "./esi.ts";
+import { announceEsi, HAS_ESI, withFragments } from "./esi.worker.ts";
 
 interface Env extends Environment {
   /** `redirect:/old` has the new address of that path. `checkout` may be `closed`. */
