@@ -202,6 +202,13 @@ export interface Explanation {
   readonly replicas?: ReplicaChoice;
   /** Path and query for the origin; absent unless the route rewrites them. */
   readonly originPath?: string;
+  /** For an image on a route with `images`: its width and format, or the `reason` for the original. */
+  readonly image?: {
+    readonly width?: number;
+    readonly format?: string;
+    readonly reason?: string;
+    readonly text: string;
+  };
   /** The names of the route's actions by where they are written, and of the site's that it switches off. Absent without any. */
   readonly actions?: Readonly<Record<"site" | "route" | "off", readonly string[]>>;
   /** Routes whose guards apply too, because they match the path with or without a final slash. Absent without any. */

@@ -30,6 +30,9 @@ export function checkRoutes(config: Config, report: Report): void {
     if (route.invalidationHosts !== undefined && route.invalidation !== "site") {
       reportRoute('needs invalidation: "site", by which a save purges pages', "invalidationHosts");
     }
+    if (route.images !== undefined && route.mode === "bypass") {
+      reportRoute('needs mode: "cache", because only cached images are transformed', "images");
+    }
     checkRegionsOfRoute(route, config, reportRoute);
     checkCookiesAndVariants(route, reportRoute);
     checkSameForAll(route, reportRoute);

@@ -18,6 +18,7 @@ import { isStaticFile, mayBeLink } from "../http/freshness.ts";
 import { isImmutable } from "../http/immutable.ts";
 import { policyOf } from "../http/terms.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
+import { originalUrl, widthIn } from "../request/image-url.ts";
 import { purgeTagsOf } from "../request/purge-tags.ts";
 import { repeatableVariant, selectingIn } from "../request/repeatable.ts";
 import { holdsFile } from "../request/static-files.ts";
@@ -49,7 +50,10 @@ export function popularUrlOf(record: RequestRecord, requests: number): PopularUr
   const { fields } = given;
   const variant = repeatableVariant(admitted, received.fields, fields);
   if (variant === undefined) return undefined;
-  const url = admitted.url.slice(0, pathStart(admitted.url)) + keyOfAdmitted(admitted, received.fields).forwardPath;
+  const keyed = admitted.url.slice(0, pathStart(admitted.url)) + keyOfAdmitted(admitted, received.fields).forwardPath;
+  // An image's width counts even if `key.query` drops it.
+  const [bare, width] = [originalUrl(keyed, route), widthIn(admitted.url, route)];
+  const url = width === undefined ? bare : `${bare}${bare.includes("?") ? "&" : "?"}w=${width}`;
   if (url.length > POPULAR_URL_CHARACTERS || /[^!-~]/.test(url)) return undefined;
   const entry = {
     url: ownCopy(url),

@@ -5,6 +5,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import type { FallbackCause } from "../../config/runtime/causes.ts";
 import { hasControl } from "../../config/runtime/field-value.ts";
+import type { ImageReason } from "../../config/runtime/image-reasons.ts";
 import { isPurgeMethod, PURGE_NOT_HERE, PURGE_REFUSAL } from "../../config/runtime/purge-methods.ts";
 import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
 import { normaliseUrl, partsOfUrl, targetOfUrl, writtenTarget } from "../../config/runtime/spelling/normal-url.ts";
@@ -87,9 +88,21 @@ export interface AdmittedRequest {
   readonly sharing?: Pick<RequestContext, "fill" | "referable" | "logins" | "isPrefetch" | "takesStale">;
   /** See `RequestContext`. */
   readonly replaced?: number;
+  /** Set for an image on a route with `images`. */
+  readonly image?: ImageChoice;
   readonly requestId: string;
   readonly arrivedAt: EpochMillis;
 }
+
+/** What is requested of an image (edge/images/). A `stand-in` is the original, after its rendition was requested in vain. */
+export type ImageChoice =
+  | {
+      readonly kind: "rendition";
+      readonly width?: number;
+      readonly format?: string;
+      readonly original: AdmittedRequest;
+    }
+  | { readonly kind: "original" | "stand-in"; readonly reason: ImageReason };
 
 /** An admitted request with what is known of its content. */
 export type SettledRequest = Omit<AdmittedRequest, "requestId" | "arrivedAt">;

@@ -21,6 +21,7 @@ import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
 import { SIGNATURE_PARAMETERS } from "../../config/runtime/spelling/signed-url.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
 import type { Fields } from "../http/fields.ts";
+import { keyBeside } from "../ring/ring.ts";
 import { routeNamed } from "../route/match-route.ts";
 import { possibleRoutes } from "../route/protected-route.ts";
 import type { CacheKey, UpstreamRequest } from "../tier/tier.ts";
@@ -28,6 +29,7 @@ import type { KeyedContent, RequestContext } from "../tier/wire.ts";
 import { isCachedByContent } from "./content.ts";
 import { deviceOf } from "./device.ts";
 import { endpointOfQuery, hasGraphqlQuery } from "./graphql-url.ts";
+import { originalUrl, renditionIn } from "./image-url.ts";
 import { keyCookies, keyHeaders, localeCookies } from "./keyed-fields.ts";
 import { wholeDataUrl } from "./twins.ts";
 
@@ -60,10 +62,11 @@ export function cacheKey(
     ...(whole === purged ? [] : [true]),
   ];
   const key = `${namespaceOf(route)} ${url}`;
+  // A URL contains no space, and JSON separates the parts whatever they contain, so different keys never look alike.
+  const withParts = parts.length === 0 ? key : `${key} ${JSON.stringify(parts)}`;
+  const rendition = renditionIn(input.fields, route);
   return {
-    // A URL contains no space, and JSON separates the parts whatever they contain, so different keys never
-    // look alike.
-    key: parts.length === 0 ? key : `${key} ${JSON.stringify(parts)}`,
+    key: rendition === undefined ? withParts : keyBeside(withParts, rendition),
     url: whole,
     forwardPath: targetOfUrl(url),
   };
@@ -122,6 +125,8 @@ export const canonicalUrls =
       if (normal.kind === "invalid") continue;
       for (const route of readingRoutes(routes, normal.url)) {
         for (const url of purgedAs(route === undefined ? normal.url : keyedUrl(normal.url, route))) found.add(url);
+        // The URL of one size of an image stands for the original, with all its sizes.
+        if (route?.images) for (const url of purgedAs(keyedUrl(originalUrl(normal.url, route), route))) found.add(url);
       }
     }
     return [...found];
@@ -285,5 +290,7 @@ const namespaceOf = memoizedFor((route: Route): string => {
 export const keyRulesOf = memoizedFor((route: Route): string => {
   const { ignoreCookies, bypassCookies, storePersonal, safePost, actions } = route;
   const others = [ignoreCookies, bypassCookies, storePersonal, safePost, actions?.signed !== undefined];
+  // A node without `images` would answer the request for a rendition with the original.
+  if (route.images) others.push(["images"]);
   return shortHash(JSON.stringify([namespaceOf({ ...route, name: "" }), ...others]));
 });

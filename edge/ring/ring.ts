@@ -80,7 +80,11 @@ const lotsOf = (region: RegionId, weights: readonly number[]): Lot[] =>
     .map((weight, shard) => ({ shard, weight, seed: hash32(`${region} ${shard}`, ALGORITHM) }))
     .filter((lot) => lot.weight > 0);
 
-const slotOf = (key: string): number => hash32(key) >>> (32 - SLOT_BITS);
+/** A key that has the same owner as `key`, as an image's rendition needs. `name` has letters, digits and dots. */
+export const keyBeside = (key: string, name: string): string => `${key} <${name}>`;
+
+const slotOf = (key: string): number =>
+  hash32(key.endsWith(">") ? key.replace(/ <[\w.]+>$/, "") : key) >>> (32 - SLOT_BITS);
 
 /** A number between 0 and 1, exclusive, determined by slot and shard. */
 const uniform = (lot: Lot, slot: number): number => (mix32(mix32(slot + 1) ^ lot.seed) + 0.5) / 2 ** 32;

@@ -2,6 +2,7 @@
 // returns no bodies, and affects neither eviction nor what is written to disk.
 
 import type { LearnedTraits, StoredVariant } from "../../config/runtime/explanation.ts";
+import type { ImageReason } from "../../config/runtime/image-reasons.ts";
 import { toSeconds } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { regionPlace } from "../../config/schema/places.ts";
@@ -12,6 +13,7 @@ import { Fields } from "../http/fields.ts";
 import { tagsOf } from "../http/tags.ts";
 import { ageAt, ttlOf } from "../http/terms.ts";
 import { variantKey } from "../http/vary.ts";
+import { reasonIn } from "../images/stand-in.ts";
 import { keyOf, routeOfRequest } from "../request/cache-key.ts";
 import { learnedFrom } from "../sharing/comparisons.ts";
 import { lastReason } from "../sharing/hit-for-pass.ts";
@@ -61,6 +63,8 @@ export interface Inspection {
   readonly notCopied?: "large" | "changed" | undefined;
   /** Why a fetch would go to the primary, if the origin has replicas. */
   readonly doubt?: Doubt | undefined;
+  /** Why the image has no such rendition, if that is stored. */
+  readonly whyOriginal?: ImageReason | undefined;
 }
 
 export function inspect(
@@ -101,6 +105,7 @@ export function inspect(
     stored: stored.sort((a, b) => Number(b.matches) - Number(a.matches)),
     lookup: lookup ?? (stored.length > 0 ? "other-variant" : "absent"),
     wholeBy: whole?.cause,
+    whyOriginal: own && lookup === "fresh" ? reasonIn(own.entry.response.fields) : undefined,
     learned: learnedFrom(judge.knownOf(shardRequest).known.comparisons, now()),
     isInAnyCoding: siblingOf(ports, { ...shardRequest, coding: undefined }) !== undefined,
     notCopied: isLarge ? "large" : ports.copyList.isJustChanged(shardRequest.url, now()) ? "changed" : undefined,

@@ -20,7 +20,9 @@ import {
 } from "../changes/invalidation.ts";
 import type { Outcome } from "../http/cache-status.ts";
 import { isSafe } from "../http/invalidate.ts";
+import { RenditionWaits } from "../images/patience.ts";
 import { canonicalUrls, keyOf, routeOfRequest } from "../request/cache-key.ts";
+import { renditionIn } from "../request/image-url.ts";
 import { withOwnKeyRules } from "../request/key-agreement.ts";
 import type { OtherShards } from "../ring/own-ring.ts";
 import { withBodies } from "../segments/manifest.ts";
@@ -86,6 +88,7 @@ export class ShardCore {
   readonly #judge: Judge;
   readonly #releaser: Releaser;
   readonly #reloads: Reloads;
+  readonly #renditions: RenditionWaits;
   readonly #hotKeys = new HotKeys();
   /** When another shard last read a stored response. It starts at now, because an earlier instance may have sent one. */
   #readAt: EpochMillis;
@@ -97,6 +100,7 @@ export class ShardCore {
     this.#ports = { ...ports, others, upstream: normaliseAnswers(withBodies(upstream)) };
     this.#judge = new Judge(ports);
     this.#reloads = new Reloads(ports);
+    this.#renditions = new RenditionWaits(ports);
     const ways = {
       above: normaliseAnswers(ports.upstream),
       askManifest: (request: KeyedRequest) => this.#askManifest(request),
@@ -176,7 +180,10 @@ export class ShardCore {
       const passing = { ...request, context: { ...context, passes: true, privateBy: "etag-differs" } };
       return this.#pass({ ...shardRequest, request: passing }, signal);
     }
-    return this.#spread(shardRequest, await this.#cached(shardRequest, signal));
+    const answer = await (renditionIn(request.fields, route) === undefined
+      ? this.#cached(shardRequest, signal)
+      : this.#renditions.inTime(shardRequest.key, (overdue) => this.#cached(shardRequest, overdue)));
+    return answer ? this.#spread(shardRequest, answer) : this.#releaser.failed(shardRequest, FAILURES.tooLate);
   }
 
   /** Adds the lease for an edge, unless the owner of a forwarded request has done so. */

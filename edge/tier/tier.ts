@@ -80,9 +80,9 @@ export interface UpstreamAnswer {
   /**
    * Set if the next tier was not asked for it: it was made from what is stored in another coding or in another shard,
    * or from another request's fetch. `dropped`: it is a stored file that the next tier no longer has. `header`: an edge
-   * has got the response under a lent slot, and reported only its header.
+   * has got the response under a lent slot, and reported only its header. `image`: it was made from an image's original.
    */
-  readonly madeOf?: "stored" | "under-way" | "dropped" | "header";
+  readonly madeOf?: "stored" | "under-way" | "dropped" | "header" | "image";
   /** Its length is unknown, and the last response for its key was too large to be stored. */
   readonly wasTooLarge?: true;
   /** When the request was sent, and when the response's header arrived. */

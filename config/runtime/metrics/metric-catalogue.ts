@@ -52,6 +52,21 @@ export const LABEL_VALUES = {
   result: ["found", "absent", "written", "skipped", "late", "invalid", "failed"],
   /** Why an edge has asked the origin in place of a shard. */
   reason: ["shards-unavailable", "shard-overloaded", "no-free-connection"],
+  /** An image was `made`, its original was `unchanged`, or why there is no result (../image-reasons.ts). */
+  image: [
+    "made",
+    "unchanged",
+    "not-smaller",
+    "status",
+    "private",
+    "no-transform",
+    "type",
+    "too-large",
+    "settling",
+    "per-day",
+    "failed",
+    "slow",
+  ],
   /** The state that a breaker went to. */
   to: ["closed", "open", "half-open"],
 } as const;
@@ -240,6 +255,11 @@ export const METRICS = {
     labels: ["node"],
     help: "Requests from this region's edges and shards that an overloaded Durable Object refused, or that were not sent to it.",
     fromZero: true,
+  },
+  meridian_images_total: {
+    kind: "counter",
+    labels: ["image"],
+    help: "Attempts to make or renew a size of an image, by outcome. Each made or not-smaller is one transformation.",
   },
   meridian_fallbacks_total: {
     kind: "counter",

@@ -27,7 +27,7 @@ const HUB_TABLES = `
 export const HUB_DATABASE: DatabaseFormat = { name: "the hub's database", firstTables: HUB_TABLES, migrations: [] };
 
 /**
- * The keys `isolate`, `versions` and `turn ROOM`, and the table `shelf`. That table exists only while `shelfMiB` is
+ * The keys `isolate`, `versions`, `transformations` and `turn ROOM`, and the table `shelf`. That table exists only while `shelfMiB` is
  * above 0, and the shelf creates it (edge/shard/shelf/shelf.worker.ts). So a migration must allow for its absence, and
  * may drop it.
  */

@@ -150,6 +150,17 @@ export const explanationSchema = z
       })
       .optional()
       .meta({ description: "With replicas: why `origin` is asked. Only `live=true` shows recent purges and changes" }),
+    image: z
+      .strictObject({
+        width: z.int().optional(),
+        format: z.string().optional(),
+        reason: z.string().optional(),
+        text: z.string(),
+      })
+      .optional()
+      .meta({
+        description: "For an image on a route with `images`: its width and format, or the `reason` for the original",
+      }),
     originPath: z
       .string()
       .optional()

@@ -50,7 +50,8 @@ export function explanationText(
   ].join("\n");
 }
 
-function outlineOf({ route, origin, replicas, originPath, shard, client, actions, guardedBy }: ApiExplanation): Step[] {
+function outlineOf(explanation: ApiExplanation): Step[] {
+  const { route, origin, replicas, originPath, shard, client, actions, guardedBy, image } = explanation;
   const visitor = client.country === undefined ? "this visitor" : `a visitor in ${client.country}`;
   const region: Step[] = shard ? [["region", `${shard.region}, for ${visitor}`]] : [];
   const rewritten: Step[] = originPath === undefined ? [] : [["rewritten", originPath]];
@@ -62,8 +63,11 @@ function outlineOf({ route, origin, replicas, originPath, shard, client, actions
     ["origin", `${origin.name}, ${origin.url}`],
     ...serverSteps(replicas),
     ...rewritten,
+    ...imageSteps(image),
   ];
 }
+
+const imageSteps = (image: ApiExplanation["image"]): Step[] => (image ? [["image", image.text]] : []);
 
 const serverSteps = (replicas: ApiExplanation["replicas"]): Step[] => (replicas ? [["", replicas.text]] : []);
 
@@ -122,7 +126,7 @@ function wayOf(explanation: ApiExplanation, now: number, { colours }: Terminal):
   steps.push(["origin", `${origin.name}, ${origin.url}`], ...serverSteps(explanation.replicas));
   if (explanation.originPath !== undefined) steps.push(["rewritten", explanation.originPath]);
   for (const other of otherOrigins) steps.push(["if it fails", `${other.name}, ${other.url}`]);
-  steps.push(["key", explanation.key ?? "none: it is never stored"]);
+  steps.push(...imageSteps(explanation.image), ["key", explanation.key ?? "none: it is never stored"]);
   return steps;
 }
 

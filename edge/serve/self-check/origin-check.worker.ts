@@ -27,7 +27,8 @@ export function checkOrigin(
   if (answer.facts?.answered.outcome !== "hit" || !sample.isDue(answer.responseAt)) return;
   const { status, fields } = answer;
   const stored = { status, fields, answered: answer.facts.answered };
-  if (!isComparable(serving, stored)) return;
+  // The origin has no rendition to compare.
+  if (serving.image?.kind === "rendition" || !isComparable(serving, stored)) return;
   ports.waitUntil(compare(serving, stored, { region, responses: sample.take(answer.responseAt) }, edge, ports));
 }
 

@@ -95,9 +95,9 @@ function verdictOn(
 ): ContentVerdict {
   const { status, fields, body, facts, madeOf } = answer;
   if (facts?.differs) return "different";
-  // The next tier has already compared what it stores.
+  // The next tier has already compared what it stores. Of an image, the original was compared.
   const isFromCache = madeOf === "stored" || ((facts?.cacheStatus.length ?? 0) > 0 && facts?.personal !== true);
-  if (isFromCache || status === 412 || status === 416) return "same";
+  if (isFromCache || madeOf === "image" || status === 412 || status === 416) return "same";
   const outlines = expects.outlines();
   const fill = outlineOf(answer);
   // An origin that never expected a cache chooses the language without saying so in `Vary`.

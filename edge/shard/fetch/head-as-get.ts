@@ -3,6 +3,7 @@
 // never downloads a large file, and the first request for a URL never spends a link that works once.
 
 import { MiB } from "../../../config/runtime/units.ts";
+import { renditionIn } from "../../request/image-url.ts";
 import { expectedOf, type Known } from "../../sharing/known.ts";
 import { outlineOf } from "../../sharing/outline.ts";
 import { presentOf } from "../../sharing/predictor.ts";
@@ -34,6 +35,8 @@ export const isSmallEntry = ({ body, segments, part }: Entry): boolean =>
 export function fillsAsGet(ports: JudgePorts, asked: ShardRequest, found: Found): boolean {
   // mutant: head-as-head
   if (asked.request.method !== "HEAD") return false;
+  // Only a transformation shows the length of a rendition, and its result must not be thrown away.
+  if (renditionIn(asked.request.fields, asked.route) !== undefined) return true;
   if (found.kind === "entry") return isSmallEntry(found.entry);
   const present = presentOf(ports);
   return ports.predictor.knows(asked, present) && isExpectedSmall(ports.predictor.knownOf(asked, present).known);

@@ -1,0 +1,29 @@
+// Why a visitor gets an image's original on a route with `images`, and what to do about it.
+// The names appear in `Cache-Status` and in `meridian_images_total`.
+// `explain` and `prefetch` print the texts, and docs/reference/errors.md is generated from them.
+
+import type { CauseTexts } from "./causes.ts";
+
+/** The reasons by their names. */
+export const IMAGE_REASONS = {
+  "not-asked": { text: "the URL has no width, and Accept asks for no other format" },
+  credentials: { text: "the request has credentials, for which the origin may send another image" },
+  cors: { text: "the request has Origin, so it needs the origin's CORS headers", advice: "Set actions.cors." },
+  status: { text: "the origin does not answer an anonymous request with a 200" },
+  private: {
+    text: "the original is not cached for all visitors",
+    advice: "Give it a TTL, and send no cookie with it.",
+  },
+  "no-transform": { text: "the original's Cache-Control has no-transform" },
+  type: { text: "the original's Content-Type is not that of a JPEG, PNG or WebP, or it has a Content-Encoding" },
+  "too-large": { text: "the original has more than 8 MiB" },
+  "not-smaller": { text: "the result was not smaller than the original" },
+  settling: { text: "the original was just purged, and the origin may still send the old one" },
+  "per-day": { text: "the day's transformations are spent", advice: "Raise images.perDay, or set key.query." },
+  failed: { text: "the image is broken, or Cloudflare Images has failed", advice: "The Worker's log has the error." },
+  slow: { text: "the result was not ready in time" },
+  unavailable: { text: "the origin or a shard has failed, or a deployment is adding or removing the setting" },
+} as const satisfies CauseTexts;
+
+/** Why a visitor gets the original. */
+export type ImageReason = keyof typeof IMAGE_REASONS;

@@ -1,0 +1,44 @@
+// Limits how long visitors wait for a rendition at a shard. A transformation is billed even if nobody waits any more.
+// So the request stays in its flight, and the late result is stored under the usual checks of purges.
+// The time counts from a key's first request: once a rendition is overdue, further visitors get the original at once.
+
+import type { After } from "../../config/runtime/timers.ts";
+import { type EpochMillis, millis } from "../../config/runtime/units.ts";
+import { Cancellation, waitFor } from "../body/in-flight.ts";
+import { discard } from "../body/source.ts";
+import type { TierResponse } from "../tier/tier.ts";
+import { IMAGE_LIMITS } from "./limits.ts";
+
+interface Clock {
+  readonly now: () => EpochMillis;
+  readonly after: After;
+}
+
+/** The waits of one shard. */
+export class RenditionWaits {
+  readonly #clock: Clock;
+  /** By cache key, while the first request lasts. So the limit on flights bounds it. */
+  readonly #dueAt = new Map<string, number>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** The response of `answer`, or undefined if it is late. Only a key's first request then continues. */
+  async inTime(
+    key: string,
+    answer: (signal: Cancellation) => Promise<TierResponse>,
+  ): Promise<TierResponse | undefined> {
+    const { now, after } = this.#clock;
+    const isFirst = !this.#dueAt.has(key);
+    const dueAt = this.#dueAt.get(key) ?? now() + IMAGE_LIMITS.patienceMillis;
+    this.#dueAt.set(key, dueAt);
+    const signal = new Cancellation();
+    const answering = answer(signal).finally(() => isFirst && this.#dueAt.delete(key));
+    const response = await waitFor(answering, millis(Math.max(0, dueAt - now())), after);
+    if (response !== undefined) return response;
+    if (!isFirst) signal.abort();
+    void answering.then(({ body }) => discard(body));
+    return undefined;
+  }
+}

@@ -1,0 +1,31 @@
+// Calls Cloudflare's Images binding. It decides nothing, and no other file knows that interface.
+// The binding is read for each call, so a configuration without `images` needs none.
+// A missing binding counts as a refusal, so visitors get originals.
+
+import { boundAs, type Environment } from "../../config/node/environment.worker.ts";
+import { log } from "../../config/runtime/log.worker.ts";
+import { IMAGES_BINDING } from "../../config/schema/image-schema.ts";
+import type { ImageService } from "./transformer.ts";
+
+/** The service behind an environment's binding. */
+export const imageService =
+  (env: Environment): ImageService =>
+  async ({ type, bytes }, rendition) => {
+    const [width, format, quality] = rendition.split(".");
+    let result: ImageTransformationResult | undefined;
+    try {
+      const binding = boundAs(env, IMAGES_BINDING) as ImagesBinding | undefined;
+      if (binding === undefined) throw new Error(`add images.binding = "${IMAGES_BINDING}" to the wrangler file`);
+      const source = binding.input(new Response(bytes).body as ReadableStream<Uint8Array>);
+      const sized = width ? source.transform({ width: Number(width), fit: "scale-down" }) : source;
+      const wanted = (format ? `image/${format}` : type) as ImageOutputOptions["format"];
+      result = await sized.output({ format: wanted, quality: Number(quality) });
+      const made = new Uint8Array(await result.response().arrayBuffer());
+      if (made.byteLength === 0) throw new Error("the result is empty");
+      // Cloudflare sends another format if AVIF would take too long.
+      return { type: result.contentType(), bytes: made };
+    } catch (fault) {
+      log("warn", "an image cannot be transformed", { fault });
+      return result === undefined ? "refused" : "broken";
+    }
+  };

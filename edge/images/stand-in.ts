@@ -1,0 +1,72 @@
+// The one way in which an image fails: the original stands in for its rendition. The edge takes a reply only if it
+// says that it is a rendition. So notes, errors, and the answers of shards without `images` all lead to the visitor's
+// whole request, under the ordinary rules of sharing.
+
+import { IMAGE_REASONS, type ImageReason } from "../../config/runtime/image-reasons.ts";
+import { discard } from "../body/source.ts";
+import { parseCacheControl } from "../http/cache-control.ts";
+import type { Fields } from "../http/fields.ts";
+import { membersOf } from "../http/list.ts";
+import { varyOf } from "../http/vary.ts";
+import type { RegionsReply } from "../regions/region-failures.ts";
+import type { AdmittedRequest, ImageChoice } from "../request/admit.ts";
+import { IMAGE_FIELD } from "../request/image-url.ts";
+import { mayAnswer } from "../sharing/recipient.ts";
+import { visitorOf } from "../sharing/visitor.ts";
+import { FAILURES } from "../tier/failures.ts";
+import type { UpstreamAnswer } from "../tier/tier.ts";
+import { IMAGE_LIMITS } from "./limits.ts";
+
+/** The request for the original, if `reply` lacks the rendition that was asked for. Its body is then discarded. */
+export function standInFor({ image, fields }: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
+  if (image?.kind !== "rendition") return undefined;
+  const reason = reply.kind === "response" ? whyUnusable(reply.answer, fields, image.original) : "unavailable";
+  if (reason === undefined) return undefined;
+  if (reply.kind !== "refused") discard(reply.answer.body);
+  return { ...image.original, image: { kind: "stand-in", reason } };
+}
+
+/** The reason that a response names, if this release knows it. */
+export function reasonIn(fields: Fields): ImageReason | undefined {
+  const word = fields.get(IMAGE_FIELD) ?? "";
+  return Object.hasOwn(IMAGE_REASONS, word) ? (word as ImageReason) : undefined;
+}
+
+/** Meridian negotiates the first two itself and answers CORS. `mayAnswer` judges cookies. */
+const ANSWERED_HERE = ["accept", "accept-encoding", "origin", "cookie"];
+
+function whyUnusable(answer: UpstreamAnswer, sent: Fields, whole: AdmittedRequest): ImageReason | undefined {
+  const { status, fields, facts } = answer;
+  if (facts?.failure === FAILURES.tooLate.code) return "slow";
+  if (!fields.has(IMAGE_FIELD) || (status !== 200 && status !== 304)) return reasonIn(fields) ?? "unavailable";
+  const vary = varyOf(fields);
+  const differs = (name: string) => !ANSWERED_HERE.includes(name) && whole.fields.get(name) !== sent.get(name);
+  if (vary.kind === "any" || vary.names.some(differs)) return "private";
+  const visitor = visitorOf(whole.fields, whole.admitted, whole.admitted.route);
+  return mayAnswer(answer, visitor, "same-variant") === "yes" ? undefined : "private";
+}
+
+/** Adds `Accept` to a response's `Vary`. */
+export function varyByAccept(fields: Fields): void {
+  const vary = varyOf(fields);
+  if (vary.kind === "fields" && !vary.names.includes("accept")) fields.append("vary", "Accept");
+}
+
+/** Completes the client's `fields` for an image, after the route's rules. `given` is the response as it was stored. */
+export function markImage(fields: Fields, image: ImageChoice, given: Pick<UpstreamAnswer, "status" | "fields">): void {
+  varyByAccept(fields);
+  const reason = image.kind === "rendition" ? reasonIn(given.fields) : image.reason;
+  if (reason !== undefined && reason !== "not-asked") fields.append("cache-status", `meridian-image;detail=${reason}`);
+  const isMeant = reason === "no-transform" || reason === "type";
+  if (image.kind === "stand-in" && !isMeant && (given.status < 300 || given.status === 304)) shortenLifetime(fields);
+}
+
+const PROLONGING = /^(?:max-age|s-maxage|stale-while-revalidate|immutable)\b/i;
+
+function shortenLifetime(fields: Fields): void {
+  const given = fields.get("cache-control") ?? "";
+  const { maxAge = 0, noStore, noCache } = parseCacheControl(given);
+  if (noStore || noCache) return;
+  const others = membersOf(given).filter((directive) => !PROLONGING.test(directive));
+  fields.set("cache-control", [...others, `max-age=${Math.min(maxAge, IMAGE_LIMITS.noteSeconds)}`].join(", "));
+}
