@@ -49,7 +49,10 @@ describe("a size", () => {
     { route: { forward: "all" } },
     { route: { residency: ["weur"] } },
     { route: { whenCutOff: "refuse" } },
-    { origin: { replicas: ["near"], place: "enam" }, otherOrigins: { near: { url: "https://near.test", place: "weur" } } },
+    {
+      origin: { replicas: ["near"], place: "enam" },
+      otherOrigins: { near: { url: "https://near.test", place: "weur" } },
+    },
     { bytes: 2.5 * MiB, shards: 2 },
   ])("is made once, and a second one without the origin, with %j", async (options) => {
     const site = await siteWith(options);

@@ -18,6 +18,7 @@ import {
   REQUEST_ERRORS,
   SEGMENT_ERRORS,
 } from "../../config/runtime/errors.ts";
+import { IMAGE_REASONS } from "../../config/runtime/image-reasons.ts";
 import { STALE_AFTER_MILLIS } from "../../edge/shard/cached-request.ts";
 import { code, linked, sentence, table } from "./markdown.ts";
 
@@ -122,7 +123,19 @@ export function errorsPage(): string {
       Object.entries(texts).map(([name, { text, advice = "" }]) => [[code(name)], text, advice]),
     ),
   );
-  const note = "<!-- `npm run pages` generates this page from config/runtime/errors.ts and causes.ts. -->";
+  const images = [
+    "## Original images",
+    "On a route with [`images`](images.md), `explain` and `meridian-image;detail=` in `Cache-Status` say why a visitor gets the original.",
+    table(
+      ["reason", "meaning and remedy"],
+      Object.entries<CauseTexts[string]>(IMAGE_REASONS).map(([name, { text, advice = "" }]) => [
+        code(name),
+        marked(`${sentence(text)} ${advice}`.trim()),
+      ]),
+    ),
+  ];
+  const note =
+    "<!-- `npm run pages` generates this page from config/runtime/errors.ts, causes.ts and image-reasons.ts. -->";
   const parts = ["# Errors and misses", note, INTRODUCTION, "## Errors", ERRORS, ...errors];
-  return `${[...parts, "## Causes of misses", CAUSES, ...causes, "## Expired responses", STALE].join("\n\n")}\n`;
+  return `${[...parts, "## Causes of misses", CAUSES, ...causes, "## Expired responses", STALE, ...images].join("\n\n")}\n`;
 }

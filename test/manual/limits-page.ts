@@ -70,6 +70,7 @@ import { COMPRESS_TO_BYTES } from "../../edge/http/compression.ts";
 import { INVALIDATED_GROUPS } from "../../edge/http/invalidate.ts";
 import { MOST_RANGES } from "../../edge/http/range.ts";
 import { MOST_TAGS } from "../../edge/http/tags.ts";
+import { IMAGE_LIMITS } from "../../edge/images/limits.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
 import { EXPORT_CHARACTERS } from "../../edge/observe/exporter.worker.ts";
 import { CLIENT_TRACES_BURST, CLIENT_TRACES_PER_SECOND } from "../../edge/observe/sampler.ts";
@@ -201,6 +202,12 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       `${duration(EVENT_STREAM_IDLE_MILLIS)}, or \`idleTimeoutSeconds\` if longer`,
       "The stream is aborted.",
     ],
+  ],
+  Images: [
+    ["Original", size(EDGE_LIMITS.entryBytes), "Visitors get the original."],
+    ["Transformations under way in a shard", count(IMAGE_LIMITS.atOnce), "Further ones wait."],
+    ["Wait for a new size", duration(IMAGE_LIMITS.patienceMillis), "Visitors get the original until it is ready."],
+    ["Transformation, with its wait", duration(IMAGE_LIMITS.transformMillis), "It is given up."],
   ],
   Load: [
     ["Origin requests under way in a shard", count(SHARD_LIMITS.flights), "503"],
