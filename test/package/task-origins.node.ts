@@ -5,8 +5,10 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Origin } from "../../config/schema/schema.ts";
+import { allProducts } from "../../origin/example/catalogue.ts";
+import { drawPng } from "../../origin/example/pictures.node.ts";
 
-type Answer = readonly [status: number, fields: Readonly<Record<string, string>>, body: string];
+type Answer = readonly [status: number, fields: Readonly<Record<string, string>>, body: string | Uint8Array];
 
 /** The values of the secrets that the guide's configurations name. */
 export const SECRETS = {
@@ -44,6 +46,8 @@ function siteAnswer({ method, url = "", headers }: IncomingMessage): Answer {
       return [200, PAGE, `<p>\nWe ship to ${headers["x-market"] ?? headers["meridian-country"]}`];
     case "/products/7":
       return [200, { ...PAGE, ...TAGS }, "<p>Green tea"];
+    case "/photos/tea.png":
+      return [200, { "content-type": "image/png" }, drawPng(allProducts(new Map())[0], 800)];
     case "/missing":
       return [404, PAGE, "Not found"];
     case "/broken":

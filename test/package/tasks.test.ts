@@ -49,6 +49,8 @@ const blocksOf = (section: string): Block[] =>
   });
 const blocks = pages.flatMap(({ text }) => blocksOf(text));
 const player = blocks.find(({ text }) => text.includes("new Hls("));
+/** test/sites/resized-images.test.ts runs these. */
+const [srcset, loader] = ["srcset=", "image-loader.js"].map((mark) => blocks.find(({ text }) => text.includes(mark)));
 /** An example without a configuration of its own has the one that a reader begins with. */
 const FIRST_CONFIG = blocksOf(pages.find(({ path }) => path.endsWith("your-site.md"))?.text ?? "").find(
   ({ file }) => file === CONFIG,
@@ -98,11 +100,11 @@ function configOf(files: Example["files"]): Config {
   return checked.config;
 }
 
-test("every block is a file that has a check, a check, an origin's headers, the player, or commands for an account", () => {
+test("every block is a file that has a check, a check, an origin's headers, tested code, or commands for an account", () => {
   const linesOf = (kind: string) =>
     blocks.flatMap(({ language, text }) => (language === kind ? text.trim().split("\n") : []));
   const isKnown = (block: Block) => block.file !== undefined || isCheck(block) || /^(?:sh|http)$/.test(block.language);
-  expect(blocks.filter((block) => !isKnown(block) && !isWorkflow(block))).toEqual([player]);
+  expect(blocks.filter((block) => !isKnown(block) && !isWorkflow(block))).toEqual([srcset, loader, player]);
   const steps = blocks.filter(isWorkflow).flatMap(({ text }) => text.match(/(?<=run: ).+/g) ?? []);
   expect([...linesOf("sh"), ...steps].filter((line) => !NEEDS_ACCOUNT_OR_TERMINAL.test(line))).toEqual([]);
   const sent = Object.entries({ ...OWN_TTL, ...TAGS }).map((field) => field.join(": "));

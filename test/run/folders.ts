@@ -77,6 +77,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "docs/reference/own-code.md": ["package/examples", "package/libraries"],
   "docs/reference/recipes.md": ["scenario/guides", ...sites("api deployments graphql images nginx")],
   "docs/guide/": ["package/tasks"],
+  "docs/guide/images.md": ["package/tasks", "sites/resized-images"],
   "docs/guide/tutorial.md": ["package/tutorial"],
   "docs/guide/video.md": ["sites/video"],
 
@@ -93,6 +94,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     ...platform("fields tags"),
     "sites/live-stream",
   ],
+  "edge/images/": sites("resized-images"),
   "edge/local/": scenarios("advance local/up local/data-centres own-bindings own-habits test-api"),
   "edge/observe/": [...scenarios("traces top-cookies"), "cost/current"],
   "edge/own-code/": [
