@@ -4,6 +4,7 @@
 // is reported, because the later ones follow from it.
 
 import { explainCause } from "../../../config/runtime/causes.ts";
+import { isImage } from "../../../edge/request/image-url.ts";
 import { parseSetCookie } from "../../site/cookie-jar.ts";
 import { languageOf } from "../../site/page-facts.ts";
 import { isThrottled, mediaTypeOf, pathAndQuery, redirectTarget, type SeenResponse } from "../../site/response.ts";
@@ -34,12 +35,17 @@ export function differencesOf(observed: ObservedUrl): CheckResult[] {
   const status = statusDifference(observed);
   if (status !== undefined) return [status];
   const isSuccess = observed.through.flat().every(({ status }) => status < 300);
-  const response = isSuccess
-    ? (typeDifference(observed) ??
-      languageDifference(observed) ??
-      sharedContent(observed) ??
-      contentDifference(observed))
-    : redirectDifference(observed);
+  // A resized or converted image is meant to differ.
+  const isTransformed =
+    isImage(observed.url.href, observed.plan.route) &&
+    observed.through.flat().every((one) => mediaTypeOf(one)?.startsWith("image/"));
+  const response =
+    isSuccess && !isTransformed
+      ? (typeDifference(observed) ??
+        languageDifference(observed) ??
+        sharedContent(observed) ??
+        contentDifference(observed))
+      : redirectDifference(observed);
   return [response, corsDifference(observed), ...cookieDifferences(observed)].filter((found) => found !== undefined);
 }
 

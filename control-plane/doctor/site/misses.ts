@@ -12,7 +12,7 @@ import { type Aspect, type ObservedUrl, type SeenVisit, stableValue } from "./ob
 export function cacheStatusOf({ fields }: SeenResponse): string[] {
   // Quoted keys may contain anything, and other caches have members of their own.
   const unquoted = (fields["cache-status"] ?? "").replace(/"(?:[^"\\]|\\.)*"/g, "");
-  return unquoted.split(/,\s*/).filter((member) => member.startsWith("meridian-"));
+  return unquoted.split(/,\s*/).filter((member) => /^meridian-(?!image;)/.test(member));
 }
 
 /** Why a response did not come from the cache; undefined if it did, or from a fill that it shared. */

@@ -146,3 +146,27 @@ test.each([
   const results = checkSite({ kind: "observed", urls, forms: [], routes: [route] }, []);
   expect(results.some(({ detail }) => detail.includes("search engines drop"))).toBe(isNamed);
 });
+
+test("a converted image is a difference only on a route without images", () => {
+  const visits = (type: string) => {
+    const visit = { status: 200, fields: { "content-type": type }, setCookies: [], body: type, isWhole: true };
+    return Array(3).fill({ ...visit, sent: {}, cookies: new Map() });
+  };
+  const origin = originSchema.parse({ url: "https://o.example" });
+  const foundWith = (images?: object) =>
+    differencesOf({
+      url: new URL("https://a.example/a.jpg"),
+      destination: "image",
+      plan: {
+        route: routeSchema.parse({ name: "all", origin: "site", images }),
+        origin,
+        originPath: "/a.jpg",
+        originFields: {},
+      },
+      direct: [visits("image/jpeg"), visits("image/jpeg")],
+      through: [visits("image/webp"), visits("image/webp")],
+      faults: {},
+      varied: [],
+    });
+  expect([foundWith().length, foundWith({}).length]).toEqual([1, 0]);
+});

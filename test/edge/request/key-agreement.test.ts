@@ -47,6 +47,7 @@ describe("an edge", () => {
     { storePersonal: "explicit" },
     { safePost: "graphql" },
     { sameForAll: true },
+    { images: {} },
   ])("is answered without grants if only one side has %j", (rules) => {
     expect(isForOtherKeys(plain, requestOf(rules))).toBe(false);
     expect(factsForSender(plain, requestOf(rules), GRANTS)).toEqual(UNGRANTED);
