@@ -215,8 +215,11 @@ export abstract class Runtime<Options extends RuntimeOptions = RuntimeOptions> {
         },
       ],
     });
-    // Any later version may turn `images` on. A binding of the team's with that name, such as a bucket, comes first.
-    for (const { config } of options.workers) config.env = { [IMAGES_BINDING]: { type: "images" }, ...config.env };
+    for (const { config } of options.workers) {
+      // Any later version may turn `images` on. The team's own binding of that type or name comes first.
+      const hasImages = Object.values(config.env ?? {}).some(({ type }) => type === "images");
+      if (!hasImages) config.env = { [IMAGES_BINDING]: { type: "images" }, ...config.env };
+    }
     return { ...options, unsafeEnableSharedStorage: shared !== undefined };
   }
 }

@@ -80,8 +80,10 @@ export function givenBindings(
   const unprovided = Object.entries(declared.types).flatMap(([name, type]) =>
     isLacking(name) && !isEmulated(name) ? `${name} (${type})` : [],
   );
-  const hidesImages = IMAGES_BINDING in all || (declared.types[IMAGES_BINDING] ?? "images") !== "images";
-  const unresized = config.routes.flatMap(({ name, images }) => (images && hidesImages ? name : []));
+  const resizes = config.routes.some(({ images }) => images !== undefined);
+  const misnamed = Object.keys({ ...declared.types, ...all }).filter(
+    (name) => resizes && (name === IMAGES_BINDING) !== (declared.types[name] === "images"),
+  );
   const listing = (text: string, names: readonly string[]): string[] =>
     names.length === 0 ? [] : [`${text}: ${names.join(", ")}`];
   return {
@@ -94,7 +96,7 @@ export function givenBindings(
       ...listing("these variables are ignored, because Meridian uses such names itself", ignored),
       ...listing("these secrets of secrets.required are not set in .dev.vars", declared.required.filter(isLacking)),
       ...listing("your code lacks these bindings in the local run; npx meridian wrangler dev has them", unprovided),
-      ...listing(`rename your own ${IMAGES_BINDING}, because these routes need that name to resize images`, unresized),
+      ...listing(`routes with images need Cloudflare Images as ${IMAGES_BINDING}, so rename these bindings`, misnamed),
     ],
   };
 }

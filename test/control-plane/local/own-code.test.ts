@@ -47,11 +47,12 @@ test("no variable takes a name of the local run, and what the code lacks is name
   expect(given.notices.map((text) => text.split(": ")[1])).toEqual(["MERIDIAN_REGION, ORIGIN_SITE", "PAY", "DB (d1)"]);
 });
 
-test("a team's own IMAGES is named only if a route needs that name", () => {
+test("a binding in the way of IMAGES is named only if a route has images", () => {
   const resizing = { ...config, routes: config.routes.map((route) => ({ ...route, images: {} })) };
-  const noticesOf = (used, IMAGES) => `${givenBindings(used, { ...NO_BINDINGS, types: { IMAGES } }, {}).notices}`;
-  expect(noticesOf(resizing, "r2_bucket")).toMatch(/rename your own IMAGES.*: all/);
-  expect(noticesOf(resizing, "images") + noticesOf(config, "r2_bucket")).not.toContain("rename");
+  const noticesOf = (used, types) => `${givenBindings(used, { ...NO_BINDINGS, types }, {}).notices}`;
+  const inTheWay = { IMAGES: "r2_bucket", PICTURES: "images", DB: "d1" };
+  expect(noticesOf(resizing, inTheWay)).toMatch(/rename these bindings: IMAGES, PICTURES$/);
+  expect(noticesOf(resizing, { IMAGES: "images" }) + noticesOf(config, inTheWay)).not.toContain("rename");
 });
 
 test("a site's own wrangler file, and a file in UTF-16, are named and not read", async () => {
