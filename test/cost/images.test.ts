@@ -166,7 +166,7 @@ describe("the original stands in", () => {
   });
 
   test("if the origin refuses anonymous requests, and that refusal is not cached", async () => {
-    const site = await siteWith({ pageAt: (_, { headers }) => (headers.has("referer") ? {} : { status: 403 }) });
+    const site = await siteWith({ pageAt: (_, { headers }) => (headers.has("referer") ? {} : { status: 404 }) });
     expect(await site.get(SIZE, { referer: SITE })).toMatchObject({ status: 200, reason: "status" });
   });
 

@@ -94,7 +94,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     ...platform("fields tags"),
     "sites/live-stream",
   ],
-  "edge/images/": sites("resized-images"),
+  "edge/images/": [...scenarios("images"), ...sites("resized-images"), "cost/images"],
   "edge/local/": scenarios("advance local/up local/data-centres own-bindings own-habits test-api"),
   "edge/observe/": [...scenarios("traces top-cookies"), "cost/current"],
   "edge/own-code/": [
