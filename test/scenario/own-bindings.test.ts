@@ -49,8 +49,8 @@ test("what one region writes, the others and the test read", async () => {
   expect(file).toMatchObject({ size: 8, customMetadata: { by: "code" }, uploaded: expect.any(Date) });
 });
 
-test("both handlers resize with the Images binding, and a bucket keeps the name IMAGES", async () => {
-  await cdn.env.IMAGES.put("a.png", new Uint8Array(drawPng({ hue: 0, version: 1 })));
+test("both handlers resize with an Images binding of any name", async () => {
+  await cdn.env.FILES.put("a.png", new Uint8Array(drawPng({ hue: 0, version: 1 })));
   for (const path of ["/shrink?a.png", "/hook/shrink?a.png"])
     expect(await ask(path)).toMatchObject({ format: "image/webp", width: 32 });
 });
@@ -141,7 +141,9 @@ test.for(["weur", "apac"])("the data and the objects stay while %s is lost", asy
 
 test("another test starts empty, may replace any binding, and leaves nothing in the project", async () => {
   const env = { ACCOUNTS: () => new Response("nobody"), LOGINS: { limit: () => ({ success: false }) } };
-  await using other = await startCdn({ config, origin, regions: ["weur"], env });
+  const variables = { PICTURES: "none", IMAGES: "the team's own" };
+  await using other = await startCdn({ config, origin, regions: ["weur"], env: { ...env, ...variables } });
+  expect(await (await other.fetch("/images")).json()).toBe(variables.IMAGES);
   const answers = ["/note?a", "/enter?a", "/account", "/login?a"].map(async (path) => (await other.fetch(path)).json());
   expect(await Promise.all(answers)).toEqual([null, 1, "nobody", false]);
   expect(existsSync(`${import.meta.dirname}/own-bindings/.wrangler`)).toBe(false);

@@ -48,11 +48,12 @@ const USES = {
   imported: (_env, key) => imported.NOTES.get(key),
   file: async ({ FILES }, key) => (await FILES.get(key))?.text(),
   upload: async ({ FILES }, key) => (await FILES.put(key, "uploaded", { customMetadata: { by: "code" } })).size,
-  shrink: async ({ IMAGES, PICTURES }, key) => {
-    const { body } = await IMAGES.get(key);
+  shrink: async ({ FILES, PICTURES }, key) => {
+    const { body } = await FILES.get(key);
     const made = await PICTURES.input(body).transform({ width: 32 }).output({ format: "image/webp" });
     return PICTURES.info(made.image());
   },
+  images: ({ IMAGES }) => IMAGES,
   price: ({ DB }, name) => DB.prepare("SELECT price FROM teas WHERE name = ?").bind(name).first("price"),
   login: async ({ LOGINS }, key) => (await LOGINS.limit({ key })).success,
   click: ({ CLICKS }) => CLICKS.writeDataPoint({ blobs: ["tea"] }),
