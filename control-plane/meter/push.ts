@@ -96,6 +96,7 @@ const pushSchema = z.object({
       missed: topNames,
       tags: topNames,
       routes: topNames,
+      hosts: topNames,
       outdated: topNames,
       refused: topNames,
       cookies: topNames,

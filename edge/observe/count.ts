@@ -202,6 +202,20 @@ export function countTop(tops: Tops, record: RequestRecord, sampler: Sampler): v
   }
 }
 
+/** Counts a sampled request, which stands for `requests`, under its host. Meridian's own errors and refusals count too. */
+export function countHost({ tops, region }: Tally, record: RequestRecord, requests: number): void {
+  const { admitted } = record.request;
+  if (requests === 0 || admitted.kind === "refused" || !record.mayBeNamedIn(region)) return;
+  // A URL's host may have quotes, but no site's does. Escaped, they would not fit into the meter's row.
+  if (admitted.host.includes('"')) return;
+  const { status, answered } = record.response;
+  const causes: Record<string, number> = record.cause() === undefined ? {} : { miss: requests };
+  if (status >= 400 && status < 500) causes["4xx"] = requests;
+  // A waiting room answers with 503, which is no failure.
+  if (status >= 500 && answered?.outcome !== "refused") causes["5xx"] = requests;
+  addTop(tops, "hosts", admitted.host, { requests, causes, before: 0 }, EDGE_LIMITS.topNames);
+}
+
 function countHazards(tops: Tops, { request: { admitted, received }, response }: RequestRecord): void {
   const { status, given, answeredAt: at } = response;
   // A search that is cached by its content changes nothing.

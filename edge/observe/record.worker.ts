@@ -13,7 +13,7 @@ import type { Config } from "../../config/schema/schema.ts";
 import type { Body } from "../body/source.ts";
 import { decodedText } from "../sharing/content.worker.ts";
 import { type Background, BatchTimer } from "./background.worker.ts";
-import { countPage, countTop, WithheldFields } from "./count.ts";
+import { countHost, countPage, countTop, WithheldFields } from "./count.ts";
 import { logExporter, traceExporter } from "./exporter.worker.ts";
 import { logEntry } from "./log-entry.ts";
 import { PageReader } from "./page-reader.ts";
@@ -96,6 +96,7 @@ function count(one: RequestRecord, region: RegionId): void {
   countRequest(region, one);
   countTop(tally.tops, one, sampler);
   const requests = popularSampler.weigh(one);
+  countHost(tally, one, requests);
   const popular = requests > 0 ? popularUrlOf(one, requests) : undefined;
   if (popular !== undefined) tally.popular.add(popular);
   const report = one.reportFor(region);

@@ -91,6 +91,7 @@ export const tops = {
   "saves?": names,
   "tags?": names,
   "routes?": names,
+  "hosts?": names,
   ...paths,
 } as const;
 export const popularUrl = {

@@ -132,12 +132,12 @@ export const METRICS = {
   meridian_client_bytes_total: {
     kind: "counter",
     labels: ["route"],
-    help: "Bytes of response bodies sent to clients.",
+    help: "Bytes of response bodies for clients, by Content-Length. Streamed responses without one are not counted.",
   },
   meridian_body_bytes_total: {
     kind: "counter",
     labels: ["route", "source"],
-    help: "Bytes of response bodies by source: stored over the sum of both is the byte hit ratio.",
+    help: "Bytes of response bodies by source: stored over the sum of both is the byte hit ratio. Streamed responses without a Content-Length are not counted.",
   },
   meridian_edge_store_calls_total: {
     kind: "counter",

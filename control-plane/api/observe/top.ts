@@ -1,4 +1,4 @@
-// The answer of `GET /v1/top`: the most requested URLs, those with the most misses, and the routes and tags with the
+// The answer of `GET /v1/top`: the most requested hosts and URLs, the most missed URLs, and the routes and tags with the
 // lowest hit ratio, with causes, the cookies that cost hits, and the advice on all that. Counts are
 // estimates: of a sample under load, and halved every ten minutes.
 
@@ -39,6 +39,11 @@ const topSchema = z.strictObject({
   causes: z.array(causeSchema).meta({ description: "Why requests missed the cache, the most frequent cause first" }),
 });
 
+const hostSchema = topSchema.omit({ causes: true }).extend({
+  errors: z.number().min(0).meta({ description: "Responses with 5xx, without visitors who wait in a waiting room" }),
+  clientErrors: z.number().min(0).meta({ description: "Responses with 4xx" }),
+});
+
 export const topsSchema = z
   .strictObject({
     urls: z.array(topSchema).meta({ description: "The most requested URLs, as they are in cache keys" }),
@@ -53,6 +58,7 @@ export const topsSchema = z
       description:
         "Requests such as PURGE and BAN at the site's address, which purged nothing. Each name is a method and a URL. Absent if there were none",
     }),
+    hosts: z.array(hostSchema).optional().meta({ description: "The busiest first. Absent if none was counted" }),
     routes: z.array(topSchema).meta({ description: "Lowest hit ratio first" }),
     tags: z.array(topSchema).meta({ description: "Frequent tags, lowest hit ratio first" }),
     cookies: z.array(costlyCookieSchema).optional().meta({
@@ -107,11 +113,16 @@ export function topsAnswer(
   const hazards = hazardsIn(all).filter(({ url }) => mayRead(token, url));
   const refused = namesIn("refused").filter(([name]) => mayRead(token, name.slice(name.indexOf(" ") + 1)));
   const cookies = costlyCookies(isLimited(token) ? {} : all, routes);
+  const hosts = namesIn("hosts")
+    .filter(([host]) => mayRead(token, `https://${host}/`))
+    .map(hostOf)
+    .sort((a, b) => b.requests - a.requests);
   return {
     urls: first(urlsIn("urls")).map(topOf),
     missed: first(urlsIn("missed")).map(topOf),
     outdated: first(urlsIn("outdated")).map(topOf),
     ...(refused.length > 0 && { refusedPurges: first(refused).map(topOf) }),
+    ...(hosts.length > 0 && { hosts: first(hosts) }),
     routes: first(lowest("routes")),
     tags: first(lowest("tags")),
     ...(cookies.length > 0 && { cookies: first(cookies) }),
@@ -121,6 +132,14 @@ export function topsAnswer(
     missing: [...missing],
   };
 }
+
+const hostOf = ([name, { requests, causes }]: readonly [string, TopCounts]): z.output<typeof hostSchema> => ({
+  name,
+  requests: Math.round(requests),
+  hitRatio: requests === 0 ? 0 : Math.max(0, 1 - (causes.miss ?? 0) / requests),
+  errors: Math.round(causes["5xx"] ?? 0),
+  clientErrors: Math.round(causes["4xx"] ?? 0),
+});
 
 function topOf([name, { requests, causes }]: readonly [string, TopCounts]): Top {
   const found = Object.entries(causes).sort(([, a], [, b]) => b - a);

@@ -60,9 +60,10 @@ const top = (command: Command, terminal: Terminal): Promise<void> =>
     const shown = firstOf(lists, rows);
     const json = command.getOptionValueSource("rows") === "cli" ? shown : lists;
     const errors = hour.kind === "answer" ? errorLines(hour.value, verbose ? rows : BRIEF.faults, terminal) : [];
+    const hosts = (lists.hosts ?? []).length > 1 ? hostLines(shown, terminal) : [];
     return done(
       json,
-      topText(shown, errors, verbose ? "all" : "brief", terminal),
+      topText(shown, [...errors, ...hosts], verbose ? "all" : "brief", terminal),
       shown.missing.length === 0 ? EXIT.done : EXIT.partial,
     );
   });
@@ -73,6 +74,7 @@ const firstOf = (tops: Lists, rows: number): Lists => ({
   missed: tops.missed.slice(0, rows),
   outdated: tops.outdated.slice(0, rows),
   refusedPurges: tops.refusedPurges?.slice(0, rows),
+  hosts: tops.hosts?.slice(0, rows),
   routes: tops.routes.slice(0, rows),
   tags: tops.tags.slice(0, rows),
   cookies: tops.cookies?.slice(0, rows),
@@ -100,8 +102,20 @@ function errorLines({ total, urls, fault }: TrafficAnswer, rows: number, termina
   ];
 }
 
+/** The busiest hosts, and an empty line. */
+function hostLines({ hosts = [] }: Lists, terminal: Terminal): string[] {
+  const rows = hosts.map(({ name, requests, hitRatio, clientErrors, errors }) => [
+    formatCount(requests),
+    formatShare(hitRatio),
+    formatCount(clientErrors),
+    formatCount(errors),
+    name,
+  ]);
+  return [drawTable([...["REQUESTS", "HITS", "4XX", "5XX"].map(right), "BUSIEST HOSTS"], rows, terminal), ""];
+}
+
 /** Formats what is requested most, and what misses the cache: a table for each list, and below them what to do. */
-function topText(tops: Lists, errors: readonly string[], extent: "brief" | "all", terminal: Terminal): string {
+function topText(tops: Lists, above: readonly string[], extent: "brief" | "all", terminal: Terminal): string {
   const { colours } = terminal;
   const { urls, refusedPurges = [], outdated, advice = [] } = tops;
   const isBrief = extent === "brief";
@@ -109,8 +123,8 @@ function topText(tops: Lists, errors: readonly string[], extent: "brief" | "all"
   const nameOf = ({ name }: Top): string => (isBrief ? shortened(name) : name);
   const countries = countryTable(tops.countries ?? [], terminal);
   if (urls.length === 0 && refusedPurges.length === 0) {
-    const none = errors.length > 0 ? "No cache or origin has answered a request" : "There have been no requests";
-    return [...errors, `${none} in the last minutes.`, ...countries, ...silence(tops, terminal)].join("\n");
+    const none = above.length > 0 ? "No cache or origin has answered a request" : "There have been no requests";
+    return [...above, `${none} in the last minutes.`, ...countries, ...silence(tops, terminal)].join("\n");
   }
   const table = (columns: readonly Column[], list: readonly Top[], rowOf: (top: Top) => string[]): string[] =>
     list.length === 0 ? [] : ["", drawTable(columns, list.map(rowOf), terminal)];
@@ -135,7 +149,7 @@ function topText(tops: Lists, errors: readonly string[], extent: "brief" | "all"
       ),
   );
   const tables = [
-    ...errors,
+    ...above,
     drawTable(
       [right("REQUESTS"), right("HITS"), "MOST REQUESTED URLS", "WHY THEY MISS"],
       urls.map((top) => [

@@ -30,6 +30,7 @@ export function cachingView({ answers: { top } }: PageState): readonly (JSX.Elem
   const without = missing.length > 0 ? `, without ${missing.join(", ")}, which did not answer` : "";
   return [
     urgent.length > 0 && panel("wrong-pages", WRONG_PAGES, adviceList(urgent)),
+    hostsPanel(top.value),
     list("Refused purges", "Request", refusedPurges, refusedPurges[0]?.causes[0]?.advice),
     list("Outdated responses", "URL", outdated, "Edges compare a small sample with the origin and with purges."),
     tried.length > 0 && panel("more-hits", MORE_HITS, adviceList(tried), "Each change was tried on recent misses."),
@@ -38,6 +39,25 @@ export function cachingView({ answers: { top } }: PageState): readonly (JSX.Elem
     ...cookiePanels(top.value),
     list("Routes", "Route", routes, "The lowest hit ratio first.", HIT_RATIO),
   ];
+}
+
+function hostsPanel({ hosts = [] }: TopLists): JSX.Element | false {
+  const content = table({
+    label: "Busiest hosts",
+    rows: hosts.slice(0, DASHBOARD_LIMITS.topRows),
+    keyOf: ({ name }) => name,
+    empty: "",
+    columns: [
+      { name: "Host", kind: "wide", cell: ({ name }) => <span class="id">{name}</span> },
+      { name: "Requests", kind: "number", cell: ({ requests }) => formatCount(requests) },
+      { name: "Hit ratio", kind: "number", cell: ({ hitRatio }) => formatRatio(hitRatio) },
+      { name: "4xx", kind: "number", cell: ({ clientErrors }) => formatCount(clientErrors) },
+      { name: "5xx", kind: "number", cell: ({ errors }) => formatCount(errors) },
+    ],
+  });
+  return (
+    hosts.length > 1 && panel("by-host", "Busiest hosts", content, "Estimates for the last ten to twenty minutes.")
+  );
 }
 
 function list(

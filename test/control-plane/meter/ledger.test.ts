@@ -228,6 +228,11 @@ test("a meter with full lists and the most series of any metric fits into one ro
     missed: names,
     tags: names,
     routes: names,
+    hosts: many(LIMITS.topNames, (index) => `${index}`.padEnd(TOP_NAME_CHARACTERS, "h"), {
+      requests: number,
+      before: number,
+      causes: { miss: number, "4xx": number, "5xx": number },
+    }),
     outdated: names,
     refused: names,
     ...ofCookies,

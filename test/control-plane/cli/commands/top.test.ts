@@ -42,6 +42,16 @@ it("shows what is requested most, why it misses, and what to do", async () => {
   expect(run.out).toContain("Without apac, which did not answer.");
 });
 
+it("lists the busiest hosts with their hits and errors, unless there is only one", async () => {
+  const host = { name: "a.example", requests: 120, hitRatio: 0.25, clientErrors: 3, errors: 7 };
+  const hosts = [host];
+  const address = await api.start(() => ({ status: 200, body: { ...TOPS, hosts } }));
+  const shown = async () => (await runCommand(register, ["top", "--rows", "1", "--api", address])).out;
+  expect(await shown()).not.toContain("HOSTS");
+  hosts.push({ ...host, name: "b.example" });
+  expect(await shown()).toMatch(/BUSIEST HOSTS\n +120 +25\.0 % +3 +7 +a\.example\n\n/);
+});
+
 it("prints the answer alone with --json, and says if there is nothing to show", async () => {
   const address = await api.start((_, count) => ({ status: 200, body: count === 1 ? TOPS : { ...TOPS, urls: [] } }));
   expect(JSON.parse((await runCommand(register, ["top", "--json", "--api", address])).out)).toEqual(TOPS);
