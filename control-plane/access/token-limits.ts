@@ -41,19 +41,27 @@ export function mayPurge(record: TokenLimits, scope: Scope): boolean {
 
 /**
  * Whether a token may see a purge: its URLs, its reason and its requester. A limited one sees only its own purges and
- * those within its limits, unless it has `read`.
+ * those within its limits.
  */
 export const maySee = (
   record: TokenRecord,
   { by, scopes }: { readonly by: string; readonly scopes: readonly Scope[] },
-) =>
-  !isLimited(record) ||
-  by === record.name ||
-  authorize(record, ["read"]).kind === "allowed" ||
-  scopes.every((scope) => mayPurge(record, scope));
+) => !isLimited(record) || by === record.name || scopes.every((scope) => mayPurge(record, scope));
 
 /** Whether a token may request this URL, and see what is stored and requested under it. */
 export const mayRead = (record: TokenRecord, url: string): boolean => mayPurge(record, { kind: "url", url });
+
+/**
+ * Whether a token may see the route and the origin of a URL. Purges fold escaped and repeated slashes, but routes do
+ * not: `/other/..%2Fown` has the route of `/other`. So the URL must lie within the limits in both readings.
+ */
+export const mayExplain = (record: TokenRecord, url: string): boolean =>
+  mayRead(record, url) && mayRead(record, url.replace(/%2F|%5C|(?<=[^:]\/)\//gi, "_"));
+
+/** The hosts of which a limited token may read all or some URLs. */
+export const readableHosts = ({ hosts = [], prefixes = [] }: TokenLimits): readonly string[] => [
+  ...new Set([...hosts, ...prefixes.flatMap(urlsMatchedBy).map(hostOf)]),
+];
 
 /** Whether a host, or `*.` and a name, is one of a token's hosts. */
 // A wildcard scope `*.a.example` lies within `*.example` like any name there, and never matches an exact host.

@@ -19,6 +19,8 @@ export interface ApiRoute {
   readonly summary: string;
   /** The scopes of which a token needs one. `public` routes need no token. */
   readonly access: readonly AccessScope[] | "public";
+  /** It shows or changes all sites at once, so a token that is limited to hosts, prefixes or tags is refused. */
+  readonly isForAllHosts?: true;
   readonly query?: z.ZodObject;
   /** The path's parameters, by name. */
   readonly parameters?: z.ZodObject;

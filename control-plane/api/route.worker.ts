@@ -8,6 +8,7 @@ import { readShape } from "../../config/runtime/read-shape.ts";
 import type { AccessScope } from "../../config/schema/control-access.ts";
 import { regionsOf } from "../../config/schema/places.ts";
 import { bearerToken, type TokenRecord } from "../access/access.ts";
+import { isLimited, limitsOf } from "../access/token-limits.ts";
 import type { RefusalSampler } from "../hub/audit/refusal-sampler.ts";
 import { type Admitting, admit } from "./access/admission.worker.ts";
 import type { PurgeQuota } from "./access/purge-quota.ts";
@@ -58,12 +59,17 @@ export function mount<R extends ApiRoute>(
   on.routes.push(route);
   const middleware = route.access === "public" ? [] : [admitting(on, route.access)];
   on.app.on([route.method], [route.path.replaceAll(/\{(\w+)\}/g, ":$1")], ...middleware, (context) => {
+    const token = context.get("token") ?? NOBODY;
+    if (route.isForAllHosts && isLimited(token)) {
+      const detail = `${route.path} is for all hosts, and the token ${token.name} is limited to ${limitsOf(token)}`;
+      return problemResponse(problem("host-not-allowed", detail));
+    }
     const query = readShape(route.query ?? z.unknown(), queryOf(context));
     if (!query.success) return invalidQuery(context, query.error);
     // Only regions have a closed list of path parameters.
     const isKnown = route.parameters === undefined || readShape(route.parameters, context.req.param()).success;
     if (!isKnown) return noSuchRegion(regionsOf(on.ports.config));
-    return handler({ context, token: context.get("token") ?? NOBODY, query: query.data as QueryOf<R> });
+    return handler({ context, token, query: query.data as QueryOf<R> });
   });
 }
 

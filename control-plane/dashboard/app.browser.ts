@@ -12,7 +12,7 @@ import { DASHBOARD_LIMITS } from "./limits.ts";
 import type { PageAnswer, PageProblem, ViewAnswers } from "./model.ts";
 import { bodyOf, listProblem } from "./purge-form.ts";
 import { urlFor } from "./site.ts";
-import { type Action, type PageState, reduce, SIGNED_OUT, sitesIn } from "./state.ts";
+import { type Action, isLimitedIn, type PageState, reduce, SIGNED_OUT, sitesIn } from "./state.ts";
 import { page } from "./view/page.browser.tsx";
 import { explain as explainProblem } from "./view/problem.browser.ts";
 import { addressOf, linkTo, VIEWS } from "./views.ts";
@@ -124,16 +124,20 @@ async function refresh(): Promise<void> {
 async function askAll(asked: ControlApi): Promise<void> {
   const [regions, stats, purges, answers] = await Promise.all([
     asked.ask("regions", "regions"),
-    asked.ask("stats", "stats"),
+    isLimitedIn(state) ? undefined : asked.ask("stats", "stats"),
     asked.ask("purges", `purges?limit=${DASHBOARD_LIMITS.dashboardPurges}`),
     askForView(asked),
   ]);
   // Signed out, or signed in with another token, while the requests were pending.
   if (asked !== api) return;
   const lost = (problem: PageProblem) => dispatch({ kind: "lost", at: epochMillis(Date.now()), problem });
-  const [found, sample, listed] = [valueIn(regions, lost), api && valueIn(stats, lost), api && valueIn(purges, lost)];
-  if (found && sample && listed) dispatch({ kind: "refreshed", list: found, sample, purges: listed.purges });
+  // The regions need the same scope, so a token that may read only those is limited.
+  const isLimited = stats === undefined || (stats.kind === "problem" && stats.problem.status === 403);
+  const found = valueIn(regions, lost);
+  const [sample, listed] = [isLimited ? undefined : api && valueIn(stats, lost), api && valueIn(purges, lost)];
   dispatch({ kind: "answered", answers });
+  if (found && listed && (sample || isLimited))
+    dispatch({ kind: "refreshed", list: found, sample, purges: listed.purges });
 }
 
 /** The traffic, and what only the open view shows. What was forbidden is not requested again. */

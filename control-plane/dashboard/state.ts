@@ -63,7 +63,7 @@ export interface PageState {
   readonly lostRegions: readonly LostRegion[];
   readonly expiringWebhooks?: RegionList["expiringWebhooks"];
   readonly cutLinks: readonly CutLink[];
-  readonly sample?: Sample;
+  readonly sample?: Sample | undefined;
   readonly purges?: readonly Purge[];
   readonly recent: Recent;
   /** Current traffic, derived from `recent`. */
@@ -114,7 +114,8 @@ export type Action =
   | {
       readonly kind: "refreshed";
       readonly list: RegionList;
-      readonly sample: Sample;
+      /** Undefined for a limited token. */
+      readonly sample: Sample | undefined;
       readonly purges: readonly Purge[];
     }
   | { readonly kind: "lost"; readonly at: EpochMillis; readonly problem: PageProblem }
@@ -237,18 +238,24 @@ function currentAlerts(state: PageState): readonly Alert[] {
 export const trafficIn = ({ answers: { traffic } }: PageState): SiteTraffic | undefined =>
   traffic?.kind === "value" ? traffic.value : undefined;
 
+/** Whether the token is limited to some sites, and so gets no figures of the whole deployment. */
+export const isLimitedIn = ({ regions, sample }: PageState): boolean => regions !== undefined && sample === undefined;
+
 /** Scheme and host of each site, the chosen or the main one first. */
 export const sitesIn = (state: PageState): readonly string[] =>
   [...new Set([state.choices.site, ...(trafficIn(state)?.sites ?? [])])].filter(Boolean);
 
 /** The cluster's time as of the last answer: ages are relative to it, so a wrong browser clock does no harm. */
-export const nowOf = (state: PageState): EpochMillis =>
-  state.sample ? instantOf(state.sample.at) : (0 as EpochMillis);
+export function nowOf(state: PageState): EpochMillis {
+  const at = state.sample?.at ?? trafficIn(state)?.limited?.at;
+  return at === undefined ? (0 as EpochMillis) : instantOf(at);
+}
 
 function refreshed(state: PageState, { list, sample, purges }: Extract<Action, { kind: "refreshed" }>): PageState {
   const { regions, lostRegions = [], cutLinks = [], expiringWebhooks } = list;
   const differ = regionsBehind(regions).length > 0;
-  const recent = addSample(state.recent, sample);
+  const recent = sample ? addSample(state.recent, sample) : [];
+  const now = nowOf({ ...state, sample });
   const next: PageState = {
     ...without(state, "hubsDifferSince"),
     connection: { kind: "current" },
@@ -260,9 +267,8 @@ function refreshed(state: PageState, { list, sample, purges }: Extract<Action, {
     purges,
     recent,
     rates: regionRates(recent),
-    ...(differ && { hubsDifferSince: state.hubsDifferSince ?? instantOf(sample.at) }),
+    ...(differ && { hubsDifferSince: state.hubsDifferSince ?? now }),
   };
-  const now = nowOf(next);
   const firstSeen = Object.fromEntries(currentAlerts(next).map(({ id }) => [id, state.firstSeen[id] ?? now]));
   return purges.reduce(withFormReceipt, { ...next, firstSeen });
 }

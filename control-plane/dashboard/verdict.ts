@@ -5,7 +5,7 @@ import type { EpochMillis } from "../../config/runtime/units.ts";
 import { formatPlural } from "../../config/runtime/wording.ts";
 import { failuresOf } from "../api/observe/site-fault.ts";
 import { healthOf, instantOf } from "./model.ts";
-import { type AlertNow, alertsIn, nowOf, type PageState, trafficIn } from "./state.ts";
+import { type AlertNow, alertsIn, isLimitedIn, nowOf, type PageState, trafficIn } from "./state.ts";
 
 const LATELY_MILLIS = 900_000;
 
@@ -40,7 +40,8 @@ export function verdictOf(state: PageState, silence: string): PageVerdict {
   const serving = servingOf(state);
   const [first, ...others] = alerts;
   if (first === undefined) {
-    const detail = `${serving}. No link is cut, all purges are applied and no origin is down.`;
+    const rest = isLimitedIn(state) ? "" : ", all purges are applied and no origin is down";
+    const detail = `${serving}. No link is cut${rest}.`;
     if (state.address.view === "network") return { tone: "good", sentence: serving, detail, others: [] };
     return { ...siteVerdictOf(state), detail, others: [] };
   }
@@ -58,6 +59,7 @@ export function verdictOf(state: PageState, silence: string): PageVerdict {
 function siteVerdictOf(state: PageState): Pick<PageVerdict, "tone" | "sentence"> {
   const traffic = trafficIn(state);
   if (traffic === undefined) return { tone: "unknown", sentence: "Your site's state is not known yet" };
+  if (traffic.limited) return { tone: "good", sentence: "No fault of your site is known" };
   const since = nowOf(state) - LATELY_MILLIS - 1_000 * traffic.spanSeconds;
   const hasServed = traffic.series.some((span) => instantOf(span.at) > since && span.requests > failuresOf(span));
   return { tone: "good", sentence: hasServed ? "Your site answers its visitors" : "Your site is waiting for visitors" };

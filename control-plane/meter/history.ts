@@ -6,6 +6,7 @@ import { type Countries, sumCountries } from "../../config/runtime/metrics/count
 import type { MeterPush, MeterSample } from "../../config/runtime/metrics/tally.ts";
 import { fittingPaths, mergeTops, PATH_LISTS, rankedPaths, type Tops } from "../../config/runtime/metrics/tops.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
+import { hostAllowed } from "../access/token-limits.ts";
 import { type SampleCounts, sumSamples } from "./summary.ts";
 
 export const MINUTE_MILLIS = 60_000;
@@ -72,6 +73,14 @@ export function quarterToStore(quarter: Quarter, regulars: Traffic["tops"]["path
 /** When the history no longer reaches a quarter. */
 export const endOfKeeping = ({ at }: Quarter): EpochMillis =>
   epochMillis(at + QUARTER_MILLIS + HISTORY_HOURS * HOUR_MILLIS);
+
+/** Only the URLs of `hosts`, if given. Apply it before `sumTraffic`, which keeps only the busiest URLs. */
+export function trafficOfHosts(traffic: Traffic, hosts: readonly string[] | undefined): Traffic {
+  if (hosts === undefined) return traffic;
+  const isOwn = (url: string): boolean => hostAllowed(hosts, url.split("/", 3)[2]?.replace(/:\d+$/, "") ?? "");
+  const own = (names: Tops["paths"] = {}) => Object.fromEntries(Object.entries(names).filter(([url]) => isOwn(url)));
+  return { samples: [], tops: { paths: own(traffic.tops.paths), failures: own(traffic.tops.failures) } };
+}
 
 /** The sum of quarters or of regions. Only the last hour keeps its minutes. */
 export function sumTraffic(parts: readonly Traffic[], now: EpochMillis): Traffic {

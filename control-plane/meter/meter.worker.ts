@@ -71,7 +71,8 @@ export class Meter extends NodeObject {
     if (request.method === "GET" && pathname === "/traffic") {
       const [hours, { quarter }] = [Number(searchParams.get("hours")), await this.#load()];
       await this.#ensureExpiry();
-      return Response.json(await this.#quarters.traffic(hours, quarter, epochMillis(Date.now())));
+      const hosts = searchParams.get("hosts")?.split(",");
+      return Response.json(await this.#quarters.traffic(hours, quarter, epochMillis(Date.now()), hosts));
     }
     if (pathname === "/tags") return this.#tags(request);
     if (request.method === "GET" && pathname === "/tops") return Response.json((await this.#load()).tops);

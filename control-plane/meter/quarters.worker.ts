@@ -1,6 +1,7 @@
 // Stores the finished quarters of a meter's history (history.ts), each under a key of its own. Their sums are kept until
 // the next quarter begins, so an open dashboard reads no rows.
 
+import { setLatest } from "../../config/runtime/set-latest.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import {
   endOfKeeping,
@@ -10,7 +11,11 @@ import {
   startOfHistory,
   sumTraffic,
   type Traffic,
+  trafficOfHosts,
 } from "./history.ts";
+
+/** Sums that are kept, each of up to 350 URLs: one for each period and set of hosts that a dashboard shows. */
+const KEPT_SUMS = 32;
 
 const PREFIX = "quarter ";
 /** Keys sort by time. */
@@ -18,8 +23,8 @@ const keyOf = (at: EpochMillis): string => PREFIX + new Date(at).toISOString();
 
 export class StoredQuarters {
   readonly #storage: DurableObjectStorage;
-  /** By the hours that they cover. */
-  readonly #sums = new Map<number, { readonly range: string; readonly traffic: Traffic }>();
+  /** By the hours and hosts that they cover. */
+  readonly #sums = new Map<string, { readonly range: string; readonly traffic: Traffic }>();
 
   constructor(storage: DurableObjectStorage) {
     this.#storage = storage;
@@ -51,18 +56,25 @@ export class StoredQuarters {
     await this.#storage.delete([...old.keys()]);
   }
 
-  /** The traffic of the last `hours`, with that of the ledger's own quarter. */
-  async traffic(hours: number, own: Quarter | undefined, now: EpochMillis): Promise<Traffic> {
+  /** The traffic of the last `hours`, with that of the ledger's own quarter. With `hosts`, only their URLs. */
+  async traffic(
+    hours: number,
+    own: Quarter | undefined,
+    now: EpochMillis,
+    hosts?: readonly string[],
+  ): Promise<Traffic> {
     const since = startOfHistory(now, hours);
     if (own === undefined || own.at < since) return sumTraffic([], now);
     // After a crash, the ledger's quarter may have a row too.
     const [start, end] = [keyOf(since), keyOf(own.at)];
-    let sum = this.#sums.get(hours);
+    const key = JSON.stringify([hours, hosts]);
+    let sum = this.#sums.get(key);
     if (sum?.range !== start + end) {
       const quarters = await this.#storage.list<Quarter>({ start, end });
-      sum = { range: start + end, traffic: sumTraffic([...quarters.values()], now) };
-      this.#sums.set(hours, sum);
+      const parts = [...quarters.values()].map((quarter) => trafficOfHosts(quarter, hosts));
+      sum = { range: start + end, traffic: sumTraffic(parts, now) };
     }
-    return sumTraffic([sum.traffic, own], now);
+    setLatest(this.#sums, key, sum, KEPT_SUMS);
+    return sumTraffic([sum.traffic, trafficOfHosts(own, hosts)], now);
   }
 }

@@ -249,6 +249,28 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     await shoot("hosts");
   });
 
+  it("shows the owner the busiest hosts, and a client only its own figures", async () => {
+    const visitClient = () => cdn.visit("/about", "DE", { headers: { host: "client.example" } });
+    await page.getByRole("link", { name: "Caching" }).click();
+    const row = page.getByRole("table", { name: "Busiest hosts" }).getByText("client.example");
+    // Hosts are counted from a sample, which is small just after the crawler.
+    let visits = 0;
+    const visitAndLook = async () => {
+      await visitClient();
+      visits += 1;
+      return row.count();
+    };
+    await expect.poll(visitAndLook, { interval: 500 }).toBe(1);
+    const { json } = await cdn.api("/v1/tokens", { name: "client", scopes: ["read"], hosts: ["client.example"] });
+    await page.goto(`${cdn.cluster.control}/#token=${(json as { secret: string }).secret}`);
+    const summary = page.getByRole("region", { name: "client.example" });
+    await summary.getByText(`the cache answered 0 of ${visits} requests. Errors: 0.`).waitFor();
+    await page.getByText("No fault of your site is known").waitFor();
+    expect(await names()).toEqual(["/about"]);
+    expect(await page.locator(".figures, .countries, .map").count()).toBe(0);
+    await shoot("client");
+  });
+
   it("is not green while the first page answers 404", async () => {
     isBroken = true;
     await cdn.api("/v1/purges", { everything: true, wait: "complete" });

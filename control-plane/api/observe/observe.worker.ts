@@ -9,7 +9,7 @@ import { mainCauseOf } from "../../../config/runtime/metrics/tops.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
-import { limitsOf, mayRead } from "../../access/token-limits.ts";
+import { limitsOf, mayExplain } from "../../access/token-limits.ts";
 import type { HubState, ReceiptPage } from "../../hub/commands.ts";
 import { hubMetrics, purgeMetrics, type ScrapedMetrics } from "../../meter/hub-metrics.ts";
 import { EXPOSITION_TYPE, expose, type RegionMetrics, zeroSeries } from "../../meter/prometheus.ts";
@@ -51,16 +51,19 @@ export function mountObservation(on: Mount): void {
   });
   mount(on, ROUTES.traffic, async ({ query, token }) => {
     const hours = Number(query.hours);
-    return jsonResponse(trafficSchema, trafficAnswer(await trafficFacts(ports, hours), token, hours, ports.now()));
+    return jsonResponse(
+      trafficSchema,
+      trafficAnswer(await trafficFacts(ports, token, hours), token, hours, ports.now()),
+    );
   });
   mount(on, ROUTES.top, async ({ token }) =>
     jsonResponse(topsSchema, topsAnswer(await advisedTops(ports, token), token)),
   );
   mount(on, ROUTES.explain, async ({ query, token }) => {
     const isLive = query.live === "true";
-    if (isLive && URL.canParse(query.url) && !mayRead(token, query.url)) {
-      return problemResponse(problem("host-not-allowed", `the token ${token.name} is limited to ${limitsOf(token)}`));
-    }
+    const isOutside = (url: string): boolean => URL.canParse(url) && !mayExplain(token, url);
+    const outside = problem("host-not-allowed", `the token ${token.name} is limited to ${limitsOf(token)}`);
+    if (isLive && isOutside(query.url)) return problemResponse(outside);
     const explained = await ports.explain({
       url: query.url,
       method: query.method,
@@ -69,6 +72,9 @@ export function mountObservation(on: Mount): void {
       content: query.content,
       fields: query.fields === undefined ? undefined : fieldsIn(query.fields),
     });
+    // The edge has resolved aliases, so its URL says whose site this is.
+    if (isOutside(explained.kind === "invalid" ? query.url : explained.explanation.url))
+      return problemResponse(outside);
     if (explained.kind === "invalid") {
       return problemResponse(problem("malformed-query", `${explained.parameter}: ${explained.detail}`));
     }

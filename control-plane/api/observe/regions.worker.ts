@@ -63,7 +63,8 @@ function drain(ports: ControlPorts, call: Call<unknown>, drained: boolean): Prom
     const command: DrainCommand = { v: 1, region, drained, ...requester };
     return { path: "/drain", command };
   };
-  return decide(ports, call, about, drained ? (all) => withoutRegions(ports, all) : undefined);
+  const namesRoutes = drained && !isLimited(call.token);
+  return decide(ports, call, about, namesRoutes ? (all) => withoutRegions(ports, all) : undefined);
 }
 
 /** The routes that a drain has left without a region. An unknown configuration costs only this warning. */

@@ -32,6 +32,8 @@ export interface SiteFacts {
 
 /** What is wrong, as a title without a full stop and as sentences. */
 export interface SiteFault {
+  /** Scheme and host. */
+  readonly site: string;
   readonly title: string;
   readonly detail: string;
 }
@@ -131,12 +133,12 @@ export function siteFaultOf(
     // A client can send any host. So an unknown one needs a route, and visitors at several URLs.
     if (worst !== undefined && (isOwn || (others.length > 0 && worst.cause !== "no-route"))) {
       const more = others.length > 0 ? ` In the last minutes, ${others.length + 1} URLs of this host have failed.` : "";
-      return { title: "Most requests fail", detail: answerOf(worst) + more };
+      return { site, title: "Most requests fail", detail: answerOf(worst) + more };
     }
     const first = isOwn ? failingFirstPage(rows) : undefined;
     // One request proves nothing about a host that has never worked, beside others that do.
     if (first !== undefined && (working.size === 0 || working.has(site) || errorsOf(first) >= REPEATED))
-      return { title: "The first page fails", detail: answerOf(first) };
+      return { site, title: "The first page fails", detail: answerOf(first) };
   }
   return undefined;
 }

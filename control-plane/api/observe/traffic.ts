@@ -1,6 +1,7 @@
 // The answer of `GET /v1/traffic`: the site's last hour or day, as totals, as a series, by URL and by country, with the
 // times of purges and versions. The figures are exact. The counts of a URL are exact on a site with a thousand of
-// them in use, and otherwise a little too low (config/runtime/metrics/tops.ts).
+// them in use, and otherwise a little too low (config/runtime/metrics/tops.ts). Meters keep no figures by host, so a
+// limited token gets only its URLs and their sums.
 
 import * as z from "zod";
 import { explainCause } from "../../../config/runtime/causes.ts";
@@ -11,13 +12,13 @@ import { pathStart } from "../../../config/runtime/spelling/normal-url.ts";
 import { type EpochMillis, epochMillis, instant } from "../../../config/runtime/units.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { TokenRecord } from "../../access/access.ts";
-import { mayRead } from "../../access/token-limits.ts";
+import { isLimited, mayRead } from "../../access/token-limits.ts";
 import type { ActivationSummary } from "../../hub/rollout/messages.ts";
 import { MINUTE_MILLIS, QUARTER_MILLIS, startOfHistory, type Traffic } from "../../meter/history.ts";
 import { addSample, emptySample, quantileOf, sumSamples } from "../../meter/summary.ts";
 import { EXAMPLES } from "../examples.ts";
 import { hitCountsSchema } from "../schemas.ts";
-import { failuresOf, siteFaultOf } from "./site-fault.ts";
+import { failuresOf, type SiteFault, siteFaultOf } from "./site-fault.ts";
 import { contentHitsOf } from "./stats.ts";
 
 /** Spans in the shortest series, so that the first request does not fill a chart. */
@@ -77,6 +78,10 @@ export const trafficSchema = z
     sites: z.array(z.string()).meta({
       description:
         "Scheme and host of each site, the most requested first. Without requests, those in the configuration",
+    }),
+    limited: z.strictObject({ at }).optional().meta({
+      description:
+        "Present for a limited token, with the time of the answer. `total` is then the sum of `urls`, in which every miss counts as an origin request. There are no series, marks or countries",
     }),
     since: at.meta({ description: "When the first span with traffic began, or else the time that was asked for" }),
     total: z.strictObject(figures),
@@ -146,10 +151,16 @@ export function trafficAnswer(facts: TrafficFacts, token: TokenRecord, hours: nu
   const sites = requested.length > 0 ? requested : [...configured];
   const total = figuresOf(samples.reduce(addSample, emptySample(from)));
   const paths = Object.entries(tops.paths ?? {}).filter(([url]) => isReadable(url));
-  const servedPerListed = Math.max(1, servedIn([total]) / Math.max(1, servedIn(listed)));
+  const servedPerListed = isLimited(token) ? 1 : Math.max(1, servedIn([total]) / Math.max(1, servedIn(listed)));
   const fault = siteFaultOf({ paths, configured: facts.sites, servedPerListed }, now);
+  const own = { sites, urls, ...(fault && { fault: faultAmong(sites, fault) }), missing: [...facts.missing] };
+  if (isLimited(token)) {
+    const noHistory = { spanSeconds: QUARTER_MILLIS / 1000, series: [], purges: [], versions: [] };
+    const since = instant(startOfHistory(now, hours));
+    return { ...own, limited: { at: instant(now) }, since, total: sumOfUrls(urls), ...noHistory };
+  }
   return {
-    sites,
+    ...own,
     since: instant(firstRequestsOf(facts.traffic)?.at ?? startOfHistory(now, hours)),
     total,
     spanSeconds: spanMillis / 1000,
@@ -161,10 +172,30 @@ export function trafficAnswer(facts: TrafficFacts, token: TokenRecord, hours: nu
     versions: facts.activations
       .filter((one) => one.at >= from)
       .map((one) => ({ at: instant(one.at), version: one.version })),
-    urls,
     countries: countriesOf(facts),
-    ...(fault && { fault }),
-    missing: [...facts.missing],
+  };
+}
+
+/** Beside other sites, the title names the one that fails. */
+const faultAmong = (sites: readonly string[], { site, title, detail }: SiteFault) => ({
+  title: sites.some((other) => other !== site) ? `${title} on ${site.replace(/^.*\/\//, "")}` : title,
+  detail,
+});
+
+function sumOfUrls(urls: readonly UrlTraffic[]): TrafficAnswer["total"] {
+  const sum = (figure: "requests" | "hits" | "errors" | "clientErrors", content?: UrlTraffic["content"]): number =>
+    urls.reduce((all, row) => all + (content === undefined || row.content === content ? (row[figure] ?? 0) : 0), 0);
+  return {
+    requests: sum("requests"),
+    hits: sum("hits"),
+    errors: sum("errors"),
+    clientErrors: sum("clientErrors"),
+    pages: { requests: sum("requests", "page"), hits: sum("hits", "page") },
+    files: { requests: sum("requests", "file"), hits: sum("hits", "file") },
+    originRequests: sum("requests") - sum("hits"),
+    originErrors: sum("errors"),
+    medianMillis: null,
+    p99Millis: null,
   };
 }
 

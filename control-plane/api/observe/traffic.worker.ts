@@ -1,23 +1,26 @@
 // Gathers the facts for `GET /v1/traffic` from every meter and from one hub. Without a hub, only the marks are missing.
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
+import type { TokenRecord } from "../../access/access.ts";
+import { isLimited, readableHosts } from "../../access/token-limits.ts";
 import type { RolloutState } from "../../hub/rollout/messages.ts";
 import { sumTraffic, type Traffic } from "../../meter/history.ts";
 import { answersIn, askAll, askHubs } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { spansOf, type TrafficFacts } from "./traffic.ts";
 
-/** What the nodes know of the last `hours`. */
-export async function trafficFacts(ports: ControlPorts, hours: number): Promise<TrafficFacts> {
+/** What the nodes know of the last `hours`. For a limited token, meters list the URLs of its hosts. */
+export async function trafficFacts(ports: ControlPorts, token: TokenRecord, hours: number): Promise<TrafficFacts> {
+  const only = isLimited(token) ? `&hosts=${encodeURIComponent(readableHosts(token).join())}` : "";
   const [meters, rollout] = await Promise.all([
-    askAll<Traffic>(ports, ports.meter, { path: `/traffic?hours=${hours}` }),
-    askHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" }),
+    askAll<Traffic>(ports, ports.meter, { path: `/traffic?hours=${hours}${only}` }),
+    isLimited(token) ? undefined : askHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" }),
   ]);
   const { bodies, missing } = answersIn(meters);
   const traffic = sumTraffic(bodies, ports.now());
   const regions = meters.flatMap((meter) => (meter.kind === "answer" ? [{ ...meter.body, region: meter.region }] : []));
   const facts = { traffic, regions, missing, sites: configuredSites(ports) };
-  if (rollout.kind !== "answer") return { ...facts, purges: [], activations: [] };
+  if (rollout?.kind !== "answer") return { ...facts, purges: [], activations: [] };
   const { from, spanMillis } = spansOf(traffic, ports.now());
   const path = `/purge-times?from=${from}&spanMillis=${spanMillis}`;
   const purges = await askHubs<EpochMillis[]>(ports, rollout.region, { path });

@@ -129,9 +129,10 @@ function operation(route: ApiRoute, components: Components): object {
 
 const nameOf = ({ $ref }: JsonSchema): string => String($ref).replace(/^.*\//, "");
 
-function problemResponses({ access, problems, query }: ApiRoute): Record<string, RouteAnswer> {
+function problemResponses({ access, isForAllHosts, problems, query }: ApiRoute): Record<string, RouteAnswer> {
   const codes: ProblemCode[] = [...problems, "internal"];
   if (access !== "public") codes.push(...OF_TOKENS);
+  if (isForAllHosts) codes.push("host-not-allowed");
   if (query !== undefined) codes.push("malformed-query");
   const byStatus = Map.groupBy(new Set(codes), (code) => PROBLEMS[code].status);
   return Object.fromEntries(

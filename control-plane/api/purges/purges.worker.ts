@@ -2,12 +2,14 @@
 // signs a hub's receipts, and a purge that no hub accepted is a 503, never a receipt. A dry run queries every region and
 // purges nothing.
 
+import { LIMITS } from "../../../config/limits.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import type { TokenRecord } from "../../access/access.ts";
-import { maySee } from "../../access/token-limits.ts";
+import { isLimited, maySee } from "../../access/token-limits.ts";
 import type { Receipt, ReceiptPage, Refusal } from "../../hub/commands.ts";
+import { formatCursor } from "../../hub/receipts/purge-list.ts";
 import { parseDot } from "../../purge/vector.ts";
 import type { DryRunRequest, DryRunResponse } from "../../purge/wire.ts";
 import { noteStart } from "../access/audit.worker.ts";
@@ -36,16 +38,15 @@ export function mountPurges(on: Mount): void {
     return problemResponse(problem("malformed-query", "via: not a region of this deployment"));
   });
   mount(on, ROUTES.purges, async ({ query, token }) => {
-    const search = new URLSearchParams({ limit: query.limit });
+    // Other sites' purges would fill a short page.
+    const search = new URLSearchParams({ limit: isLimited(token) ? `${LIMITS.receiptsPage}` : query.limit });
     if (query.cursor !== undefined) search.set("cursor", query.cursor);
     if (query.state !== undefined) search.set("state", query.state);
     const answer = await askHubs<ReceiptPage>(ports, ports.ownRegion, { path: `/purges?${search}` });
     if (answer.kind !== "answer") return problemResponse(problemOf(answer));
-    const { purges, cursor } = answer.body;
+    const { purges, cursor } = visiblePage(answer.body, token, Number(query.limit));
     return jsonResponse(receiptPageSchema, {
-      purges: await Promise.all(
-        purges.filter((receipt) => maySee(token, receipt)).map((receipt) => ports.signer.sign(receiptAnswer(receipt))),
-      ),
+      purges: await Promise.all(purges.map((receipt) => ports.signer.sign(receiptAnswer(receipt)))),
       cursor,
     });
   });
@@ -56,6 +57,15 @@ export function mountPurges(on: Mount): void {
   });
   mount(on, ROUTES.refill, (call) => refillEarlier(on, call));
   mount(on, ROUTES.keys, async () => jsonResponse(keySetSchema, await ports.signer.keys()));
+}
+
+/** The first `limit` receipts that a token may see, with the cursor for those after them. */
+function visiblePage(page: ReceiptPage, token: TokenRecord, limit: number): ReceiptPage {
+  const purges = page.purges.filter((receipt) => maySee(token, receipt));
+  const last = purges.length > limit ? purges[limit - 1] : undefined;
+  const dot = last && parseDot(last.id);
+  if (last === undefined || dot === undefined) return { ...page, purges };
+  return { purges: purges.slice(0, limit), cursor: formatCursor({ at: last.acceptedAt, dot }) };
 }
 
 async function purge(on: Mount, call: Call<unknown>, via: RegionId | undefined): Promise<Response> {

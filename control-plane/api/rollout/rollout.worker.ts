@@ -21,7 +21,6 @@ import {
   withSettings,
 } from "../../../config/version/settings.ts";
 import type { TokenRecord } from "../../access/access.ts";
-import { isLimited, limitsOf } from "../../access/token-limits.ts";
 import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
 import type { EndTrialCommand, RolloutState, VersionCommand } from "../../hub/rollout/messages.ts";
 import { requesterOf } from "../access/request-facts.worker.ts";
@@ -84,21 +83,7 @@ async function stateAnswer(ports: ControlPorts, status = 200, written?: VersionI
   return jsonResponse(configStateSchema, { ...state, fixedSettings: fixed, ...(written && { written }) }, status);
 }
 
-/**
- * Why a token may not change the configuration. A route or an origin can take over every host, so a limited token may
- * change none.
- */
-const refusalOf = (token: TokenRecord): ApiProblem | undefined =>
-  isLimited(token)
-    ? problem(
-        "host-not-allowed",
-        `the configuration is for all hosts, and ${token.name} is limited to ${limitsOf(token)}`,
-      )
-    : undefined;
-
-async function applyVersion(ports: ControlPorts, { context, token }: Call<unknown>): Promise<Response> {
-  const refusal = refusalOf(token);
-  if (refusal !== undefined) return problemResponse(refusal);
+async function applyVersion(ports: ControlPorts, { context }: Call<unknown>): Promise<Response> {
   const body = await readAs(versionBodySchema, context.req.raw, API_SETTINGS_BODY_BYTES);
   if (body.kind === "problem") return problemResponse(body.problem);
   const { comment, canary, trialSeconds } = body.value;
@@ -126,8 +111,6 @@ const settingsAfter = ({ settings }: VersionText, sent: { readonly actions?: unk
   settingsText({ ...sent, actions: sent.actions ?? JSON.parse(settings).actions } as ConfigInput);
 
 async function rollback(ports: ControlPorts, { context, token }: Call<unknown>): Promise<Response> {
-  const refusal = refusalOf(token);
-  if (refusal !== undefined) return problemResponse(refusal);
   const body = await readAs(rollbackBodySchema, context.req.raw);
   if (body.kind === "problem") return problemResponse(body.problem);
   let state = await askHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" });

@@ -83,7 +83,7 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
   const fields = header.join("\n") || undefined;
   const query = { url: siteUrl(url, client.api, terminal.folder), method, from, fields, content };
   let answer = await client.ask(ROUTES.explain, { query: { ...query, live: isLive ? "true" : undefined } });
-  // A limited token may see the route of any URL, but not what is stored for it.
+  // A limited token may see the route of its host's alias, but not what is stored for it.
   const isForbidden =
     answer.kind === "failed" && "problem" in answer.failure && answer.failure.problem.code === "host-not-allowed";
   if (isForbidden && !options.live) answer = await client.ask(ROUTES.explain, { query });

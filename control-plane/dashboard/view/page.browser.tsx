@@ -4,7 +4,7 @@
 
 import type { JSX } from "preact";
 import type { PageControls } from "../controls.ts";
-import { type PageState, trafficIn } from "../state.ts";
+import { isLimitedIn, type PageState, trafficIn } from "../state.ts";
 import { accessView } from "./access.browser.tsx";
 import { cachingView } from "./caching.browser.tsx";
 import { submitted } from "./fields.browser.tsx";
@@ -48,6 +48,7 @@ export function page(state: PageState, controls: PageControls): JSX.Element | nu
 function view(state: PageState, controls: PageControls): readonly (JSX.Element | false)[] {
   switch (state.address.view) {
     case "site":
+      if (isLimitedIn(state)) return [urlsPanel(state, controls)];
       return [
         urlsPanel(state, controls),
         figuresPanel(trafficIn(state)),
@@ -61,6 +62,7 @@ function view(state: PageState, controls: PageControls): readonly (JSX.Element |
     case "purges":
       return [purgeFormPanel(state, controls), purgeListPanel(state)];
     case "network":
+      if (isLimitedIn(state)) return [regionsPanel(state, controls)];
       return [mapPanel(state), originsPanel(state), versionsPanel(state), regionsPanel(state, controls)];
     case "access":
       return accessView(state);

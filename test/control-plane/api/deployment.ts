@@ -28,7 +28,7 @@ import type {
   ShardsCommand,
 } from "../../../control-plane/hub/commands.ts";
 import type { RingState } from "../../../control-plane/hub/region-ring.ts";
-import { sumTraffic } from "../../../control-plane/meter/history.ts";
+import { sumTraffic, trafficOfHosts } from "../../../control-plane/meter/history.ts";
 import { MeterLedger } from "../../../control-plane/meter/ledger.ts";
 import { TailBuffer } from "../../../control-plane/meter/tail-buffer.ts";
 import { canonicalUrls } from "../../../edge/request/cache-key.ts";
@@ -173,7 +173,7 @@ export class FakeMeter implements Node {
 
   async fetch(url: string, init: RequestInit = {}): Promise<Response> {
     if (!this.reachable) throw new TypeError("connect ECONNREFUSED 10.1.2.3:8801");
-    const { pathname } = new URL(url);
+    const { pathname, searchParams } = new URL(url);
     const facts = answerFacts(pathname, this.#world);
     if (facts !== undefined) return facts;
     if (pathname === "/trace")
@@ -184,7 +184,11 @@ export class FakeMeter implements Node {
       return Response.json({ v: 1 });
     }
     if (pathname === "/popular") return Response.json(this.ledger.popular(this.#world.time));
-    if (pathname === "/traffic") return Response.json(sumTraffic([this.ledger.quarter ?? []].flat(), this.#world.time));
+    if (pathname === "/traffic") {
+      const hosts = searchParams.get("hosts")?.split(",");
+      const parts = this.ledger.quarter ? [trafficOfHosts(this.ledger.quarter, hosts)] : [];
+      return Response.json(sumTraffic(parts, this.#world.time));
+    }
     if (pathname === "/tops") return Response.json(this.ledger.tops);
     if (pathname === "/totals") return Response.json(this.ledger.totals(this.#world.time));
     if (pathname === "/tail") return Response.json(this.tail.read(JSON.parse(init.body as string), this.#world.time));

@@ -55,11 +55,11 @@ test("a token limited to hosts sees its own purges and those of its hosts, and n
   }
 });
 
-test("a token with the scope read sees all purges, even if it is limited to hosts", () => {
+test("no scope lets a limited token see purges beyond its limits", () => {
   const record: TokenRecord = { name: "t", sha256: "", scopes: ["purge", "read"], hosts: ["shop.example"] };
   const purge = { by: "other", scopes: [{ kind: "everything" } as const] };
-  expect(maySee(record, purge)).toBe(true);
-  expect(maySee({ ...record, scopes: ["admin"] }, purge)).toBe(true);
+  expect(maySee(record, purge)).toBe(false);
+  expect(maySee({ ...record, scopes: ["admin"] }, purge)).toBe(false);
   expect(maySee({ ...record, scopes: ["purge", "prefetch"] }, purge)).toBe(false);
 });
 

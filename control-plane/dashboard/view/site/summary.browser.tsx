@@ -30,8 +30,16 @@ export function summaryPanel(state: PageState, { choose }: PageControls): JSX.El
 }
 
 function savings(traffic: SiteTraffic, state: PageState): JSX.Element {
-  const { requests, hits, originRequests, pages, files } = traffic.total;
+  const { requests, hits, errors, clientErrors = 0, originRequests, pages, files } = traffic.total;
   const since = `${traffic.missing.length > 0 ? `Without ${traffic.missing.join(", ")}, and since` : "Since"} ${formatMoment(instantOf(traffic.since), nowOf(state))}`;
+  if (traffic.limited) {
+    return (
+      <>
+        <p>{`${since}, the cache answered ${formatCount(hits)} of ${formatCount(requests)} requests. Errors: ${formatCount(errors + clientErrors)}.`}</p>
+        <p class="note">These are the sums of the URLs below. Rarely requested URLs may be missing.</p>
+      </>
+    );
+  }
   if (requests === 0) return <p>{`${since}, there were no requests. A new one appears within half a minute.`}</p>;
   return (
     <>
