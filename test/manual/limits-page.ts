@@ -387,6 +387,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       "The others are counted as omitted.",
     ],
     ["Path and query in `meridian tail`", characters(LIMITS.tailPathCharacters), "The rest is cut off."],
+    ["Hosts that a region counts for `meridian top`", count(LIMITS.topNames), "A new one replaces the rarest."],
     ["Names in each list of `meridian top`", count(SHOWN_TOPS), "The others are not shown."],
     [
       "URLs that the dashboard counts in a region",
