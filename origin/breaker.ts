@@ -95,7 +95,7 @@ export const isFailureStatus = (status: number): boolean => status >= 502 && sta
  */
 export const isFailedCheck = (status: number): boolean => status >= 500;
 
-/** The circuit breaker of one origin. */
+/** The circuit breaker of one origin, or of one of its hosts (host-breakers.ts). */
 export class Breaker {
   readonly #limits: BreakerLimits;
   #state: BreakerState = { kind: "closed", run: NO_RUN };
@@ -175,6 +175,13 @@ export class Breaker {
       case "open":
         throw new Error("an open breaker cannot have given an approval");
     }
+  }
+
+  /** Closes it, because a request that needed no approval was answered. */
+  close(): "closed" | "unchanged" {
+    if (this.#state.kind === "closed") return "unchanged";
+    this.#become({ kind: "closed", run: NO_RUN });
+    return "closed";
   }
 
   #longer(run: Run, now: EpochMillis, part: string | undefined): Run {

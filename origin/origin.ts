@@ -1,6 +1,6 @@
 // One request to an origin: breaker, a slot at the gate, sending, header within the timeout, at most one retry. It
 // decides which responses count as failures. It never reads a body, caches or follows a redirect. Invariants: a slot is
-// always released once, and an approval is always settled once. Each attempt, including the retry, consults the breaker;
+// always released once, and a permit is always settled once. Each attempt, including the retry, consults the breaker;
 // both share one timeout for the header. There is one client per origin and per isolate or object.
 // **Decided: only an origin that does not answer is refused requests.** A 502, 503 or 504 is the origin's own answer,
 // such as a maintenance page, and the next visitor may be one whom it serves. Such answers only make the site's other
@@ -14,17 +14,17 @@ import { Beginnings } from "./admission/beginnings.ts";
 import type { Connections } from "./admission/connections.ts";
 import type { SlotOutcome } from "./admission/slots.ts";
 import {
-  type Approval,
-  Breaker,
+  type Breaker,
   type BreakerResult,
   type Evidence,
   isFailedCheck,
   isFailureStatus,
-  type Open,
   partOf,
   type Readiness,
 } from "./breaker.ts";
 import { errorOfReply, FAILURES, type OriginError, originFailure } from "./failure.ts";
+import { HostBreakers } from "./host-breakers.ts";
+import type { Host } from "./host-table.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 import type {
   CancelSignal,
@@ -36,6 +36,7 @@ import type {
   OriginResponse,
 } from "./ports.ts";
 import { sendInTime } from "./send-in-time.ts";
+import { Standing } from "./standing.ts";
 
 /**
  * How long an answer proves that an origin works. Afterwards, a request that must not be repeated is preceded by a
@@ -81,22 +82,12 @@ export class OriginClient<Body, Socket = never> {
   readonly #admission: Admission;
   readonly #connections: Connections | undefined;
   /** Counts requests without an answer, and refuses further ones. */
-  readonly #breaker: Breaker;
-  /** Also counts error pages and failed checks. It refuses only checks, and decides the origin's `readiness`. */
-  readonly #standing: Breaker;
+  readonly #breakers: HostBreakers;
+  readonly #standing: Standing;
   readonly #budget: RetryBudget;
   readonly #beginnings: Beginnings<Body>;
-  /** When it last gave a usable answer; 0 if the latest request got none, even if that was its client's fault. */
-  #answeredAt = epochMillis(0);
   /** When it last answered a client's request, whatever happened afterwards. */
   #servedAt = epochMillis(0);
-  /** Whether the latest request with a result got a response, be it an error page. */
-  #isResponding = false;
-  /** Whether the latest check failed, and nothing has been answered since. */
-  #hasFailedCheck = false;
-  /** Checks under way. */
-  #checks = 0;
-  #latestCheck = Promise.resolve(true);
   /** Responses below the minimum rate that continue without a slot. */
   #dripping = 0;
 
@@ -109,31 +100,26 @@ export class OriginClient<Body, Socket = never> {
     this.#admission = new Admission(origin, ports);
     this.#beginnings = new Beginnings(ports);
     const breakerLimits = { failures: origin.breakerFailures, openFor: toMillis(seconds(origin.breakerOpenSeconds)) };
-    this.#breaker = new Breaker(breakerLimits);
-    this.#standing = new Breaker(breakerLimits);
+    this.#breakers = new HostBreakers(breakerLimits);
+    this.#standing = new Standing(breakerLimits, () => ports.now());
     this.#budget = new RetryBudget(origin.retryBudget);
   }
 
   /** The load of the origin's gate, its current limit, and the breaker's state. */
   get state(): OriginState {
-    return { ...this.#admission.load, breaker: this.#breaker.state };
+    return { ...this.#admission.load, breaker: this.#breakers.state };
   }
 
-  /**
-   * Whether it should get a request now, if the site has other origins. After a failed check, the origin is `due` until it has answered, and
-   * `resting` while the next check is under way, so that clients' requests cause one check at a time.
-   */
-  get readiness(): Readiness {
-    const both = [this.#breaker, this.#standing].map((breaker) => breaker.readiness(this.#ports.now()));
+  /** Whether it should get a request for this host now, if the site has other origins. */
+  readiness(clientHost?: Host): Readiness {
+    const both = [this.#breakers.readiness({ clientHost }, this.#ports.now()), this.#standing.readiness(clientHost)];
     if (both.includes("resting")) return "resting";
-    if (both.includes("due")) return "due";
-    if (!this.#hasFailedCheck) return "ready";
-    return this.#checks > 0 ? "resting" : "due";
+    return both.includes("due") ? "due" : this.#standing.readinessByChecks(clientHost);
   }
 
-  /** Whether a request would probably get a response now, be it an error page. */
-  get isResponding(): boolean {
-    return this.#isResponding;
+  /** Whether a request for this host would probably get a response now, be it an error page. */
+  isResponding(host?: Host): boolean {
+    return this.#standing.isResponding(host);
   }
 
   /**
@@ -142,31 +128,25 @@ export class OriginClient<Body, Socket = never> {
    */
   async isAlive(check: OriginCheck = { fields: [] }): Promise<boolean> {
     const now = this.#ports.now();
-    if (this.readiness === "ready" && now - this.#answeredAt < ALIVE_MILLIS) return true;
+    const host = check.clientHost;
+    if (this.readiness(host) === "ready" && now - this.#standing.answeredAt(host) < ALIVE_MILLIS) return true;
     // Requests that can wait for each other in a queue can also share a check. Those of a stateless Worker cannot.
-    if (this.#checks > 0 && this.#origin.maxQueued > 0) return this.#latestCheck;
-    if (this.#standing.refusal(now) !== undefined) return false;
-    this.#latestCheck = this.#check(check);
-    return this.#latestCheck;
+    const running = this.#standing.runningCheck(host);
+    if (running !== undefined && this.#origin.maxQueued > 0) return running;
+    return this.#standing.readiness(host) !== "resting" && this.#standing.check(host, () => this.#check(check));
   }
 
-  async #check(check: OriginCheck): Promise<boolean> {
-    const now = this.#ports.now();
+  async #check(check: OriginCheck): Promise<void> {
     const request = { ...check, method: "GET", path: this.#origin.checkPath, isCheck: true } as const;
     const allowed = Math.min(ORIGIN_LIMITS.checkMillis, this.#origin.headerTimeoutSeconds * 1000);
-    this.#checks += 1;
-    const result = await this.#attempt(request, now + allowed, 1);
-    this.#checks -= 1;
+    const result = await this.#attempt(request, this.#ports.now() + allowed, 1);
     if (result.kind === "answered") result.busy.cancel();
-    const isAlive = this.#answeredAt >= now;
-    this.#hasFailedCheck = !isAlive;
-    return isAlive;
   }
 
   /** Sends a request to the origin. Never rejects because of an origin, a network or a client. */
   async request(asked: OriginRequest<Body>): Promise<OriginOutcome<Socket>> {
     this.#ports.count("request");
-    const refusal = this.#breaker.refusal(this.#ports.now());
+    const refusal = this.#breakers.refusal(asked, this.#ports.now());
     if (refusal !== undefined) return this.#fail("breaker-open", refusal.retryIn);
     const begun = await this.#beginnings.begin(asked);
     if (begun.kind === "failed")
@@ -185,14 +165,15 @@ export class OriginClient<Body, Socket = never> {
 
   /** Sends a request that has a slot, or lends the slot to an edge if no connection is free. */
   async #sendInTurn(request: OriginRequest<Body>, turn: Turn): Promise<OriginOutcome<Socket>> {
-    const { signal, rank } = request;
+    const { signal, rank, clientHost: host } = request;
     const { urgency } = turn;
     let holder: Promise<unknown> | undefined;
-    const connection = await this.#connections?.take({ to: `origin ${this.name}`, urgency, rank, signal });
+    const connection = await this.#connections?.take({ to: `origin ${this.name}`, host, urgency, rank, signal });
     try {
       if (connection?.kind === "none-free") {
         // The breaker may have opened while the request waited.
-        if (this.#breaker.state !== "closed") return this.#fail("breaker-open", millis(1000));
+        if (this.#breakers.readiness(request, this.#ports.now()) !== "ready")
+          return this.#fail("breaker-open", millis(1000));
         const lent = urgency?.().lendsSlot ? this.#connections?.lent.lend(this.name) : undefined;
         // mutant: lent-slots-uncounted
         if (lent !== undefined) holder = lent.returned;
@@ -253,10 +234,10 @@ export class OriginClient<Body, Socket = never> {
   }
 
   async #attempt(request: OriginRequest<Body>, headerBy: number, attempt: 1 | 2): Promise<Attempt<Socket>> {
-    const approval = this.#breaker.ask(this.#ports.now());
-    if (approval.kind === "open") return { kind: "failed", error: "breaker-open", retryIn: approval.retryIn };
-    const standing = this.#standing.ask(this.#ports.now());
-    if (this.#breaker.state === "half-open") this.#ports.count("breaker-half-open");
+    const permit = this.#breakers.ask(request, this.#ports.now());
+    if (permit.kind === "open") return { kind: "failed", error: "breaker-open", retryIn: permit.retryIn };
+    const noteStanding = this.#standing.begin(request.clientHost);
+    if (permit.isProbe) this.#ports.count("breaker-half-open");
     if (attempt === 2) this.#ports.count("retry");
     let result: BreakerResult = "abandoned";
     let evidence: Evidence = "section";
@@ -289,30 +270,16 @@ export class OriginClient<Body, Socket = never> {
       return { kind: "answered", outcome, busy: { ended, resting, dripping, cancel } };
     } finally {
       const part = request.isCheck ? undefined : partOf(evidence, request.path);
-      this.#settle(approval, result, part);
-      this.#note(standing, result, { isErrorPage: status !== undefined && this.#isErrorPage(request, status), part });
+      const transition = permit.settle(result, this.#ports.now(), part);
+      if (transition !== "unchanged") this.#ports.count(`breaker-${transition}`);
+      if (result === "success") this.#servedAt = this.#ports.now();
+      noteStanding({ result, isErrorPage: status !== undefined && this.#isErrorPage(request, status), part });
     }
   }
 
   /** Whether a response speaks for asking other origins first. A status that never fails over is meant for clients. */
   #isErrorPage({ isCheck }: OriginRequest<Body>, status: number): boolean {
     return isCheck ? isFailedCheck(status) : isFailureStatus(status) && this.#origin.failoverStatuses.includes(status);
-  }
-
-  /** Records what an attempt has shown about the origin's standing among those of its site. */
-  #note(
-    standing: Approval | Open,
-    result: BreakerResult,
-    { isErrorPage, part }: { readonly isErrorPage: boolean; readonly part: string | undefined },
-  ): void {
-    const now = this.#ports.now();
-    const hasResponded = result === "success" || result === "checked";
-    const works = hasResponded && !isErrorPage;
-    if (result !== "abandoned") this.#isResponding = hasResponded;
-    if (result === "success") this.#servedAt = now;
-    this.#answeredAt = works ? now : epochMillis(0);
-    if (works) this.#hasFailedCheck = false;
-    if (standing.kind === "approval") this.#standing.settle(standing, isErrorPage ? "failure" : result, now, part);
   }
 
   /** What a failure says about the origin. Long polls time out together, and each may have a path of its own. */
@@ -337,11 +304,6 @@ export class OriginClient<Body, Socket = never> {
       void ended.then(forget, forget);
     });
     return Promise.race([ended, resting, drips].filter((until) => until !== undefined));
-  }
-
-  #settle(approval: Approval, result: BreakerResult, part: string | undefined): void {
-    const transition = this.#breaker.settle(approval, result, this.#ports.now(), part);
-    if (transition !== "unchanged") this.#ports.count(`breaker-${transition}`);
   }
 
   #fail(error: OriginError, retryIn?: Millis, bucketRegion?: string): OriginOutcome<Socket> {

@@ -61,7 +61,7 @@ export interface OriginRequest<Body> {
    * can be repeated, and is no upload.
    */
   readonly content?: { readonly method: string; readonly bytes: Uint8Array } | undefined;
-  /** The client's `Host`, for origins with `host: "client"`. */
+  /** The client's `Host`. Origins with `host: "client"` get it, and failures and load are counted by it. */
   readonly clientHost?: string | undefined;
   /** Cancels the request at any time. A fetch that the origin works on keeps its slot for a while (send-in-time.ts). */
   readonly signal?: CancelSignal | undefined;

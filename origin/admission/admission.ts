@@ -2,7 +2,7 @@
 //
 //   beginnings.ts    An upload's first bytes are read, so that a slow client holds nothing.
 //   gate.ts          It waits for one of `maxConcurrent` *slots*, by rank, and keeps that until its body has ended.
-//                    slots.ts adds promises and a timer.
+//                    slots.ts adds promises and a timer. host-loads.ts puts a slow or busy host last.
 //   places.ts        If the origin is behind, it also needs a *place* under the ceiling, until its header arrives.
 //                    ceiling.ts sets their number from answers.ts, own-time.ts and trial.ts. Long polls need none (long-polls.ts).
 //   connections.ts   It takes one of the object's connections, or else lends its slot to an edge (lent-slots.ts).
@@ -12,11 +12,13 @@
 
 import { type EpochMillis, type Millis, millis, seconds, toMillis } from "../../config/runtime/units.ts";
 import type { Origin } from "../../config/schema/schema.ts";
+import { HostTable } from "../host-table.ts";
 import { ORIGIN_LIMITS } from "../limits.ts";
 import type { OriginPorts, OriginRequest, Urgency } from "../ports.ts";
 import { Backlog } from "./backlog.ts";
 import { Ceiling, type EndWait, SILENCE_MILLIS } from "./ceiling.ts";
 import type { Rank, Share } from "./gate.ts";
+import { HostLoads } from "./host-loads.ts";
 import { LongPolls } from "./long-polls.ts";
 import { Places } from "./places.ts";
 import { type SlotOutcome, Slots } from "./slots.ts";
@@ -25,6 +27,8 @@ import { type SlotOutcome, Slots } from "./slots.ts";
 const QUEUE_STALLED_MILLIS = 10_000;
 /** The part of the slots that scouts and private requests leave to fills. A long poll may have a new URL each time. */
 const FILLS_RESERVE = 1 / 32;
+/** The part of the slots that slow or busy hosts leave to the others. */
+const HOSTS_RESERVE = 1 / 8;
 /** How often a fill that waits for a connection looks whether the origin is still busy. */
 const BUSY_LOOK_MILLIS = 500;
 /** Without a queue at the gate, it waits this many times as long as it would at the origin, whose pages may just differ. */
@@ -60,7 +64,9 @@ export class Admission {
   readonly #slots: Slots;
   readonly #ceiling = new Ceiling();
   readonly #places: Places;
-  readonly #backlog = new Backlog();
+  readonly #loads: HostLoads;
+  /** One host's slow pages show no queue for another's. */
+  readonly #backlogs = new HostTable(() => new Backlog());
   readonly #polls = new LongPolls();
   #cancelUpdate: (() => void) | undefined;
 
@@ -72,6 +78,7 @@ export class Admission {
     const timeoutFrom = timeout === undefined ? "progress" : "arrival";
     this.#slots = new Slots({ maxConcurrent, maxQueued, queueTimeout: this.queueTimeout, timeoutFrom }, clock);
     this.#places = new Places(this.#slots);
+    this.#loads = new HostLoads(this.#slots, clock.now);
   }
 
   /** The requests that hold a slot, those that wait for one, and the present limit. */
@@ -82,18 +89,25 @@ export class Admission {
 
   /** Waits for a slot. */
   async enter(request: Asked): Promise<Turn | Exclude<SlotOutcome, { kind: "admitted" }>> {
-    const { wants, path, signal } = request;
+    const { wants, path, signal, clientHost: host } = request;
     const { now } = this.#clock;
     const mayBePoll = wants === "data";
     const isPoll = mayBePoll && this.#polls.has(path);
     // Without a queue, a ceiling would refuse what it otherwise delays.
     const needsPlace = wants !== undefined && this.#origin.maxQueued > 0 && !isPoll;
-    const place = needsPlace ? this.#places.sharesOf(wants, path) : [];
+    const endLoad = this.#loads.add(host);
+    const isLight = needsPlace && wants !== "crawl" && this.#loads.isLight(host);
+    let place: Share[] = [];
+    if (needsPlace)
+      place = isLight ? this.#places.lightSharesOf(wants, path, host) : this.#places.sharesOf(wants, path);
     this.#update();
     const slot = this.#slots.take(signal, this.#rankOf(request), [...place, ...this.#sharesOf(request)]);
     this.#updateLater();
     const outcome = await slot;
-    if (outcome.kind !== "admitted") return outcome;
+    if (outcome.kind !== "admitted") {
+      endLoad();
+      return outcome;
+    }
     const admittedAt = now();
     const release = (): void => {
       if (mayBePoll) this.#polls.add(path);
@@ -107,10 +121,11 @@ export class Admission {
       urgency: isPage ? this.#patientWhileBusy(request) : request.urgency,
       sent: () => {
         if (needsPlace) endWait = this.#ceiling.begin({ at: now(), mayBePoll, release });
-        if (isPage) endPage = this.#backlog.begin(now(), this.#places.heldBy("page"));
+        if (isPage) endPage = this.#backlogs.of(host).begin(now(), this.#places.heldBy("page"));
       },
       answered: () => {
         endPage?.(now());
+        if (isLight) this.#places.addLightAnswer({ at: now(), took: now() - admittedAt });
         if (isPoll && now() - admittedAt < SILENCE_MILLIS) this.#polls.delete(path);
         endWait?.(mayBePoll && this.#polls.has(path) ? "abandoned" : "answered", now());
         outcome.release(place);
@@ -120,6 +135,7 @@ export class Admission {
       mayBeHeld: () => isPoll || (mayBePoll && !this.#ceiling.explains(now() - admittedAt, now())),
       leave: () => {
         endWait?.("abandoned", now());
+        endLoad();
         outcome.leave();
         this.#update();
       },
@@ -130,7 +146,7 @@ export class Admission {
    * No page, client, or group of uploads or crawlers can take all slots: a quarter of the slots and of the queue always
    * remains for others. That is impossible for an origin with a single slot.
    */
-  #sharesOf({ path, client, body, urgency, wants }: Asked): Share[] {
+  #sharesOf({ path, clientHost = "", client, body, urgency, wants }: Asked): Share[] {
     const { maxConcurrent, maxQueued } = this.#origin;
     if (maxConcurrent === 1) return [];
     const [most, mostWaiting] = [maxConcurrent, maxQueued].map((all) =>
@@ -138,24 +154,30 @@ export class Admission {
     ) as [number, number];
     // A crawler of /search must leave that page's share to visitors.
     const names = [
-      wants === "crawl" ? "crawlers" : `page ${path.split("?", 1)[0]}`,
+      wants === "crawl" ? "crawlers" : `page ${clientHost}${path.split("?", 1)[0]}`,
       ...(client === undefined ? [] : [`client ${client}`]),
     ];
     if (body !== undefined && body !== null) names.push("uploads");
-    const shares = names.map((name) => ({ name, most, mostWaiting }));
+    const reserve = {
+      most: maxConcurrent,
+      reserved: Math.round(maxConcurrent * HOSTS_RESERVE),
+      taken: () => this.#slots.running,
+    };
+    const shares = [...names.map((name) => ({ name, most, mostWaiting })), this.#loads.shareOf(clientHost, reserve)];
     if (urgency?.().priority !== "low") return shares;
     const reserved = Math.floor(maxConcurrent * FILLS_RESERVE);
     return [...shares, { name: "low priority", most: maxConcurrent - reserved, mostWaiting: Number.POSITIVE_INFINITY }];
   }
 
-  #rankOf({ rank = 0, wants, urgency }: Asked): Rank {
+  #rankOf({ rank = 0, wants, urgency, clientHost }: Asked): Rank {
     const { now } = this.#clock;
     const impatientAt = now() + IMPATIENT_MILLIS;
     // mutant: pages-in-order, with rank
     return () => {
       const { visitors = 1, priority }: Partial<Urgency> = urgency?.() ?? {};
       const added = (priority === "low" ? RANKS.unstored : 0) + (wants === "crawl" ? RANKS.crawl : 0);
-      return rank + added + visitors - (visitors > 0 && now() >= impatientAt ? 1 : 0);
+      const ofHost = rank < 0 || wants === "crawl" ? 0 : this.#loads.rankOf(clientHost);
+      return ofHost + rank + added + visitors - (visitors > 0 && now() >= impatientAt ? 1 : 0);
     };
   }
 
@@ -163,13 +185,13 @@ export class Admission {
    * A page's fill waits for a connection while the origin is busy. An edge would get the answer no sooner, and could not
    * store it. But a shard's few connections must not throttle an origin that keeps up.
    */
-  #patientWhileBusy({ urgency }: Asked): Asked["urgency"] {
+  #patientWhileBusy({ urgency, clientHost }: Asked): Asked["urgency"] {
     if (urgency === undefined) return undefined;
     const admittedAt = this.#clock.now();
     return (): Urgency => {
       const own = urgency();
-      if (own.priority === "low" || own.patience === undefined) return own;
-      const backlog = this.#backlog.at(this.#clock.now());
+      if (own.priority === "low" || own.patience === undefined || this.#loads.isLight(clientHost)) return own;
+      const backlog = this.#backlogs.of(clientHost).at(this.#clock.now());
       const waited = this.#clock.now() - admittedAt;
       const needsEdges = backlog === 0 && this.load.limit > ORIGIN_LIMITS.platformConnections;
       // mutant: busy-fills-handed-over

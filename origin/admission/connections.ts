@@ -3,13 +3,16 @@
 // objects included. If they do, the renewal of a lease would queue behind slow origins. **Decided: the limit is
 // assumed.** Only slow requests to an origin could disprove it, and a wrong guess stalls every visitor of the shard.
 // Invariants: a connection is left for the hub; no origin, and not all shields together, take all the others; and each
-// priority leaves a connection to the next higher one.
+// priority leaves a connection to the next higher one. Of several hosts, only one without a connection gets the last.
 
 import { LIMITS } from "../../config/limits.ts";
+import { remembered } from "../../config/runtime/memoized.ts";
 import { millis } from "../../config/runtime/units.ts";
+import type { Host } from "../host-table.ts";
 import { ORIGIN_LIMITS } from "../limits.ts";
 import type { CancelSignal, Connect, OriginPorts, Urgency } from "../ports.ts";
 import type { Share } from "./gate.ts";
+import { HostLoads } from "./host-loads.ts";
 import { LentSlots } from "./lent-slots.ts";
 import { type Place, type SlotOutcome, Slots } from "./slots.ts";
 
@@ -22,6 +25,7 @@ type Leave = () => void;
 /** A request that needs a connection: to which origin or tier. */
 interface ConnectionWanted {
   readonly to: string;
+  readonly host?: Host;
   readonly urgency?: (() => Urgency) | undefined;
   readonly rank: number | undefined;
   readonly signal: CancelSignal | undefined;
@@ -40,13 +44,13 @@ type ConnectionOutcome = Connection | Exclude<SlotOutcome, { kind: "admitted" }>
 const NORMAL = (): Urgency => ({ priority: "normal" });
 
 /** Of six connections, one origin gets two for low priority, three for normal, and four for high. */
-function sharesOf(to: string, { priority }: Urgency): Share[] {
+function sharesOf(to: string, priority: Urgency["priority"]): [all: Share, ...Share[]] {
   const leaving = (left: number, name: string): Share => ({
     name,
     most: ORIGIN_LIMITS.platformConnections - left,
     mostWaiting: CONNECTION_QUEUE,
   });
-  const shares = [leaving(2, to)];
+  const shares: [Share, ...Share[]] = [leaving(2, to)];
   // mutant: no-connection-reserved
   if (priority !== "high") shares.push(leaving(2, "below high"), leaving(3, `below high to ${to}`));
   if (priority === "low") shares.push(leaving(4, "low"));
@@ -59,6 +63,8 @@ export class Connections {
   readonly lent: LentSlots;
   readonly #clock: Clock;
   readonly #slots: Slots;
+  /** By origin or tier, of which the configuration has few. */
+  readonly #loads = new Map<string, HostLoads>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -72,9 +78,11 @@ export class Connections {
   }
 
   /** Waits for a connection. */
-  async take({ to, urgency = NORMAL, rank = 0, signal }: ConnectionWanted): Promise<ConnectionOutcome> {
-    const queue = (present = urgency()): Place =>
-      this.#slots.queue(signal, rank + (present.visitors ?? 0), sharesOf(to, present));
+  async take(wanted: ConnectionWanted): Promise<ConnectionOutcome> {
+    const { to, host, urgency = NORMAL, signal } = wanted;
+    const loads = remembered(this.#loads, to, () => new HostLoads(this.#slots, this.#clock.now));
+    const queue = (present = urgency()): Place => this.#queue(wanted, present, loads);
+    const endLoad = loads.add(host);
     for (let waited = 0; ; ) {
       const present = urgency();
       const { patience } = present;
@@ -83,12 +91,36 @@ export class Connections {
       const stopTimer = isTimed ? this.#clock.after(millis(patience - waited), place.withdraw) : undefined;
       const outcome = await place.outcome;
       stopTimer?.();
-      if (outcome.kind === "admitted") return forCalls(outcome.leave, queue);
-      if (outcome.kind !== "cancelled" || signal?.aborted) return outcome;
+      if (outcome.kind === "admitted") {
+        const leave = (): void => {
+          endLoad();
+          outcome.leave();
+        };
+        return forCalls(leave, queue);
+      }
+      const isOutOfPatience = outcome.kind === "cancelled" && !signal?.aborted;
       waited = patience ?? 0;
       // Visitors who have come meanwhile may have made the request more urgent.
-      if ((urgency().patience ?? 0) <= waited) return { kind: "none-free" };
+      if (isOutOfPatience && (urgency().patience ?? 0) > waited) continue;
+      endLoad();
+      return isOutOfPatience ? { kind: "none-free" } : outcome;
     }
+  }
+
+  #queue(
+    { to, host, rank = 0, signal }: ConnectionWanted,
+    { priority, visitors = 0 }: Urgency,
+    loads: HostLoads,
+  ): Place {
+    // Slow hosts may hold all connections of normal priority, and nothing of the others would then be stored.
+    const shares = sharesOf(to, priority === "normal" && loads.lightness(host) > 1 ? "high" : priority);
+    const [all] = shares;
+    const ofHost = loads.shareOf(`${host} at ${to}`, {
+      most: all.most,
+      reserved: 1,
+      taken: () => this.#slots.held(all),
+    });
+    return this.#slots.queue(signal, rank + visitors + (rank > 0 ? loads.rankOf(host) : 0), [...shares, ofHost]);
   }
 }
 

@@ -2,7 +2,14 @@
 // an origin that suddenly takes ten seconds longer. It is simulated, reports and never judges.
 
 import { parseArgs } from "node:util";
-import { generate, isServedWell, recoveryOf } from "../origin/admission/generated-origins.ts";
+import {
+  generate,
+  generateNeighbours,
+  isServedWell,
+  recoveryOf,
+  sparesNeighbours,
+  withManyHosts,
+} from "../origin/admission/generated-origins.ts";
 import { quantile } from "./ratios.ts";
 
 const { values } = parseArgs({
@@ -11,13 +18,16 @@ const { values } = parseArgs({
 const seeds = Array.from({ length: Number(values.seeds) }, (_, index) => Number(values.from) + index);
 
 for (const server of ["healthy", "pool", "cores"]) {
-  for (const beside of [undefined, "polls"] as const) {
+  const situations = {
+    "": (seed: number) => isServedWell(generate(seed, server)),
+    " with long polls": (seed: number) => isServedWell(generate(seed, server, "polls")),
+    " with many hosts": (seed: number) => isServedWell(withManyHosts(generate(seed, server))),
+    " with slow or busy hosts": (seed: number) => sparesNeighbours(generateNeighbours(seed, server)),
+  };
+  for (const [name, holdsFor] of Object.entries(situations)) {
     const short: number[] = [];
-    for (const seed of seeds) if (!(await isServedWell(generate(seed, server, beside)))) short.push(seed);
-    console.log(
-      `${server}${beside ? " with long polls" : ""}: ${short.length} of ${seeds.length} fall short`,
-      ...short,
-    );
+    for (const seed of seeds) if (!(await holdsFor(seed))) short.push(seed);
+    console.log(`${server}${name}: ${short.length} of ${seeds.length} fall short`, ...short);
   }
 }
 for (const wants of ["page", "data"]) {

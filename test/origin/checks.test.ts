@@ -54,7 +54,7 @@ describe("a check of an origin", () => {
     const alive = client.isAlive(check);
     await world.settle();
     world.at(0).answer(answer(status, null).reply);
-    expect([await alive, client.readiness]).toEqual([works, works ? "ready" : "due"]);
+    expect([await alive, client.readiness()]).toEqual([works, works ? "ready" : "due"]);
   });
 
   test("fails after five seconds without an answer", async () => {
@@ -67,16 +67,16 @@ describe("a check of an origin", () => {
 
   test("that fails makes other origins come first until this one has answered", async () => {
     const { world, client } = setUp();
-    expect([await lostCheck(world, client, 0), client.readiness]).toEqual([false, "due"]);
+    expect([await lostCheck(world, client, 0), client.readiness()]).toEqual([false, "due"]);
     const again = client.isAlive(check);
     await world.settle();
-    expect(client.readiness).toBe("resting");
+    expect(client.readiness()).toBe("resting");
     world.at(1).answer(lost);
-    expect([await again, client.readiness]).toEqual([false, "due"]);
+    expect([await again, client.readiness()]).toEqual([false, "due"]);
     await start(world, client);
     world.at(2).answer(answer(200, null).reply);
     await world.settle();
-    expect(client.readiness).toBe("ready");
+    expect(client.readiness()).toBe("ready");
   });
 
   test("that fails is evidence against the whole origin, which no client's page can give", async () => {
@@ -86,15 +86,15 @@ describe("a check of an origin", () => {
       world.at(index).answer(lost);
       await world.settle();
     }
-    expect(client.readiness).toBe("ready");
+    expect(client.readiness()).toBe("ready");
     await lostCheck(world, client, 3);
-    expect(client.readiness).toBe("resting");
+    expect(client.readiness()).toBe("resting");
     await world.advance(5_000);
-    expect(client.readiness).toBe("due");
+    expect(client.readiness()).toBe("due");
     const alive = client.isAlive(check);
     await world.settle();
     world.at(4).answer(answer(200, null).reply);
-    expect([await alive, client.readiness]).toEqual([true, "ready"]);
+    expect([await alive, client.readiness()]).toEqual([true, "ready"]);
   });
 });
 
@@ -115,13 +115,13 @@ test("an origin whose home page works gets no more uploads once everything else 
     const alive = client.isAlive({ fields: [] });
     await world.settle();
     world.received.at(-1)?.answer(answer(200, null).reply);
-    if (!(await alive) || client.readiness !== "ready") break;
+    if (!(await alive) || client.readiness() !== "ready") break;
     await start(world, client, { ...get(path), method: "POST" });
     world.received.at(-1)?.answer(answer(503, null).reply);
     await world.settle();
     uploads += 1;
   }
-  expect([uploads, client.readiness]).toEqual([5, "resting"]);
+  expect([uploads, client.readiness()]).toEqual([5, "resting"]);
 });
 
 describe("an origin that does not answer, while another one could", () => {

@@ -269,9 +269,9 @@ describe("the breaker of an origin", () => {
         world.at(index).answer(answer(said, null).reply);
         await world.settle();
         expect(started.outcome).toMatchObject({ kind: "response", status: said });
-        expect([client.state.breaker, client.readiness]).toEqual(["closed", index < 3 ? "ready" : "resting"]);
+        expect([client.state.breaker, client.readiness()]).toEqual(["closed", index < 3 ? "ready" : "resting"]);
       }
-      expect(client.isResponding).toBe(true);
+      expect(client.isResponding()).toBe(true);
     },
   );
 
@@ -284,7 +284,7 @@ describe("the breaker of an origin", () => {
       await start(world, client, get(`/part-${index}`));
       world.at(index).answer(reply);
       await world.settle();
-      states.push([client.state.breaker, client.isResponding]);
+      states.push([client.state.breaker, client.isResponding()]);
     }
     expect(states.slice(1)).toEqual([
       ["closed", true],
@@ -299,7 +299,7 @@ describe("the breaker of an origin", () => {
     await start(world, client);
     world.at(0).answer(answer(503, null).reply);
     await world.settle();
-    expect(client.readiness).toBe("ready");
+    expect(client.readiness()).toBe("ready");
   });
 
   test.each([

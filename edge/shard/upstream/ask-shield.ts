@@ -119,7 +119,8 @@ export class ShieldAsker {
     if (connections === undefined) return this.#askShield(to, request);
     const { signal, context, urgency } = request;
     const until = now() + context.budgetMillis;
-    const connection = await connections.take({ to: "shields", rank: rankOf(request), urgency, signal });
+    const { host } = context.client;
+    const connection = await connections.take({ to: "shields", host, rank: rankOf(request), urgency, signal });
     if (connection.kind === "none-free")
       return { kind: "answer", answer: { ...NO_FREE_CONNECTION, handover: { region: to.region } }, unsent: true };
     if (connection.kind !== "admitted") return { kind: connection.kind === "queue-full" ? "overloaded" : "late" };

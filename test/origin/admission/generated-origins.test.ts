@@ -2,7 +2,16 @@
 // fall short. `npm run bench -- generated-origins` plays more seeds.
 
 import { expect, test } from "vitest";
-import { generate, heldBack, isServedWell, play, recoveryOf } from "./generated-origins.ts";
+import {
+  generate,
+  generateNeighbours,
+  heldBack,
+  isServedWell,
+  play,
+  recoveryOf,
+  sparesNeighbours,
+  withManyHosts,
+} from "./generated-origins.ts";
 
 test.each([
   ["healthy origins are not throttled", 40, "healthy", undefined],
@@ -16,6 +25,21 @@ test.each([
   for (let seed = 1; seed <= count; seed += 1)
     if (!(await isServedWell(generate(seed, server, beside)))) short.push(seed);
   expect(short.length, `the seeds ${short} fall short`).toBeLessThanOrEqual(Math.ceil(count / 20));
+});
+
+test.each([
+  ["slow hosts hold back no others", (seed) => sparesNeighbours(generateNeighbours(seed, "healthy"))],
+  [
+    "hosts that overload their origin hold back no others",
+    (seed) => sparesNeighbours(generateNeighbours(seed, "pool")),
+  ],
+  [
+    "healthy origins with many hosts are not throttled",
+    (seed) => isServedWell(withManyHosts(generate(seed, "healthy"))),
+  ],
+  ["small origins with many hosts answer checkouts", (seed) => isServedWell(withManyHosts(generate(seed, "pool")))],
+])("%s", async (_, holdsFor) => {
+  for (const seed of [1, 2, 3, 4]) expect(await holdsFor(seed), `seed ${seed}`).toBe(true);
 });
 
 const rush = (wants) => ({ wants, millis: 500, rate: 25, calm: { rate: 1 } });

@@ -52,6 +52,39 @@ export function generate(seed, server, beside?: "polls" | "files") {
   return { seed, server, workers, change, endpoints };
 }
 
+/** The same origin with its requests spread over 200 hosts, of which a few get most. */
+export function withManyHosts(origin) {
+  return { ...origin, endpoints: origin.endpoints.map((one) => ({ ...one, hosts: 200 })) };
+}
+
+/**
+ * An origin at which one to three hosts become very slow, if it is `healthy`, or else overload it. Its first endpoint
+ * stands for the other hosts, whose traffic stays as it was.
+ */
+export function generateNeighbours(seed, server) {
+  const chance = new Chance(seed);
+  const spread = (least, most) => least * (most / least) ** chance.number();
+  const [workers, count] = [Math.round(spread(4, 10)), chance.between(1, 3)];
+  const noisy = Array.from({ length: count }, (_, index) => {
+    const millis = server === "healthy" ? spread(8_000, 25_000) : spread(300, 1_200);
+    const rate = (server === "healthy" ? spread(4, 40) : (1_000 * workers * spread(2, 4)) / millis) / count;
+    return { site: `noisy-${index}`, millis, rate, calm: { millis: 300, rate: 0.5 } };
+  });
+  const others = {
+    hosts: chance.pick([1, 10, 200]),
+    millis: spread(30, 300),
+    rate: spread(0.5, server === "healthy" ? 10 : 2),
+  };
+  const wants = chance.pick(["page", "data"]);
+  return { seed, server, workers, endpoints: [others, ...noisy].map((one) => ({ ...one, wants, folder: "posts" })) };
+}
+
+/** Whether the other hosts are left alone, and the origin is still protected. */
+export async function sparesNeighbours(origin) {
+  const { waits, lateCheckouts } = await play(origin);
+  return heldBack(waits.filter(({ endpoint }) => endpoint === origin.endpoints[0])) <= 5 && lateCheckouts <= 10;
+}
+
 /** Returns a function that resolves when the server has done so many milliseconds of work. */
 function serverOf(time, { server, workers }) {
   let jobs = [];
@@ -81,10 +114,11 @@ export async function play(origin) {
   const [waits, checkouts] = [[], []];
 
   async function ask(endpoint, path, gate, factor) {
-    const { wants, millis, bodyMillis, takesNoWorker } = endpoint;
+    const { wants, millis, bodyMillis, takesNoWorker, site = "site", hosts } = endpoint;
+    const clientHost = `${site}-${hosts ? Math.floor(hosts ** chance.number()) : 1}.example`;
     const [at, gone] = [time.now, new AbortController()];
     const stay = time.at(LEAVES_MILLIS, () => gone.abort("left"));
-    const turn = await gate.enter({ path, wants, signal: gone.signal });
+    const turn = await gate.enter({ path, clientHost, wants, signal: gone.signal });
     stay();
     const waited = turn.kind === "admitted" ? time.now - at : LEAVES_MILLIS;
     if (at >= CHANGE_AT) waits.push({ endpoint, at: at - CHANGE_AT, waited });
@@ -100,7 +134,7 @@ export async function play(origin) {
     const gap = () => (-1_000 * Math.log(1 - chance.number())) / endpoint.rate;
     for (let at = from + gap(); at < to; at += gap()) {
       const [gate, factor] = [chance.pick(gates), 1 + (endpoint.spread ?? 0.4) * (2 * chance.number() - 1)];
-      time.at(at, () => ask(endpoint, `/${folder}/${at}`, gate, factor));
+      time.at(at, () => ask(endpoint, `/${endpoint.folder ?? folder}/${at}`, gate, factor));
     }
   }
 

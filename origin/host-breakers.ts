@@ -1,0 +1,116 @@
+// The circuit breakers of an origin: one for each host, and a common one that counts the results of all. A server may
+// lack one host's certificate, or close its connections. So an open common breaker refuses only as far as the failures
+// since the last answer reach (`OUTAGE`), and any host's answer closes it. It sends nothing and reads no clock.
+// Invariant: with one host, both breakers are always in the same state.
+
+import { type EpochMillis, millis } from "../config/runtime/units.ts";
+import { Breaker, type BreakerLimits, type BreakerResult, type Open, type Readiness } from "./breaker.ts";
+import { type Host, HostTable } from "./host-table.ts";
+import { ORIGIN_LIMITS } from "./limits.ts";
+import type { OriginRequest } from "./ports.ts";
+
+const OUTAGE = {
+  /** All hosts are refused once so many have stopped working: more names than one site has. */
+  lostHosts: 8,
+  /** Hosts that are not known to work are refused once so many have failed. */
+  failedHosts: 64,
+  /** If fewer clients have asked for those, only they are refused, because a scanner may have invented the names. */
+  clients: 4,
+} as const;
+/** A host probes for all only once in so many pauses. One that always fails could otherwise take every probe. */
+const PAUSES_BETWEEN_PROBES = 3;
+
+type Asker = Pick<OriginRequest<never>, "clientHost" | "client">;
+
+interface Row {
+  readonly breaker: Breaker;
+  /** Whether its latest result was an answer. */
+  isWorking: boolean;
+  mayProbeAt: number;
+}
+
+/** Permission for one request. Call `settle` once; it returns what became of the common breaker. */
+export interface Permit {
+  readonly kind: "permit";
+  readonly isProbe: boolean;
+  readonly settle: (result: BreakerResult, now: EpochMillis, part: string | undefined) => ReturnType<Breaker["settle"]>;
+}
+
+/** Who has met failures since the last answer. */
+interface Failures {
+  readonly hosts: Set<Host>;
+  readonly clients: Set<Asker["client"]>;
+  lostHosts: number;
+}
+
+export class HostBreakers {
+  readonly #limits: BreakerLimits;
+  readonly #common: Breaker;
+  readonly #hosts: HostTable<Row>;
+  #failures: Failures | undefined;
+
+  constructor(limits: BreakerLimits) {
+    this.#limits = limits;
+    this.#common = new Breaker(limits);
+    this.#hosts = new HostTable<Row>(() => ({ breaker: new Breaker(limits), isWorking: false, mayProbeAt: 0 }));
+  }
+
+  /** The state of the common breaker. */
+  get state(): Breaker["state"] {
+    return this.#common.state;
+  }
+
+  /** Whether a request would be refused at `now`. */
+  refusal(asker: Asker, now: EpochMillis): Open | undefined {
+    const row = this.#hosts.of(asker.clientHost);
+    const own = row.breaker.refusal(now);
+    if (own !== undefined || !this.#isInOutage(asker, row)) return own;
+    return this.#common.refusal(now) ?? (now < row.mayProbeAt ? { kind: "open", retryIn: millis(0) } : undefined);
+  }
+
+  /** What a request at `now` would meet. */
+  readiness(asker: Asker, now: EpochMillis): Readiness {
+    const row = this.#hosts.of(asker.clientHost);
+    if (!this.#isInOutage(asker, row)) return row.breaker.readiness(now);
+    return this.refusal(asker, now) === undefined ? "due" : "resting";
+  }
+
+  /** Requests permission to send one request now. */
+  ask(asker: Asker, now: EpochMillis): Permit | Open {
+    const row = this.#hosts.of(asker.clientHost);
+    const own = this.refusal(asker, now) ?? row.breaker.ask(now);
+    if (own.kind === "open") return own;
+    if (this.#isInOutage(asker, row)) row.mayProbeAt = now + PAUSES_BETWEEN_PROBES * this.#limits.openFor;
+    const common = this.#common.ask(now);
+    return {
+      kind: "permit",
+      isProbe: common.kind === "approval" && this.state === "half-open",
+      settle: (result, at, part) => {
+        const hasAnswered = result === "success" || result === "checked";
+        if (hasAnswered) this.#failures = undefined;
+        if (result === "failure") this.#addFailure(asker, row);
+        if (result !== "abandoned") row.isWorking = hasAnswered;
+        row.breaker.settle(own, result, at, part);
+        if (common.kind === "approval") return this.#common.settle(common, result, at, part);
+        return hasAnswered ? this.#common.close() : "unchanged";
+      },
+    };
+  }
+
+  /** Whether the common breaker decides about this request. */
+  #isInOutage({ clientHost, client }: Asker, { isWorking }: Row): boolean {
+    if (this.state === "closed" || this.#failures === undefined) return false;
+    const { hosts, clients, lostHosts } = this.#failures;
+    if (lostHosts >= OUTAGE.lostHosts) return true;
+    if (hosts.has(clientHost)) return hosts.size >= ORIGIN_LIMITS.severalHosts;
+    return !isWorking && hosts.size >= OUTAGE.failedHosts && (clients.size >= OUTAGE.clients || clients.has(client));
+  }
+
+  #addFailure({ clientHost, client }: Asker, { isWorking }: Row): void {
+    this.#failures ??= { hosts: new Set(), clients: new Set(), lostHosts: 0 };
+    const { hosts, clients } = this.#failures;
+    if (hosts.size < OUTAGE.failedHosts) hosts.add(clientHost);
+    if (clients.size < OUTAGE.clients) clients.add(client);
+    if (isWorking) this.#failures.lostHosts += 1;
+  }
+}

@@ -1,0 +1,108 @@
+// Whether an origin should come before the others of its site (failover.ts), for each host. Unlike the breakers that
+// refuse requests, it also counts error pages and failed checks, and it refuses only checks. One host's failures send
+// no other host to a backup. It sends nothing itself.
+
+import { type EpochMillis, epochMillis } from "../config/runtime/units.ts";
+import type { BreakerLimits, BreakerResult, Readiness } from "./breaker.ts";
+import { HostBreakers } from "./host-breakers.ts";
+import { type Host, HostTable } from "./host-table.ts";
+import { ORIGIN_LIMITS } from "./limits.ts";
+
+/** What the latest requests have shown, of one host or of all. A member is absent until there was one. */
+interface Signs {
+  /** When it last gave a usable answer; 0 if the latest request got none, even if that was its client's fault. */
+  answeredAt?: EpochMillis;
+  /** Whether the latest request with a result got a response, be it an error page. */
+  isResponding?: boolean;
+  /** Checks under way. */
+  checks: number;
+}
+
+interface HostSigns extends Signs {
+  /** Whether the latest check failed, and nothing has been answered since. */
+  hasFailedCheck?: boolean;
+  latestCheck?: Promise<boolean>;
+}
+
+interface Attempted {
+  readonly result: BreakerResult;
+  readonly isErrorPage: boolean;
+  readonly part: string | undefined;
+}
+
+export class Standing {
+  readonly #now: () => EpochMillis;
+  readonly #breakers: HostBreakers;
+  readonly #all: Signs = { checks: 0 };
+  readonly #hosts = new HostTable<HostSigns>(() => ({ checks: 0 }));
+  /** Hosts whose checks have failed since the last usable answer. Several of them speak for all. */
+  readonly #failedChecks = new Set<Host>();
+
+  constructor(limits: BreakerLimits, now: () => EpochMillis) {
+    this.#now = now;
+    this.#breakers = new HostBreakers(limits);
+  }
+
+  /** What its breakers say. */
+  readiness(clientHost: Host): Readiness {
+    return this.#breakers.readiness({ clientHost }, this.#now());
+  }
+
+  /**
+   * After a failed check, the origin is `due` until it has answered, and `resting` while the next check is under way,
+   * so that clients' requests cause one check at a time.
+   */
+  readinessByChecks(host: Host): Readiness {
+    const own = this.#hosts.of(host);
+    const failsForAll = this.#failedChecks.size >= ORIGIN_LIMITS.severalHosts;
+    if (!own.hasFailedCheck && !failsForAll) return "ready";
+    return (failsForAll ? this.#all : own).checks > 0 ? "resting" : "due";
+  }
+
+  isResponding(host: Host): boolean {
+    return this.#hosts.of(host).isResponding ?? this.#all.isResponding ?? false;
+  }
+
+  /** When the origin last showed that it works. Other hosts' answers count, unless this one's latest request failed. */
+  answeredAt(host: Host): number {
+    const own = this.#hosts.of(host).answeredAt;
+    return own === 0 ? 0 : Math.max(own ?? 0, this.#all.answeredAt ?? 0);
+  }
+
+  runningCheck(host: Host): Promise<boolean> | undefined {
+    const { checks, latestCheck } = this.#hosts.of(host);
+    return checks > 0 ? latestCheck : undefined;
+  }
+
+  /** Whether the host gets a usable answer while `send` makes an attempt. */
+  check(host: Host, send: () => Promise<void>): Promise<boolean> {
+    const [own, sentAt] = [this.#hosts.of(host), this.#now()];
+    for (const signs of [own, this.#all]) signs.checks += 1;
+    own.latestCheck = send().then(() => {
+      for (const signs of [own, this.#all]) signs.checks -= 1;
+      own.hasFailedCheck = (own.answeredAt ?? 0) < sentAt;
+      if (own.hasFailedCheck && this.#failedChecks.size < ORIGIN_LIMITS.severalHosts) this.#failedChecks.add(host);
+      return !own.hasFailedCheck;
+    });
+    return own.latestCheck;
+  }
+
+  /** Records that an attempt begins. Call the result with what it has shown. */
+  begin(clientHost: Host): (attempted: Attempted) => void {
+    const own = this.#hosts.of(clientHost);
+    const permit = this.#breakers.ask({ clientHost }, this.#now());
+    return ({ result, isErrorPage, part }) => {
+      const hasResponded = result === "success" || result === "checked";
+      const works = hasResponded && !isErrorPage;
+      for (const signs of [own, this.#all]) {
+        if (result !== "abandoned") signs.isResponding = hasResponded;
+        signs.answeredAt = works ? this.#now() : epochMillis(0);
+      }
+      if (works) {
+        own.hasFailedCheck = false;
+        this.#failedChecks.clear();
+      }
+      if (permit.kind === "permit") permit.settle(isErrorPage ? "failure" : result, this.#now(), part);
+    };
+  }
+}
