@@ -84,6 +84,7 @@ import { MOST_VARIANTS } from "../../edge/store/entries.ts";
 import { ORIGIN_READER_GONE_MILLIS } from "../../origin/body.worker.ts";
 import { ORIGIN_HEADER_BYTES } from "../../origin/failure.ts";
 import { EVENT_STREAM_IDLE_MILLIS } from "../../origin/fetch.worker.ts";
+import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 
 /** How many scopes of this length a purge set holds before it folds. */
 function keptApart(kind: "url" | "tag", characters: number): number {
@@ -215,6 +216,11 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       "Memory of a request that waits at an edge, besides its headers",
       size(FOLLOWER_BYTES),
       "503 once the memory for waiting requests is full",
+    ],
+    [
+      "Hosts of an origin whose failures and latencies a shard or edge tracks",
+      count(ORIGIN_LIMITS.hosts),
+      "The least recently used one starts anew.",
     ],
     ["Requests that wait for one origin request", count(MOST_FOLLOWERS), "503"],
     [
