@@ -1,10 +1,10 @@
 // The WordPress recipe and its plugin, in real WordPress. After a change that visitors can see, the very next request
 // gets what the origin answers. Everything else leaves stored pages alone. The rows build on each other.
 
-import { beforeAll, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { FakeApi, RECEIPT } from "../control-plane/cli/fake-api.ts";
 import { behindAccess, SERVICE_TOKEN } from "../control-plane/client/access-gate.ts";
-import { cacheStatusOf, HIT, type Running } from "../fixtures/cluster.node.ts";
+import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
 import { requirePackages } from "./debian.node.ts";
 import { freePorts } from "./meridian.node.ts";
 import { startRecipe } from "./recipes.node.ts";
@@ -235,3 +235,81 @@ test.each([
     (new Theme_Upgrader(new Automatic_Upgrader_Skin()))->install(ABSPATH . 'plain.zip', ['overwrite_package' => true])`,
   ],
 ])("%s is shown at once in %s", (_, path, code) => expectRenewed(path, () => site.php(code)));
+
+describe("on a network", () => {
+  const SITES = [`${HOST}/`, "ann.example.com/", "bob.example.com/", `${HOST}/cy/`, `${HOST}/di/`] as const;
+  const [MAIN, ANN, BOB, CY, DI] = SITES;
+  const PLUGIN = "wp-content/mu-plugins/older.php";
+  let shared: Running;
+
+  async function useToken(limits?: object): Promise<void> {
+    const wanted = { name: `site-${crypto.randomUUID().slice(0, 8)}`, scopes: ["purge"], ...limits };
+    const created = JSON.stringify((await shared.api("/v1/tokens", wanted)).json);
+    const access = { MERIDIAN_API: shared.cluster.control, MERIDIAN_TOKEN: `${/mrd_[\w-]+/.exec(created)}` };
+    await site.configure({ MULTISITE: true, SUBDOMAIN_INSTALL: false, ...access });
+  }
+
+  /** The sites whose first page is no longer cached after this code has run. */
+  async function purgedBy(code: string): Promise<string[]> {
+    const missing = async (): Promise<string[]> => {
+      const found: string[] = [];
+      for (const address of SITES) {
+        const { host, pathname } = new URL(`http://${address}`);
+        const answer = await shared.prime(pathname, undefined, { headers: { host } });
+        expect(answer.status, address).toBe(200);
+        if (!HIT.test(cacheStatusOf(answer))) found.push(address);
+      }
+      return found;
+    };
+    await missing();
+    expect(await missing()).toEqual([]);
+    await site.php(code);
+    return missing();
+  }
+
+  const publish = (address: (typeof SITES)[number]): string =>
+    `switch_to_blog(${SITES.indexOf(address) + 1}); wp_insert_post(['post_title' => 'New', 'post_status' => 'publish']); restore_current_blog()`;
+
+  beforeAll(async () => {
+    await site.configure({});
+    await site.php(`require ABSPATH . 'wp-admin/includes/upgrade.php';
+      foreach ($wpdb->tables('ms_global') as $name => $table) $wpdb->$name = $table;
+      install_network(); populate_network(1, '${HOST}', 'ada@blog.test', 'Network')`);
+    await site.configure({ MULTISITE: true, SUBDOMAIN_INSTALL: false });
+    await site.php(`foreach (${JSON.stringify(SITES.slice(1))} as $at)
+      wpmu_create_blog(strtok($at, '/'), strstr($at, '/'), 'Site', $at === '${BOB}' ? 2 : 1, ['public' => 1])`);
+    shared = await startCdn({
+      input: {
+        origins: { site: { url: site.url, host: "client" } },
+        regions: { weur: {} },
+        routes: [{ name: "pages", origin: "site", framework: "wordpress" }],
+      },
+    });
+    return () => shared.end();
+  });
+
+  test("a post purges its site's pages that have only an earlier plugin's tag", async () => {
+    await useToken();
+    await site.deploy({ [PLUGIN]: "<?php header('Surrogate-Key: wordpress');" });
+    expect(await purgedBy(`${publish(ANN)}; ${publish(CY)}`)).toEqual([ANN, CY]);
+    await site.deploy({ [PLUGIN]: "<?php" });
+  });
+
+  test("a change of code purges every site", async () => {
+    expect(await purgedBy("do_action('deleted_theme', 'old', true)")).toEqual(SITES);
+  });
+
+  test("an author's new name purges the sites with that author's posts", async () => {
+    expect(await purgedBy("wp_update_user(['ID' => 2, 'display_name' => 'Robert'])")).toEqual([BOB]);
+  });
+
+  test.each([
+    [MAIN, {}],
+    [CY, {}],
+    [ANN, { hosts: ["ann.example.com"] }],
+    [DI, { prefixes: [`http://${HOST}/di`] }],
+  ] as const)("a post at %s purges only that site, with a token limited to %j", async (address, limits) => {
+    await useToken(limits);
+    expect(await purgedBy(publish(address))).toEqual([address]);
+  });
+});

@@ -26,7 +26,7 @@ export interface Wordpress extends Nginx {
   /** Runs PHP statements in WordPress on the command line, and returns their output. */
   php(code: string): Promise<string>;
   /** Writes `wp-config.php` with these further constants. */
-  configure(constants: Readonly<Record<string, string>>): Promise<void>;
+  configure(constants: Readonly<Record<string, string | boolean>>): Promise<void>;
 }
 
 const CONFINEMENT = `<?php

@@ -6,13 +6,52 @@
 
 namespace Meridian;
 
-// Give each site behind one CDN a tag of its own.
+// The pages of every WordPress have this tag, besides those of their own site.
 const TAG = 'wordpress';
 // The nonces in a page may expire after twelve hours.
 const LIFETIME_SECONDS = 10 * HOUR_IN_SECONDS;
 
 if (!defined('MERIDIAN_API') || !defined('MERIDIAN_TOKEN')) return;
-if (!headers_sent()) header('Surrogate-Key: ' . TAG, false);
+if (!headers_sent()) header('Surrogate-Key: ' . implode(' ', [TAG, ...site_tags()]), false);
+
+function host_of(string $url): string {
+    return strtolower((string) wp_parse_url($url, PHP_URL_HOST));
+}
+
+function folder_of(string $url): string {
+    return trim((string) wp_parse_url($url, PHP_URL_PATH), '/');
+}
+
+/** Meridian gives this tag to all pages of a host, and the host's token may purge it. */
+function pages_tag(string $url): string {
+    return 'meridian-pages:' . host_of($url);
+}
+
+function tag_of(string $home): string {
+    $has_sites_below = is_multisite() && !is_subdomain_install() && host_of($home) === host_of(network_home_url());
+    if (folder_of($home) === '' && !$has_sites_below) return pages_tag($home);
+    return TAG . ':' . host_of($home) . '/' . rawurlencode(folder_of($home));
+}
+
+/**
+ * The current site's tags, on all hosts that show it. They are fixed before plugins for languages change its address.
+ * WP_HOME may follow the request's host, so the address in the database counts too.
+ */
+function site_tags(): array {
+    static $tags = [];
+    $homes = array_filter([get_option('home'), wp_load_alloptions()['home'] ?? '']);
+    return $tags[get_current_blog_id()] ??= array_values(array_unique(array_map(fn($home) => tag_of($home), $homes)));
+}
+
+/** Runs a callback as one site of a network, unless that site has been deleted. */
+function in_site(int $id, callable $callback): void {
+    if ($id === get_current_blog_id()) $callback();
+    elseif (get_site($id)) {
+        switch_to_blog($id);
+        $callback();
+        restore_current_blog();
+    }
+}
 
 add_action('template_redirect', function () {
     if (is_user_logged_in()) return;
@@ -27,34 +66,68 @@ add_action('template_redirect', function () {
     });
 }, 0);
 
-/** Purges all pages and the given scopes, once, when the request has made all its changes. */
+/** Purges the current site's pages and the given scopes, once, when the request has made all its changes. */
 function purge(array $more = []): void {
-    static $scopes = [];
-    if (!$scopes) register_shutdown_function(function () use (&$scopes) { send($scopes); });
-    $scopes = array_map('array_unique', array_merge_recursive($scopes, ['tags' => [TAG]], $more));
+    static $sites = [];
+    // A network's new site has the main site's address until it is installed.
+    if (is_multisite() && ms_is_switched() && wp_installing()) return;
+    if (!$sites) register_shutdown_function(function () use (&$sites) {
+        foreach ($sites as $id => $scopes) {
+            in_site($id, fn() => deliver($scopes, $id === array_key_last($sites) ? 'complete' : 'accepted'));
+        }
+    });
+    $id = get_current_blog_id();
+    $sites[$id] = merged($sites[$id] ?? [], ['tags' => site_tags()], $more);
+}
+
+function merged(array ...$scopes): array {
+    return array_map('array_unique', array_merge_recursive(...$scopes));
+}
+
+/** Sends the current site's purge, and schedules a retry if it fails. */
+function deliver(array $scopes, string $wait): void {
+    $home = get_option('home');
+    $by_address = folder_of($home) === '' ? ['tags' => [pages_tag($home)]] : ['prefixes' => [$home]];
+    // Until the first purge, cached pages may lack the site's tags.
+    $response = send(get_option('meridian_has_purged') ? $scopes : merged($scopes, $by_address), $wait);
+    // A token for the site's host or folder may purge no other tags.
+    $untagged = merged(array_diff_key($scopes, ['tags' => true]), $by_address);
+    if (wp_remote_retrieve_response_code($response) === 403 && $untagged != $scopes) $response = send($untagged, $wait);
+    $status = wp_remote_retrieve_response_code($response);
+    if (in_array($status, [200, 202])) {
+        add_option('meridian_has_purged', 1);
+        return;
+    }
+    $reason = is_wp_error($response) ? $response->get_error_message() : "$status " . wp_remote_retrieve_body($response);
+    error_log("Meridian: the purge failed, and will be retried: $reason");
+    $retry = in_array(TAG, $scopes['tags']) ? 'meridian_purge_code' : 'meridian_purge_host';
+    wp_schedule_single_event(time() + MINUTE_IN_SECONDS, $retry);
 }
 
 /** The purge is hard: WordPress would answer 304 for a feed that still has a withdrawn post. */
-function send(array $scopes): void {
+function send(array $scopes, string $wait) {
     $access = defined('MERIDIAN_ACCESS_CLIENT_ID') && defined('MERIDIAN_ACCESS_CLIENT_SECRET')
         ? ['CF-Access-Client-Id' => MERIDIAN_ACCESS_CLIENT_ID, 'CF-Access-Client-Secret' => MERIDIAN_ACCESS_CLIENT_SECRET]
         : [];
-    $response = wp_remote_post(rtrim(MERIDIAN_API, '/') . '/v1/purges', [
+    return wp_remote_post(rtrim(MERIDIAN_API, '/') . '/v1/purges', [
         'headers' => ['Authorization' => 'Bearer ' . MERIDIAN_TOKEN, 'Content-Type' => 'application/json'] + $access,
         // A login page would get the secrets, and its status 200 would count as a purge.
         'redirection' => 0,
-        'body' => wp_json_encode(array_map('array_values', $scopes) + ['wait' => 'complete', 'timeoutSeconds' => 5]),
+        'body' => wp_json_encode(array_map('array_values', $scopes) + ['wait' => $wait, 'timeoutSeconds' => 5]),
         'timeout' => 10,
     ]);
-    $status = wp_remote_retrieve_response_code($response);
-    if (in_array($status, [200, 202])) return;
-    $reason = is_wp_error($response) ? $response->get_error_message() : "$status " . wp_remote_retrieve_body($response);
-    error_log("Meridian: the purge failed, and will be retried: $reason");
-    wp_schedule_single_event(time() + MINUTE_IN_SECONDS, 'meridian_purge_host');
 }
 
+/** Purges the site with its files. A site in a folder spares the rest of its host. */
 function purge_host(): void {
-    purge(['hosts' => [wp_parse_url(home_url(), PHP_URL_HOST)]]);
+    $home = get_option('home');
+    purge(folder_of($home) === '' ? ['hosts' => [host_of($home)]] : ['prefixes' => [$home, site_url()]]);
+}
+
+/** All sites of a network run the same code. */
+function purge_code(): void {
+    purge_host();
+    if (is_multisite()) purge(['tags' => [TAG]]);
 }
 
 function purge_media(int $id): void {
@@ -85,6 +158,13 @@ function is_approved($id): bool {
 
 function has_posts(int $user): bool {
     return count_user_posts($user, array_values(get_post_types(['public' => true])), true) > 0;
+}
+
+/** A user has one profile for all sites of a network. */
+function purge_author(int $user): void {
+    foreach (array_unique([get_current_blog_id(), ...array_keys(get_blogs_of_user($user))]) as $id) {
+        in_site($id, fn() => has_posts($user) && purge());
+    }
 }
 
 function on(array $hooks, callable $callback): void {
@@ -119,16 +199,18 @@ on(['add_link', 'edit_link', 'deleted_link'], fn() => purge());
 // Authors. A login or a request for a new password also updates a user.
 on(['profile_update'], function ($id, $before) {
     $shown = fn($user) => [$user->display_name, $user->user_nicename, $user->user_url, $user->user_email];
-    if ($shown($before) !== $shown(get_userdata($id)) && has_posts($id)) purge();
+    if ($shown($before) !== $shown(get_userdata($id))) purge_author($id);
 });
-on(['delete_user', 'personal_options_update', 'edit_user_profile_update'], fn($id) => has_posts($id) && purge());
-on_fields('user', fn($id, $key) => preg_match('/^(description|nickname|(first|last)_name)$/', $key) && has_posts($id) && purge());
+on(['delete_user', 'personal_options_update', 'edit_user_profile_update'], fn($id) => purge_author($id));
+on_fields('user', fn($id, $key) => preg_match('/^(description|nickname|(first|last)_name)$/', $key) && purge_author($id));
 
 // Settings, which include widgets, the active theme and the active plugins
 on(['added_option', 'updated_option', 'deleted_option'],
-    fn($name) => !preg_match('/^(_site)?_transient_|^cron$|^user_count$|[._]lock(_|$)/', $name) && is_editing() && purge());
+    fn($name) => !preg_match('/^(_site)?_transient_|^cron$|^user_count$|^meridian_has_purged$|[._]lock(_|$)/', $name) && is_editing() && purge());
 on(['customize_save_after', 'meridian_purge'], fn() => purge());
 
 // Code, styles and scripts
-on(['upgrader_process_complete', 'deleted_plugin', 'deleted_theme', 'meridian_purge_host'], fn() => purge_host());
-on(['wp_ajax_edit-theme-plugin-file'], fn() => is_editing() && purge_host());
+on(['upgrader_process_complete', 'deleted_plugin', 'deleted_theme', 'meridian_purge_code'], fn() => purge_code());
+on(['update_site_option_active_sitewide_plugins'], fn() => purge_code());
+on(['wp_ajax_edit-theme-plugin-file'], fn() => is_editing() && purge_code());
+on(['meridian_purge_host'], fn() => purge_host());
