@@ -4,7 +4,7 @@
 // signed field. If one returns to an edge, which is in the zone, the edge sends it on unchanged and without the field.
 // It can therefore return only once, and no client can use the field to get past a route's rules.
 
-import { coversHost, hostPattern } from "../config/deployment/public-routes.ts";
+import { coversHost, hostPattern, isWildcardInZoneOf } from "../config/deployment/public-routes.ts";
 import type { Environment } from "../config/node/environment.worker.ts";
 import { deployedAs } from "../config/node/own-environment.worker.ts";
 import { makeMac, verifyMac } from "../config/node/peer-signature.worker.ts";
@@ -20,15 +20,20 @@ const OWN_FETCH_MILLIS = 60_000;
 export const OWN_FETCH_FIELD = `${INTERNAL_PREFIX}fetch`;
 
 /**
- * The origin with the client's `Host` as a fixed one, if it wants that and the name is known: its own, or one that a
- * route has in full. Any other name is never resolved, because the client could choose the server. A server on this
- * machine then gets its own name: only `wrangler dev` reaches one, and it cannot send another.
+ * The origin with the client's `Host` as a fixed one, if it wants that and the name is known: its own, one that a
+ * route has in full, or a subdomain that a route covers in the origin's zone. Any other name is never resolved, because
+ * the client could choose the server. A server on this machine then gets its own name: only `wrangler dev` reaches one,
+ * and it cannot send another.
  */
 export function withKnownHost(env: Environment, origin: Origin, clientHost: string | undefined): Origin {
   if (origin.host !== "client" || clientHost === undefined) return origin;
-  const known = [new URL(origin.url).host, ...deployedAs(env, clientHost).routes.map(hostPattern)];
-  if (known.includes(clientHost)) return { ...origin, host: clientHost };
-  return isLoopback(new URL(origin.url).hostname) ? { ...origin, host: undefined } : origin;
+  const { host, hostname } = new URL(origin.url);
+  const isRouted = deployedAs(env, clientHost).routes.some(
+    (route) =>
+      coversHost(route, clientHost) && (hostPattern(route) === clientHost || isWildcardInZoneOf(route, hostname)),
+  );
+  if (isRouted || host === clientHost) return { ...origin, host: clientHost };
+  return isLoopback(hostname) ? { ...origin, host: undefined } : origin;
 }
 
 /** The zone may normalize a URL on the way, so the signature covers the decoded form. */

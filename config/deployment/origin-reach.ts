@@ -10,7 +10,7 @@ import type { ConfigError } from "../schema/schema-errors.ts";
 import { formatPath } from "../schema/schema-errors.ts";
 import { writtenActions } from "../schema/site-actions.ts";
 import type { BuiltEnvironment, OriginKind } from "./environments.ts";
-import { hostPattern, mayShareZone, type PublicRoute, siteRoutes } from "./public-routes.ts";
+import { hostPattern, isWildcardInZoneOf, mayShareZone, type PublicRoute, siteRoutes } from "./public-routes.ts";
 
 /** Where a deployment gets its requests. */
 export interface Entrances {
@@ -107,12 +107,15 @@ function whyNoHost({ url, host }: Origin, { routes, controlHost, workersDev }: E
         }
       : undefined;
   }
+  const foreign = sites.find((site) => hostPattern(site).startsWith("*") && !isWildcardInZoneOf(site, server));
+  if (host === "client" && foreign !== undefined) {
+    const detail =
+      `"client" cannot be sent for ${foreign.pattern}, because requests and their secret could go to another's server. ` +
+      `A wildcard must begin with "*." and lie in the zone of ${server}. ` +
+      "For other hosts, remove host and let the server read X-Forwarded-Host, or bind the server as a VPC service";
+    return { detail, lacks: "vpc" };
+  }
   for (const sent of host === "client" ? sites.map(hostPattern) : [host.toLowerCase().replace(/:\d+$/, "")]) {
-    if (sent.startsWith("*"))
-      return {
-        detail: `"client" is sent only for hosts that wrangler.toml names in full, and ${sent} is a pattern: list its hosts there`,
-        lacks: "routes",
-      };
     if (sent === server || sites.some((site) => mayShareZone(site, sent) && mayShareZone(site, server))) continue;
     const detail =
       `cannot be sent: ${sent} and ${server} are not both in the zone of a route, so requests and their secret would go to ` +

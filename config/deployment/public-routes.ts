@@ -53,6 +53,10 @@ export const isWithin = (host: string, zone: string): boolean => `.${host}`.ends
 export const mayShareZone = (route: PublicRoute, host: string): boolean =>
   isWithin(host, route.zone ?? hostPattern(route).replace(/^\*/, "").split(".").slice(-2).join("."));
 
+/** Whether a route is for subdomains in the zone of `server`. Only the zone's owner decides where such names lead. */
+export const isWildcardInZoneOf = (route: PublicRoute, server: string): boolean =>
+  hostPattern(route).startsWith("*.") && mayShareZone(route, hostPattern(route)) && mayShareZone(route, server);
+
 /** The routes that serve a site: all but the control API's. */
 export const siteRoutes = (routes: readonly PublicRoute[], controlHost: string | undefined): PublicRoute[] =>
   routes.filter((route) => hostPattern(route) !== controlHost);

@@ -27,3 +27,18 @@ test.each([
   const origin = originSchema.parse({ url, host: "client" });
   expect(asReached(bindings as unknown as Environment, "shop", origin, "localhost:8787").host).toBe(host);
 });
+
+test.each([
+  ["*.app.example.com/*", "example.com", "ann.app.example.com", true],
+  ["https://*.Example.com/*", undefined, "ann.example.com", true],
+  ["*.app.example.com/*", "example.com", "mail.example.com", false],
+  ["*.example.com/*", "example.com", "ann.example.com:8443", false],
+  ["*example.com/*", "example.com", "notexample.com", false],
+  ["*/*", "example.com", "www.example.net", false],
+  ["*.example.net/*", "example.com", "www.example.net", false],
+  ["*.example.net/*", "example.net", "www.example.net", false],
+])("under %s in the zone %s, origin.example.com gets the Host %s: %s", (pattern, zone, host, isSent) => {
+  const env = { MERIDIAN_ROUTES: JSON.stringify([{ kind: "route", pattern, zone }]) } as Environment;
+  const origin = originSchema.parse({ url: "https://origin.example.com", host: "client" });
+  expect(asReached(env, "shop", origin, host).host).toBe(isSent ? host : "client");
+});

@@ -201,7 +201,7 @@ test.each<[string, string, Changes, string[]]>([
     "the client's Host under a wildcard",
     routes(route("*.example.com/*")),
     { origin: { host: "client" } },
-    ["error origins.site.host"],
+    ["warning origins.site.host"],
   ],
   ["a site that is taken off", routes(CONTROL), { origin: { host: "client" }, hosts: ["www.example.com"] }, []],
 ])("the checks judge %s", (_, text, changes, expected) => {
@@ -210,6 +210,17 @@ test.each<[string, string, Changes, string[]]>([
 
 const errorsIn = (text: string, changes: Changes): Finding[] =>
   check(text, changes).filter(({ severity }) => severity === "error");
+
+test.each([route("*/*"), '"*/*"', route("*example.com/*"), route("*.customer.net/*"), '"*.example.net/*"'])(
+  "the client's Host is refused under %s, and both ways that the refusal names are accepted",
+  (wildcard) => {
+    const [text, origin] = [routes(SITE, wildcard, CONTROL), { host: "client" }];
+    expect(errorsIn(text, { origin })).toMatchObject([
+      { detail: expect.stringMatching(/X-Forwarded-Host.*VPC service/) },
+    ]);
+    expect([...errorsIn(text, {}), ...errorsIn(text + VPC_SERVICE, { origin })]).toEqual([]);
+  },
+);
 
 test.each<[string, Changes]>([
   ["the client's Host", { origin: { host: "client" } }],
