@@ -14,7 +14,7 @@ import { isFromZoneCache, isThroughCloudflare } from "../site/zone-signs.ts";
 import { namesOf } from "./naming.ts";
 import type { Recognized } from "./programs.ts";
 import { mentions, redirectOf, type Seen } from "./seen.ts";
-import type { SiteSurvey } from "./survey.ts";
+import { FOR_ONE_SITE, type SiteSurvey } from "./survey.ts";
 
 /** The origin `site`, sentences for the comment above it, and what the user has to change elsewhere. */
 export interface OriginAdvice {
@@ -38,7 +38,7 @@ export function originAdvice(survey: SiteSurvey, site: Recognized): OriginAdvice
     );
   } else if (host !== undefined) {
     const later = isLoopback(new URL(`http://${host}`).hostname) ? " Change both before you deploy." : "";
-    originNotes.push(`The server knows the site as ${host}, so it gets that Host.${later}`);
+    originNotes.push(`The server knows the site as ${host}, so it gets that Host.${later}`, FOR_ONE_SITE);
   }
   if (originHeader === "site") {
     const why = naming === "forwarded" ? "takes its name from X-Forwarded-Host" : "knows the CDN's address";

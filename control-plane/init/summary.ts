@@ -131,7 +131,7 @@ const row = (label: string, text: string): string => `${`${label}:`.padEnd(LABEL
 
 function hostText({ url, host }: Advice["origin"]): string {
   if (host === "client") return "the site gets the name that the visitor used";
-  if (host !== undefined) return `the site gets ${host}, the name by which its server knows it`;
+  if (host !== undefined) return `the site gets ${host} whichever name the visitor used, which suits only one site`;
   return `the site gets its own name, ${new URL(url).host}`;
 }
 

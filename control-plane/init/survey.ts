@@ -125,6 +125,10 @@ async function withReturn(tryTo: Try, first: Seen): Promise<Seen> {
   return response === undefined ? first : { ...first, returning: { cookie, response } };
 }
 
+/** What to say wherever `init` suggests or writes a fixed `host`. */
+export const FOR_ONE_SITE =
+  'A fixed host shows that one site under every name. To serve many, change it to host: "client" in the configuration (docs/guide/many-sites.md).';
+
 const NAME_IT = "If the server knows the site by another name, give that to init: --host www.my-site.example";
 
 function whyNoPage(page: Seen, site: string, start: URL, given?: string): string {
@@ -138,11 +142,11 @@ function whyNoPage(page: Seen, site: string, start: URL, given?: string): string
     const tls = `https://${start.hostname}${given === undefined ? "" : ` --host ${given}`}`;
     return target.protocol === "https:" && target.host === new URL(site).host
       ? `${redirect}: give the server's HTTPS address, such as ${tls}, or turn that redirect off`
-      : `${redirect}: if that is your site, give that address, or add --host ${target.host} if this server has it. If it is a login, give the address of a page that every visitor gets`;
+      : `${redirect}: if that is your site, give that address, or add --host ${target.host} if this server has it. If it is a login, give the address of a page that every visitor gets. ${FOR_ONE_SITE}`;
   }
   if (status >= 500) return `answers ${status}: try again when the site works`;
   const wanted = status === 401 || status === 403 ? "every visitor gets" : "exists";
-  return `answers ${status}: give the address of a page that ${wanted}. ${NAME_IT}`;
+  return `answers ${status}: give the address of a page that ${wanted}. ${NAME_IT}. ${FOR_ONE_SITE}`;
 }
 
 /** Asked for in addition to the translations that a page names. */

@@ -46,6 +46,10 @@ function siteAnswer({ method, url = "", headers }: IncomingMessage): Answer {
       return [200, PAGE, `<p>\nWe ship to ${headers["x-market"] ?? headers["meridian-country"]}`];
     case "/products/7":
       return [200, { ...PAGE, ...TAGS }, "<p>Green tea"];
+    case "/welcome":
+      return [200, PAGE, `<h1>Welcome to ${headers.host}</h1>`];
+    case "/posts/1":
+      return [200, { ...PAGE, "surrogate-key": `site:${headers.host?.split(".")[0]}:post-1` }, "<p>A post"];
     case "/photos/tea.png":
       return [200, { "content-type": "image/png" }, drawPng(allProducts(new Map())[0], 800)];
     case "/missing":

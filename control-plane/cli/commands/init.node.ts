@@ -64,7 +64,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       "where editors work, such as /admin, or / for a wiki; their saves purge the pages (default: asked in a terminal)",
       editorsOption,
     )
-    .option("--host <name>", "the site's name, if its server has several sites (default: found by trying)", parseHost)
+    .option("--host <name>", "the one site to serve, if its server has several (default: found by trying)", parseHost)
     .option(
       "--place <place>",
       "where the server runs: a region such as weur, a city, or latitude,longitude (default: asked, or guessed from its address)",

@@ -120,6 +120,16 @@ describe("the origin's host", () => {
     expect((await advised(site, "www.test")).origin.host).toBe("www.test");
   });
 
+  test.each([refusal, redirect("https://www.test/wp-signup.php")])(
+    "is said to suit one site if it is fixed",
+    async (other) => {
+      const site: Site = ({ host }) => (host === "ann.test" ? seen("<p>") : other);
+      const forMany = /one site.*host: "client"/;
+      await expect(advised(site)).rejects.toThrow(forMany);
+      expect((await advised(site, "ann.test")).originNotes.join()).toMatch(forMany);
+    },
+  );
+
   test("is not searched for ever", async () => {
     await expect(advised(({ host }) => redirect(`https://a.${host}/`))).rejects.toThrow("to https://a.site.test/");
   });
