@@ -265,6 +265,9 @@ export const regionSchema = z.strictObject({
   jurisdiction: z.enum(["eu", "fedramp", "us"]).optional(),
 });
 
+/** Routes in a configuration. A request may be compared with each of them. */
+export const MOST_ROUTES = 256;
+
 /** What `config/meridian.config.ts` exports. */
 export const configSchema = z.strictObject({
   /** The servers that responses come from. */
@@ -275,7 +278,7 @@ export const configSchema = z.strictObject({
     when: ({ issues }) => issues.length === 0,
   }),
   /** Rules for sets of URLs; the first that matches a request is used. */
-  routes: z.array(routeSchema).min(1).max(256),
+  routes: z.array(routeSchema).min(1).max(MOST_ROUTES),
   /** Checks, redirects and changes of requests and responses on every route, in the order of docs/reference/routes.md. */
   actions: actionsSchema.optional(),
   /**

@@ -14,6 +14,7 @@ import {
 } from "../../config/schema/action-schema.ts";
 import { CONDITION_CHARACTERS } from "../../config/schema/conditions.ts";
 import { ACCESS_GRANTS } from "../../config/schema/control-access.ts";
+import { MOST_ROUTES } from "../../config/schema/schema.ts";
 import { ERROR_PAGES_CHARACTERS } from "../../config/schema/validate-actions.ts";
 import { SETTINGS_BYTES } from "../../config/version/size.ts";
 import { MOST_API_TOKENS } from "../../control-plane/access/access.ts";
@@ -354,6 +355,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ["Age of the keys while the issuer is unreachable", duration(TOKEN_LIMITS.keysUsedMillis), "No token is accepted."],
   ],
   Configuration: [
+    ["Routes", count(MOST_ROUTES), "The configuration is invalid. One route can match many hosts."],
     ["Networks in one list of `access`", count(ACCESS_NETWORKS), "The configuration is invalid."],
     [
       "Rules in one list of an action or a condition, except countries",
