@@ -31,6 +31,8 @@ interface Block {
 /** Files, and the blocks that check them, up to the page's next file. */
 interface Example {
   readonly title: string;
+  /** The routes that its section adds to wrangler.toml. */
+  readonly routes: { readonly pattern: string; readonly zone_name: string }[];
   readonly files: Record<string, string>;
   readonly checks: Block[];
 }
@@ -59,9 +61,12 @@ const FIRST_CONFIG = blocksOf(pages.find(({ path }) => path.endsWith("your-site.
 const examples = pages.flatMap(({ path, text }) => {
   const found: Example[] = [];
   for (const section of text.split(/^## /m)) {
+    const title = `${path}: ${section.split("\n")[0]}`;
+    const added = [...section.matchAll(/add `\{ pattern = "(.+?)", zone_name = "(.+?)" \}`/g)];
+    const routes = added.map(([, pattern = "", zone = ""]) => ({ pattern, zone_name: zone }));
     for (const block of blocksOf(section).filter((one) => one.file !== undefined || isCheck(one))) {
       if (found.length === 0 || (block.file !== undefined && found.at(-1)?.checks.length !== 0))
-        found.push({ title: `${path}: ${section.split("\n")[0]}`, files: { [CONFIG]: FIRST_CONFIG }, checks: [] });
+        found.push({ title, routes, files: { [CONFIG]: FIRST_CONFIG }, checks: [] });
       const { files, checks } = found.at(-1) as Example;
       if (block.file === undefined) checks.push(block);
       else files[block.file] = block.text;
@@ -145,9 +150,9 @@ test("every command of a block or a sentence exists, with its options", async ()
 });
 
 test("every configuration can be deployed, and has no setting without effect", () => {
-  for (const { title, files } of examples) {
+  for (const { title, files, routes } of examples) {
     const config = configOf(files);
-    const faults = checkDeployment(config).filter(({ severity }) => severity !== "warning");
+    const faults = checkDeployment(config, { routes }).filter(({ severity }) => severity !== "warning");
     expect([...faults, ...settingWarnings(config)], title).toEqual([]);
   }
 });
