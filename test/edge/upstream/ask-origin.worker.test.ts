@@ -34,7 +34,7 @@ async function askSite(backup: "up" | "down") {
   const clientOf = (name: string) =>
     ({
       name,
-      readiness: "ready",
+      readiness: () => "ready",
       request: async () =>
         name === "b" && backup === "up"
           ? {
