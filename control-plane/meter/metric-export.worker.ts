@@ -5,7 +5,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import { askNode } from "../../config/node/ask-node.worker.ts";
 import type { Environment } from "../../config/node/environment.worker.ts";
-import { configOf, nodesOf } from "../../config/node/nodes.worker.ts";
+import { configOf, nodesOf, ownRegion } from "../../config/node/nodes.worker.ts";
 import { post } from "../../config/node/telemetry-post.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import type { MeterTotals } from "../../config/runtime/metrics/tally.ts";
@@ -23,6 +23,10 @@ import { zeroSeries } from "./prometheus.ts";
 
 /** It belongs to the isolate, whose meters have one collector: the platform evicts an idle object after seconds. */
 const collectorBackoff = new Backoff();
+
+/** A Worker cannot read its own name. Unlike the variables of `deploy`, the control host outlasts a gradual deployment. */
+const deploymentName = (env: Environment): string =>
+  ownRegion(env) === undefined ? (env.MERIDIAN_CONTROL_HOST ?? configOf(env).controlHost ?? "unnamed") : "local";
 
 export class MetricExport {
   readonly #env: Environment;
@@ -63,7 +67,14 @@ export class MetricExport {
     const scraped = await this.#scrape(region, now);
     const { since, totals: counted } = totals();
     const counters = { ...zeroSeries(Object.keys(configOf(this.#env).origins)), ...counted.counters };
-    return metricRequests({ region, since, totals: { ...counted, counters }, scraped, at: epochMillis(Date.now()) });
+    return metricRequests({
+      deployment: deploymentName(this.#env),
+      region,
+      since,
+      totals: { ...counted, counters },
+      scraped,
+      at: epochMillis(Date.now()),
+    });
   }
 
   /** Sends messages one after another, until one fails. Never rejects. */

@@ -1,6 +1,6 @@
 // A region's metrics in the JSON encoding of OTLP. Sums and histograms are cumulative: they count from the time at
-// which the meter's ledger began, which a restart keeps. So a message that is lost costs nothing, and a collector sees
-// by a later start that the counts began again.
+// which the meter's ledger began, which a restart keeps. So a message that is lost costs nothing. Each ledger has its
+// own series: a collector would take every turn between two writers of one series for a reset.
 
 import { METRICS, type MetricName, metricOf, TIME_BUCKETS } from "../../config/runtime/metrics/metric-catalogue.ts";
 import { type MeterTotals, parseSeriesKey } from "../../config/runtime/metrics/tally.ts";
@@ -17,6 +17,8 @@ const EXPORTED_POINTS = 1_000;
 
 /** What a region's meter and hub say at one time. */
 export interface ExportedMetrics extends Pick<MeterTotals, "since" | "totals"> {
+  /** The name by which a receiver selects production. Two laptops have the same. */
+  readonly deployment: string;
   readonly region: RegionId;
   readonly scraped: ScrapedMetrics;
   readonly at: EpochMillis;
@@ -50,8 +52,13 @@ interface MetricPoint {
 /** The bodies of requests to a collector (`ExportMetricsServiceRequest`), each with at most `most` series. */
 export function metricRequests(exported: ExportedMetrics, most: number = EXPORTED_POINTS): string[] {
   const points = pointsOf(exported);
+  const { deployment, region, since } = exported;
   const resource = {
-    attributes: attributesOf({ "service.name": "meridian", "service.instance.id": exported.region }),
+    attributes: attributesOf({
+      "service.name": "meridian",
+      "service.instance.id": `${deployment}/${region}/${since}`,
+      "deployment.environment.name": deployment,
+    }),
   };
   return Array.from({ length: Math.ceil(points.length / most) }, (_, index) => {
     const metrics = metricsOf(points.slice(index * most, (index + 1) * most));

@@ -52,3 +52,17 @@ test.each([429, 522])("after the status %d, even a new meter waits as long as Re
   vi.setSystemTime(Date.now() + 1);
   expect(await metrics.prepare("weur", totals)).not.toEqual([]);
 });
+
+test.each([
+  [{}, "control.example.com"],
+  [{ MERIDIAN_CONTROL_HOST: "control-staging.example.com" }, "control-staging.example.com"],
+  [{ MERIDIAN_REGION: "weur" }, "local"],
+])("with the variables %j, one configuration writes the series of %s", async (variables, name) => {
+  const MERIDIAN_CONFIG = compiledText({ ...config, controlHost: "control.example.com" });
+  const metrics = new MetricExport({ ...env, MERIDIAN_CONFIG, ...variables }, after, new Backoff());
+  const [message = ""] = await metrics.prepare("weur", totals);
+  expect(JSON.parse(message).resourceMetrics[0].resource.attributes.slice(1)).toEqual([
+    { key: "service.instance.id", value: { stringValue: `${name}/weur/0` } },
+    { key: "deployment.environment.name", value: { stringValue: name } },
+  ]);
+});

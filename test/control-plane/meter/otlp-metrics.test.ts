@@ -25,7 +25,10 @@ function pushOf(requests: number, source = "an isolate") {
 
 const exported = (ledger: MeterLedger, seconds: number, most?: number): string[] => {
   const scraped = { meridian_region_up: 1 };
-  return metricRequests({ region: "weur", scraped, at: at(seconds), ...ledger.totals(at(seconds)) }, most);
+  return metricRequests(
+    { deployment: "local", region: "weur", scraped, at: at(seconds), ...ledger.totals(at(seconds)) },
+    most,
+  );
 };
 
 test("a collector accepts every message, and finds the counts, times and states", () => {
@@ -40,7 +43,7 @@ test("a collector accepts every message, and finds the counts, times and states"
   expect(streams.total("meridian.region_up")).toBe(1);
 });
 
-test("counts continue over a restart from the same start, and begin again with a new one after a lost disk", () => {
+test("counts continue over a restart from the same start, and another disk has series of its own", () => {
   const streams = new MetricStreams();
   let stored: StoredLedger | undefined;
   for (const [seconds, total, resets] of [
@@ -56,8 +59,8 @@ test("counts continue over a restart from the same start, and begin again with a
   const lost = new MeterLedger(undefined, at(25), "another isolate");
   lost.add(pushOf(1), at(26));
   for (const message of exported(lost, 30)) expect(streams.receive(message)).toEqual([]);
-  expect(streams.total("meridian.requests")).toBe(1);
-  expect(streams.resets).toBeGreaterThan(0);
+  expect(streams.total("meridian.requests")).toBe(6 + 1);
+  expect(streams.resets).toBe(0);
 });
 
 test("many series are divided among messages of a limited size", () => {
