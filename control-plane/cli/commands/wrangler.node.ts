@@ -25,9 +25,21 @@ Examples:
     .action(async (words: readonly string[]) => {
       const written = addWranglerFile();
       if (written !== undefined) terminal.err(`Wrote ${shown(written)}.`);
+      const applySecrets = await watchSecretsFor(words);
       const { code } = await runWrangler([...words, ...(await optionsForDev(words, terminal))], "show");
+      if (code === 0) for (const line of (await applySecrets?.()) ?? []) terminal.err(line);
       terminal.exit(code === 0 ? EXIT.done : EXIT.failed);
     });
+}
+
+async function watchSecretsFor(words: readonly string[]): Promise<(() => Promise<string[]>) | undefined> {
+  const { command, subcommand = "list", environment } = readWords(words);
+  if (command !== "secret" || subcommand === "list" || words.includes("--help") || words.includes("-h"))
+    return undefined;
+  // Imported here, because it loads wrangler.
+  const { watchSelected } = await import("../../deploy/secrets/apply-secrets.node.ts");
+  // wrangler itself reports a mistake in its files.
+  return watchSelected(environment).catch(() => undefined);
 }
 
 async function optionsForDev(words: readonly string[], terminal: Terminal): Promise<string[]> {

@@ -20,14 +20,20 @@ export interface Ran {
 /** wrangler's caches. By default, they are in node_modules. */
 export const WRANGLER_CACHE: string = join(PROJECT.state, "wrangler");
 
-/** wrangler's command, and the value of its `--env`. */
-export function readWords(words: readonly string[]): Readonly<Record<"command" | "environment", string | undefined>> {
+/** wrangler's command and subcommand, and the value of its `--env`. */
+export function readWords(
+  words: readonly string[],
+): Readonly<Record<"command" | "subcommand" | "environment", string | undefined>> {
   const { positionals, values } = parseArgs({
     args: words,
     options: { env: { type: "string", short: "e" } },
     strict: false,
   });
-  return { command: positionals[0], environment: typeof values.env === "string" ? values.env : undefined };
+  return {
+    command: positionals[0],
+    subcommand: positionals[1],
+    environment: typeof values.env === "string" ? values.env : undefined,
+  };
 }
 
 /** Runs wrangler in the project's folder; `show` lets it use the terminal, `keep` collects its output. */
