@@ -29,7 +29,7 @@ jobs:
       # Tests check that killed processes are gone, so something must reap them. Chromium needs the shared memory.
       options: --init --shm-size=1g
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - name: Let root use the checkout, which belongs to the runner's user
