@@ -190,6 +190,11 @@ export const ACTION_ERRORS: ErrorTexts = {
     "the secret of a signing key is not set",
     "npx meridian doctor names missing secrets.",
   ],
+  "password-needed": [
+    401,
+    "the password is missing or wrong, or its secret is not set",
+    "Send the value of the secret that actions.password names, with any user name.",
+  ],
   "token-missing": [401, "the request has no JSON Web Token", "Send it in Authorization, or in actions.jwt.cookie."],
   "token-invalid": [401, "the token has expired, or its signature, issuer or audience is wrong", "Get a new token."],
   "token-claims": [403, "the token lacks a required claim", "The claims are in actions.jwt.claims."],

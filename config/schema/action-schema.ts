@@ -9,6 +9,7 @@ import { sparedBy } from "../runtime/spelling/spared-paths.ts";
 import { KiB } from "../runtime/units.ts";
 import { parseIpNetwork } from "../runtime/world/ip-network.ts";
 import { whyNotAnswered, whyNotSent, whyNotTaken } from "./action-fields.ts";
+import { hostPattern } from "./route-parts.ts";
 import { cookieName, countryList, distinctFields, fieldName, fieldNameUnless, rule, secretName } from "./rules.ts";
 
 /** Redirects of paths in one route: all pages of a site that has moved. They are looked up, not tried in turn. */
@@ -207,6 +208,18 @@ export const actionsSchema = z.strictObject({
     .refine(({ origins, credentials }) => origins !== "any" || !credentials, {
       error: 'must be false with origins: "any": every site could read one user\'s data',
       path: ["credentials"],
+    })
+    .optional(),
+  /**
+   * Only requests with a password are answered (HTTP basic authentication, with any user name). Neither the cache nor
+   * the origin sees it.
+   */
+  password: z
+    .strictObject({
+      /** The name of the secret that has the password. While that is not set, nobody gets in. */
+      secret: secretName,
+      /** Only these hosts need it: exact, or `*.example.com` for its subdomains. By default all do. */
+      hosts: list(hostPattern).optional(),
     })
     .optional(),
   /** Only URLs with a valid signature are answered: keys by their ids, each the name of a secret in the environment. */

@@ -10,6 +10,7 @@ const GUARDS: Readonly<Record<keyof Actions, boolean>> = {
   access: true,
   rateLimit: true,
   waitingRoom: true,
+  password: true,
   signed: true,
   jwt: true,
   cors: false,

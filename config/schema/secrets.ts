@@ -3,6 +3,7 @@
 // environment.
 
 import type { Config } from "./schema.ts";
+import { writtenActions } from "./site-actions.ts";
 
 /** A secret that requests to an origin contain. */
 export interface SentSecret {
@@ -22,14 +23,15 @@ export const sentSecrets = ({ origins }: Pick<Config, "origins">): SentSecret[] 
   );
 
 /**
- * Every secret that the configuration names, each once: fields for origins and for receivers of telemetry, and keys of
- * signed URLs.
+ * Every secret that the configuration names, each once: fields for origins and for receivers of telemetry, keys of
+ * signed URLs, and passwords.
  */
 export function secretNames(config: Config): string[] {
   const ofOrigins = sentSecrets(config).map(({ secret }) => secret);
   const ofRoutes = config.routes.flatMap(({ actions }) => Object.values(actions?.signed?.keys ?? {}));
+  const passwords = writtenActions(config).flatMap(([{ password }]) => password?.secret ?? []);
   const ofReceivers = Object.values(config.telemetry).flatMap((receiver) => receiver?.secretHeader?.secret ?? []);
-  return [...new Set([...ofOrigins, ...ofRoutes, ...ofReceivers])];
+  return [...new Set([...ofOrigins, ...ofRoutes, ...passwords, ...ofReceivers])];
 }
 
 /** Secrets that every deployment needs. */

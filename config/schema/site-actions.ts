@@ -60,6 +60,8 @@ const JOINS: { readonly [Name in keyof Required<Actions>]: (site: Both<Name>, ow
   access: ownOnly,
   rateLimit: ownOnly,
   waitingRoom: ownOnly,
+  // The edge reads this from the layers too: the site's holds at the hosts that the route's leaves open.
+  password: ownOnly,
   // For these two, validate-actions.ts refuses a route that accepts more than the site.
   signed: ownOnly,
   jwt: (site, own) => ({ ...site, ...own, claims: { ...site.claims, ...own.claims } }),

@@ -28,6 +28,8 @@ export function checkActions(config: Config, report: Report): void {
     const { site, route: own } = layersOf(route);
     const inRoute = below(report, "routes", index, "actions");
     if (own.cors !== undefined && !takesPreflights(route)) inRoute(NEEDS_OPTIONS, "cors");
+    const isClosed = [site, own].some(({ password }) => password && password.hosts === undefined);
+    if (isClosed && route.actions?.jwt && route.actions.jwt.cookie === undefined) inRoute(ONE_AUTHORIZATION);
     checkFields(own, route, config, inRoute);
     checkBoth(site, own, route, inRoute);
     checkFields(site, route, config, (...fault) =>
@@ -49,6 +51,8 @@ export function checkActions(config: Config, report: Report): void {
   checkErrorPagesTogether(config, report);
 }
 
+const ONE_AUTHORIZATION =
+  "would admit nobody, because password and jwt both need the header Authorization: set jwt.cookie, or set one of them to false here";
 const NEEDS_OPTIONS = 'needs "OPTIONS" in match.methods: CORS preflights use this method';
 const takesPreflights = ({ match }: Route): boolean => match.methods?.includes("OPTIONS") !== false;
 

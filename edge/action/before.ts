@@ -1,8 +1,9 @@
 // A route's actions on a request before it is forwarded, in this fixed order: access, preflight, rate, redirect,
-// signature, token, waiting room, removed fields. So a denied client uses no bucket, and a redirect needs no signature.
+// password, signature, token, waiting room, removed fields. So a denied client uses no bucket, guesses at a password
+// are counted, and a redirect needs no signature.
 // A preflight has no credentials and must get a 2xx, or the script sees neither a 429 nor a redirect (Fetch standard,
 // "CORS-preflight fetch"). The first action that answers the request ends it. Pure: buckets and HMAC are ports.
-// **Decided: a preflight without a token or signature never reaches a protected origin.** Any client can send one, and
+// **Decided: a preflight without a password, token or signature never reaches a protected origin.** Any client can send one, and
 // many applications answer OPTIONS like GET.
 
 import { normalHost } from "../../config/runtime/spelling/normal-host.ts";
@@ -12,9 +13,11 @@ import { type FieldLine, Fields } from "../http/fields.ts";
 import type { Admitted, RefusedRequest } from "../request/admit.ts";
 import { withoutRemoved } from "../request/field-rules.ts";
 import { challenge, type JwtRule, takeToken, withoutUnkeyedToken, wrongClaim } from "../request/jwt.ts";
+import { isCertificateChallenge } from "../request/plain-http.ts";
 import { accessOf } from "./access.ts";
 import { isPreflight, preflightFields } from "./cors.ts";
 import type { ErrorPages } from "./error-page.ts";
+import { askForPassword, passwordsAtHost, passwordsFor, withoutPassword } from "./password.ts";
 import { type RateTable, rateFields, rateKey } from "./rate-limit.ts";
 import { redirectOf } from "./redirect.ts";
 import { actionsOf, type Counting, type RouteActions, SITE } from "./route-actions.ts";
@@ -58,6 +61,8 @@ export interface BeforePorts {
   >;
   /** Compares in constant time; "no-key" if the environment does not have this secret. */
   readonly verify: (secretName: string, text: string, signature: string) => Promise<"right" | "wrong" | "no-key">;
+  /** The same for the password in a value of `Authorization`. */
+  readonly checkPassword: (secretName: string, authorization: string) => Promise<"right" | "wrong" | "no-key">;
 }
 
 /** The result for the request. `said` are fields for its response. */
@@ -121,6 +126,8 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
       return { kind: "answered", what: "redirect", status, fields: Fields.from([["location", location]]), said };
     }
   }
+  const opened = await checkPasswords(arriving, ports, said);
+  if (opened.kind !== "on") return opened;
   for (const route of admitted.guardedBy ?? []) {
     // These routes only check the request. Its own route must still see the token, or it would share the response.
     const guards = actionsOf(route);
@@ -129,9 +136,36 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
     if (checked?.kind === "refused") return checked;
     said = checked?.said ?? said;
   }
-  const entered = await checkPasses(actions, arriving, ports, said);
+  const entered = await checkPasses(actions, { ...arriving, fields: opened.fields }, ports, said);
   if (entered.kind === "refused" || actions.removed.length === 0) return entered;
   return { ...entered, fields: withoutRemoved(entered.fields, actions.removed) };
+}
+
+/** The request without any password of the site, if it has the one that it needs. */
+async function checkPasswords(
+  { admitted, method, fields }: Arriving,
+  { checkPassword }: BeforePorts,
+  said: readonly FieldLine[],
+): Promise<Before> {
+  const [needed, given] = [passwordsFor(admitted), fields.get("authorization") ?? ""];
+  let hasPassword = needed.length > 0;
+  // A browser would send the password unencrypted.
+  if (hasPassword && admitted.secureUrl !== undefined && !isCertificateChallenge(method, admitted.url)) {
+    const location = Fields.from([["location", admitted.secureUrl]]);
+    return { kind: "answered", what: "redirect", status: 307, fields: location, said };
+  }
+  for (const secret of needed) {
+    const verdict = await checkPassword(secret, given);
+    if (verdict === "right") continue;
+    const reason = isPreflight(method, fields)
+      ? "A preflight has no password. Give this route actions.cors."
+      : "This page needs a password, with any user name.";
+    const detail = verdict === "no-key" ? "This page is closed, because its password's secret is not set." : reason;
+    return refuse(401, "password-needed", detail, [...said, askForPassword(secret)]);
+  }
+  for (const secret of passwordsAtHost(admitted, fields))
+    hasPassword ||= (await checkPassword(secret, given)) === "right";
+  return { kind: "on", admitted, fields: hasPassword ? withoutPassword(fields) : fields, said };
 }
 
 /** The request once it has shown the signature, the token and the waiting rooms' passes that these actions demand. */

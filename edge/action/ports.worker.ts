@@ -7,6 +7,7 @@ import type { TokenChecker } from "../../config/runtime/json-web-token.worker.ts
 import { log } from "../../config/runtime/log.worker.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { BeforePorts } from "./before.ts";
+import { passwordCheck } from "./password.worker.ts";
 import type { RateTable } from "./rate-limit.ts";
 import { takeTurn } from "./turns.worker.ts";
 
@@ -31,6 +32,7 @@ export const actionPorts = (env: Environment, { rates, tokens }: ActionMemory, c
       return true;
     }
   },
+  checkPassword: passwordCheck(env),
   checkToken: (token, issuer) => tokens.check(token, issuer),
   room: (route, { visitorsPerMinute }) => ({
     sign: (text) => makeMac(env.CLUSTER_KEY, text),

@@ -9,6 +9,7 @@ import type { Admitted } from "../request/admit.ts";
 import { type AccessRules, accessRules } from "./access.ts";
 import type { CorsRules } from "./cors.ts";
 import { type ErrorPages, errorPages } from "./error-page.ts";
+import { hasPasswords } from "./password.ts";
 import { type RedirectRules, redirectRules } from "./redirect.ts";
 
 /** Counts for all routes together. No route can have this name. */
@@ -38,16 +39,17 @@ export const actionsOf = (route: Route): RouteActions | undefined => route.actio
 
 /**
  * The actions for a request: its route's, with the access rules and rate limits of the other routes that guard it. If
- * one of those demands a token, its `cors` answers preflights, which have none.
+ * one of those demands a token or a password, its `cors` answers preflights, which have neither.
  */
-export function actionsFor({ route, guardedBy }: Admitted): RouteActions | undefined {
-  if (guardedBy === undefined) return actionsOf(route);
+export function actionsFor({ config, route, guardedBy }: Admitted): RouteActions | undefined {
+  // Even a route without actions must remove another route's password.
+  if (guardedBy === undefined) return hasPasswords(config) ? prepared(route) : actionsOf(route);
   const all = [route, ...guardedBy].map((one) => prepared(one));
   return {
     ...prepared(route),
     access: all.flatMap(({ access }) => access),
     rateLimits: [...new Map(all.flatMap(({ rateLimits }) => rateLimits))],
-    cors: prepared(route).cors ?? all.find(({ jwt }) => jwt)?.cors,
+    cors: prepared(route).cors ?? guardedBy.find(({ actions }) => actions?.jwt ?? actions?.password)?.actions?.cors,
   };
 }
 

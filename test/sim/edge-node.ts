@@ -119,6 +119,7 @@ const actionPorts = (): BeforePorts => ({
   rates: new RateTable(),
   isWithinRate: async () => true,
   room: () => ({ sign: async () => "signed", isSigned: async () => false, turn: async () => undefined }),
+  checkPassword: async () => "no-key",
   checkToken: async () => ({ kind: "no-keys" }),
   verify: async () => "no-key",
 });

@@ -54,6 +54,10 @@ const layers = (rules: RouteRules): RouteRules[] =>
         waitingRoom,
       }));
 
+/** The site's rule and the route's, which together decide the password for each host. */
+const passwordsOf = (route: Route): string =>
+  JSON.stringify(Object.values(layersOf(route)).flatMap(({ password }) => password ?? []));
+
 type Guard = keyof Actions | "origin" | "residency" | "whenCutOff" | "websocket";
 
 const STRICTNESS: Readonly<Record<Route["whenCutOff"], number>> = { serve: 0, revalidate: 1, refuse: 2 };
@@ -68,6 +72,7 @@ const IS_ENFORCED: Readonly<Record<Guard, (applied: RouteRules, deployed: RouteR
     (deployed !== undefined &&
       deployed.visitorsPerMinute <= room.visitorsPerMinute &&
       deployed.minutes <= room.minutes),
+  password: (applied, deployed) => !applied.password || passwordsOf(applied) === passwordsOf(deployed),
   signed: enforcesSignature,
   jwt: enforcesToken,
   cors: enforcesCors,

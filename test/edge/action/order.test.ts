@@ -74,6 +74,7 @@ function world(actions: object, guardedBy?: readonly Route[], route = routeOf(ac
           turn: async () => ({ turn: epochMillis(0) }),
         }),
         isWithinRate: async (binding) => binding !== "FULL",
+        checkPassword: async () => "no-key",
         checkToken: async (token) => {
           if (token === "no-keys") return { kind: "no-keys" };
           return token.startsWith("{") ? { kind: "valid", claims: JSON.parse(token) } : { kind: "invalid", detail: "" };

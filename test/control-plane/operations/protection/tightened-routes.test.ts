@@ -33,6 +33,7 @@ test.each([
   ["access", { allow: { countries: ["DE", "FR"] } }, { allow: { countries: ["DE"] } }],
   ["access", { allow: { addresses: ["10.0.0.0/8"] } }, { allow: { addresses: ["10.0.0.0/9"] } }],
   ["access", { deny: { addresses: ["2001:db8::1"] } }, { deny: { addresses: ["2001:db8::/32"] } }],
+  ["password", undefined, { secret: "TEAM" }],
   ["jwt", undefined, JWT],
   ["jwt", JWT, { ...JWT, claims: { role: ["a"] } }],
   ["jwt", { ...JWT, claims: { role: ["a", "b"] } }, { ...JWT, claims: { role: ["a"] } }],
