@@ -242,7 +242,7 @@ test("staging never takes production's hosts, and has a control API of its own",
   const [site = "", control = ""] = hostsOf(STAGING);
   expect(said.match(/reaches this deployment/g)).toHaveLength(2);
   // The version before is the empty Worker that holds the secret.
-  expect(said).toMatch(/\nTo take Meridian off the site: .* --env staging\n$/);
+  expect(said).toMatch(/\nTo take Meridian off the site: .* --env staging\n\n\S+ is a hit .*\n$/);
   await expectHitUntilPurge(site, control, tokenIn(said));
   expect([liveVersion(), hostsOf(WORKER)]).toEqual(production);
 });

@@ -26,6 +26,7 @@ import {
 import { whyNoControlHost } from "../../../config/schema/rules.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { error, type Finding, warning } from "./deploy-checks.ts";
+import { describeOpenHosts } from "./open-hosts.ts";
 
 /** The size of a variable of a Worker, which the platform limits to 5 KB. */
 const VARIABLE_BYTES = 5_000;
@@ -165,7 +166,7 @@ export function describeFurtherHosts(
 ): string[] {
   const { routes, controlHost } = entrancesOf(settings, config);
   const hosts = [...new Set(siteRoutes(routes, controlHost).map(hostPattern))];
-  return hosts.flatMap((host) => {
+  const replaced = hosts.flatMap((host) => {
     const isFurther = (hosts.length > 1 || host.startsWith("*")) && taken.some((route) => hostPattern(route) === host);
     const origin = isFurther ? borrowedOrigin(host, config) : undefined;
     if (origin === undefined) return [];
@@ -174,6 +175,7 @@ export function describeFurtherHosts(
       `To keep that, remove it from routes in ${fileOf(settings)}, or give it a route with match.hosts.`
     );
   });
+  return [...replaced, ...describeOpenHosts(taken.map(hostPattern), hosts, settings, config)];
 }
 
 /** Only a request from the same zone passes a route. One from workers.dev reaches the route's Worker. */

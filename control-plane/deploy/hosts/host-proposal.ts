@@ -21,6 +21,7 @@ import { whyNoControlHost } from "../../../config/schema/rules.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import type { AccountHosts, Attachment } from "../account/attachments.ts";
 import { borrowedOrigin } from "../checks/host-checks.ts";
+import { describeOpenHosts } from "../checks/open-hosts.ts";
 
 /** How many names are tried for the control host. Each costs a call of the API. */
 const CONTROL_NAMES = 5;
@@ -219,6 +220,7 @@ export function proposeHosts(
   const domain = (host: string): PublicRoute => ({ pattern: host, kind: "domain" });
   // Another Worker's wildcard would precede the custom domain, and see the tokens. A route of its own precedes both.
   const isCovered = rivalsOn(hosts, controlHost, settings).length > 0;
+  const names = sites.map(({ host }) => host);
   const unread =
     "  This login cannot read DNS. If that name has a record, wrangler asks before it replaces it: answer no.";
   return {
@@ -236,6 +238,7 @@ export function proposeHosts(
       ...hosts.gaps
         .filter(({ where }) => where === "anywhere")
         .map(({ kind }) => `Cloudflare did not list the ${kind}s, so another Worker may have one of these hosts.`),
+      ...describeOpenHosts(names, names, settings, config),
     ],
   };
 }

@@ -68,7 +68,7 @@ export interface Publication extends Hooked {
   readonly newSecrets: boolean;
   /** Those that the team's own code needs. */
   readonly localSecrets: readonly LocalSecret[];
-  /** A `person` at a terminal needs no `newSecrets` for a first deployment, and is shown a hit and the dashboard. */
+  /** A `person` at a terminal needs no `newSecrets` for a first deployment, and is shown the dashboard. */
   readonly audience: "person" | "pipeline";
 }
 
@@ -96,6 +96,8 @@ export interface PublishPorts extends TakingPorts {
     routes: readonly WrittenRoute[] | undefined,
   ) => Promise<UploadResult>;
   readonly rehearsalAt: typeof rehearsalAt;
+  /** The lines that report a hit on the site at this URL, or why there is none. */
+  readonly seekHit: typeof seekHit;
   /** Calls back instead of ending the process, until the returned function is called. */
   readonly onInterrupt: (callback: () => void) => () => void;
 }
@@ -115,6 +117,7 @@ const PROCESS_PORTS: PublishPorts = {
     }),
   portsFor: arrivalPorts,
   rehearsalAt,
+  seekHit,
   onInterrupt(callback) {
     for (const signal of SIGNALS) process.on(signal, callback);
     return () => SIGNALS.map((signal) => process.off(signal, callback));
@@ -214,7 +217,7 @@ export async function publish(
     await reportShields(config, { api: apiIn(checked.reached), newToken }, output);
   const purges = before.code === "meridian" && hadSite ? hooks.advice : [withDocumentPaths(MOVE_PURGES)];
   for (const line of [`Deployed version ${result.version}.`, ...purges, ...token, back]) output.out(line);
-  if (audience === "person") await showResult(checked, output);
+  await showResult(checked, audience, ports, output);
   if (checked.doubts.length > 0) output.out(describeDoubts(checked));
   return "done";
 }
@@ -320,16 +323,26 @@ async function putIntoService(
   };
 }
 
-/** The last lines for a person: a hit on the site, and the dashboard's address. */
-async function showResult({ reached, targets }: Checked, { out }: Output): Promise<void> {
-  const [site, dashboard] = [reached.find(({ role }) => role === "site")?.url, apiIn(targets)];
+async function seekHit(site: string): Promise<string[]> {
   const connect = hostConnector();
   const visit: HitPorts["visit"] | undefined =
     connect &&
     ((url, fields) =>
       fetchResponse({ server: url.origin, path: pathAndQuery(url), fields }, { dispatcher: connect() }));
-  const lines = site === undefined || visit === undefined ? [] : await reportHit(site, { visit, pause: setTimeout });
-  if (dashboard !== undefined) lines.push(`The dashboard, which asks for a token: ${dashboard}`);
+  return visit === undefined ? [] : reportHit(site, { visit, pause: setTimeout });
+}
+
+/** The last lines: a hit on the site, and for a person the dashboard's address. */
+async function showResult(
+  { reached, targets }: Checked,
+  audience: Publication["audience"],
+  ports: PublishPorts,
+  { out }: Output,
+): Promise<void> {
+  const [site, dashboard] = [reached.find(({ role }) => role === "site")?.url, apiIn(targets)];
+  const lines = site === undefined ? [] : await ports.seekHit(site);
+  if (dashboard !== undefined && audience === "person")
+    lines.push(`The dashboard, which asks for a token: ${dashboard}`);
   for (const line of lines.length === 0 ? [] : ["", ...lines]) out(line);
 }
 

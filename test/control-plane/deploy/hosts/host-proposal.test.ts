@@ -203,3 +203,29 @@ test.each<[likely: string[], answers: (string | undefined)[], result: string]>([
   );
   expect([choice.kind === "proposal" ? choice.lines.join() : choice.kind, left]).toEqual([result, []]);
 });
+
+describe("the warning that the zone's rules do not cover a host", () => {
+  const STAGING = "staging.example.com";
+  const all = { name: "all", origin: "site" };
+  const password = { secret: "P" };
+
+  test.each<[object, boolean]>([
+    [{}, true],
+    [{ aliases: { [STAGING]: SITE }, routes: [{ ...all, match: { hosts: [SITE] } }] }, true],
+    [{ routes: [{ ...all, match: { hosts: [SITE, STAGING] } }] }, true],
+    [{ actions: { password } }, false],
+    [{ actions: { password: { ...password, hosts: [STAGING] } } }, false],
+    [{ actions: { password: { ...password, hosts: ["beta.example.com"] } } }, true],
+    [{ routes: [{ ...all, name: "own", match: { hosts: [STAGING] }, actions: { password } }, all] }, false],
+    [{ routes: [{ ...all, name: "own", match: { paths: ["/a"] }, actions: { password } }, all] }, true],
+    [{ actions: { redirect: { hosts: { from: [STAGING], to: SITE } } } }, false],
+  ])("precedes the question for staging with %j: %s", (more, isSaid) => {
+    const { said } = propose({ host: STAGING, environment: "staging", config: configOf({}, more) });
+    expect(said.includes(`password: { secret: "STAGING_PASSWORD", hosts: ["${STAGING}"] }`)).toBe(isSaid);
+    expect(said.includes("secret put STAGING_PASSWORD --env staging")).toBe(isSaid);
+  });
+
+  test.each([undefined, "production"])("is not for the single host of the environment %s", (environment) => {
+    expect(propose({ environment, config: configOf({ url: "https://origin.example.com" }) }).said).not.toContain("WAF");
+  });
+});

@@ -44,6 +44,8 @@ interface Situation {
   /** The page from the server, or from the version before. */
   readonly earlier?: Situation["page"];
   readonly rehearsed?: Rehearsed;
+  /** What is said of the first hit. */
+  readonly hit?: string;
   /** Requests for a page that still go to the server after the routes are set. */
   readonly spreading?: number;
   /** The step during which the login ends. */
@@ -127,6 +129,7 @@ async function deployed(situation: Situation) {
         return situation.rehearsed ?? { kind: "answered", status: 200 };
       },
     }),
+    seekHit: async (site) => (situation.hit === undefined ? [] : [`${site} ${situation.hit}`]),
     onInterrupt(callback) {
       interrupt = callback;
       return () => undefined;
@@ -326,6 +329,19 @@ describe("a first deployment", () => {
       isSaid ? ["shop.example.net will show the pages of https://www.example.com,"] : null,
     );
   });
+});
+
+test("a pipeline reports that it got no hit, and still succeeds", async () => {
+  const { outcome, last } = await deployed({ hit: "gave no hit" });
+  expect([outcome, last]).toEqual(["done", "https://www.example.com/ gave no hit"]);
+});
+
+test.each<[Situation, string | undefined]>([
+  [{}, undefined],
+  [{ routes: [WWW, SHOP, CONTROL] }, "shop.example.net"],
+  [{ routes: [SHOP, CONTROL], settings: { environment: "staging" } }, "shop.example.net"],
+])("with %j, a pipeline names the host that passes the zone's rules: %s", async (situation, host) => {
+  expect(/WAF .* do not cover (.+)\. Pages/.exec((await deployed(situation)).said)?.[1]).toBe(host);
 });
 
 describe("a later deployment", () => {

@@ -1,0 +1,59 @@
+// Warns of hosts that are a way around the zone's rules, and says how to close them. Pure. A Worker's fetch within its
+// zone passes no security setting (workerd, `global_fetch_strictly_public`). So a rule for one host does not protect
+// the same origin under another. The zone's rules are never read: a deployment's token has no permission for them.
+
+import { environmentOption, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
+import { coversHost } from "../../../config/deployment/public-routes.ts";
+import type { Config } from "../../../config/schema/schema.ts";
+import { layersOf } from "../../../config/schema/site-actions.ts";
+
+type Route = Config["routes"][number];
+
+/** Whether a list of patterns covers a host. An absent list covers all. */
+const covers = (patterns: readonly string[] | undefined, host: string): boolean =>
+  patterns?.some((pattern) => coversHost({ pattern }, host)) ?? true;
+
+/** The routes that can send a host's requests to an origin. */
+function routesFor(host: string, { routes, aliases }: Config): Route[] {
+  const site = aliases[host] ?? host;
+  const matching = routes.filter(({ match }) => covers(match.hosts, site));
+  const last = matching.findIndex(
+    ({ match: { hosts: _, paths = ["/*"], ...conditions } }) =>
+      paths.includes("/*") && Object.keys(conditions).length === 0,
+  );
+  return matching
+    .slice(0, last < 0 ? undefined : last + 1)
+    .filter(({ actions }) => !actions?.redirect?.hosts?.from.includes(host));
+}
+
+/** The warning for those of `taken` that are a further name for an origin. `all`: the hosts of this environment's sites. */
+export function describeOpenHosts(
+  taken: readonly string[],
+  all: readonly string[],
+  settings: PlatformSettings,
+  config: Config,
+): string[] {
+  const isProduction = (settings.environment ?? "production") === "production";
+  const served = new Map(all.map((host) => [host, routesFor(host, config)]));
+  const isShared = (name: string, host: string): boolean =>
+    host.startsWith("*") ||
+    all.some((other) => other !== host && served.get(other)?.some(({ origin }) => origin === name));
+  const opens = (route: Route, host: string): boolean => {
+    const origin = config.origins[route.origin];
+    const { site, route: own } = layersOf(route);
+    const isClosed = [site, own].some(({ password }) => password && covers(password.hosts, host));
+    if (origin === undefined || isClosed) return false;
+    const sent = origin.host?.toLowerCase() ?? new URL(origin.url).hostname;
+    // A server that gets the visitor's host has a site for each of production's.
+    return sent !== host && (!isProduction || (sent !== "client" && isShared(route.origin, host)));
+  };
+  const open = all.filter((host) => taken.includes(host) && served.get(host)?.some((route) => opens(route, host)));
+  if (open.length === 0) return [];
+  const secret = isProduction ? "SITE_PASSWORD" : "STAGING_PASSWORD";
+  return [
+    `warning: WAF rules and Access for another host do not cover ${open.join(", ")}. Pages that they close, such as /admin, are public there.`,
+    "  Extend those rules in Cloudflare's dashboard. Or, to close a whole host, add this to your configuration, and set the secret:",
+    `    actions: { password: { secret: "${secret}", hosts: ${JSON.stringify(open)} } },`,
+    `    npx meridian wrangler secret put ${secret}${environmentOption(settings)}`,
+  ];
+}
