@@ -77,6 +77,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "docs/reference/own-code.md": ["package/examples", "package/libraries"],
   "docs/reference/recipes.md": ["scenario/guides", ...sites("api deployments graphql images nginx")],
   "docs/guide/": ["package/tasks"],
+  "docs/guide/site-rules.md": ["package/tasks", "sites/staging"],
   "docs/guide/images.md": ["package/tasks", "sites/resized-images"],
   "docs/guide/tutorial.md": ["package/tutorial"],
   "docs/guide/video.md": ["sites/video"],

@@ -53,6 +53,8 @@ export async function reportHit(start: string, ports: HitPorts): Promise<string[
     page = await repeat(url, "document", ports);
   }
   if (!("status" in page)) return [`${url.href} gave no hit: ${page.clause}.`];
+  if (page.fields["meridian-error"] === "password-needed")
+    return [`${url.href} asks for its password. To see a hit, run this three times:  curl -si -u team ${url.href}`];
   if (page.status !== 200) return [`${url.href} gave no hit: it answers with ${page.status}.`];
   if (isHit(page)) return [describeHit(url, page)];
   const cause = missCauseOf(page) ?? "new";

@@ -83,5 +83,7 @@ export function whyDoubtful(page: FirstPage, earlier: FirstPage | undefined): st
   const status = statusOf(page);
   if (status === undefined) return "its first page redirects to itself";
   if (status < 400) return undefined;
+  if ("fields" in page.answer && page.answer.fields["meridian-error"] === "password-needed")
+    return "its first page asks for the password, as configured: open it in a browser";
   return `its first page answers with ${status}${status === statusOf(earlier) ? ", as before" : ""}`;
 }

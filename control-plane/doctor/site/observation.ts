@@ -26,6 +26,8 @@ export interface UrlPlan {
   readonly originFields: Readonly<Record<string, string>>;
   /** Fields that its visitors send besides a browser's, with guessed values. One of them may be what fills lack. */
   readonly visitorFields?: Readonly<Record<string, string>>;
+  /** The `Authorization` that Meridian demands. It is neither sent to the origin nor recorded with a visit. */
+  readonly password?: string | undefined;
   /** The country selects its route or key, and the doctor's visitors have none. */
   readonly lacksCountry?: boolean | undefined;
   /** Why the origin is not asked directly, and how to change that. Without advice, there is nothing to compare. */

@@ -55,6 +55,9 @@ const isComparedPage = (observed: ObservedUrl): boolean =>
 const isRefused = ({ through }: ObservedUrl): boolean =>
   through[0].some(({ fields }) => ACCESS_REFUSALS.includes(fields["meridian-error"] ?? ""));
 
+const lacksPassword = ({ through }: ObservedUrl): boolean =>
+  through[0].some(({ fields }) => fields["meridian-error"] === "password-needed");
+
 const WITHOUT_COUNTRY = warning(
   "site country",
   "the response depends on the country, and the comparison was made without one",
@@ -64,6 +67,7 @@ const WITHOUT_COUNTRY = warning(
 /** What was asked for and not compared: a page, or the login of a given cookie. Undefined if nothing is missing. */
 export function whatWasNotCompared(facts: SiteFacts): "page" | "login" | undefined {
   if (facts.kind === "not-compared" || isServedElsewhere(facts.urls[0]) || isRefused(facts.urls[0])) return "page";
+  if (lacksPassword(facts.urls[0])) return "page";
   // Guests may well be refused the page that the user has named.
   if (facts.login !== undefined) return isLoginCompared(facts.login) ? undefined : "login";
   return facts.urls.some(isComparedPage) ? undefined : "page";
@@ -88,6 +92,10 @@ export function checkSite(facts: SiteFacts, advice: readonly Advice[] = adviceOn
   if (isRefused(urls[0])) {
     const detail = `nothing was compared: the access rule of the route ${urls[0].plan.route.name} refuses this visitor`;
     return [warning("site", detail, ACCESS_ADVICE)];
+  }
+  if (lacksPassword(urls[0])) {
+    const remedy = urls[0].plan.notDirect?.advice ?? "The one in the environment of this command is not the CDN's";
+    return [warning("site", `nothing was compared: ${urls[0].url.href} needs a password`, remedy)];
   }
   const findings = grouped(urls, (observed) => [
     ...(observed.plan.lacksCountry ? [WITHOUT_COUNTRY] : []),

@@ -25,6 +25,7 @@ import type { LoginFacts } from "./login-checks.ts";
 import { withoutSecrets } from "./login-cookie.ts";
 import { checkForms } from "./login-origin.ts";
 import { ACCESS_ADVICE, ACCESS_REFUSALS, isServedElsewhere, type ObservedUrl, type UrlPlan } from "./observation.ts";
+import { passwordSecret } from "./password.ts";
 import type { SiteFacts } from "./site-checks.ts";
 import { visitorFieldsFor } from "./visitor-fields.ts";
 import { type WalkPorts, walkAsGuests, walkAsUser } from "./walk.ts";
@@ -204,13 +205,15 @@ async function planOf(
   const visitorFields = visitorFieldsFor(url, sources.tops?.advice ?? []);
   const originFields = { ...fieldsOfRoute(route, url, country), ...(country && { "meridian-country": country }) };
   const lacksCountry = country === undefined && answer.value.byCountry?.some((rule) => rule !== "access");
-  const plan = { route, origin, originPath, originFields, visitorFields, lacksCountry };
+  const { password, advice: forPassword } =
+    edgeAnswer?.reason === "password-needed" ? passwordFor(url, route, sources) : {};
+  const plan = { route, origin, originPath, originFields, visitorFields, lacksCountry, password };
   const notDirect = (reason: string, advice?: string): UrlPlan => ({ ...plan, notDirect: { reason, advice } });
-  if (edgeAnswer !== undefined) {
+  if (edgeAnswer !== undefined && password === undefined) {
     const isByCountry = answer.value.byCountry?.includes("access") && ACCESS_REFUSALS.includes(edgeAnswer.reason);
     return notDirect(
       `the route ${route.name} answers by itself (${edgeAnswer.reason})`,
-      isByCountry ? ACCESS_ADVICE : undefined,
+      isByCountry ? ACCESS_ADVICE : forPassword,
     );
   }
   const { configuration } = sources;
@@ -226,6 +229,19 @@ async function planOf(
   if (secret) return { ...plan, originFields: { ...plan.originFields, [secretHeader.name]: secret } };
   const advice = `Set ${secretHeader.secret} in the environment of this command, and give the CDN's own file with --config`;
   return notDirect(`the origin ${name} expects a secret`, advice);
+}
+
+/** The `Authorization` for a URL that needs a password, or how to provide it. */
+function passwordFor(
+  url: URL,
+  { name }: Route,
+  { configuration, environment }: SiteSources,
+): { password?: string; advice?: string } {
+  const secret = configuration.kind === "loaded" ? passwordSecret(configuration.config, name, url.hostname) : undefined;
+  if (secret === undefined) return { advice: "Give the CDN's own file with --config, or another page with --url" };
+  const value = environment[secret];
+  if (!value) return { advice: `Set ${secret} in the environment of this command` };
+  return { password: `Basic ${Buffer.from(`doctor:${value}`).toString("base64")}` };
 }
 
 /** The constants and the country that a route adds, and `X-Forwarded-Proto` for an origin that leaves TLS to the CDN. */

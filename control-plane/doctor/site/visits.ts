@@ -138,7 +138,8 @@ function visitsTo(
       for (const visitor of visitors) {
         if (faults[side] !== undefined || visits[side].flat().some(isThrottled)) break;
         const request = requestOf(observed, visitor, side, ports);
-        const response = await ports.get(request);
+        const password = side === "through" && plan.password !== undefined && { authorization: plan.password };
+        const response = await ports.get({ ...request, fields: { ...request.fields, ...password } });
         if ("status" in response) {
           visitor.jars[side].receive(response.setCookies, pathOnly(request.path), ports.now());
           visits[side][visitor.index].push({ ...response, sent: request.fields, cookies: visitor.jars[side].values() });

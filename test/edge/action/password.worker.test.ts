@@ -51,7 +51,10 @@ async function verdict(url: string, headers: Record<string, string> = {}, method
 }
 
 test.each([
-  ...["staging.test/", "STAGING.test.:8443/", "other.test/", "a.preview.test/", "b.preview.test/"].map((at) => [at, TEAM]),
+  ...["staging.test/", "STAGING.test.:8443/", "other.test/", "a.preview.test/", "b.preview.test/"].map((at) => [
+    at,
+    TEAM,
+  ]),
   ...["/live/a", "/hooks/..%2Fa"].map((path) => [`staging.test${path}`, TEAM]),
   ...["/admin/a", "/admin", "//admin/a", "/ADMIN/a", "/admin%2Fa", "/live/a"].map((path) => [`www.test${path}`, ADMIN]),
   ...["/admin/a", "/admin"].map((path) => [`staging.test${path}`, ADMIN]),
@@ -71,9 +74,12 @@ test("a browser's password does not reach the origin through an open route eithe
   expect(await verdict("https://www.test/", { authorization: basic("ada:the origin's") })).toBe("kept");
 });
 
-test.each([basic("a:gru\u0308n:tee"), `bASIC  ${btoa("a:grün:tee")}`])("%s is the password too", async (authorization) => {
-  expect(await verdict("https://staging.test/", { authorization })).toBe("removed");
-});
+test.each([basic("a:gru\u0308n:tee"), `bASIC  ${btoa("a:grün:tee")}`])(
+  "%s is the password too",
+  async (authorization) => {
+    expect(await verdict("https://staging.test/", { authorization })).toBe("removed");
+  },
+);
 
 test.each(["Basic", "Basic %%%", "Basic a", "Bearer x", ...["茶", "a:", "a:茶 ", "a:undefined"].map(basic)])(
   "%s opens nothing, also if the secret is missing or empty",
