@@ -43,7 +43,7 @@ function siteAnswer({ method, url = "", headers }: IncomingMessage): Answer {
     case "/prices":
       return [200, PAGE, `<p>\nTea costs 3 ${/currency=(\w+)/.exec(headers.cookie ?? "")?.[1]}`];
     case "/shipping":
-      return [200, PAGE, `<p>\nWe ship to ${headers["x-market"] ?? headers["meridian-country"]}`];
+      return [200, PAGE, `<p>We ship to ${headers["x-market"] ?? headers["meridian-country"]}`];
     case "/products/7":
       return [200, { ...PAGE, ...TAGS }, "<p>Green tea"];
     case "/welcome":
