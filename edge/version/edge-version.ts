@@ -1,9 +1,12 @@
-// The version of the configuration by which this isolate's edge handles requests: that of the nearest region. It is one
-// object in memory, which is replaced as a whole, and each request keeps the one with which it began. Every shard that
-// answers confirms it or names another one, so the edge needs no messages to learn of a new one. What no shard
-// checks, such as a redirect or an upload, needs a confirmation of the last seconds. If there is none, the edge first
-// asks a shard. So a hub knows when no edge uses an earlier version any more. While no shard answers, the edge uses
-// the newest version that it or its data centre has seen (version-record.ts), however old, or else the deployed one.
+// Which version of the configuration this edge uses: that of its nearest region. A request keeps the version with which
+// it began. Suppose that the owner applies version 8 while the edge has 7:
+//
+// 1. A request for a page reaches a shard, whose answer names 8. The edge fetches 8, and uses it from then on.
+// 2. A redirect or an upload reaches no shard. It may use 7 only if a shard has confirmed 7 in the last seconds.
+//    Otherwise the edge asks a shard first. So a hub knows when no edge uses 7 any more.
+// 3. If no shard answers, the edge uses the newest version that it or its data centre has seen (version-record.ts).
+//    Without one, it uses the deployed version.
+//
 // **Decided: a version that may be outdated is no reason to refuse.** Most data centres of a small site are quiet, and
 // would be down for a whole outage. Nor would it protect anything: a request with a made-up login passes no shard anyway.
 
@@ -49,13 +52,13 @@ export class EdgeVersion {
   /** The newest version that the edge has heard of. It may not have been able to get that version. */
   #newest: VersionRecord | undefined;
   /** Whether no region has answered the last question. */
-  #isAlone = false;
+  #areRegionsSilent = false;
   /** When the latest request was sent to which a shard has answered without naming another version. */
   #confirmedAt = 0;
   #askedAt = 0;
   /** How often shards were asked for the version, and which of these questions led to the present one. */
-  #questions = 0;
-  #answered = 0;
+  #questionCount = 0;
+  #adoptedQuestion = 0;
 
   constructor(now: () => EpochMillis) {
     this.#now = now;
@@ -93,7 +96,7 @@ export class EdgeVersion {
       named === undefined || named === this.#current?.config.handledUnder.version || ports.isUnusable(named);
     // Until the edge has taken over another one, what no shard checks must not be answered under the present one.
     if (isSame) this.#confirm(sentAt);
-    this.#note(isSame ? this.config(ports).handledUnder.version : named, sentAt, ports);
+    this.#rememberNewest(isSame ? this.config(ports).handledUnder.version : named, sentAt, ports);
     return isSame;
   }
 
@@ -119,16 +122,16 @@ export class EdgeVersion {
       EDGE_LIMITS.regionAttempts,
     );
     // During an outage the regions are asked together, so that a request waits for only one timeout.
-    for (const together of this.#isAlone ? [regions] : regions.map((region) => [region])) {
-      const question = ++this.#questions;
-      const told = await firstAnswer(together.map((region) => ports.askVersion(region, { v: 1, handledUnder })));
-      if (told === undefined) continue;
+    for (const batch of this.#areRegionsSilent ? [regions] : regions.map((region) => [region])) {
+      const question = ++this.#questionCount;
+      const answer = await firstAnswer(batch.map((region) => ports.askVersion(region, { v: 1, handledUnder })));
+      if (answer === undefined) continue;
       this.#confirm(sentAt);
-      await this.#use(told, question, before, ports);
-      this.heard(sentAt, told.version, ports);
+      await this.#adopt(answer, question, before, ports);
+      this.heard(sentAt, answer.version, ports);
       return this.#differsFrom(before, ports);
     }
-    this.#isAlone = true;
+    this.#areRegionsSilent = true;
     await this.#adoptStored(before, ports);
     // While no region answers, only one request in a while waits for that.
     this.#confirm(this.#now());
@@ -137,18 +140,19 @@ export class EdgeVersion {
 
   /** A request has reached no region, so the next question will hardly be answered either. */
   expectSilence(): void {
-    this.#isAlone = true;
+    this.#areRegionsSilent = true;
   }
 
   /** Remembers the version that a shard has confirmed or named, and tells the data centre once the edge has it. */
-  #note(version: VersionId, sentAt: EpochMillis, ports: VersionPorts): void {
-    this.#isAlone = false;
+  #rememberNewest(version: VersionId, sentAt: EpochMillis, ports: VersionPorts): void {
+    this.#areRegionsSilent = false;
     const confirmedAt = epochMillis(Math.max(sentAt, this.#newest?.confirmedAt ?? 0));
     // A slow answer that confirms the present version does not undo the news of another.
     if (sentAt < confirmedAt && this.#uses(version) && this.#newest?.version !== version) return;
     const { version: last = COMPILED, follows } = this.#newest ?? {};
     this.#newest = { version, follows: last === version ? follows : last, confirmedAt };
-    if (this.#uses(version)) this.#write({ ...this.#newest, content: this.#contents.get(this.config(ports)) }, ports);
+    if (this.#uses(version))
+      this.#storeInDataCentre({ ...this.#newest, content: this.#contents.get(this.config(ports)) }, ports);
   }
 
   /** No region answers. The edge takes over its data centre's version if that is newer. */
@@ -160,10 +164,10 @@ export class EdgeVersion {
     if (record === undefined || (own !== undefined && !isLater(record, own))) return;
     this.#newest = { ...record, confirmedAt: epochMillis(Math.max(record.confirmedAt, own?.confirmedAt ?? 0)) };
     // A shard's answer to any later question outranks the record.
-    await this.#use({ v: 1, ...record }, this.#answered, before, ports);
+    await this.#adopt({ v: 1, ...record }, this.#adoptedQuestion, before, ports);
   }
 
-  #write(record: VersionRecord, ports: VersionPorts): void {
+  #storeInDataCentre(record: VersionRecord, ports: VersionPorts): void {
     const store = ports.versionStore();
     const writing = store && this.#writer.write(store, record);
     if (writing !== undefined) ports.waitUntil(writing);
@@ -174,7 +178,7 @@ export class EdgeVersion {
   }
 
   /** Takes over the version that a shard has named, unless a later question has been answered already. */
-  async #use(
+  async #adopt(
     { version, content }: VersionTold,
     question: number,
     before: EdgeConfig,
@@ -186,8 +190,8 @@ export class EdgeVersion {
     const known = [this.#current?.config, before].find((config) => config?.handledUnder.version === version);
     const config = known ?? (version === COMPILED ? compiled : content && (await ports.readVersion(version, content)));
     // An edge keeps the version that it has if its release cannot use the new one.
-    if (config === undefined || question < this.#answered) return;
-    this.#answered = question;
+    if (config === undefined || question < this.#adoptedQuestion) return;
+    this.#adoptedQuestion = question;
     this.#current = { compiled, config: known ?? { ...config, handledUnder: { region, version } } };
     if (content !== undefined) this.#contents.set(this.#current.config, content);
   }
@@ -205,8 +209,8 @@ export class EdgeVersion {
 /** Undefined if no shard answers. */
 function firstAnswer(answers: readonly Promise<VersionTold | undefined>[]): Promise<VersionTold | undefined> {
   return new Promise((resolve) => {
-    const heard = answers.map((answer) => answer.then((told) => told && resolve(told)));
-    void Promise.all(heard).then(() => resolve(undefined));
+    const handled = answers.map((pending) => pending.then((answer) => answer && resolve(answer)));
+    void Promise.all(handled).then(() => resolve(undefined));
   });
 }
 

@@ -1,6 +1,9 @@
 // Finds routes with `when` that take requests from a later route, and lack its guard, bypass or redirect. Such a rule
 // holds for some clients and not for others, so a test with curl does not show the hole. A route can also be meant as an
 // exception to a wider one. It then has an action of the same name, or switches that off, and gets no warning.
+//
+// For example, the route `german` matches every path for visitors in Germany. The later route `admin` guards /admin/*
+// with `jwt`. A German request for /admin/users takes the first route, and so needs no token.
 
 import { spellPart } from "../../runtime/spelling/normal-url.ts";
 import type { Actions } from "../action-schema.ts";
@@ -18,63 +21,73 @@ export function checkHiddenRules({ routes }: Config, report: Report): void {
     if (route.match.when === undefined) continue;
     const hidden = routes.flatMap((later, index) => {
       // Two conditions may exclude each other. But a browser can meet any other one.
-      const isCompared = later.match.when === undefined || (isForBrowsers(route) && !isForBrowsers(later));
-      const rules = index > position && isCompared ? rulesLacked(route, later) : [];
-      return rules.length > 0 && takesFrom(route, later, routes.slice(0, index)) ? [{ later, rules }] : [];
+      const mayMeetBoth = later.match.when === undefined || (matchesByAccept(route) && !matchesByAccept(later));
+      const rules = index > position && mayMeetBoth ? missingRules(route, later) : [];
+      return rules.length > 0 && takesRequestsFrom(route, later, routes.slice(0, index)) ? [{ later, rules }] : [];
     });
     const [first] = hidden;
     if (first === undefined) continue;
-    const lost = hidden.map(({ later, rules }) => `the ${rules.join(" and ")} of the later route ${later.name}`);
-    const detail = `requests that meet this condition avoid ${lost.join(", and ")}`;
+    const skippedRules = hidden.map(
+      ({ later, rules }) => `the ${rules.join(" and ")} of the later route ${later.name}`,
+    );
+    const detail = `requests that meet this condition avoid ${skippedRules.join(", and ")}`;
     report(`${detail}; ${remedyFor(route, first.later, first.rules)}`, "routes", position, "match", "when");
   }
 }
 
 function remedyFor(route: Route, later: Route, rules: readonly string[]): string {
-  const isSplit = isForBrowsers(route) && route.ttl.pageSeconds !== undefined;
-  if (isSplit) return "remove this route, and move its ttl.pageSeconds to the route that curl gets for these pages";
+  const isAdvisedPageRoute = matchesByAccept(route) && route.ttl.pageSeconds !== undefined;
+  if (isAdvisedPageRoute)
+    return "remove this route, and move its ttl.pageSeconds to the route that curl gets for these pages";
   const actions = rules.filter((rule) => rule !== "bypass" && rule !== "residency");
   const remedy = !isWithin(route, later)
     ? `put the route ${later.name} first`
     : actions.length < rules.length
       ? "give this route the same settings"
       : "move that to `actions` beside `routes`, which hold for all routes";
-  const switches = inline(Object.fromEntries(actions.map((name) => [name, false])));
-  return actions.length === 0 ? remedy : `${remedy}; if it is intended, write actions: ${switches} on this route`;
+  const switchedOff = inline(Object.fromEntries(actions.map((name) => [name, false])));
+  return actions.length === 0 ? remedy : `${remedy}; if it is intended, write actions: ${switchedOff} on this route`;
 }
 
 /** Whether the only condition is on `Accept`, as in the routes that the advice of release 0.15.0 printed. */
-const isForBrowsers = ({ match: { when: { fields = {}, ...others } = {} } }: Route): boolean =>
+const matchesByAccept = ({ match: { when: { fields = {}, ...others } = {} } }: Route): boolean =>
   Object.keys({ ...fields, ...others })
     .join()
     .toLowerCase() === "accept";
 
 /** The names of the rules that `later` has by itself, and `route` neither has nor switches off. */
-function rulesLacked(route: Route, later: Route): string[] {
-  const [{ actions = {}, residency }, wanted] = [route, layersOf(later).route];
-  const isException = !isForBrowsers(route) && isWithin(route, later);
+function missingRules(route: Route, later: Route): string[] {
+  const { actions = {}, residency } = route;
+  const laterActions = layersOf(later).route;
+  const isException = !matchesByAccept(route) && isWithin(route, later);
   const lacksGuard = (name: keyof Actions): boolean =>
-    wanted[name] !== undefined &&
+    laterActions[name] !== undefined &&
     !(isException && layersOf(route).route[name] !== undefined) &&
     inline(actions[name]) !== inline(later.actions?.[name]);
-  const lacked = [...GUARDING.filter(lacksGuard), ...(lacksRedirect(route, wanted) ? (["redirect"] as const) : [])];
+  const missingActions = [
+    ...GUARDING.filter(lacksGuard),
+    ...(lacksRedirect(route, laterActions) ? (["redirect"] as const) : []),
+  ];
   // Another origin's pages may be cacheable, like those of a static mirror.
-  const hasSamePages = isForBrowsers(route) || (!isException && route.origin === later.origin);
+  const hasSamePages = matchesByAccept(route) || (!isException && route.origin === later.origin);
   return [
-    ...lacked.filter((name) => route.actionsFrom?.route[name] !== false),
+    ...missingActions.filter((name) => route.actionsFrom?.route[name] !== false),
     ...(later.mode === "bypass" && hasSamePages && whyUncached(route) === undefined ? ["bypass"] : []),
     ...(later.residency && !residency?.every((region) => later.residency?.includes(region)) ? ["residency"] : []),
   ];
 }
 
-function lacksRedirect(route: Route, { redirect: wanted }: Actions): boolean {
-  if (wanted === undefined) return false;
+function lacksRedirect(route: Route, { redirect: laterRedirect }: Actions): boolean {
+  if (laterRedirect === undefined) return false;
   const { https, hosts, paths = [] } = route.actions?.redirect ?? {};
-  const [own, matched] = [new Set(paths.map(({ from }) => from)), pathsOf(route)];
+  const redirectedPaths = new Set(paths.map(({ from }) => from));
+  const matchedPaths = pathsOf(route);
   return [
-    wanted.https && !https,
-    wanted.hosts?.from.some((host) => allCovered(route.match.hosts, [host]) && !hosts?.from.includes(host)),
-    wanted.paths?.some(({ from }) => !own.has(from) && matched.some((path) => overlap(path, spellPart(from)))),
+    laterRedirect.https && !https,
+    laterRedirect.hosts?.from.some((host) => allCovered(route.match.hosts, [host]) && !hosts?.from.includes(host)),
+    laterRedirect.paths?.some(
+      ({ from }) => !redirectedPaths.has(from) && matchedPaths.some((path) => overlap(path, spellPart(from))),
+    ),
   ].includes(true);
 }
 
@@ -95,13 +108,14 @@ const overlap = (one: string, other: string): boolean =>
   /^\*.*\*$/.test(other + one);
 
 /** Whether `route` matches a request that would otherwise get past all routes `before`, to `later`. */
-function takesFrom(route: Route, later: Route, before: readonly Route[]): boolean {
+function takesRequestsFrom(route: Route, later: Route, before: readonly Route[]): boolean {
   const [one, other] = [route.match, later.match];
-  const sharesHost = one.hosts?.some((host) => other.hosts?.some((its) => overlap(host, its)) ?? true) ?? true;
+  const sharesHost =
+    one.hosts?.some((host) => other.hosts?.some((laterHost) => overlap(host, laterHost)) ?? true) ?? true;
   const sharesMethod = [...(one.methods ?? ["GET"]), ...(other.methods ?? [])].some((method) =>
     [one, other].every(({ methods }) => methodsCovered(methods, [method])),
   );
-  const taken = before
+  const pathsOfEarlierRoutes = before
     .filter(
       ({ match: { when, hosts, methods } }) =>
         when === undefined &&
@@ -110,7 +124,9 @@ function takesFrom(route: Route, later: Route, before: readonly Route[]): boolea
     )
     .flatMap(pathsOf);
   const [ownPaths = [], laterPaths = []] = [route, later].map((each) =>
-    pathsOf(each).filter((path) => !allCovered(taken, [path])),
+    pathsOf(each).filter((path) => !allCovered(pathsOfEarlierRoutes, [path])),
   );
-  return sharesHost && sharesMethod && ownPaths.some((path) => laterPaths.some((its) => overlap(path, its)));
+  return (
+    sharesHost && sharesMethod && ownPaths.some((path) => laterPaths.some((laterPath) => overlap(path, laterPath)))
+  );
 }

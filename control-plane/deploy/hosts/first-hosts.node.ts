@@ -1,6 +1,9 @@
 // Chooses the hosts of a first deployment with the person at the terminal: reads the account, shows a proposal, and
 // writes it after a yes. It changes nothing in the account, and asks nothing about a Worker that is already deployed.
 // `wrangler login` cannot read DNS, so a request to the site may then show that Cloudflare does not proxy it.
+//
+// For example, the owner enters www.example.com. One of their accounts has the zone example.com, and proxies that host.
+// The proposal is then a route for www.example.com/*, and a control host in the same zone.
 
 import { entrancesOf, type PlatformSettings, sectionOf } from "../../../config/deployment/platform-settings.ts";
 import { CONTROL_HOST_VARIABLE } from "../../../config/deployment/public-routes.ts";
@@ -29,7 +32,7 @@ import {
 import { askForHosts } from "./host-question.ts";
 import { writeHosts } from "./write-hosts.node.ts";
 
-interface Wanted {
+interface Project {
   readonly config: Config;
   readonly settings: PlatformSettings;
 }
@@ -41,8 +44,8 @@ export type ChosenHosts =
   | { readonly kind: "stopped"; readonly lines: readonly string[] };
 
 /** Asks for the hosts of an environment that has none. */
-export async function chooseHosts(wanted: Wanted, dialogue: Dialogue): Promise<ChosenHosts> {
-  const { config, settings } = wanted;
+export async function chooseHosts(project: Project, dialogue: Dialogue): Promise<ChosenHosts> {
+  const { config, settings } = project;
   const opened = await openAccounts(settings);
   if (opened.kind === "failed") return { kind: "stopped", lines: opened.lines };
   const { accounts } = opened;
@@ -59,16 +62,17 @@ export async function chooseHosts(wanted: Wanted, dialogue: Dialogue): Promise<C
     settings.environment === undefined ? "your site, such as www" : `${settings.environment}, such as staging`;
   const prompt = `The host at which visitors reach ${subject}.example.com [${staysOnWorkersDev ? "only workers.dev" : "stop"}]: `;
   dialogue.say(`${settings.name} is not deployed yet, and has no hosts.`);
-  const propose = (sites: readonly string[], routed: readonly string[]) => proposalFor(sites, routed, accounts, wanted);
+  const propose = (sites: readonly string[], routed: readonly string[]) =>
+    proposalFor(sites, routed, accounts, project);
   const choice = await askForHosts({ likely: likelySites(config, settings), propose, prompt }, dialogue);
   if (choice.kind === "unnamed" && staysOnWorkersDev) return { kind: "kept" };
   if (choice.kind !== "proposal") {
-    const without = staysOnWorkersDev
+    const workersDevHint = staysOnWorkersDev
       ? []
       : [`To deploy without a host of yours, write workers_dev = true ${sectionOf(settings)}.`];
-    return { kind: "stopped", lines: [...without, "No file was changed."] };
+    return { kind: "stopped", lines: [...workersDevHint, "No file was changed."] };
   }
-  const written = await writeHosts(choice, wanted);
+  const written = await writeHosts(choice, project);
   if (written.kind === "unwritten") return { kind: "stopped", lines: written.lines };
   dialogue.say(`Wrote ${written.files.join(" and ")}.`);
   return written;
@@ -82,35 +86,35 @@ async function proposalFor(
   sites: readonly string[],
   routed: readonly string[],
   accounts: readonly NamedAccount[],
-  { config, settings }: Wanted,
+  { config, settings }: Project,
 ): Promise<(HostProposal & { readonly accountId: string | undefined }) | NoProposal> {
-  const [first = ""] = sites;
-  const read = [];
-  for (const account of accounts) read.push({ account, hosts: await hostsFor(account, settings, [first]) });
-  const serving = read.filter(({ hosts }) => whyNoZone(hosts, first) === undefined);
-  const [found] = serving;
-  if (serving.length > 1)
+  const [firstSite = ""] = sites;
+  const candidates = [];
+  for (const account of accounts) candidates.push({ account, hosts: await hostsFor(account, settings, [firstSite]) });
+  const accountsWithZone = candidates.filter(({ hosts }) => whyNoZone(hosts, firstSite) === undefined);
+  const [chosen] = accountsWithZone;
+  if (accountsWithZone.length > 1)
     return {
       kind: "refused",
       lines: describeChoice(
-        serving.map(({ account }) => account),
+        accountsWithZone.map(({ account }) => account),
         settings,
       ),
     };
-  if (found === undefined) {
-    const nearest = read.find(({ hosts }) => zoneOf(hosts, first) !== undefined) ?? read[0];
-    return { kind: "refused", lines: [(nearest && whyNoZone(nearest.hosts, first)) ?? ""] };
+  if (chosen === undefined) {
+    const closestMatch = candidates.find(({ hosts }) => zoneOf(hosts, firstSite) !== undefined) ?? candidates[0];
+    return { kind: "refused", lines: [(closestMatch && whyNoZone(closestMatch.hosts, firstSite)) ?? ""] };
   }
-  const { account } = found;
-  const controls = controlNames(config, settings, zoneOf(found.hosts, first)?.name ?? "");
-  const hosts = await hostsFor(account, settings, [...sites, ...controls]);
+  const { account } = chosen;
+  const controlHosts = controlNames(config, settings, zoneOf(chosen.hosts, firstSite)?.name ?? "");
+  const hosts = await hostsFor(account, settings, [...sites, ...controlHosts]);
   const stateOf = async (host: string): Promise<HostState> => {
     if (whyNoZone(hosts, host) !== undefined) return "unknown";
     const isNew = !routed.includes(host) && isPresumedNew(hosts, host, config, settings);
     return recordedState(hosts, host, config) ?? (isNew ? "absent" : observedState(host));
   };
   const states = await Promise.all(sites.map(async (host) => ({ host, state: await stateOf(host) })));
-  const proposal = proposeHosts(states, controls, hosts, { config, settings });
+  const proposal = proposeHosts(states, controlHosts, hosts, { config, settings });
   if (proposal.kind === "refused") return proposal;
   const errors = errorsWith(proposal, { config, settings });
   if (errors.length > 0) return { kind: "refused", lines: errors };
@@ -128,11 +132,11 @@ async function observedState(host: string): Promise<HostState> {
 }
 
 /** The errors for which a deployment with these hosts would be refused. */
-function errorsWith({ routes, controlHost }: HostProposal, { config, settings }: Wanted): string[] {
-  const isNamed = entrancesOf(settings, config).controlHost === controlHost;
-  const vars = isNamed ? settings.vars : { ...settings.vars, [CONTROL_HOST_VARIABLE]: controlHost };
-  const after = { ...settings, routes: routes.map(writtenRoute), workers_dev: false, vars };
-  return [...checkDeployment(config, after), ...checkPlatform(after, config)]
+function errorsWith({ routes, controlHost }: HostProposal, { config, settings }: Project): string[] {
+  const hasControlHost = entrancesOf(settings, config).controlHost === controlHost;
+  const vars = hasControlHost ? settings.vars : { ...settings.vars, [CONTROL_HOST_VARIABLE]: controlHost };
+  const proposedSettings = { ...settings, routes: routes.map(writtenRoute), workers_dev: false, vars };
+  return [...checkDeployment(config, proposedSettings), ...checkPlatform(proposedSettings, config)]
     .filter(({ severity }) => severity === "error")
     .map(({ path, detail }) => `With these hosts, ${path} ${detail}.`);
 }
