@@ -15,6 +15,7 @@ export const SECRETS = {
   ORIGIN_KEY: "a-long-random-text",
   S3_KEY_ID: "the-id",
   S3_SECRET: "the-secret",
+  STAGING_PASSWORD: "green-tea",
   URL_KEY: "a-random-text-of-at-least-32-characters",
 } as const;
 
