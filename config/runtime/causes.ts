@@ -29,7 +29,7 @@ export const UNUSABLE_CAUSES: CauseTexts = {
     advice: ASK_THE_ADVISOR,
   },
   query: {
-    text: "each query is cached by itself",
+    text: "each query string is cached separately",
     advice: ASK_THE_ADVISOR,
   },
   "vary-miss": {

@@ -16,7 +16,10 @@ export interface ApiRoute {
   readonly method: "get" | "post";
   /** In OpenAPI syntax: `/v1/purges/{id}`. */
   readonly path: string;
+  /** A short imperative, such as "List tokens". */
   readonly summary: string;
+  /** What the summary leaves out, in whole sentences. */
+  readonly description?: string;
   /** The scopes of which a token needs one. `public` routes need no token. */
   readonly access: readonly AccessScope[] | "public";
   /** It shows or changes all sites at once, so a token that is limited to hosts, prefixes or tags is refused. */

@@ -64,7 +64,8 @@ const ROLLOUT_ROUTES = {
   config: {
     method: "get",
     path: "/v1/config",
-    summary: "Which version of the configuration each region uses, and the latest versions",
+    summary: "List configuration versions",
+    description: "Also shows which version each region uses.",
     access: ["read", "config"],
     isForAllHosts: true,
     responses: { 200: json(configStateSchema, "The state of all regions") },
@@ -73,7 +74,7 @@ const ROLLOUT_ROUTES = {
   version: {
     method: "get",
     path: "/v1/config/versions/{id}",
-    summary: "A version's routes and origins",
+    summary: "Get a configuration version",
     access: ["read", "config"],
     isForAllHosts: true,
     parameters: z.object({ id: z.string().meta({ example: "weur.k3f9x2.18" }) }),
@@ -83,7 +84,8 @@ const ROLLOUT_ROUTES = {
   applyVersion: {
     method: "post",
     path: "/v1/config/versions",
-    summary: "Use other routes and origins: in one region first, and then in all if that fares well",
+    summary: "Roll out a configuration",
+    description: "One region is the canary. The others follow unless its errors rise.",
     access: ["config"],
     isForAllHosts: true,
     body: versionBodySchema,
@@ -93,7 +95,7 @@ const ROLLOUT_ROUTES = {
   previewVersion: {
     method: "post",
     path: "/v1/config/preview",
-    summary: "What other routes and origins would change for URLs",
+    summary: "Preview a configuration's effect on URLs",
     access: ["config", "read"],
     isForAllHosts: true,
     body: previewBodySchema,
@@ -103,7 +105,8 @@ const ROLLOUT_ROUTES = {
   rollback: {
     method: "post",
     path: "/v1/config/rollback",
-    summary: "End a trial, or return all regions to an earlier version at once",
+    summary: "Roll back the configuration",
+    description: "Aborts a canary, or returns all regions to an earlier version at once.",
     access: ["config"],
     isForAllHosts: true,
     body: rollbackBodySchema,
@@ -131,10 +134,7 @@ export const ROUTES = {
     summary: "Purge by URL, prefix, tag, host or everything",
     access: ["purge"],
     query: z.object({
-      via: z
-        .enum(REGION_IDS)
-        .optional()
-        .meta({ description: "The region whose hub is tried first; the API's own by default" }),
+      via: z.enum(REGION_IDS).optional().meta({ description: "The region to try first; the API's own by default" }),
     }),
     body: purgeBodySchema,
     responses: {
@@ -158,7 +158,7 @@ export const ROUTES = {
   purges: {
     method: "get",
     path: "/v1/purges",
-    summary: "Recent purges, newest first",
+    summary: "List purges, newest first",
     access: ["read", "purge"],
     query: z.object({
       limit: z
@@ -183,7 +183,7 @@ export const ROUTES = {
   receipt: {
     method: "get",
     path: "/v1/purges/{id}",
-    summary: "A purge's current receipt",
+    summary: "Get a purge's receipt",
     access: ["read", "purge"],
     parameters: z.object({ id: z.string().meta({ example: "weur.k3f9x2.17" }) }),
     responses: { 200: json(receiptSchema, "The receipt") },
@@ -192,7 +192,7 @@ export const ROUTES = {
   keys: {
     method: "get",
     path: "/v1/keys",
-    summary: "The public keys that verify receipts",
+    summary: "List the public keys that verify receipts",
     access: "public",
     responses: { 200: json(keySetSchema, "A set of JSON Web Keys") },
     problems: [],
@@ -200,7 +200,7 @@ export const ROUTES = {
   prefetch: {
     method: "post",
     path: "/v1/prefetch",
-    summary: "Load URLs, or those of a sitemap, into regions' caches",
+    summary: "Prefetch URLs or a sitemap",
     access: ["prefetch", "purge"],
     body: prefetchBodySchema,
     responses: {
@@ -216,7 +216,8 @@ export const ROUTES = {
   refill: {
     method: "post",
     path: "/v1/refills",
-    summary: "Fetch the most requested URLs that earlier purges match",
+    summary: "Refill the cache after purges",
+    description: "Fetches the most requested URLs that the purges match.",
     access: ["purge"],
     body: refillBodySchema,
     responses: { 200: json(prefetchResultSchema, "What is warm, what was skipped, and each failure") },
@@ -228,7 +229,7 @@ export const ROUTES = {
   regions: {
     method: "get",
     path: "/v1/regions",
-    summary: "All regions and their state",
+    summary: "List regions",
     access: ["read"],
     responses: { 200: json(regionListSchema, "The regions") },
     problems: [],
@@ -236,17 +237,17 @@ export const ROUTES = {
   region: {
     method: "get",
     path: "/v1/regions/{id}",
-    summary: "One region and its state",
+    summary: "Get a region",
     access: ["read"],
     ...oneRegion,
     problems: ["no-such-region"],
   },
-  drain: { ...draining, path: "/v1/regions/{id}/drain", summary: "Send a region's clients to other regions" },
-  undrain: { ...draining, path: "/v1/regions/{id}/undrain", summary: "Let a drained region serve clients again" },
+  drain: { ...draining, path: "/v1/regions/{id}/drain", summary: "Drain a region" },
+  undrain: { ...draining, path: "/v1/regions/{id}/undrain", summary: "Undrain a region" },
   shards: {
     ...draining,
     path: "/v1/regions/{id}/shards",
-    summary: "Divide a region's keys among other shards, while it serves",
+    summary: "Reshard a region without downtime",
     body: shardsBodySchema,
     problems: [...draining.problems, "malformed-body", "body-too-large", "unsupported-media-type", "invalid-body"],
   },
@@ -255,15 +256,16 @@ export const ROUTES = {
   health: {
     method: "get",
     path: "/v1/health",
-    summary: "Health of the control API",
+    summary: "Check the control API's health",
     access: "public",
-    responses: { 200: json(healthSchema, "The API works; `status` describes its own region's hub") },
+    responses: { 200: json(healthSchema, "The API works; `status` describes its own region") },
     problems: [],
   },
   stats: {
     method: "get",
     path: "/v1/stats",
-    summary: "Traffic, hit ratio and latency, per region and overall",
+    summary: "Get statistics",
+    description: "Traffic, hit ratio and latency, per region and overall.",
     access: ["read"],
     isForAllHosts: true,
     responses: { 200: json(statsSchema, "Totals since each meter started, and the last twenty minutes as a series") },
@@ -272,7 +274,8 @@ export const ROUTES = {
   traffic: {
     method: "get",
     path: "/v1/traffic",
-    summary: "The site's last day or hour: requests, hits, errors and times, overall and by URL",
+    summary: "Get traffic history",
+    description: "Requests, hits, errors and latency of the last day or hour, overall and by URL.",
     access: ["read"],
     query: z.object({ hours: z.enum(["1", "24"]).default("24") }),
     responses: { 200: json(trafficSchema, "The time begins with a whole quarter of an hour") },
@@ -281,7 +284,8 @@ export const ROUTES = {
   explain: {
     method: "get",
     path: "/v1/explain",
-    summary: "Which region, shard, cache key and rules would serve a request, and why",
+    summary: "Explain a URL",
+    description: "Shows which region, shard, cache key and rules would serve a request, and why.",
     access: ["read"],
     query: z.object({
       url: z.string().min(1).meta({ description: "The client's absolute URL", example: "https://shop.example/a" }),
@@ -314,7 +318,7 @@ export const ROUTES = {
   request: {
     method: "get",
     path: "/v1/requests/{id}",
-    summary: "How a recent request was answered, and why",
+    summary: "Trace a recent request",
     access: ["read"],
     parameters: z.object({ id: z.string().meta({ description: "The response's Meridian-Request-Id" }) }),
     responses: { 200: json(tracedRequestSchema, "The response of each tier that took part") },
@@ -323,7 +327,8 @@ export const ROUTES = {
   top: {
     method: "get",
     path: "/v1/top",
-    summary: "The most requested URLs, the most frequent misses with their causes, and the lowest hit ratios",
+    summary: "List top URLs and misses",
+    description: "Includes the causes of misses, and the lowest hit ratios.",
     access: ["read"],
     responses: { 200: json(topsSchema, "The lists of all regions together") },
     problems: [],
@@ -331,7 +336,7 @@ export const ROUTES = {
   tail: {
     method: "get",
     path: "/v1/tail",
-    summary: "Clients' requests as they happen, from all regions",
+    summary: "Stream live requests from all regions",
     access: ["read"],
     query: tailQuerySchema,
     responses: {
@@ -347,8 +352,8 @@ export const ROUTES = {
   diagnosis: {
     method: "get",
     path: "/v1/diagnosis",
-    summary:
-      "What every node reports of itself and of the platform; it costs each some tens of milliseconds of processor time",
+    summary: "Get node diagnostics",
+    description: "Costs each node tens of milliseconds of CPU time.",
     access: ["admin"],
     isForAllHosts: true,
     responses: { 200: json(diagnosisSchema, "The facts, which `meridian doctor` judges") },
@@ -357,7 +362,8 @@ export const ROUTES = {
   edgeClock: {
     method: "get",
     path: "/v1/diagnosis/clock",
-    summary: "The time at the isolate that answers, to compare the clocks of a data centre",
+    summary: "Get an isolate's time",
+    description: "Used to measure clock skew within a data centre.",
     access: ["admin"],
     isForAllHosts: true,
     responses: { 200: json(edgeClockSchema, "One reading, which `meridian doctor` compares with others") },
@@ -366,7 +372,8 @@ export const ROUTES = {
   probes: {
     method: "post",
     path: "/v1/diagnosis/probes",
-    summary: "Probe the platform's limits, and what it does to requests for these URLs at their origins",
+    summary: "Probe the platform",
+    description: "Tests its limits, and how it changes origin requests for these URLs.",
     access: ["admin"],
     isForAllHosts: true,
     body: probesRequestSchema,
@@ -376,7 +383,8 @@ export const ROUTES = {
   originTimes: {
     method: "post",
     path: "/v1/diagnosis/origins",
-    summary: "Time the origins from every region that may be their shield, with HEADs for their checkPath",
+    summary: "Measure origin latency",
+    description: "Sends HEAD requests for each origin's checkPath from every region that may be its shield.",
     access: ["admin"],
     isForAllHosts: true,
     responses: { 200: json(originTimesSchema, "The times, which `meridian doctor` and `meridian deploy` judge") },
@@ -385,7 +393,7 @@ export const ROUTES = {
   metrics: {
     method: "get",
     path: "/metrics",
-    summary: "All regions' metrics for Prometheus",
+    summary: "Get Prometheus metrics for all regions",
     access: ["read"],
     isForAllHosts: true,
     responses: {
@@ -396,7 +404,7 @@ export const ROUTES = {
   document: {
     method: "get",
     path: "/v1/openapi.json",
-    summary: "This description of the API",
+    summary: "Get the OpenAPI document",
     access: "public",
     responses: { 200: json(z.looseObject({ openapi: z.string() }), "OpenAPI 3.1") },
     problems: [],
@@ -404,7 +412,7 @@ export const ROUTES = {
   reference: {
     method: "get",
     path: "/reference",
-    summary: "The same for people: every route with an example, its answers and errors, and all types",
+    summary: "View the API reference",
     access: "public",
     responses: { 200: { description: "A page for a browser", content: { "text/html": { schema: z.string() } } } },
     problems: [],
@@ -412,7 +420,7 @@ export const ROUTES = {
   page: {
     method: "get",
     path: "/",
-    summary: "The dashboard",
+    summary: "View the dashboard",
     access: "public",
     responses: { 200: { description: "A page for a browser", content: { "text/html": { schema: z.string() } } } },
     problems: [],

@@ -56,7 +56,7 @@ const warningsSchema = z
 
 export const receiptSchema = z
   .strictObject({
-    id: z.string().meta({ description: "The purge's dot: region, incarnation and number in its hub's log" }),
+    id: z.string().meta({ description: "The accepting region, its log's incarnation, and a sequence number" }),
     state: z.enum(["accepted", "applied", "complete", "partial"]).meta({
       description:
         "accepted: durable in two hubs; applied: the shards known to each hub have acknowledged it, and edges' long leases have expired; complete: no node can serve an older response; partial: a region is unreachable (not final)",
@@ -78,7 +78,7 @@ export const receiptSchema = z
     edgeLeasesUntil: instant.optional().meta({
       description: "While it waits for edges because a route sets edgeLeaseSeconds: when their leases expire",
     }),
-    hub: region.meta({ description: "The region whose hub accepted it" }),
+    hub: region.meta({ description: "The region that accepted it" }),
     regions: z.array(
       z.strictObject({
         region,
@@ -225,16 +225,16 @@ const timeToFirstByteMillis = z.strictObject({
 
 const hitShare = z.number().min(0).max(1).nullable().optional().meta({
   description:
-    "Share of all requests served without the origin, which screens call the hit ratio; null without requests",
+    "The hit ratio on screens: edge and region hits over all requests. A hit at another region's shield counts as a miss; null without requests",
 });
 
-/** Requests of one kind, and how many of them were served without the origin. */
+/** Requests of one kind, and how many of them were hits. */
 export const hitCountsSchema = z.strictObject({ requests: count, hits: count });
 
 const summaryFields = {
   requests: count,
   hitRatio: z.number().min(0).max(1).nullable().meta({
-    description: "Share of cacheable requests served without the origin; null without requests",
+    description: "Edge and region hits over cacheable requests; null without requests",
   }),
   hitShare,
   pages: hitCountsSchema.optional().meta({ description: "Requests for HTML pages" }),

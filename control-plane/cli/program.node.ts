@@ -7,9 +7,9 @@ import { forTerminal } from "./text/colours.node.ts";
 
 /** The commands under the headings of `--help`, the everyday ones first. */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
-  "Every day:": ["init", "up", "purge", "status", "deploy", "undeploy"],
-  "Finding out why:": ["top", "explain", "tail", "doctor", "latency"],
-  "Operating:": ["prefetch", "config", "token", "audit", "region", "relay", "sign", "observe"],
+  "Common:": ["init", "up", "purge", "status", "deploy", "undeploy"],
+  "Troubleshooting:": ["top", "explain", "tail", "doctor", "latency"],
+  "Operations:": ["prefetch", "config", "token", "audit", "region", "relay", "sign", "observe"],
   "Planning and testing:": ["cost", "distances", "chaos"],
   "Tools:": ["wrangler", "build", "completion"],
 };

@@ -78,9 +78,9 @@ export function alertsOf(facts: AlertFacts, now: EpochMillis): readonly Alert[] 
     alerts.push({
       id: "hubs-differ",
       severity: "warn",
-      title: "Hubs disagree about purges",
+      title: "Purge logs are out of sync",
       detail: `Behind: ${behind.map(({ id }) => id).join(", ")}.`,
-      action: "Nothing: gossip repairs this with the next purge or request there.",
+      action: "Nothing: they synchronize with the next purge or request there.",
       since: facts.hubsDifferSince,
     });
   }
@@ -125,7 +125,7 @@ function alertOf(finding: HealthFinding, now: EpochMillis): Alert {
         title: `${id} accepts no purges yet`,
         detail:
           reason ??
-          "Its hub has a new log or other regions than before, and must hear other hubs before it takes part.",
+          "Its purge log is new or the list of regions has changed, so it must first synchronize with other regions.",
         action: "Wait a moment. If this lasts, check that most of the other regions answer.",
       };
     }
@@ -160,7 +160,7 @@ function alertOf(finding: HealthFinding, now: EpochMillis): Alert {
       return {
         id: `errors:${origin}`,
         severity: "warn",
-        title: `The origin ${origin} gives errors`,
+        title: `The origin ${origin} is failing`,
         detail: `Many recent requests from ${regions.join(", ")} got a 5xx or no answer.`,
         action: `Look for the reason in the log of the origin "${origin}". This alert ends half a minute after the errors.`,
       };
@@ -171,7 +171,7 @@ function alertOf(finding: HealthFinding, now: EpochMillis): Alert {
         severity: "warn",
         ...heldTexts(finding, formatMillis),
         action:
-          "Check the origin's load and its maxConcurrent. The view Caching shows which requests reach it, and why.",
+          "Check the origin's load and its maxConcurrent. The Caching view shows which requests reach it, and why.",
       };
     case "slow": {
       const { origin, pageMillis, usualPageMillis } = finding;
@@ -180,13 +180,13 @@ function alertOf(finding: HealthFinding, now: EpochMillis): Alert {
         severity: "warn",
         title: `The origin ${origin} is slow`,
         detail: `Its pages took ${formatMillis(pageMillis)} in the last minute, and usually take ${formatMillis(usualPageMillis)}.`,
-        action: "Check the origin's load. The view Caching shows which requests reach it, and why.",
+        action: "Check the origin's load. The Caching view shows which requests reach it, and why.",
       };
     }
   }
 }
 
-const SEE_REQUESTS = "The view Requests lists the URLs that fail.";
+const SEE_REQUESTS = "The Requests view lists the failing URLs.";
 const DRAIN_IF_IT_LASTS =
   "Nothing, if it returns soon. If it is to stay down, drain it, so that no request waits for it.";
 
@@ -206,7 +206,7 @@ function* errorAlerts(series: readonly Span[]): Iterable<Alert> {
   yield {
     id: "errors",
     severity: "bad",
-    title: "Clients get errors",
+    title: "High error rate",
     detail: `In the last minute, ${formatCount(errors)} of ${formatCount(requests)} requests (${formatRatio(errors / requests)}) got a status of 500 or higher.`,
     action: SEE_REQUESTS,
     ...sinceOf(first?.at),
@@ -275,7 +275,7 @@ function* detourAlerts({ rates }: AlertFacts): Iterable<Alert> {
       yield {
         id: `failover:${region}`,
         severity: "warn",
-        title: `Another origin answers ${region} for one that fails`,
+        title: `Origin failover in ${region}`,
         detail: `${formatRate(originFailoversPerSecond)} requests a second go to another origin of the same site. Clients notice nothing as long as one of them works.`,
         action: "Repair the first origin. It gets its requests back once it answers.",
       };
@@ -283,7 +283,7 @@ function* detourAlerts({ rates }: AlertFacts): Iterable<Alert> {
       yield {
         id: `origin-cache:${region}`,
         severity: "warn",
-        title: `Another cache answers ${region} for an origin`,
+        title: `Upstream cache detected in ${region}`,
         detail: `${formatRate(originCacheHitsPerSecond)} responses a second come from its store, which purges do not reach. Purge that cache first.`,
         action: "`npx meridian doctor` names the origin and says what to do.",
       };

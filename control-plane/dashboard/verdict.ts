@@ -59,10 +59,10 @@ export function verdictOf(state: PageState, silence: string): PageVerdict {
 function siteVerdictOf(state: PageState): Pick<PageVerdict, "tone" | "sentence"> {
   const traffic = trafficIn(state);
   if (traffic === undefined) return { tone: "unknown", sentence: "Your site's state is not known yet" };
-  if (traffic.limited) return { tone: "good", sentence: "No fault of your site is known" };
+  if (traffic.limited) return { tone: "good", sentence: "No known problems with your site" };
   const since = nowOf(state) - LATELY_MILLIS - 1_000 * traffic.spanSeconds;
   const hasServed = traffic.series.some((span) => instantOf(span.at) > since && span.requests > failuresOf(span));
-  return { tone: "good", sentence: hasServed ? "Your site answers its visitors" : "Your site is waiting for visitors" };
+  return { tone: "good", sentence: hasServed ? "Your site is up" : "Your site is waiting for visitors" };
 }
 
 /** `All 5 regions serve clients`, or how many do and which are drained. */

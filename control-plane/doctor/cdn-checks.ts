@@ -203,7 +203,7 @@ function checkCacheApi({ diagnosis: { edge, nodes }, runsOn }: CdnFacts): CheckR
   if ([edge, ...nodes.map(({ facts }) => facts)].some((facts) => facts?.cacheOverwrite === "late"))
     return warning(
       "cache API",
-      "does not show an overwrite at once: after a POST, its data centre may serve the old page until its lease ends",
+      "does not show an overwrite at once: after a POST, its data centre may serve the old page until its copy expires",
       "Remove edgeLeaseSeconds from routes whose pages visitors edit. Purges and other routes are not affected",
     );
   if (edge.cacheApi === "works") {

@@ -10,6 +10,7 @@ import { completeness } from "./notes.ts";
 import { PROBE_KINDS, type ProbeKind } from "./plan.ts";
 import type { LatencyReport, PlaceReport, Series } from "./report.ts";
 import {
+  directTarget,
   escapeHtml,
   formatHits,
   formatMillis,
@@ -68,9 +69,9 @@ ${chart(report)}
 </section>
 ${parts.compared ? comparisonSection(parts.compared) : ""}
 <section>
-<h2>Numbers</h2>
+<h2>Results</h2>
 <div class="scroll">${table(report)}</div>
-<p class="small">Milliseconds. A hit comes from the edge, is the edge&rsquo;s copy that the region has confirmed, or comes from the region. &ldquo;Parts&rdquo; are the medians of what each tier reports in <code>Server-Timing</code>.</p>
+<p class="small">Milliseconds. A hit comes from the edge, is the edge&rsquo;s copy that the region has confirmed, or comes from the region. &ldquo;Timing&rdquo; shows the medians of what each tier reports in <code>Server-Timing</code>.</p>
 </section>
 ${report.notes.length === 0 ? "" : `<section><h2>Notes</h2><ul>${report.notes.map((note) => `<li>${escapeHtml(note)}</li>`).join("")}</ul></section>`}
 ${method(report)}
@@ -88,7 +89,9 @@ function subtitle(report: LatencyReport): string {
   const failures = { all: "", some: ", some probes failed", none: ", no probe was answered" }[
     completeness(report.places)
   ];
-  return `${date} UTC, ${places}, ${report.samples} samples of each kind${failures}`;
+  const visits = Math.max(0, ...report.places.map(({ series: { first } }) => (first ? first.count + first.errors : 0)));
+  const fewer = visits > 0 && visits < report.samples ? ` (first: ${visits})` : "";
+  return `${date} UTC, ${places}, ${report.samples} samples per series${fewer}${failures}`;
 }
 
 /** Medians over the places. */
@@ -120,7 +123,7 @@ function comparisonSection({ changes, lost, before }: ComparedRun): string {
       `${numbers.map((text) => `<td class="number">${text}</td>`).join("")}</tr>`
     );
   });
-  const heads = ["Place", "Series", "Verdict", "Before", "Now", "Change", "Between"].map(
+  const heads = ["Place", "Series", "Verdict", "Before", "Now", "Change", "Interval"].map(
     (text) => `<th scope="col">${text}</th>`,
   );
   const sentences = [
@@ -200,10 +203,10 @@ function table(report: LatencyReport): string {
     "min",
     "max",
     "mean",
-    "Answers",
+    "Responses",
     "Errors",
     "Hits from",
-    "Parts",
+    "Timing",
   ];
   const rows = report.places.flatMap((place) => {
     const present = PROBE_KINDS.flatMap((kind) => {
@@ -243,9 +246,9 @@ function method(report: LatencyReport): string {
   const direct =
     report.directUrl === undefined
       ? ""
-      : `<dt>direct</dt><dd>The same request to the origin, <code>${escapeHtml(report.directUrl)}</code>, without Meridian in between.</dd>`;
+      : `<dt>direct</dt><dd>The same request to ${escapeHtml(directTarget(report))} without Meridian in between.</dd>`;
   const visits = report.places.some(({ series }) => series.first)
-    ? `<dt>first</dt><dd>The warm URL after a pause that ends the edge&rsquo;s default lease, like a visit&rsquo;s first request. These are measured after the other kinds, at most ${LATENCY_LIMITS.latencyVisits} from each place.</dd>`
+    ? `<dt>first</dt><dd>The warm URL after a pause in which the edge&rsquo;s copy expires by default, like a visit&rsquo;s first request. These are measured after the other kinds, at most ${LATENCY_LIMITS.latencyVisits} from each place.</dd>`
     : "";
   const placed =
     report.clients === "placed"

@@ -77,3 +77,8 @@ export function percent(ratio: number): string {
   const change = Math.round((ratio - 1) * 100);
   return `${change > 0 ? "+" : ""}${change} %`;
 }
+
+/** What the `direct` probes requested. A local run reaches its origin through an internal port, which is not shown. */
+export function directTarget({ directUrl = "", clients }: LatencyReport): string {
+  return clients === "placed" && directUrl.startsWith("http://127.0.0.1:") ? "the origin" : directUrl;
+}

@@ -196,7 +196,7 @@ async function start(plan: Plan): Promise<Launched> {
       `starting ${plan.regions.length === 1 ? "one region" : `${plan.regions.length} regions, one process each`}: ${plan.regions.join(" ")}`,
     );
     if ((await startRegions(run, next)) === "emptied") notice(EMPTIED);
-    step("every region has joined");
+    step("all regions are up");
     await importOldTokens(cluster, plan);
     await plan.options.beforeOpening?.(cluster);
     await openDoors(run, findAddress);

@@ -1,4 +1,4 @@
-// Summarizes totals: requests, hit ratio, bytes and times. A hit is a request served without the origin: stored (fresh
+// Summarizes totals: requests, hit ratio, bytes and times. A hit is served by an edge or its region: stored (fresh
 // or stale) or shared with another request's fill. Bypassed and refused requests are not cacheable.
 // Quantiles are estimates: exact to the bucket, linear within it.
 

@@ -7,7 +7,7 @@ groups:
   - name: meridian-recorded
     interval: 30s
     rules:
-      # Share of cacheable requests served without the origin, defined like `hitRatio` of GET /v1/stats. A region without requests has
+      # Share of cacheable requests that were hits, defined like `hitRatio` of GET /v1/stats. A region without requests has
       # none: 0/0 would be NaN, and so would every average that contains it. The `or` makes it 0 where nothing was a hit yet.
       - record: meridian:hit_ratio:rate10m
         expr: >-

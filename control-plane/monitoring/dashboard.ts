@@ -50,7 +50,7 @@ const FIGURES: readonly PlacelessPanel[] = [
   }),
   figure({
     title: "Regions down",
-    about: "Regions whose hub does not answer, or accepts no purges. The next region serves their clients.",
+    about: "Regions that do not answer, or accept no purges. The next region serves their clients.",
     queries: [{ expr: countOf("meridian_region_up == 0"), legend: "regions" }],
     unit: "none",
     steps: NONE_IS_GOOD,
@@ -89,13 +89,13 @@ const FIGURES: readonly PlacelessPanel[] = [
   }),
   figure({
     title: "Hit ratio",
-    about: "Share of all requests that were served without the origin.",
+    about: "Edge and region hits over all requests. A hit at another region's shield counts as a miss.",
     queries: [{ expr: hitRatio(), legend: "hit ratio" }],
     unit: "percentunit",
     steps: [[null, "blue"]],
   }),
   figure({
-    title: "First byte, 99 %",
+    title: "First byte, p99",
     about: "99 % of the responses begin within this time after the request has reached the edge.",
     queries: [{ expr: timeToFirstByte(0.99, "le"), legend: "p99" }],
     unit: "s",
@@ -141,17 +141,17 @@ const CLIENTS: readonly PlacelessPanel[] = [
     },
   }),
   chart({
-    title: "Time to first byte, by the tier that answered",
-    about: "Median and 99 %. `edge` and `shard` are hits near the client; `shield` and `origin` include the way there.",
+    title: "Time to first byte by tier",
+    about: "p50 and p99. `edge` and `shard` are hits near the client; `shield` and `origin` include the way there.",
     queries: [
-      { expr: timeToFirstByte(0.5, "le, tier"), legend: "{{tier}} 50 %" },
-      { expr: timeToFirstByte(0.99, "le, tier"), legend: "{{tier}} 99 %" },
+      { expr: timeToFirstByte(0.5, "le, tier"), legend: "{{tier}} p50" },
+      { expr: timeToFirstByte(0.99, "le, tier"), legend: "{{tier}} p99" },
     ],
     unit: "s",
     width: 12,
   }),
   chart({
-    title: "Hit ratio of pages and of files",
+    title: "Hit ratio by content type",
     about: "A page has many files, so the overall ratio can be high although no page is cached.",
     queries: [
       { expr: `(${byContent('hit="yes"')} or 0 * ${byContent()}) / (${byContent()} > 0)`, legend: "{{content}}" },
@@ -177,7 +177,7 @@ const CLIENTS: readonly PlacelessPanel[] = [
 
 const ORIGINS: readonly PlacelessPanel[] = [
   chart({
-    title: "Requests to origins",
+    title: "Origin requests",
     about: METRICS.meridian_origin_requests_total.help,
     queries: [
       {
@@ -189,8 +189,8 @@ const ORIGINS: readonly PlacelessPanel[] = [
     width: 8,
   }),
   chart({
-    title: "Failures of origins",
-    about: "`rejected`: Meridian protected the origin, because it was cut off or had enough to do.",
+    title: "Origin failures",
+    about: "`rejected`: Meridian protected the origin, because its circuit breaker was open or it was overloaded.",
     queries: [
       {
         expr: `sum by (origin, failure) (${rate("meridian_origin_failures_total")}) > 0`,
@@ -202,7 +202,7 @@ const ORIGINS: readonly PlacelessPanel[] = [
     width: 8,
   }),
   bands({
-    title: "Health of origins",
+    title: "Origin health",
     about: "The worst verdict among the regions that ask an origin, from the requests of their edges and shards.",
     queries: [{ expr: `max by (origin) (${chosen("meridian_origin_health")})`, legend: "{{origin}}" }],
     width: 8,
@@ -221,7 +221,7 @@ const PURGES: readonly PlacelessPanel[] = [
     stacked: true,
   }),
   chart({
-    title: "Purges on their way",
+    title: "Pending purges",
     about:
       "Accepted, but not yet applied in every region; and not yet complete, so that a node may serve an older response.",
     queries: [
@@ -242,7 +242,7 @@ const PURGES: readonly PlacelessPanel[] = [
 
 const STORAGE: readonly PlacelessPanel[] = [
   chart({
-    title: "Responses in memory",
+    title: "Memory cache size",
     about: "Bytes of the responses in the memory of each region's shards.",
     queries: [{ expr: `sum by (region) (${chosen("meridian_shard_bytes")})`, legend: "{{region}}" }],
     unit: "bytes",
@@ -250,7 +250,7 @@ const STORAGE: readonly PlacelessPanel[] = [
     stacked: true,
   }),
   chart({
-    title: "Responses on disk",
+    title: "Disk cache size",
     about: "Bytes of the responses on the disks of each region's shards.",
     queries: [{ expr: `sum by (region) (${chosen("meridian_shelf_bytes")})`, legend: "{{region}}" }],
     unit: "bytes",

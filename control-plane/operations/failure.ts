@@ -78,7 +78,7 @@ function describeUnreachable(api: string, code: string, detail: string): string[
     case "UND_ERR_CONNECT_TIMEOUT":
       return [
         `${api} did not answer in time.`,
-        "Is its region alive? Try again, or use another region's API with --api URL.",
+        "Is its region up? Try again, or use another region's API with --api URL.",
       ];
     default: {
       const summary = `${api} could not be reached: ${fault.clause}.`;

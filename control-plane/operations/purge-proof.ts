@@ -55,16 +55,16 @@ export function provePurge(
       "That this key is the cluster's: it came from the same API. Save it, and check with --key FILE from then on.",
     );
   }
-  if (having.length > 0) proven.push(`${having.length} of ${regions.length} hubs report it in their logs.`);
-  if (applied) proven.push("The hubs report that their shards have acknowledged it.");
-  if (lacking.length > 0) notProven.push(`These hubs do not have it yet: ${lacking.join(", ")}.`);
-  if (silent.length > 0) notProven.push(`These hubs did not answer: ${silent.join(", ")}.`);
+  if (having.length > 0) proven.push(`${having.length} of ${regions.length} regions report it in their logs.`);
+  if (applied) proven.push("The regions report that their shards have acknowledged it.");
+  if (lacking.length > 0) notProven.push(`These regions do not have it yet: ${lacking.join(", ")}.`);
+  if (silent.length > 0) notProven.push(`These regions did not answer: ${silent.join(", ")}.`);
   if (!applied && receipt.edgeLeasesUntil !== undefined)
-    notProven.push(`The receipt is ${receipt.state}: edges have long leases until ${receipt.edgeLeasesUntil}.`);
+    notProven.push(`The receipt is ${receipt.state}: edges may serve their copies until ${receipt.edgeLeasesUntil}.`);
   else if (!applied)
     notProven.push(`The receipt is ${receipt.state}: as far as is known, some shards have not acknowledged it.`);
   if (receipt.state === "complete")
-    proven.push("Every lease from before it has expired: no node serves an older response any more.");
+    proven.push("All earlier edge copies have expired: no node serves an older response any more.");
   else {
     notProven.push(
       "That no node can serve an older response any more: that requires `complete`, which this receipt is not.",
@@ -72,8 +72,8 @@ export function provePurge(
   }
   notProven.push(
     list === undefined
-      ? "That the hubs still have it: they were not queried."
-      : "That the hubs' reports are unaltered: only receipts are signed.",
+      ? "That the regions still have it: they were not queried."
+      : "That the regions' reports are unaltered: only receipts are signed.",
   );
   return {
     id: receipt.id,

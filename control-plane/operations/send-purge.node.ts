@@ -85,7 +85,7 @@ export async function sendPurge(call: PurgeCall, key: string, timeoutSeconds?: n
   const edgesUntil = sent.answers.findLast(({ status, value }) => status !== 200 && value.edgeLeasesUntil)?.value
     .edgeLeasesUntil;
   if (edgesUntil === undefined || timeoutSeconds !== undefined || sent.failure !== undefined) return sent;
-  say(`A route sets edgeLeaseSeconds: waiting until the edges' leases expire at ${edgesUntil}.`);
+  say(`A route sets edgeLeaseSeconds: waiting until the edges' copies expire at ${edgesUntil}.`);
   const answers = [...sent.answers];
   for (const [index, { status }] of answers.entries()) {
     if (status === 200) continue;

@@ -11,7 +11,7 @@ export const DEFAULT_LISTEN = "127.0.0.1:6081";
 
 /** For `--help`. */
 export const RELAY_HELP = {
-  summary: "pass on the PURGE and BAN requests that a site sends to its Varnish",
+  summary: "forward the PURGE and BAN requests that a site sends to its Varnish",
   listen: `where the site sends its purges (default: ${DEFAULT_LISTEN})`,
   site: "the address that visitors use; repeat it for several (default: the host that each request names)",
   state: "the folder for unsent purges (default: ~/.local/state/meridian)",

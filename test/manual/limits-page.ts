@@ -383,7 +383,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       "The oldest is dropped.",
     ],
     [
-      "Trial of a version in one region",
+      "Canary of a version in one region",
       `${seconds(ROLLOUT_LIMITS.trialSeconds.least)} to ${seconds(ROLLOUT_LIMITS.trialSeconds.most)}`,
       "The version is refused.",
     ],

@@ -265,7 +265,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     await page.goto(`${cdn.cluster.control}/#token=${(json as { secret: string }).secret}`);
     const summary = page.getByRole("region", { name: "client.example" });
     await summary.getByText(`the cache answered 0 of ${visits} requests. Errors: 0.`).waitFor();
-    await page.getByText("No fault of your site is known").waitFor();
+    await page.getByText("No known problems with your site").waitFor();
     expect(await names()).toEqual(["/about"]);
     expect(await page.locator(".figures, .countries, .map").count()).toBe(0);
     await shoot("client");

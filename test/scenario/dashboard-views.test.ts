@@ -150,8 +150,8 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
   it("say once what to do about a cause of misses, however many URLs and routes have it", async () => {
     await open();
     await show("caching");
-    expect(await page.getByText("each query is cached by itself").count()).toBe(2);
-    expect(await page.getByText('See "What would give more hits".').count()).toBe(1);
+    expect(await page.getByText("each query string is cached separately").count()).toBe(2);
+    expect(await page.getByText('See "Caching advice".').count()).toBe(1);
   });
 
   it("put a cookie that changes pages before all other advice", async () => {
@@ -176,17 +176,17 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     await open();
     await openUrl();
     await page.getByText("Cached in apac: fresh for another 58 min.").waitFor();
-    const table = page.getByRole("table", { name: "What each region has stored" });
+    const table = page.getByRole("table", { name: "Cache contents by region" });
     expect(await table.innerText()).toMatch(/apac\s+fresh for another 58 min\s+The stored response, from memory\./);
   });
 
   it("say why a region changed its version: with the comment, unless it returned from a failed trial", async () => {
     await open();
     await show("network");
-    expect(await page.locator('td[data-name="Why"]').allInnerTexts()).toEqual([
-      "deploy: images for a day (a trial)",
+    expect(await page.locator('td[data-name="Reason"]').allInnerTexts()).toEqual([
+      "deploy: images for a day (canary)",
       "deploy: it had only 3 requests",
-      "deploy: a trial",
+      "deploy: canary",
       expect.stringMatching(/^deploy_of_the_shop.*: rollback to 0$/),
     ]);
   });

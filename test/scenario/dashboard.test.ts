@@ -79,8 +79,7 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
     page.getByRole("row").filter({ has: page.getByRole("rowheader", { name: new RegExp(`^${id}\\b`) }) });
   /** What the page says first. */
   const verdict = () => page.getByRole("region", { name: "State" });
-  const well = () =>
-    page.getByRole("heading", { name: /^(Your site answers its visitors|All 9 regions serve clients)$/ });
+  const well = () => page.getByRole("heading", { name: /^(Your site is up|All 9 regions serve clients)$/ });
 
   describe("a token", () => {
     it("is requested, refused with a reason, and kept in the tab until signing out", async () => {

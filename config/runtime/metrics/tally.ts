@@ -96,7 +96,7 @@ export interface MeterSample {
   /** When the span began. */
   readonly at: EpochMillis;
   readonly requests: number;
-  /** Cacheable requests, and those served without the origin. */
+  /** Cacheable requests, and the hits among them. */
   readonly cacheable: number;
   readonly hits: number;
   /** Requests answered with 5xx, ours or the origin's, without visitors who wait in a waiting room. */

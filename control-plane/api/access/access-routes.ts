@@ -124,7 +124,7 @@ const tokenSchema = z
 /** `GET /v1/tokens`. */
 export const tokenListSchema = z.strictObject({ tokens: z.array(tokenSchema) });
 
-const missing = z.array(region).meta({ description: "Regions whose hubs are not known to have the change yet" });
+const missing = z.array(region).meta({ description: "Regions that are not known to have the change yet" });
 
 export const newTokenSchema = z
   .strictObject({
@@ -147,7 +147,7 @@ export const revocationSchema = z
 
 export const webhookAnswerSchema = z.strictObject({
   state: z.enum(["accepted", "queued"]).meta({
-    description: "accepted: as for any purge; queued: a hub has saved the call, and merges it into its next purge",
+    description: "accepted: as for any purge; queued: a region has saved the call, and merges it into its next purge",
   }),
 });
 
@@ -187,7 +187,8 @@ export const ACCESS_ROUTES = {
   tokens: {
     method: "get",
     path: "/v1/tokens",
-    summary: "The tokens that may do no more than the requester's",
+    summary: "List tokens",
+    description: "Tokens with more rights than the caller's are hidden.",
     access: ["tokens"],
     query: z.object({
       digests: z.enum(["true", "false"]).default("false").meta({ description: "Whether created tokens have `sha256`" }),
@@ -200,7 +201,8 @@ export const ACCESS_ROUTES = {
   createToken: {
     method: "post",
     path: "/v1/tokens",
-    summary: "Create a token that may do no more than the requester's",
+    summary: "Create a token",
+    description: "It cannot have more rights than the caller's.",
     access: ["tokens"],
     body: tokenBodySchema,
     responses: { 201: json(newTokenSchema, "Created; it is valid everywhere within a second") },
@@ -209,7 +211,7 @@ export const ACCESS_ROUTES = {
   rotateToken: {
     method: "post",
     path: "/v1/tokens/{name}/rotate",
-    summary: "Give a token another secret",
+    summary: "Rotate a token's secret",
     access: ["tokens"],
     ...named,
     body: rotationBodySchema,
@@ -228,13 +230,14 @@ export const ACCESS_ROUTES = {
         .default("false")
         .meta({ description: "Whether to revoke the tokens that it created, too, and those that they created" }),
     }),
-    responses: { 200: json(revocationSchema, "Revoked: a majority of the hubs knows it") },
+    responses: { 200: json(revocationSchema, "Revoked: a majority of the regions has logged it") },
     problems: [...changes, "no-such-token"],
   },
   webhook: {
     method: "post",
     path: "/v1/webhooks/{secret}",
-    summary: "Purge all that a webhook's limits name. The body is ignored",
+    summary: "Trigger a webhook's purge",
+    description: "Purges the webhook's hosts, prefixes and tags. The body is ignored.",
     access: "public",
     parameters: z.object({ secret: z.string().meta({ description: "A token with the scope webhook" }) }),
     responses: { 200: json(webhookAnswerSchema, "The purge is accepted or queued") },
@@ -251,7 +254,7 @@ export const ACCESS_ROUTES = {
   audit: {
     method: "get",
     path: "/v1/audit",
-    summary: "Who did what, when, from where, and with which outcome",
+    summary: "Read the audit log",
     access: ["audit"],
     query: z.object({
       limit: z
@@ -267,7 +270,7 @@ export const ACCESS_ROUTES = {
       action: z.string().max(AUDIT_LIMITS.auditCharacters).optional().meta({ example: "revoke" }),
       outcome: z.string().max(64).optional().meta({ description: "`refused` stands for every problem" }),
       since: instant.optional(),
-      via: region.optional().meta({ description: "The region whose hub is asked first; the API's own by default" }),
+      via: region.optional().meta({ description: "The region to query first; the API's own by default" }),
     }),
     responses: { 200: json(auditSchema, "A page. With a filter it may be short and still have a cursor") },
     problems: ["hub-unreachable", "storage-failed"],

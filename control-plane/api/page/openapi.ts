@@ -104,15 +104,16 @@ export function openApiDocument(routes: readonly ApiRoute[]): object {
 }
 
 function operation(route: ApiRoute, components: Components): object {
-  const { access, summary, query, parameters, body, line, responses } = route;
+  const { access, summary, description, query, parameters, body, line, responses } = route;
   const isPublic = access === "public";
+  const token = isPublic ? "No token." : `Requires a token with the scope ${access.join(" or ")}.`;
   const lines = line === undefined ? "" : ` Each line of the answer is a ${nameOf(components.of(line, "output"))}.`;
   const answers: Readonly<Record<string, RouteAnswer>> = { ...problemResponses(route), ...responses };
   return {
     // Generated clients name their methods after it, so the names in `ROUTES` are public.
     operationId: Object.entries(ROUTES).find(([, declared]) => declared === route)?.[0],
     summary,
-    description: (isPublic ? "No token." : `Requires a token with the scope ${access.join(" or ")}.`) + lines,
+    description: [description, token].filter(Boolean).join(" ") + lines,
     security: isPublic ? [] : [{ token: [] }],
     parameters: [...components.parameters(parameters, "path"), ...components.parameters(query, "query")],
     ...(body !== undefined && {

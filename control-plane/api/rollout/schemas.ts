@@ -90,7 +90,7 @@ const shares = z.strictObject({
 
 export const configStateSchema = z
   .strictObject({
-    version: version.meta({ description: "The version that is not on trial" }),
+    version: version.meta({ description: "The stable version, outside any canary" }),
     written: version.optional().meta({ description: "The version that this request wrote, if it wrote one" }),
     fixedSettings: z
       .record(z.string(), z.string())
@@ -117,7 +117,7 @@ export const configStateSchema = z
         counted: z
           .strictObject({ region: shares, others: shares })
           .optional()
-          .meta({ description: "Since the trial began; absent until the region's hub has read the counts" }),
+          .meta({ description: "Since the canary began; absent until the region has read the counts" }),
       })
       .optional(),
     versions: z.array(

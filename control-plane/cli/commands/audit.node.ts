@@ -25,15 +25,15 @@ type ShownAuditEntry = AnswerOf<typeof ROUTES.audit>["entries"][number];
 /** Adds `audit` to the program. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   addCommonOptions(
-    program.command("audit").description("show who did what through the control API, and what was refused"),
+    program.command("audit").description("show the control API's audit log"),
     "one JSON object per entry",
   )
     .option("--by <name>", "only this token's requests")
     .option("--action <action>", "only purge, drain, undrain, shards, token, revoke or prefetch")
     .option("--outcome <outcome>", "only done, started, refused, or the code of a problem")
     .option("--since <instant>", "only since then, such as 2026-12-01 or 2026-12-01T08:00:00Z")
-    .option("--via <region>", `the region whose hub is asked first: ${REGION_IDS.join(" ")}`)
-    .option("--limit <number>", "how many entries, newest first", wholeNumber(1, 100_000), 50)
+    .option("--via <region>", `the region to query first: ${REGION_IDS.join(" ")}`)
+    .option("--limit <number>", "maximum number of entries, newest first", wholeNumber(1, 100_000), 50)
     .addHelpText(
       "after",
       "\nExamples:\n  npx meridian audit --outcome refused\n  npx meridian audit --by ci --since 2026-12-01 --json",
@@ -71,7 +71,7 @@ async function audit(command: Command, terminal: Terminal): Promise<void> {
   terminal.exit(EXIT.done);
 }
 
-const COLUMNS = ["WHEN (UTC)", "WHO", "FROM", "ACTION", "OUTCOME", "WHAT"];
+const COLUMNS = ["TIME (UTC)", "ACTOR", "ADDRESS", "ACTION", "OUTCOME", "DETAILS"];
 
 const rowOf = ({ at, by, client, action, outcome, about, of, count }: ShownAuditEntry): string[] => [
   at.slice(0, 19).replace("T", " "),

@@ -19,7 +19,7 @@ import { ownConfiguration } from "../own-configuration.node.ts";
 export function register(program: Command): void {
   program
     .command("build")
-    .description("write the Worker's script; wrangler runs this by itself")
+    .description("build the Worker's script; wrangler runs this automatically")
     .action((_options: unknown, command: Command) => build(command));
 }
 

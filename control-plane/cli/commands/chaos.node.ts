@@ -47,8 +47,8 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   const kinds = Object.entries(FAULT_KINDS).map(([name, meaning]) => `  ${name.padEnd(26)}${meaning}`);
   program
     .command("chaos")
-    .description("cause faults in the local run, and see what clients notice")
-    .argument("[faults...]", "faults to cause, in this order (default: the most common ones)")
+    .description("inject faults into the local run, and measure the impact on clients")
+    .argument("[faults...]", "faults to inject, in this order (default: the most common ones)")
     .option("--for <seconds>", "how long each fault lasts", wholeNumber(1, FAULT_SECONDS), 10)
     .option("--rest <seconds>", "time to recover after each fault", wholeNumber(1, FAULT_SECONDS), 10)
     .option("--rate <n>", "requests a second from each place", wholeNumber(1, MOST_PER_SECOND), 5)

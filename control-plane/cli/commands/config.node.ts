@@ -51,7 +51,7 @@ const FILE = [
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   const config = program
     .command("config")
-    .description("change routes, origins and actions while the CDN serves, without a deployment")
+    .description("change routes, origins and actions without a deployment")
     .addHelpText(
       "after",
       "\nAll other settings need a deployment. A deployment with other routes, origins or actions replaces what was applied here.\n" +
@@ -73,20 +73,20 @@ export function register(program: Command, terminal: Terminal = processTerminal(
 
   subcommand(
     "apply",
-    "use a file's routes and origins: in one region first, and then in all if errors do not rise there",
+    "roll out a file's routes and origins, with one region as the canary",
     "  npx meridian config apply\n  npx meridian config apply --dry-run                     which frequent URLs would change\n" +
       "  npx meridian config apply --dry-run --urls urls.txt\n  npx meridian config apply --canary weur --watch 300\n" +
       "  npx meridian config apply --canary none                 in all regions at once",
   )
     .argument(...FILE)
-    .option("--comment <text>", "why, for the history")
+    .option("--comment <text>", "a comment to record in the history")
     .option(
       "--canary <region>",
-      "the region that tries it first, or none (default: the quietest with enough requests; none in a local run without visitors)",
+      "the canary region, or none (default: the quietest with enough requests; none in a local run without visitors)",
     )
     .option(
       "--watch <seconds>",
-      "how long it is tried there",
+      "duration of the canary",
       wholeNumber(ROLLOUT_LIMITS.trialSeconds.least, ROLLOUT_LIMITS.trialSeconds.most),
       ROLLOUT_LIMITS.trialSeconds.default,
     )
@@ -98,7 +98,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
 
   subcommand(
     "history",
-    "show versions, and which region used which",
+    "show versions and their rollout history",
     "  npx meridian config history\n  npx meridian config history --json",
   ).action((_options: unknown, command: Command) =>
     run(command, terminal, async ({ client }) => {
@@ -109,11 +109,11 @@ export function register(program: Command, terminal: Terminal = processTerminal(
 
   subcommand(
     "rollback",
-    "end a trial, or return all regions to an earlier version at once",
+    "abort a canary, or roll back to an earlier version",
     "  npx meridian config rollback                  undoes the latest version; again: undoes that\n  npx meridian config rollback 0                to the compiled configuration",
   )
     .argument("[version]", "its id in `config history`")
-    .option("--comment <text>", "why, for the history")
+    .option("--comment <text>", "a comment to record in the history")
     .action((to: string | undefined, _options: unknown, command: Command) =>
       run(command, terminal, async (call) => {
         const { comment } = command.optsWithGlobals<ApplyOptions>();
@@ -212,7 +212,7 @@ async function apply(call: ConfigCall, file?: string): Promise<CommandResult | F
   }
   const isChosen = region !== undefined || command.getOptionValueSource("watch") !== "default";
   const reason = isChosen ? undefined : await whyNoTrial(client, settings);
-  if (reason !== undefined) terminal.err(`No trial: ${reason}.`);
+  if (reason !== undefined) terminal.err(`No canary: ${reason}.`);
   const body = { ...settings, trialSeconds: watch, comment, canary: reason === undefined ? region : ("none" as const) };
   let answer = await client.ask(ROUTES.applyVersion, { body });
   if (answer.kind === "failed" && (await isOvertakenBySave(client, answer)))

@@ -43,7 +43,7 @@ interface CostOptions {
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   program
     .command("cost")
-    .description("predict a month's bill of a deployment at Cloudflare's list prices")
+    .description("estimate the monthly bill at Cloudflare's list prices")
     .requiredOption("--requests <number>", "client requests a month: 250000, 800k, 100M or 2G", monthlyRequests)
     .option("--regions <ids>", "regions, separated by commas (default: the configured ones)", regionList)
     .option("--shards <number>", "shards in each region (default: the configured ones)", wholeNumber(1, MOST_SHARDS))

@@ -58,7 +58,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       .option("--url <url>", "the first page to compare, as a URL or a path (default: where init looked, or /)")
       .option("--from <country>", "the visitors' country; for a deployment, the one that this machine is in")
       .option("--cookie <name=value>", "also compare as the user whose login cookie this is (default: MERIDIAN_COOKIE)")
-      .option("--verbose", "also show what each check that is in order has found"),
+      .option("--verbose", "also show the details of passed checks"),
   )
     .addHelpText(
       "after",
@@ -72,7 +72,7 @@ Examples:
   npx meridian doctor --json | jq '.results[] | select(.severity != "ok")'
 
 Exit codes: 0 no problem, 1 a problem, 2 bad usage, 3 the page of --url or the cookie's login was not compared.
-Warnings are no problems.`,
+Warnings do not affect it.`,
     )
     .action((_options: unknown, command: Command) => doctor(command, terminal));
 }

@@ -35,12 +35,15 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   addCommonOptions(
     program
       .command("explain <url-or-request-id>")
-      .description("say whether a URL is cached and why not, or how a recent request was answered")
+      .description("explain how a URL is cached, or trace a recent request")
       .option("--from <place>", "the client's place: a country (JP), an IP address or latitude,longitude")
       .option("--method <method>", "the request's method", (text) => text.toUpperCase(), "GET")
-      .option("--content <text>", "the request's content, for a QUERY or a POST that is cached by it")
+      .option("--content <text>", "the request body, for a QUERY or POST with the body in its cache key")
       .option("--live", "list what each region has stored, and what the next request there would get")
-      .option("--verbose", "show the request's way through edge, shard and shield, its cache key and the route's rules")
+      .option(
+        "--verbose",
+        "show the request's path through edge, shard and shield, its cache key and the route's rules",
+      )
       .option(
         "--header <line>",
         "a request header, repeatable (default: a browser's without cookies; with --json but no --live, only its Accept)",
@@ -102,15 +105,7 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
   terminal.exit(isIgnored || (options.live && silent.length > 0) ? EXIT.partial : EXIT.done);
 }
 
-const COLUMNS = [
-  "REGION",
-  "AS",
-  "STATUS",
-  "OUTCOME",
-  right("AGE"),
-  "TIME OF EACH TIER",
-  "WHY NOT FROM ITS STORE",
-] as const;
+const COLUMNS = ["REGION", "ROLE", "STATUS", "OUTCOME", right("AGE"), "TIME PER TIER", "MISS CAUSE"] as const;
 
 /**
  * Formats how a recent request was answered: a row for each tier that took part, and what to do if the cache was

@@ -56,7 +56,7 @@ interface InitOptions {
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   program
     .command("init")
-    .description("look at a site, and write a first configuration for it")
+    .description("inspect a site and generate its configuration")
     .argument("<url>", "the site's address, without the CDN")
     .option("--cache-pages", "let guests share pages for five minutes (default: asked in a terminal)")
     .option(
@@ -64,7 +64,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       "where editors work, such as /admin, or / for a wiki; their saves purge the pages (default: asked in a terminal)",
       editorsOption,
     )
-    .option("--host <name>", "the one site to serve, if its server has several (default: found by trying)", parseHost)
+    .option("--host <name>", "the one site to serve, if its server has several (default: auto-detected)", parseHost)
     .option(
       "--place <place>",
       "where the server runs: a region such as weur, a city, or latitude,longitude (default: asked, or guessed from its address)",

@@ -23,9 +23,9 @@ interface HistoryOptions extends CommonOptions {
 export function registerHistory(latency: Command, terminal: Terminal): void {
   latency
     .command("history")
-    .description("show how latency developed over earlier runs")
-    .option("--url <url>", "only runs of URLs that begin with this")
-    .option("--last <n>", "at most so many runs of each URL", wholeNumber(2, HISTORY_RUNS), 40)
+    .description("show latency trends across earlier runs")
+    .option("--url <url>", "only runs of URLs with this prefix")
+    .option("--last <n>", "maximum number of runs per URL", wholeNumber(2, HISTORY_RUNS), 40)
     .option("--json", "print one JSON object and nothing else on standard output")
     .addHelpText(
       "after",

@@ -61,11 +61,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
         wholeNumber(1, LATENCY_CONCURRENCY),
         4,
       )
-      .option(
-        "--rate <n>",
-        "send so many requests a second, however long responses take",
-        wholeNumber(1, LATENCY_PER_SECOND),
-      )
+      .option("--rate <n>", "send requests at this fixed rate per second", wholeNumber(1, LATENCY_PER_SECOND))
       .addOption(
         new Option("--probes <network>", "measure a public --url from probes in other countries").choices([
           "globalping",
@@ -92,7 +88,7 @@ parameter meridian-probe and may leave entries behind. "warm" is like the rest o
 probes from each place follow, a second apart: "first" is like a visit's first request.
 Exit codes: 0 done, 1 failed, 2 bad usage, 3 some probes failed or the history cannot be written, 4 slower than
 --fail-if allows, 5 nothing answers, 6 TLS fails, 7 the certificate is not valid, 8 the address only redirects.
-With --every, it is that of the last run that had another than 0.`,
+With --every, it is the last non-zero exit code.`,
     )
     .action((_options: unknown, command: Command) => measureLatency(command, terminal));
   registerHistory(latency, terminal);

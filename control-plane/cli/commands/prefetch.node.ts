@@ -32,7 +32,7 @@ const repeated = (value: string, before: readonly string[] = []): readonly strin
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   const command = program
     .command("prefetch [urls...]")
-    .description("load URLs into regions' caches before clients request them")
+    .description("warm the regions' caches with URLs")
     .option("--file <file>", "also the URLs or paths of this list (- is standard input)", repeated)
     .option("--sitemap <url>", "also the URLs of this sitemap or sitemap index", repeated)
     .option("--regions <list>", "comma-separated regions (default: all)")

@@ -28,7 +28,7 @@ export function registerReceipts(purge: Command, terminal: Terminal): void {
     purge
       .command("list")
       .description("list purges, newest first")
-      .option("--limit <n>", "how many", wholeNumber(1, LIMITS.receiptsPage), 20)
+      .option("--limit <n>", "maximum number of purges", wholeNumber(1, LIMITS.receiptsPage), 20)
       .option("--cursor <cursor>", "continue after the previous page")
       .addOption(
         new Option("--state <state>", "only purges in this state").choices([
@@ -45,16 +45,16 @@ export function registerReceipts(purge: Command, terminal: Terminal): void {
   addCommonOptions(
     purge
       .command("verify [id]")
-      .description("check a receipt's signature and that every region's hub has logged the purge")
+      .description("check a receipt's signature and that every region has logged the purge")
       .option("--receipt <file>", "the receipt to check, as printed by --json (default: fetched from the API)")
       .option("--key <file>", "the public key, as returned by GET /v1/keys (default: fetched from the API)"),
   )
     .addHelpText(
       "after",
       `
-Checks the receipt's signature, compares it with each hub's account of its own log, and prints what that proves and what it
+Checks the receipt's signature, compares it with each region's log, and prints what that proves and what it
 does not. With both --receipt and --key it makes no requests and checks only the signature.
-Exit codes: 0 all hubs have it and it is applied, 1 failed (a forged receipt, too), 2 bad usage, 3 not everywhere.
+Exit codes: 0 all regions have it and it is applied, 1 failed (a forged receipt, too), 2 bad usage, 3 not everywhere.
 
 Examples:
   npx meridian purge verify weur.k3f9x2.17

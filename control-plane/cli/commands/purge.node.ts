@@ -83,7 +83,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       "then fetch this many of the most requested matching URLs, in the regions that had requests for them",
       wholeNumber(1, LIMITS.refillUrls),
     )
-    .option("--reason <text>", "why, for the log")
+    .option("--reason <text>", "a reason to record in the log")
     .addOption(
       new Option("--wait [state]", "the state to wait for")
         .choices(["accepted", "applied", "complete"])
@@ -92,7 +92,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     )
     .option(
       "--timeout <seconds>",
-      `longest time to wait (default: ${OPERATION_LIMITS.purgeWaitSeconds}, and longer while the purge waits for edgeLeaseSeconds)`,
+      `maximum time to wait (default: ${OPERATION_LIMITS.purgeWaitSeconds}, and longer while the purge waits for edgeLeaseSeconds)`,
       wholeNumber(0, LIMITS.purgeWaitSeconds),
     )
     .option("--idempotency-key <key>", "repeated requests with the same key are one purge")
@@ -104,7 +104,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     )
     .option("--not-etag <etag...>", "with --settle: store responses whose ETag is none of these old ones")
     .option("--modified-since <date>", "with --settle: store responses last modified at this time or later")
-    .option("--via <region>", "the region whose hub accepts it", region)
+    .option("--via <region>", "the region to submit the purge to", region)
     .addHelpText(
       "after",
       `

@@ -27,7 +27,7 @@ export function addShards(region: Command, terminal: Terminal): void {
   addCommonOptions(
     region
       .command("shards")
-      .description("show a region's shards, or divide its keys among others while it serves")
+      .description("show a region's shards, or reshard it without downtime")
       .argument("<id>", REGION_IDS.join(" "))
       .argument("[shards]", "their number (8), or a weight for each (1,1,2): 2 holds twice the keys of 1, and 0 none"),
   )

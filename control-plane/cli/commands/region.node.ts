@@ -30,7 +30,7 @@ type LocalCommand = RegionCommandOptions & { readonly terminal: Terminal };
 /** Changes of one region of the local run, by the last part of their path at the launcher's endpoint. */
 const LOCAL_CHANGES = {
   stop: "kill a region's process at once, like a power failure",
-  start: "start a region again with its previous state",
+  start: "restart a region with its previous state",
   isolate: "cut all links between a region and the others, in both directions",
   rejoin: "restore all links between a region and the others",
 };
@@ -39,7 +39,7 @@ const LOCAL_CHANGES = {
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   const region = program
     .command("region")
-    .description("drain regions, and change their shards; in the local run, also stop, start and partition them")
+    .description("drain and reshard regions; in the local run, also stop, start and partition them")
     .addHelpText(
       "after",
       "\nExamples:\n  npx meridian region drain apac      its clients go to the next region; it still serves as a shield and receives purges\n" +
@@ -51,11 +51,11 @@ export function register(program: Command, terminal: Terminal = processTerminal(
         "  npx meridian region rejoin apac\n" +
         "  npx meridian region cut weur apac   requests from weur to apac are lost, but not those from apac to weur\n" +
         "  npx meridian region heal weur apac\n\n" +
-        "Exit codes: 0 done, 1 failed, 2 bad usage, 3 a drain, its end or a change of shards is logged, but not in force.",
+        "Exit codes: 0 done, 1 failed, 2 bad usage, 3 the change is logged, but not in force.",
     );
   for (const action of ["drain", "undrain"] as const) {
     const description =
-      action === "drain" ? "send a region's clients to other regions" : "let a drained region serve clients again";
+      action === "drain" ? "send a region's clients to other regions" : "return a drained region to service";
     addCommonOptions(region.command(action).description(description).argument("<id>", REGION_IDS.join(" "))).action(
       (id: string, _options: unknown, command: Command) => drain(id, action, command, terminal),
     );
@@ -63,7 +63,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   addShards(region, terminal);
   region
     .command("replace")
-    .description("show how to create a deployed region's shards anew, if they run in the wrong place")
+    .description("show how to recreate a deployed region's shards if they run in the wrong place")
     .argument("<id>", REGION_IDS.join(" "))
     .option("--json", "print one JSON object and nothing else on standard output")
     .addHelpText(
@@ -136,7 +136,7 @@ function replacementText({ region, generation, settings, shieldOf }: Replacement
 - Do this while all regions are live (npx meridian status).
 - The new shards start without stored responses, and fetch each object again once.${shield}
 - The old ones serve the nodes that are not updated yet, for about half a minute. Then they are idle and cost nothing.
-- Purges stay in effect, and receipts remain: both are in the region's hub, which is not replaced. Until the old
+- Purges stay in effect, and receipts remain: both are in the region's log, which is not replaced. Until the old
   shards are idle, a purge may take two seconds longer to complete.`;
 }
 

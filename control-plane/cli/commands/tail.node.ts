@@ -36,7 +36,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   addCommonOptions(
     program
       .command("tail")
-      .description("show clients' requests as they happen, from all regions")
+      .description("stream live requests from all regions")
       .option("--status <list>", "only these statuses: 404, or 5xx for a class")
       .option(
         "--outcome <list>",
@@ -44,9 +44,9 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       )
       .option("--method <list>", "only these methods", (text) => text.toUpperCase())
       .option("--host <list>", "only these hosts; *.shop.example for subdomains")
-      .option("--path <prefix>", "only paths that begin with this")
+      .option("--path <prefix>", "only paths with this prefix")
       .option("--region <list>", "only requests that these regions answer")
-      .option("--count <number>", "stop after so many requests", wholeNumber(1, 1_000_000)),
+      .option("--count <number>", "stop after this many requests", wholeNumber(1, 1_000_000)),
     "one JSON object per line",
   )
     .addHelpText(

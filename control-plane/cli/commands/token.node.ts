@@ -38,13 +38,13 @@ interface RotateOptions extends CommonOptions {
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   const token = program
     .command("token")
-    .description("create, list, rotate and revoke API tokens, here or deployed")
+    .description("create, list, rotate and revoke API tokens")
     .addHelpText(
       "after",
       "\nExit codes: 0 done, 1 failed, 2 bad usage, 3 a new token expires sooner than --expires says.",
     );
   const expiry = (): Option =>
-    new Option("--expires <time>", "how long it is valid: 12h, 90d; at most 366d")
+    new Option("--expires <time>", "lifetime: 12h, 90d; at most 366d")
       .argParser(secondsWithin(TOKEN_SECONDS_LEAST, TOKEN_SECONDS_MOST))
       .default(API_LIMITS.tokenSecondsDefault, "90d");
   addCommonOptions(token.command("create").description("create a token; it is shown once"))
@@ -52,7 +52,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .requiredOption("--scopes <list>", `comma-separated permissions: ${ACCESS_SCOPES.join(", ")}`, parts)
     .option("--hosts <list>", "what it may purge and see: hosts; *.example.com for subdomains (default: any)", parts)
     .option("--prefixes <list>", "the same: URL prefixes, in addition to the hosts", parts)
-    .option("--tags <list>", "the same: tags, on every host; shop-* for those that begin so", parts)
+    .option("--tags <list>", "the same: tags, on every host; shop-* matches a prefix", parts)
     .addOption(expiry())
     .option(
       "--print-record",
@@ -60,20 +60,20 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     )
     .addHelpText(
       "after",
-      "\nIt may do no more than the token that creates it. Examples:\n  npx meridian token create --name ci --scopes purge,read --expires 30d\n" +
+      "\nA token cannot have more rights than its creator. Examples:\n  npx meridian token create --name ci --scopes purge,read --expires 30d\n" +
         "  npx meridian token create --name cms --scopes webhook --tags meridian-pages:www.example.com   # prints an address\n" +
         "  npx meridian token create --name news --scopes purge --prefixes https://www.example.com/news --tags 'news-*'\n" +
         "  npx meridian token create --name ci --scopes purge --hosts shop.example",
     )
     .action((_options: unknown, command: Command) => create(command, terminal));
-  addCommonOptions(token.command("list").description("list the tokens that may do no more than yours"))
+  addCommonOptions(token.command("list").description("list tokens, except those with more rights than yours"))
     .addHelpText("after", "\nExample:\n  npx meridian token list")
     .action((_options: unknown, command: Command) => list(command, terminal));
-  addCommonOptions(token.command("rotate").description("give a token another secret").argument("<name>"))
+  addCommonOptions(token.command("rotate").description("rotate a token's secret").argument("<name>"))
     .addOption(
-      new Option("--overlap <time>", "how long the earlier secret remains valid: 10m, 24h; at most 30d")
+      new Option("--overlap <time>", "grace period for the old secret: 10m, 24h; at most 30d")
         .argParser(secondsWithin(0, TOKEN_OVERLAP_SECONDS))
-        .default(0, "not at all"),
+        .default(0, "none"),
     )
     .addOption(expiry())
     .addHelpText("after", "\nExample:\n  npx meridian token rotate ci --overlap 24h")
@@ -128,7 +128,7 @@ function show(made: Made, api: string, command: Command, terminal: Terminal): vo
   terminal.err(
     `It is not shown again. It is valid until ${until}. To revoke it: npx meridian token revoke ${name.startsWith("-") ? "-- " : ""}${shellWord(name)}`,
   );
-  if (made.missing.length > 0) terminal.err(`The hubs of ${made.missing.join(", ")} do not have it yet.`);
+  if (made.missing.length > 0) terminal.err(`Not yet replicated to ${made.missing.join(", ")}.`);
   const seconds = (Date.parse(expiresAt) - Date.parse(createdAt)) / 1000;
   const isShorter = command.getOptionValueSource("expires") === "cli" && seconds < options.expires - CREATION_SECONDS;
   if (isShorter) terminal.err(`It expires at ${expiresAt}, sooner than --expires says: no token outlives its creator.`);
@@ -182,7 +182,7 @@ async function revoke(name: string, command: Command, terminal: Terminal): Promi
   await client.close();
   if (answer.kind === "failed") return fail(answer.failure, options, terminal);
   const { refusedEverywhereBy, missing, created } = answer.value;
-  const where = missing.length === 0 ? "" : ` The hubs of ${missing.join(", ")} did not answer.`;
+  const where = missing.length === 0 ? "" : ` No answer from ${missing.join(", ")}.`;
   const text = `Revoked ${name}. No region accepts it after ${refusedEverywhereBy}.${where}`;
   terminal.out(options.json ? JSON.stringify({ ...answer.value, revoked: name }) : text);
   if (created.length > 0)

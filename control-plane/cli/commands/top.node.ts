@@ -29,7 +29,7 @@ interface TopOptions {
   readonly json?: boolean;
 }
 
-/** Without `--verbose`: the lines of a screen, the characters of a name, and the rows of each table of faults. */
+/** Without `--verbose`: the lines of a screen, the characters of a name, and the rows per table of faults. */
 const BRIEF = { lines: 24, characters: 60, faults: 3 } as const;
 
 /** Adds `top`. */
@@ -37,8 +37,8 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   addCommonOptions(
     program
       .command("top")
-      .description("show the most requested URLs, the most frequent misses and why, and what would give more hits")
-      .option("--rows <number>", "rows of each table, 1 to 20", wholeNumber(1, 20), 5)
+      .description("show top URLs, causes of misses, and caching advice")
+      .option("--rows <number>", "rows per table, 1 to 20", wholeNumber(1, 20), 5)
       .option("--verbose", "also show the most missed URLs, routes, tags, cookies, and all advice"),
   )
     .addHelpText(
@@ -129,7 +129,7 @@ function topText(tops: Lists, above: readonly string[], extent: "brief" | "all",
   const table = (columns: readonly Column[], list: readonly Top[], rowOf: (top: Top) => string[]): string[] =>
     list.length === 0 ? [] : ["", drawTable(columns, list.map(rowOf), terminal)];
   const ratios = (title: string, list: readonly Top[]): string[] =>
-    table([title, right("REQUESTS"), right("HITS"), "MAIN CAUSE OF MISSES"], list, (top) => [
+    table([title, right("REQUESTS"), right("HITS"), "MISS CAUSE"], list, (top) => [
       top.name,
       formatCount(top.requests),
       formatShare(top.hitRatio),
@@ -151,7 +151,7 @@ function topText(tops: Lists, above: readonly string[], extent: "brief" | "all",
   const tables = [
     ...above,
     drawTable(
-      [right("REQUESTS"), right("HITS"), "MOST REQUESTED URLS", "WHY THEY MISS"],
+      [right("REQUESTS"), right("HITS"), "MOST REQUESTED URLS", "MISS CAUSE"],
       urls.map((top) => [
         formatCount(top.requests),
         formatShare(top.hitRatio),

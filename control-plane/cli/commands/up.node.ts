@@ -43,12 +43,12 @@ export function register(program: Command): void {
     .description("run the whole CDN on this machine until Ctrl-C")
     .option(
       "--origin <urls>",
-      "use this site instead of the configured origins; after a comma, further copies of it as its backups",
+      "use this site instead of the configured origins; add its backups after commas",
       parseOrigins,
     )
     .option(
       "--regions <list>",
-      `these regions instead of the configured ones, comma-separated (of ${REGION_IDS.join(" ")})`,
+      `override the configured regions, comma-separated (of ${REGION_IDS.join(" ")})`,
       parseRegions,
     )
     .option(

@@ -16,10 +16,11 @@ export interface ActivityLine {
   readonly text: string;
 }
 
-/** `hit`, or why the response is none, by the member of `Cache-Status` that is nearest to the visitor. */
+/** `hit`, or why the response is none, by `Cache-Status`. As in the hit ratio, a shield's hit is a region's miss. */
 function outcomeOf({ cacheStatus, code }: Extract<Activity, { kind: "request" }>): string {
   const member = cacheStatus?.split(", ").at(-1) ?? "";
   if (/;(?:hit|collapsed)\b/.test(member)) return "hit";
+  if (/\bmeridian-shield;hit\b/.test(cacheStatus ?? "")) return "miss (shield hit)";
   const [, forwarded] = /;fwd=([\w-]+)/.exec(member) ?? [];
   const [, detail] = /;detail="?([\w-]+)/.exec(member) ?? [];
   if (forwarded === undefined) return detail ?? code ?? "answered by Meridian";

@@ -19,4 +19,4 @@ export function whatToDo(
 export const withheldText = (withheld: readonly WithheldAdvice[] = []): string[] =>
   withheld.length === 0
     ? []
-    : ["", "No TTL is advised for:", ...withheld.map((one) => withOwnColoursOnly(`  ${withheldLine(one)}`))];
+    : ["", "Left uncached on purpose:", ...withheld.map((one) => withOwnColoursOnly(`  ${withheldLine(one)}`))];

@@ -12,7 +12,7 @@ export function comparisonText({ changes, lost }: RunComparison, before: string,
   const { colours } = terminal;
   if (changes.length === 0) return `Nothing can be compared with ${before}: the runs have no place in common.`;
   const table = drawTable(
-    ["PLACE", "", "", right("BEFORE"), right("NOW"), right("CHANGE"), "BETWEEN"],
+    ["PLACE", "", "", right("BEFORE"), right("NOW"), right("CHANGE"), "INTERVAL"],
     changes.map((change, index) => {
       const previous = changes[index - 1];
       const isNewPlace = change.place !== previous?.place;

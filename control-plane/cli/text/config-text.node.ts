@@ -47,7 +47,7 @@ export function previewText({ checked, changed }: Preview, terminal: Colours): s
   const count = `${changed.length} of ${checked} URLs would change.`;
   if (changed.length === 0) return count;
   const rows = changed.flatMap(({ url, changes }) => changes.map(({ of, from, to }) => [url, of, from, to]));
-  return `${drawTable(["URL", "WHAT", "FROM", "TO"], rows, terminal)}\n\n${count}`;
+  return `${drawTable(["URL", "CHANGE", "FROM", "TO"], rows, terminal)}\n\n${count}`;
 }
 
 /** How far a change is, in one line. */
@@ -82,7 +82,7 @@ export function progressText({ trial, regions, version, versions, changes }: Con
   return [
     isRolledBack
       ? `Rolled back to ${version}: ${last.region} tried ${changes[1]?.version}, but ${last.reason}`
-      : `Every region uses ${named}${inForceAt.length === 0 ? "" : ` for all requests since ${at}`}${without.length === 0 ? "" : ", except:"}`,
+      : `Every region uses version ${named}${inForceAt.length === 0 ? "" : ` for all requests since ${at}`}${without.length === 0 ? "" : ", except:"}`,
     ...without.map(({ region, state, reason }) => {
       const later = state === "unreachable" ? "; it follows once it is back" : "";
       return `  ${region}: ${reason}${later}`;
@@ -99,7 +99,7 @@ export function historyText(state: ConfigState, terminal: Colours): string {
     present,
     "",
     drawTable(
-      ["VERSION", "WRITTEN (UTC)", "BY", "MADE FROM", "COMMENT"],
+      ["VERSION", "CREATED (UTC)", "BY", "BASED ON", "COMMENT"],
       versions.map(({ id, at, by, replaces, comment = "" }) => [
         id === version ? terminal.colours.bold(id) : id,
         minute(at),
@@ -111,12 +111,12 @@ export function historyText(state: ConfigState, terminal: Colours): string {
     ),
     "",
     drawTable(
-      ["FROM (UTC)", "REGION", "USED", "BECAUSE"],
+      ["SINCE (UTC)", "REGION", "VERSION", "REASON"],
       changes.map(({ at, region, version: used, by, reason, isTrial }) => [
         minute(at),
         region,
         used,
-        reason ?? (isTrial ? `${by} had it tried` : `${by} applied it`),
+        reason ?? (isTrial ? `${by} started a canary` : `${by} applied it`),
       ]),
       terminal,
     ),

@@ -24,8 +24,8 @@ export function doctorText(
   ]);
   const names = new Set(inOrder.filter((result) => !shown.includes(result)).map(({ check }) => check));
   return [
-    colours.bold(problems.length + warnings.length === 0 ? "Everything is in order." : counts),
-    ...(rows.length > 0 ? [drawTable(["RESULT", "CHECK", "FOUND"], rows, terminal)] : []),
-    ...(names.size > 0 ? [`In order: ${[...names].join(", ")}.\n--verbose shows what these checks found.`] : []),
+    colours.bold(problems.length + warnings.length === 0 ? "All checks passed." : counts),
+    ...(rows.length > 0 ? [drawTable(["RESULT", "CHECK", "DETAILS"], rows, terminal)] : []),
+    ...(names.size > 0 ? [`Passed: ${[...names].join(", ")}.\n--verbose shows what these checks found.`] : []),
   ].join("\n\n");
 }

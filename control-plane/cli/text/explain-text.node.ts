@@ -19,7 +19,7 @@ interface Details {
   readonly verbose?: boolean;
 }
 
-const MORE = "--live lists what each region has stored, and --verbose shows the way and the rules.";
+const MORE = "--live lists what each region has stored, and --verbose shows the request path and the rules.";
 
 type Step = readonly [name: string, text: string];
 
@@ -169,7 +169,7 @@ function ruleText({ regions, shard, excluded = [], rules }: ApiExplanation, now:
   const lines: string[] = [];
   if (others.length > 0 && !isDirect) {
     const rows = others.map((region) => [region.region, distance(region), why(region, now, "the next nearest")]);
-    lines.push("", "If that region is lost, in this order:", drawTable(["REGION", "AWAY", "WHY"], rows, terminal));
+    lines.push("", "Failover order:", drawTable(["REGION", "DISTANCE", "REASON"], rows, terminal));
   }
   if (excluded.length > 0 && !isDirect)
     lines.push("", ...excluded.map(({ region, because }) => EXCLUDED[because](region)));
@@ -247,7 +247,7 @@ const COLUMNS = [
   right("AGE"),
   right("FRESH FOR"),
   right("SIZE"),
-  "FOR REQUESTS WITH",
+  "VARIANT",
   "TAGS",
 ] as const;
 /** Tags in the table; `--json` has all of them. */
@@ -260,7 +260,8 @@ const SHOWN_TAGS = 3;
 function storedText(live: readonly LiveRegion[], terminal: Terminal): string[] {
   const { colours } = terminal;
   const rows = live.flatMap((region) => {
-    const name = [region.region, region.drained ? `${region.state}, drained` : region.state];
+    const state = region.state === "alive" ? "live" : region.state;
+    const name = [region.region, region.drained ? `${state}, drained` : state];
     if (region.stored.length === 0) return [[...name, "-", "-", "-", "-", "-", "-"]];
     return region.stored.map((variant, index) => [...(index === 0 ? name : ["", ""]), ...cellsOf(variant)]);
   });

@@ -4,7 +4,7 @@ import { millis } from "../../../config/runtime/units.ts";
 import { completeness } from "../../latency/notes.ts";
 import { PROBE_KINDS, type ProbeKind } from "../../latency/plan.ts";
 import type { ConnectionPhases, LatencyReport, PlaceReport } from "../../latency/report.ts";
-import { formatHits, formatMillis, formatSources, formatTimings, middleOf } from "../../latency/text.ts";
+import { directTarget, formatHits, formatMillis, formatSources, formatTimings, middleOf } from "../../latency/text.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { drawTable, right } from "./table.node.ts";
 
@@ -17,7 +17,7 @@ export function latencyText(report: LatencyReport, terminal: Terminal): string {
       "",
       ...["HITS", "P50", "P90", "P99", "MIN", "MAX", "N", "ERR"].map(right),
       "HITS FROM",
-      "PARTS (P50)",
+      "TIMING (P50)",
     ],
     report.places.flatMap((place) => rowsOf(place, terminal)),
     terminal,
@@ -38,15 +38,15 @@ export function latencyText(report: LatencyReport, terminal: Terminal): string {
   }
   lines.push(
     "cold: a URL never requested before; warm: the same URL again" +
-      (report.directUrl === undefined ? "." : `; direct: ${report.directUrl} without Meridian.`),
+      (report.directUrl === undefined ? "." : `; direct: ${directTarget(report)} without Meridian.`),
   );
   if (first !== undefined) {
-    lines.push("first: the warm URL after a pause that ends the edge's default lease, like a visit's first request.");
+    lines.push("first: the warm URL after a pause, like a visit's first request.");
   }
   lines.push(
     report.perSecond === undefined
-      ? "Each is from writing the request on an open connection to the response's head, without connecting."
-      : `Each is from when the request was due, ${report.perSecond} a second in all, to the response's head.`,
+      ? "Times are measured on an open connection, so they exclude DNS, TCP and TLS."
+      : `Times count from when the request was due, at ${report.perSecond} a second in all.`,
   );
   if (report.newConnection !== undefined) lines.push(phasesText(report.newConnection));
   for (const note of report.notes) lines.push(colours.yellow(`Note: ${note}`));

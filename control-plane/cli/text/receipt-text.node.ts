@@ -31,7 +31,7 @@ export function receiptText(receipt: ApiReceipt, terminal: Terminal): string {
   const { keepImmutable } = receipt;
   const lines = [
     `${colours.bold(receipt.id)}  ${stateText(receipt.state, terminal)}  ${receipt.soft ? "soft" : "hard"} purge of ${whatOf(receipt)}`,
-    `accepted ${receipt.acceptedAt} by the hub of ${receipt.hub}, requested by ${receipt.by}${receipt.reason === undefined ? "" : ` (${receipt.reason})`}`,
+    `accepted ${receipt.acceptedAt} in ${receipt.hub}, requested by ${receipt.by}${receipt.reason === undefined ? "" : ` (${receipt.reason})`}`,
     ...settleText(receipt),
     "",
     drawTable(
@@ -75,7 +75,7 @@ function settleText({ settleSeconds, minVersion }: ApiReceipt): readonly string[
 export function receiptListText(page: z.output<typeof receiptPageSchema>, now: number, terminal: Terminal): string {
   if (page.purges.length === 0) return "No purges.";
   const table = drawTable(
-    ["PURGE", "STATE", right("AGO"), right("APPLIED IN"), right("ENTRIES"), "BY", "WHAT"],
+    ["PURGE", "STATE", right("AGE"), right("APPLIED IN"), right("ENTRIES"), "BY", "SCOPE"],
     page.purges.map((receipt) => [
       receipt.id,
       stateText(receipt.state, terminal) + (receipt.soft ? " (soft)" : ""),
@@ -127,7 +127,7 @@ export function proofText(proof: PurgeProof, terminal: Terminal): string {
   const { colours } = terminal;
   const hub = { "has it": colours.green, "lacks it": colours.red, silent: colours.yellow };
   const table = drawTable(
-    ["REGION", "ITS HUB", "RECEIPT SAYS"],
+    ["REGION", "LOG", "RECEIPT"],
     proof.regions.map((one) => [one.region, hub[one.hub](one.hub), stateText(one.receipt, terminal)]),
     terminal,
   );

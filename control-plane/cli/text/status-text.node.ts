@@ -77,12 +77,14 @@ export function statusText(status: Status, now: number, terminal: Terminal): str
       right("HITS"),
       right("P50"),
       right("ENTRIES"),
-      right("HELD"),
+      right("SIZE"),
     ],
     rows,
     terminal,
   );
-  const site = traffic ? totalText(traffic.total) : `No numbers: ${describeFailure(stats as CommandFailure).join(" ")}`;
+  const site = traffic
+    ? totalText(traffic.total)
+    : `No statistics: ${describeFailure(stats as CommandFailure).join(" ")}`;
   const lines = [site, "", table, ""];
   for (const region of regions.regions) if (region.reason !== undefined) lines.push(`${region.id}: ${region.reason}`);
   for (const region of regions.regions) if (region.ring?.next ?? region.ring?.before) lines.push(ringText(region));
@@ -134,7 +136,7 @@ export function findingLines(facts: HealthFacts, now: number, { colours }: Termi
         );
       case "errors":
         return colours.yellow(
-          `The origin ${finding.origin} gives errors: many recent requests from ${finding.regions.join(", ")} got a 5xx or no answer.`,
+          `The origin ${finding.origin} is failing: many recent requests from ${finding.regions.join(", ")} got a 5xx or no answer.`,
         );
       case "slow":
         return colours.yellow(
@@ -178,7 +180,7 @@ function totalText(total: z.output<typeof statsSchema>["total"]): string {
     originFailures > 0 && ` It failed to answer ${formatCount(originFailures)}.`,
     originFailovers > 0 && ` For ${formatCount(originFailovers)}, another origin answered.`,
   ];
-  const saved = `${formatCount(requests)} requests in total, ${formatShare(hitShareOf(total))} of them served without the origin`;
+  const saved = `${formatCount(requests)} requests in total, ${formatShare(hitShareOf(total))} of them edge or region hits`;
   return `${saved}; the origin answered ${formatCount(originRequests)}.${faults.filter(Boolean).join("")}${contentText(total)}${errorsText(total)}`;
 }
 

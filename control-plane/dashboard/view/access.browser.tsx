@@ -25,7 +25,7 @@ export function accessView(state: PageState): readonly JSX.Element[] {
       "tokens",
       "Tokens",
       answered(tokens, (list) => tokenTable(list.tokens)),
-      "Those that may do no more than yours. `meridian token` creates, replaces and revokes them.",
+      "Tokens with more rights than yours are hidden. `meridian token` creates, rotates and revokes them.",
     ),
   ];
 }
@@ -36,12 +36,12 @@ const auditTable = (entries: readonly AuditRow[], state: PageState): JSX.Element
     rows: entries,
     keyOf: ({ id }) => id,
     classOf: ({ outcome }) => (outcome === "done" || outcome === "started" ? "" : "bad"),
-    empty: "Nothing was changed yet.",
+    empty: "No changes yet.",
     columns: [
-      { name: "When", cell: ({ at }) => <span title={at}>{formatAgo(instantOf(at), nowOf(state))}</span> },
-      { name: "Who", kind: "name", cell: ({ by = "nobody known" }) => by },
+      { name: "Time", cell: ({ at }) => <span title={at}>{formatAgo(instantOf(at), nowOf(state))}</span> },
+      { name: "Actor", kind: "name", cell: ({ by = "unknown" }) => by },
       { name: "Action", cell: ({ action }) => action },
-      { name: "About", kind: "wide", cell: ({ about, of }) => someOf(about, of) },
+      { name: "Details", kind: "wide", cell: ({ about, of }) => someOf(about, of) },
       {
         name: "Outcome",
         cell: ({ outcome, count }) => <span class="status">{count > 1 ? `${outcome} (${count} times)` : outcome}</span>,
@@ -58,8 +58,8 @@ const tokenTable = (tokens: readonly TokenRow[]): JSX.Element =>
     empty: "There are no such tokens.",
     columns: [
       { name: "Name", kind: "name", cell: ({ name }) => name },
-      { name: "May", kind: "name", cell: ({ scopes }) => scopes.join(", ") },
-      { name: "Only for", kind: "wide", cell: limitsText },
+      { name: "Scopes", kind: "name", cell: ({ scopes }) => scopes.join(", ") },
+      { name: "Limited to", kind: "wide", cell: limitsText },
       { name: "Created by", kind: "name", cell: ({ createdBy }) => createdBy ?? "the deployment" },
       { name: "Expires", cell: ({ expiresAt }) => (expiresAt ? formatDate(instantOf(expiresAt)) : "never") },
     ],

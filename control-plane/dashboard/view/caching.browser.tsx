@@ -1,4 +1,4 @@
-// Why requests miss the cache and what to do about it, from the last minutes. A list that is empty has no panel. Names
+// Miss causes the cache and what to do about it, from the last minutes. A list that is empty has no panel. Names
 // come from clients and origins: they are shown as text and never as markup.
 
 import type { JSX } from "preact";
@@ -15,9 +15,9 @@ import { answered, type PageColumn, panel, table } from "./table.browser.tsx";
 type TopRow = TopLists["urls"][number];
 type MissCause = TopRow["causes"][number];
 
-const WHY = "Why requests miss";
+const WHY = "Miss causes";
 const WRONG_PAGES = "Cookies that change pages";
-const MORE_HITS = "What would give more hits";
+const MORE_HITS = "Caching advice";
 
 const HIT_RATIO: PageColumn<TopRow> = { name: "Hit ratio", kind: "number", cell: (top) => formatRatio(top.hitRatio) };
 
@@ -34,7 +34,7 @@ export function cachingView({ answers: { top } }: PageState): readonly (JSX.Elem
     list("Refused purges", "Request", refusedPurges, refusedPurges[0]?.causes[0]?.advice),
     list("Outdated responses", "URL", outdated, "Edges compare a small sample with the origin and with purges."),
     tried.length > 0 && panel("more-hits", MORE_HITS, adviceList(tried), "Each change was tried on recent misses."),
-    withheld.length > 0 && panel("withheld", "No TTL is advised for", withheldList(withheld)),
+    withheld.length > 0 && panel("withheld", "Left uncached on purpose", withheldList(withheld)),
     panel("advice", WHY, whyTable(top.value), `Estimates for the last ten to twenty minutes${without}.`),
     ...cookiePanels(top.value),
     list("Routes", "Route", routes, "The lowest hit ratio first.", HIT_RATIO),

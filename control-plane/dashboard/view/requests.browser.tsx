@@ -21,7 +21,7 @@ const FILTERS: readonly (readonly [keyof TailFilters, name: string, example: str
   ["status", "Status", "404,5xx"],
   ["outcome", "Outcome", "miss,bypass"],
   ["host", "Host", "www.example.com"],
-  ["path", "Path begins with", "/products/"],
+  ["path", "Path prefix", "/products/"],
   ["region", "Region", "weur"],
 ];
 
@@ -44,7 +44,7 @@ export function errorsPanel(state: PageState): JSX.Element {
       { name: "Latest", cell: ({ at }) => <span title={at}>{formatAgo(instantOf(at), nowOf(state))}</span> },
       { name: "Status", cell: ({ status }) => <span class="status">{status}</span> },
       { name: "Errors", kind: "number", cell: ({ errors }) => formatCount(errors) },
-      { name: "Why", kind: "wide", cell: ({ why }) => why },
+      { name: "Reason", kind: "wide", cell: ({ why }) => why },
     ],
   });
   return panel("failures", "Latest errors", list);
@@ -92,7 +92,7 @@ export function tailPanel({ tail }: PageState, controls: PageControls): JSX.Elem
           },
           { name: "First byte", kind: "number", cell: ({ tookMillis }) => formatMillis(tookMillis) },
           {
-            name: "Why",
+            name: "Reason",
             kind: "wide",
             cell: ({ cause = "", hitFrom }) => (hitFrom ? HIT_TEXTS[hitFrom] : explainCause(cause).text),
           },

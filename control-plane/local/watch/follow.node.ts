@@ -1,6 +1,6 @@
 // Makes a local run follow its files, one change at a time. The configuration and the team's own Worker are independent,
 // so a mistake in one does not hold back the other. Invariant: a save ends with one event, `applied` or `refused`, and
-// after `refused` the last good version serves on.
+// after `refused` the last valid version stays live.
 
 import { statSync } from "node:fs";
 import { dirname, relative } from "node:path";
@@ -79,7 +79,7 @@ export class Follower {
       if (changed !== undefined) this.#say("applied", files, changed);
     } catch (error) {
       const isServing = this.#run.cluster.listening().length > 0;
-      const result = isServing ? "the last good version serves on" : "no region is running";
+      const result = isServing ? "the last valid version stays live" : "no region is running";
       this.#say("refused", files, `not applied, and ${result}\n${(error as Error).message.trimEnd()}`);
     }
   }

@@ -72,7 +72,7 @@ export function nextResponse(region: RegionId, report: InspectedRegion, beyond: 
     case "unshared":
       return {
         outcome: "fetched",
-        text: "A response of its own from the origin, because the last one could not be shared.",
+        text: "An uncached response from the origin, because the last one could not be shared.",
       };
     case "absent":
       return fetched("none is stored here");
@@ -94,7 +94,7 @@ function wholeResponse(report: Inspection, { isAtShield, wholeAtShield }: Beyond
   return {
     outcome: "fetched",
     cause,
-    text: `A response of its own from the origin: ${explainCause(cause).text}.${purge}`,
+    text: `An uncached response from the origin: ${explainCause(cause).text}.${purge}`,
   };
 }
 

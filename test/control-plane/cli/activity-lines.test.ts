@@ -17,7 +17,8 @@ const request = (cacheStatus, status = 200) => ({
 test.each([
   ["meridian-edge;hit;ttl=3", "hit"],
   ["meridian-shard;fwd=uri-miss;collapsed", "hit"],
-  ["meridian-shield;hit, meridian-shard;fwd=uri-miss;stored", "miss (first visit)"],
+  ["meridian-shield;hit, meridian-shard;fwd=uri-miss;stored", "miss (shield hit)"],
+  ["meridian-shield;fwd=uri-miss, meridian-shard;fwd=uri-miss;stored", "miss (first visit)"],
   ["meridian-shard;fwd=uri-miss;fwd-status=200;detail=scout", "miss (first visit)"],
   ["meridian-shard;fwd=stale;fwd-status=304", "miss (stale)"],
   ["meridian-edge;fwd=bypass;fwd-status=200;detail=no-freshness", "miss (no-freshness)"],

@@ -17,10 +17,10 @@ const text = (results: readonly (typeof RESULTS)[number][], verbose = false) =>
 
 test("problems come first, then warnings, and what is in order takes one line", () => {
   expect(text(RESULTS)).toMatch(
-    /^1 problem, 1 warning\..*does not answer.*Start it.*no page.*In order: clock, memory\./s,
+    /^1 problem, 1 warning\..*does not answer.*Start it.*no page.*Passed: clock, memory\./s,
   );
   expect(text(RESULTS)).not.toContain("stand still");
-  expect(text([RESULTS[0]])).toMatch(/^Everything is in order\.\n\nIn order: clock\./);
+  expect(text([RESULTS[0]])).toMatch(/^All checks passed\.\n\nPassed: clock\./);
 });
 
 test("--verbose shows every check's finding, after the problems", () => {

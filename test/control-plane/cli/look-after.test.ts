@@ -53,7 +53,7 @@ describe("meridian status", () => {
   it("names an origin that is down", async () => {
     const run = await runCommand(registerStatus, ["status", "--api", await api.start(healthy)]);
     expect(run.out).toContain("The origin shop is down: its latest requests from enam failed.");
-    expect(run.out).toContain("The origin app gives errors: many recent requests from enam got a 5xx or no answer.");
+    expect(run.out).toContain("The origin app is failing: many recent requests from enam got a 5xx or no answer.");
   });
 
   it("says how to add shards to a region whose shards are busy", async () => {
@@ -172,7 +172,7 @@ describe("meridian status", () => {
     const run = await runCommand(registerStatus, ["status", "--api", await api.start(answering)]);
     expect(run.exit).toBe(0);
     expect(run.out).toMatch(/enam +Ashburn, US +live +4 +-/);
-    expect(run.out).toContain("No numbers: Internal error");
+    expect(run.out).toContain("No statistics: Internal error");
   });
 
   it("fails if the token lacks the scope read, and names it", async () => {
@@ -306,7 +306,7 @@ describe("meridian explain", () => {
     const address = await api.start(() => ({ status: 200, body: { ...rest, mode: "bypass" } }));
     const { out } = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--verbose", "--api", address]);
     expect(out).toMatch(/region +none: the edge sends it straight to the origin\n +origin +shop/);
-    expect(out).not.toContain("If that region is lost");
+    expect(out).not.toContain("Failover order");
   });
 
   it("shows with --live what each region has stored, and what the next request would get", async () => {
@@ -319,7 +319,7 @@ describe("meridian explain", () => {
     }));
     const { out } = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--live", "--api", address]);
     expect(new URL(api.asked[0]?.url ?? "", "http://h").searchParams.get("fields")).toMatch(/^Accept-Encoding: gzip/);
-    expect(out).toMatch(/apac +alive +memory +1 min +58 min +47\.1 KiB +any headers +product-7/);
+    expect(out).toMatch(/apac +live +memory +1 min +58 min +47\.1 KiB +any headers +product-7/);
     expect(out).toMatch(/weur +silent, drained +- +-/);
     expect(out).toMatch(/apac +The stored response, from memory\.\n +weur +Nothing: the region does not answer\./);
     expect(out).toContain("weur.k3f9x2.17 (tag product-7): older than the response in apac");

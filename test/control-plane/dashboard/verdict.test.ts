@@ -39,7 +39,7 @@ it("says that the site answers only if it has done so lately", () => {
     const answers = { traffic: { kind: "value", value: { spanSeconds: 60, series } } } as PageState["answers"];
     return verdictOf(state([region("weur")], { answers, sample: sampleOf(minutes * 60_000, {}) }), "");
   };
-  expect(after(15, 4)).toMatchObject({ tone: "good", sentence: "Your site answers its visitors" });
+  expect(after(15, 4)).toMatchObject({ tone: "good", sentence: "Your site is up" });
   for (const idle of [after(16, 4), after(1, 5)]) expect(idle.sentence).toBe("Your site is waiting for visitors");
   expect(verdictOf(state([region("weur")]), "").tone).toBe("unknown");
 });

@@ -46,6 +46,14 @@ beforeAll(async () => {
   html = await reportHtml(report);
 });
 
+it("says that first requests have fewer samples, and hides a local run's internal port", async () => {
+  const places = [{ name: "Japan", from: "JP", series: { warm: series(10), first: { ...series(20), count: 12 } } }];
+  const local = await reportHtml({ ...report, places, directUrl: "http://127.0.0.1:40725/" });
+  expect(local).toContain("30 samples per series (first: 12)");
+  expect(local).not.toContain(":40725");
+  expect(html).toContain("request to https://origin.example/");
+});
+
 describe("the page makes no requests", () => {
   it("forbids every request by its own policy", () => {
     expect(html).toMatch(/http-equiv="Content-Security-Policy" content="default-src 'none'; [^"]*"/);

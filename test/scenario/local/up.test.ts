@@ -94,7 +94,7 @@ describe("meridian up", () => {
     const rest = text(child?.stdout as Readable);
     process.kill(-(child?.pid ?? 0), "SIGINT");
     expect(await ended).toEqual([0, null]);
-    expect(await rest).not.toContain("every region has joined");
+    expect(await rest).not.toContain("all regions are up");
     expect(await readdir(folder)).not.toContain("run.json");
     // A process that was left behind would still use its port.
     const { exampleOrigin, edges } = portPlan(port);

@@ -10,7 +10,7 @@ type OriginRow = OriginVerdict & { readonly regions: readonly string[] };
 
 const STATES = {
   up: { tone: "good", text: "answers" },
-  errors: { tone: "warn", text: "gives errors" },
+  errors: { tone: "warn", text: "is failing" },
   down: { tone: "bad", text: "is down" },
 } as const;
 
@@ -24,14 +24,14 @@ export function originsPanel(state: PageState): JSX.Element {
   );
   const { originRequests, originErrors } = trafficIn(state)?.total ?? {};
   const list = table<OriginRow>({
-    label: "Health of origins",
+    label: "Origin health",
     rows: state.sample && rows.sort((a, b) => a.origin.localeCompare(b.origin)),
     keyOf: ({ origin, health }) => `${origin} ${health}`,
     classOf: ({ health }) => STATES[health].tone,
     empty: "No origin was contacted in the last minutes.",
     columns: [
       { name: "Origin", kind: "name", cell: ({ origin }) => origin },
-      { name: "Now", cell: ({ health }) => withDot(STATES[health].text) },
+      { name: "State", cell: ({ health }) => withDot(STATES[health].text) },
       { name: "Seen from", kind: "wide", cell: ({ regions }) => regions.join(", ") },
     ],
   });

@@ -14,7 +14,7 @@ type VersionChange = ConfigVersions["changes"][number];
 export function versionIn(id: string, { answers: { config } }: PageState): ComponentChildren {
   const { regions = [], trial } = config?.kind === "value" ? config.value : {};
   const { version = "–", state = "in-force", reason } = regions.find(({ region }) => region === id) ?? {};
-  const remarks = [id === trial?.region && "on trial", (state === "changing" || state === "kept") && (reason ?? state)];
+  const remarks = [id === trial?.region && "canary", (state === "changing" || state === "kept") && (reason ?? state)];
   return [version === "0" ? "deployed" : version, <small key="remark">{remarks.filter(Boolean).join(", ")}</small>];
 }
 
@@ -22,17 +22,17 @@ export function versionIn(id: string, { answers: { config } }: PageState): Compo
 export function versionsPanel(state: PageState): JSX.Element {
   const list = answered(state.answers.config, ({ changes, versions }) =>
     table<VersionChange>({
-      label: "Changes of the configuration",
+      label: "Configuration history",
       rows: changes.slice(0, DASHBOARD_LIMITS.versionRows),
       keyOf: ({ at, region, version }) => `${at} ${region} ${version}`,
       empty: "Every region uses the deployed configuration.",
       columns: [
         {
-          name: "When",
+          name: "Time",
           cell: ({ at, region }) => [formatAgo(instantOf(at), nowOf(state)), <small key="in">{region}</small>],
         },
         { name: "Version", cell: ({ version }) => <span class="id">{version}</span> },
-        { name: "Why", kind: "wide", cell: (change) => `${change.by}: ${whyOf(change, changes, versions)}` },
+        { name: "Reason", kind: "wide", cell: (change) => `${change.by}: ${whyOf(change, changes, versions)}` },
       ],
     }),
   );
@@ -46,7 +46,7 @@ function whyOf(change: VersionChange, changes: readonly VersionChange[], version
   // After a failed trial the region returns to an old version, whose comment does not say why.
   const isReturn = before?.isTrial === true && before.version !== version && reason !== undefined;
   const comment = isReturn ? undefined : versions.find(({ id }) => id === version)?.comment;
-  const remark = reason ?? (isTrial ? "a trial" : undefined);
+  const remark = reason ?? (isTrial ? "canary" : undefined);
   if (comment === undefined) return remark ?? "applied without a comment";
   return remark === undefined ? comment : `${comment} (${remark})`;
 }

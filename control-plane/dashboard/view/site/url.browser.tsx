@@ -82,14 +82,14 @@ function details({ advice, live = [], regions: [first], route, origin, key }: Pa
   return (
     <>
       {table<Live>({
-        label: "What each region has stored",
+        label: "Cache contents by region",
         rows: live,
         keyOf: ({ region }) => region,
         empty: "No region was asked.",
         columns: [
           { name: "Region", cell: ({ region }) => region },
           { name: "Stored", cell: ({ stored, state }) => (state === "alive" ? storedText(stored) : state) },
-          { name: "The next request gets", kind: "wide", cell: ({ next }) => next.text },
+          { name: "Next response", kind: "wide", cell: ({ next }) => next.text },
         ],
       })}
       {advice && adviceList(advice)}

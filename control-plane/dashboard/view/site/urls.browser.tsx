@@ -89,7 +89,7 @@ function rowsOf(traffic: SiteTraffic, state: PageState, { choose }: PageControls
           sorted("Errors", "errors", (row) => <span class="status">{formatCount(failuresOf(row))}</span>),
           sorted("Time", "time", ({ meanMillis }) => formatMillis(meanMillis)),
           {
-            name: "Why it misses",
+            name: "Miss cause",
             kind: "wide",
             cell: (row) => row.hits < USUAL_HITS * row.requests && row.mainCause?.text,
           },

@@ -228,7 +228,7 @@ describe("meridian config", () => {
   test("history lists versions, and which region used which", async () => {
     const shown = await run(() => ({ status: 200, body: state }), "history");
     expect(shown.out).toMatch(new RegExp(`${ID} +2026-11-20 10:20:00 +deploy +0`));
-    expect(shown.out).toMatch(new RegExp(`weur +${ID} +deploy had it tried`));
+    expect(shown.out).toMatch(new RegExp(`weur +${ID} +deploy started a canary`));
   });
 
   test("rollback says what it returned to, because that is a version of its own", async () => {

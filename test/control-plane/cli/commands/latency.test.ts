@@ -211,7 +211,7 @@ it("--rate sends requests at a fixed rate, and the report says what its times me
   const { cdn } = await deployment.start({ places: false });
   const run = await latency(["--url", cdn, "--rate", "200"]);
   expect(run.exit).toBe(0);
-  expect(run.out).toContain("Each is from when the request was due, 200 a second in all");
+  expect(run.out).toContain("Times count from when the request was due, at 200 a second in all");
 });
 
 describe("exit codes", () => {

@@ -44,7 +44,7 @@ describe("a receipt that holds", () => {
   it("is signed and in every hub's log, and the output states what that does not prove", async () => {
     const run = await verify(answering(RECEIPT), [RECEIPT.id]);
     expect(run.exit).toBe(0);
-    expect(run.out).toContain("2 of 2 hubs");
+    expect(run.out).toContain("2 of 2 regions");
     expect(run.out).toContain(`valid for the deployment's key ${signature.kid}`);
     expect(run.out).toMatch(/Not proven:[\s\S]*this key is the cluster's[\s\S]*only receipts are signed/);
     expect(run.out).toContain("`complete`");

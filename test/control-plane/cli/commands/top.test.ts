@@ -35,7 +35,7 @@ it("shows what is requested most, why it misses, and what to do", async () => {
   expect(run.exit).toBe(3);
   expect(run.out).toMatch(/5,210 +99\.9 % +https:\/\/shop\.example\/a\n/);
   expect(run.out).not.toContain("https://shop.example/b");
-  expect(run.out).toMatch(/820 +https:\/\/shop\.example\/search +each query is cached by itself/);
+  expect(run.out).toMatch(/820 +https:\/\/shop\.example\/search +each query string is cached separately/);
   expect(run.out).toMatch(/40 +https:\/\/shop\.example\/news +the origin has changed it without a purge/);
   expect(run.out).toMatch(/pages +9,100 +91\.0 % +requests have cookies that are not in the key/);
   expect(run.out).toMatch(/What to do:\n +the origin has changed it without a purge: Purge it.*\n\n/);

@@ -39,7 +39,7 @@ test.each([
   ["insisted", "confirmed", /because the response or the request demands that\.$/],
   ["purged", "fetched", /, because purge weur\.aaaa\.8 \(everything\) has invalidated the stored one\.$/],
   ["other-variant", "fetched", /because those stored here are for other values of accept-language\.$/],
-  ["unshared", "fetched", "A response of its own from the origin, because the last one could not be shared."],
+  ["unshared", "fetched", "An uncached response from the origin, because the last one could not be shared."],
   ["absent", "fetched", "A new response from the origin, through the shield in enam, because none is stored here."],
 ] as const)("after a lookup with the result %s, it announces %s", (lookup, outcome, text) => {
   expect(nextResponse("weur", report(lookup), BEYOND)).toEqual({
