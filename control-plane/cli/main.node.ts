@@ -4,11 +4,11 @@
 
 import { enableCompileCache } from "node:module";
 import { CommanderError } from "commander";
-import { printable } from "../../config/runtime/printable.ts";
 import { COMPILE_CACHE } from "../package/locations.node.ts";
 import { endWithReader } from "./closed-output.node.ts";
 import { printFailureAsJson } from "./json-failure.node.ts";
 import { buildProgram } from "./program.node.ts";
+import { write } from "./terminal.node.ts";
 
 endWithReader();
 const failure = printFailureAsJson(process.argv.slice(2));
@@ -21,7 +21,7 @@ try {
     process.exitCode = error.exitCode === 0 ? 0 : 2;
     if (!error.code.startsWith("commander.")) failure.code = error.code;
   } else {
-    console.error(printable(`meridian: ${error instanceof Error ? error.message : String(error)}`));
+    write(process.stderr, `meridian: ${error instanceof Error ? error.message : String(error)}\n`);
     process.exitCode = 1;
   }
 }

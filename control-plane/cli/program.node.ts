@@ -1,9 +1,10 @@
 // The whole command line as commander's tree. Each command is a file in commands/ that registers itself.
 
 import { readFileSync } from "node:fs";
-import { Command, type Option } from "commander";
+import { Command, Help, type Option } from "commander";
 import { packageFile } from "../package/locations.node.ts";
-import { forTerminal } from "./text/colours.node.ts";
+import { write } from "./terminal.node.ts";
+import { columnsOf, joinSentences } from "./text/wrap.node.ts";
 
 /** The commands under the headings of `--help`, the everyday ones first. */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
@@ -49,14 +50,16 @@ export async function buildProgram(wanted = ""): Promise<Command> {
     refuseUnknownCommand(command);
     refuseOptionsOfParent(command);
   });
+  const isTerminal = columnsOf(process.stdout) !== undefined;
   // Existing subcommands do not inherit these settings: without the override, a usage error would exit with 1.
   const prepare = (command: Command): void => {
     command.exitOverride();
     // Errors quote arguments and lines of files.
     command.configureOutput({
-      writeOut: (text) => process.stdout.write(forTerminal(text)),
-      writeErr: (text) => process.stderr.write(forTerminal(text)),
+      writeOut: (text) => write(process.stdout, isTerminal ? joinSentences(text) : text),
+      writeErr: (text) => write(process.stderr, text),
     });
+    if (isTerminal) command.configureHelp({ ...command.configureHelp(), ...TERMINAL_HELP });
     keepRepeatedOptions(command);
     if (isBothCommandAndGroup(command)) command.allowExcessArguments();
     command.commands.forEach(prepare);
@@ -64,6 +67,12 @@ export async function buildProgram(wanted = ""): Promise<Command> {
   prepare(program);
   return program;
 }
+
+/** Leaves more room for descriptions. By default, commander stops wrapping them below 40 columns. */
+const TERMINAL_HELP = {
+  minWidthToWrap: 20,
+  subcommandTerm: (command: Command): string => new Help().subcommandTerm(command).replace(" [options]", ""),
+};
 
 /** The groups stay in the one section "Commands:", in which tools look for them. */
 function formatItemList(heading: string, items: string[]): string[] {

@@ -7,6 +7,7 @@ import pc from "picocolors";
 import { isAttended } from "../input/attended.ts";
 import { EXIT, type ExitCode } from "./exit-codes.ts";
 import { type Colours, forTerminal, ownColours } from "./text/colours.node.ts";
+import { columnsOf, wrap } from "./text/wrap.node.ts";
 
 export interface Terminal {
   /** Writes one line of the result. */
@@ -17,6 +18,8 @@ export interface Terminal {
   readonly clear: () => void;
   /** Colours, which leave text unchanged if `out` is no terminal or NO_COLOR is set. */
   readonly colours: Colours;
+  /** The width of `out`. Undefined if a program reads it. */
+  readonly columns?: number | undefined;
   /** Whether a person watches `err`: a progress bar makes sense. */
   readonly watched: boolean;
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -31,14 +34,22 @@ export interface Terminal {
   readonly onInterrupt: (callback: () => void) => void;
 }
 
+/** Writes text without foreign control characters, wrapped if the stream is a terminal. */
+export function write(stream: NodeJS.WriteStream, text: string): void {
+  stream.write(wrap(forTerminal(text), columnsOf(stream)));
+}
+
 /** The terminal of this process. */
 export const processTerminal = (): Terminal => ({
-  out: (line) => process.stdout.write(`${forTerminal(line)}\n`),
-  err: (line) => process.stderr.write(`${forTerminal(line)}\n`),
+  out: (line) => write(process.stdout, `${line}\n`),
+  err: (line) => write(process.stderr, `${line}\n`),
   clear: () => {
     if (process.stdout.isTTY === true) process.stdout.write("\u001b[2J\u001b[H");
   },
   colours: ownColours({ isColorSupported: process.stdout.isTTY === true && pc.isColorSupported }),
+  get columns() {
+    return columnsOf(process.stdout);
+  },
   watched: process.stderr.isTTY === true,
   environment: process.env,
   folder: process.cwd(),
@@ -59,7 +70,7 @@ export const processTerminal = (): Terminal => ({
 
 /** The terminal itself edits the line, so Ctrl-C ends the process as it does at any other time. */
 async function askLine(prompt: string): Promise<string | undefined> {
-  process.stderr.write(forTerminal(prompt));
+  write(process.stderr, prompt);
   // After Ctrl-D, no line and no second end would come.
   if (process.stdin.readableEnded) return void process.stderr.write("\n");
   const lines = createInterface({ input: process.stdin, terminal: false });

@@ -98,7 +98,7 @@ const help = new Help();
 const COMMON = addCommonOptions(new Command()).options;
 
 const INTRODUCTION = `Run each command as \`npx meridian COMMAND\`; \`--help\` has all defaults, examples and notes, and \`npx meridian --version\` prints the
-version. Results go to standard output and messages to standard error.
+version. Results go to standard output and messages to standard error. In a terminal, text wraps and a wide table hides its optional columns. A pipe gets every column, unwrapped.
 
 A repeated list adds up: \`--places JP --places DE\`. If an option takes one value and gets two, the last one counts, with
 a warning. An option that subcommands share is explained at the first of them.`;

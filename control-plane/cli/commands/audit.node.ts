@@ -10,7 +10,7 @@ import { addCommonOptions, type CommonOptions, connect, fail } from "../common-o
 import { EXIT } from "../exit-codes.ts";
 import { instantIn, wholeNumber } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
-import { drawTable } from "../text/table.node.ts";
+import { drawTable, optional } from "../text/table.node.ts";
 
 interface AuditOptions extends CommonOptions {
   readonly by?: string;
@@ -71,7 +71,7 @@ async function audit(command: Command, terminal: Terminal): Promise<void> {
   terminal.exit(EXIT.done);
 }
 
-const COLUMNS = ["TIME (UTC)", "ACTOR", "ADDRESS", "ACTION", "OUTCOME", "DETAILS"];
+const COLUMNS = ["TIME (UTC)", "ACTOR", optional("ADDRESS"), "ACTION", "OUTCOME", "DETAILS"];
 
 const rowOf = ({ at, by, client, action, outcome, about, of, count }: ShownAuditEntry): string[] => [
   at.slice(0, 19).replace("T", " "),

@@ -6,7 +6,6 @@ import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join, relative, sep } from "node:path";
 import type { Command } from "commander";
 import { environmentsOf, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
-import { printable } from "../../../config/runtime/printable.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { secretNames } from "../../../config/schema/secrets.ts";
 import { deployedText } from "../../../config/version/compiled.ts";
@@ -14,6 +13,7 @@ import { makeStateFolder, moduleFile, PROJECT } from "../../package/locations.no
 import { whyWranglerMisreads, wranglerFile } from "../../package/wrangler-file.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { ownConfiguration } from "../own-configuration.node.ts";
+import { write } from "../terminal.node.ts";
 
 /** Adds `build`. */
 export function register(program: Command): void {
@@ -43,7 +43,7 @@ async function build(command: Command): Promise<void> {
     wasm = {},
     warning,
   } = await bundleProject(moduleFile("edge/worker.ts"), PROJECT.configuration, options);
-  if (warning !== undefined) console.error(`warning: ${printable(warning)}`);
+  if (warning !== undefined) write(process.stderr, `warning: ${warning}\n`);
   makeStateFolder();
   // wrangler uploads everything in this folder that looks like a module, so it has no others.
   const folder = join(PROJECT.output, "script");
@@ -69,5 +69,6 @@ async function noteIgnoredSecrets(config: Config, settings: PlatformSettings): P
   const { localSecrets } = await import("../../deploy/secrets/local-secrets.node.ts");
   const used = new Set([...secretNames(config), ...(await localSecrets(settings)).map(({ name }) => name)]);
   const ignored = [...used].filter((name) => settings.secrets?.required?.includes(name) === false);
-  if (ignored.length > 0) console.log(`wrangler dev ignores ${ignored.join(", ")}: add that to secrets.required`);
+  if (ignored.length > 0)
+    write(process.stdout, `wrangler dev ignores ${ignored.join(", ")}: add that to secrets.required\n`);
 }

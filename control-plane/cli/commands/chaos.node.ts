@@ -23,7 +23,7 @@ import { EXIT } from "../exit-codes.ts";
 import { wholeNumber } from "../option-values.node.ts";
 import { giveUp, processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatCount, formatDuration } from "../text/measures.ts";
-import { type Column, drawTable, right } from "../text/table.node.ts";
+import { type Column, drawTable, optional, right } from "../text/table.node.ts";
 
 /** Requests a second from each place: more would measure the machine. */
 export const MOST_PER_SECOND = 50;
@@ -201,8 +201,8 @@ const COLUMNS: readonly Column[] = [
   "fault",
   right("requests"),
   ...RECEIVED.map((kind) => right(TITLES[kind])),
-  right("median"),
-  right("slowest"),
+  optional(right("median")),
+  optional(right("slowest")),
   right("disturbed for"),
 ];
 

@@ -8,8 +8,13 @@ import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { installedFile } from "../../package/locations.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { quoted, shellWord } from "../text/shell-word.ts";
+import { verbatim } from "../text/wrap.node.ts";
 
 const ENTRY = installedFile("control-plane/cli/meridian.mjs");
+
+const START_UP_LINES = `  ~/.bashrc                    source <(node ${shellWord(ENTRY)} completion bash)
+  ~/.zshrc                     source <(node ${shellWord(ENTRY)} completion zsh)
+  ~/.config/fish/config.fish   node ${shellWord(ENTRY)} completion fish | source`;
 
 /** Adds `completion`. It describes all commands of `program`, also those that are added later. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
@@ -20,12 +25,12 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .addHelpText(
       "after",
       `
-Add the line for your shell to its start-up file. It also makes the command meridian available in every folder.
-  ~/.bashrc                    source <(node ${shellWord(ENTRY)} completion bash)
-  ~/.zshrc                     source <(node ${shellWord(ENTRY)} completion zsh)
-  ~/.config/fish/config.fish   node ${shellWord(ENTRY)} completion fish | source`,
+Add the line for your shell to its start-up file. It also makes the command meridian available in every folder.`,
     )
-    .action((shell: Shell) => terminal.out(completionScript(shell, completableCommands(program), ENTRY)));
+    .addHelpText("after", verbatim(START_UP_LINES, terminal))
+    .action((shell: Shell) =>
+      terminal.out(verbatim(completionScript(shell, completableCommands(program), ENTRY), terminal)),
+    );
 }
 
 /** What can follow: fixed words, names of files, or neither. */

@@ -54,6 +54,8 @@ ${shown(installedFile("docs/reference/deploying.md"))} leads to the first deploy
       const { ask, err: say } = terminal;
       const machine: Machine = {
         ...processMachine,
+        out: terminal.out,
+        err: terminal.err,
         chooseHosts: ask && ((wanted) => chooseHosts(wanted, { ask, say })),
       };
       terminal.exit(EXIT[await deploy(options, config, machine)]);

@@ -9,6 +9,7 @@ import {
   roundTrip,
 } from "../../../config/runtime/world/distance.ts";
 import { REGION_IDS, REGIONS } from "../../../config/runtime/world/regions.ts";
+import { columnsOf, wrap } from "../text/wrap.node.ts";
 
 /** Adds `distances` to the program. */
 export function register(program: Command): void {
@@ -44,5 +45,5 @@ function asTable(): string {
   const model =
     `Round-trip times in milliseconds: ${BASE_ROUND_TRIP} ms, and twice the great circle at ` +
     `${FIBRE_KILOMETRES_PER_MILLI} km a millisecond (light in fibre) times a path factor of ${PATH_FACTOR}.`;
-  return [head, ...rows, "", model].join("\n");
+  return [head, ...rows, "", wrap(model, columnsOf(process.stdout))].join("\n");
 }

@@ -35,6 +35,7 @@ import { addWranglerFile } from "../../package/wrangler-file.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { monthlyRequests } from "../option-values.node.ts";
 import { giveUp, processTerminal, type Terminal } from "../terminal.node.ts";
+import { verbatim } from "../text/wrap.node.ts";
 
 /** How long the whole look of `init` may take. */
 const WHOLE_LOOK_MILLIS = 120_000;
@@ -132,7 +133,7 @@ async function init(
   );
   if (ask !== undefined) warn("");
   for (const line of [...summaryOf(found, advice), ...placeSummary(choice)]) say(line);
-  if (print === true) terminal.out(configuration.trimEnd());
+  if (print === true) terminal.out(verbatim(configuration.trimEnd(), terminal));
   else {
     await writeFile(DEFAULT_CONFIG, configuration);
     makeStateFolder();

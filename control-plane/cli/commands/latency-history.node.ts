@@ -9,7 +9,7 @@ import type { CommonOptions } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { wholeNumber } from "../option-values.node.ts";
 import type { Terminal } from "../terminal.node.ts";
-import { drawTable, right } from "../text/table.node.ts";
+import { drawTable, optional, right } from "../text/table.node.ts";
 
 /** Runs in a line of the history: more than a wide terminal has columns. */
 const HISTORY_RUNS = 200;
@@ -84,7 +84,8 @@ function historyText(trends: readonly LatencyTrend[], terminal: Terminal): strin
       const columns = [
         "PLACE",
         "",
-        ...["RUNS", "USUAL P50", "LATEST", "CHANGE", "LATEST P90"].map(right),
+        ...["RUNS", "USUAL P50", "LATEST", "CHANGE"].map(right),
+        optional(right("LATEST P90")),
         "P50 OF EACH RUN, FROM 0",
       ];
       return `${colours.bold(url)}  time to first byte in milliseconds\n\n${drawTable(columns, rows, terminal)}`;

@@ -17,6 +17,7 @@ import { addCommonOptions, callApi, done } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { ownConfiguration } from "../own-configuration.node.ts";
 import { giveUp, processTerminal, type Terminal } from "../terminal.node.ts";
+import { verbatim } from "../text/wrap.node.ts";
 import { addShards } from "./region-shards.node.ts";
 
 interface RegionCommandOptions {
@@ -77,7 +78,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       if (replacement === undefined) {
         return replaced.error(`error: ${id} is not a region of ${CONFIG_NAME}`);
       }
-      terminal.out(options.json ? JSON.stringify(replacement) : replacementText(replacement));
+      terminal.out(options.json ? JSON.stringify(replacement) : replacementText(replacement, terminal));
       terminal.exit(EXIT.done);
     });
   const command = (name: string, description: string): Command =>
@@ -123,7 +124,7 @@ export function replacementOf({ regions, origins }: ConfigInput, id: string): Re
   return { region: id, generation, settings: { [id]: { ...before, generation: generation + 1 } }, shieldOf };
 }
 
-function replacementText({ region, generation, settings, shieldOf }: Replacement): string {
+function replacementText({ region, generation, settings, shieldOf }: Replacement, terminal: Terminal): string {
   const written = JSON.stringify(settings)
     .replace(/"(\w+)":/g, " $1: ")
     .replaceAll("}", " }");
@@ -131,13 +132,12 @@ function replacementText({ region, generation, settings, shieldOf }: Replacement
     shieldOf.length === 0 ? "" : ` As the shield of ${shieldOf.join(" and ")}, they fetch for all regions.`;
   return `The shards of ${region} have generation ${generation}. To create them anew, change this in ${CONFIG_NAME}, and deploy:
 
-  regions: ${written}
+${verbatim(`  regions: ${written}`, terminal)}
 
 - Do this while all regions are live (npx meridian status).
 - The new shards start without stored responses, and fetch each object again once.${shield}
 - The old ones serve the nodes that are not updated yet, for about half a minute. Then they are idle and cost nothing.
-- Purges stay in effect, and receipts remain: both are in the region's log, which is not replaced. Until the old
-  shards are idle, a purge may take two seconds longer to complete.`;
+- Purges stay in effect, and receipts remain: both are in the region's log, which is not replaced. Until the old${terminal.columns ? " " : "\n  "}shards are idle, a purge may take two seconds longer to complete.`;
 }
 
 /** A cut link is silent, like a lost one: requests over it wait until they time out. */

@@ -22,6 +22,7 @@ import { bareValue } from "../../input/bare-value.ts";
 import { EXIT } from "../exit-codes.ts";
 import { instantIn } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { verbatim } from "../text/wrap.node.ts";
 
 interface SignOptions {
   readonly key: string;
@@ -97,7 +98,7 @@ function sign(text: string, options: SignOptions, command: Command, terminal: Te
   const url = `${normal.url}${normal.url.includes("?") ? "&" : "?"}${cookie}`;
   if (options.json) {
     terminal.out(JSON.stringify({ url, cookie, expires: new Date(options.expires * 1000).toISOString() }));
-  } else terminal.out(options.cookie ? cookie : url);
+  } else terminal.out(verbatim(options.cookie ? cookie : url, terminal));
   if (options.expires * 1000 < Date.now())
     terminal.err("warning: --expires is in the past, so the URL will be refused");
   terminal.exit(EXIT.done);

@@ -18,7 +18,8 @@ import { EXIT } from "../exit-codes.ts";
 import { interval } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { shellWord } from "../text/shell-word.ts";
-import { drawTable } from "../text/table.node.ts";
+import { drawTable, optional } from "../text/table.node.ts";
+import { verbatim } from "../text/wrap.node.ts";
 
 interface CreateOptions extends CommonOptions {
   readonly name: string;
@@ -147,7 +148,7 @@ function printRecord(command: Command, terminal: Terminal): void {
   if (checked.kind === "invalid") usage(checked.detail.replace(/^API_TOKENS\[0\]: /, ""));
   if (json) terminal.out(JSON.stringify(made));
   else {
-    terminal.out(JSON.stringify(made.record));
+    terminal.out(verbatim(JSON.stringify(made.record), terminal));
     terminal.err(`The token, shown only once: ${made.token}`);
     if (isWebhook({ scopes })) terminal.err(`The webhook's address is the control API's, and ${WEBHOOKS_PATH}TOKEN`);
     terminal.err(
@@ -171,7 +172,7 @@ const list = (command: Command, terminal: Terminal): Promise<void> =>
       token.createdBy ?? "the deployment",
       token.expiresAt?.slice(0, 16).replace("T", " ") ?? "never",
     ]);
-    return done(tokens, drawTable(["NAME", "SCOPES", "LIMITED TO", "CREATED BY", "EXPIRES"], rows, terminal));
+    return done(tokens, drawTable(["NAME", "SCOPES", "LIMITED TO", optional("CREATED BY"), "EXPIRES"], rows, terminal));
   });
 
 async function revoke(name: string, command: Command, terminal: Terminal): Promise<void> {

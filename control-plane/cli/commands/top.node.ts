@@ -18,7 +18,7 @@ import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { whatToDo, withheldText } from "../text/advice-text.node.ts";
 import { formatCount, formatDuration, formatShare } from "../text/measures.ts";
 import { errorCountsText } from "../text/status-text.node.ts";
-import { type Column, drawTable, right } from "../text/table.node.ts";
+import { type Column, drawTable, optional, right } from "../text/table.node.ts";
 
 /** The lists, with the countries of the last hour. */
 type Lists = TopsAnswer & Pick<TrafficAnswer, "countries">;
@@ -199,7 +199,8 @@ function countryTable(countries: readonly CountryTraffic[], terminal: Terminal):
 
 function cookieTable({ cookies = [] }: TopsAnswer, terminal: Terminal): string[] {
   if (cookies.length === 0) return [];
-  const counts = ["MISSES", "SAME PAGE", "DIFFERENT", "NO RESULT", "NOT COMPARED"].map(right);
+  const counts = ["MISSES", "SAME PAGE", "DIFFERENT"].map(right);
+  const details = ["NO RESULT", "NOT COMPARED"].map(right).map(optional);
   const rows = cookies.map(({ name, route, misses, same, different, unknown, notCompared, asLogin, ...cookie }) => [
     name || "(no name)",
     route,
@@ -207,7 +208,10 @@ function cookieTable({ cookies = [] }: TopsAnswer, terminal: Terminal): string[]
     cookie.isSetByOrigin ? "yes" : "not seen",
     COOKIE_VERDICT_TEXTS[cookie.verdict],
   ]);
-  return ["", drawTable(["COOKIE", "ROUTE", ...counts, "SET BY ORIGIN", "VERDICT"], rows, terminal)];
+  return [
+    "",
+    drawTable(["COOKIE", "ROUTE", ...counts, ...details, optional("SET BY ORIGIN"), "VERDICT"], rows, terminal),
+  ];
 }
 
 const causeOf = ({ causes: [first] }: Top): string => first?.text ?? "-";

@@ -6,7 +6,6 @@ import { resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { type Command, InvalidArgumentError } from "commander";
 import { LIMITS } from "../../../config/limits.ts";
-import { printable } from "../../../config/runtime/printable.ts";
 import { bytes } from "../../../config/runtime/units.ts";
 import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { noMajorityWarning } from "../../../config/schema/majority.ts";
@@ -21,6 +20,7 @@ import type { UsableSource } from "../../local/sources/config-source.node.ts";
 import { lastSaved, type Stamps, stamp } from "../../local/sources/stamps.node.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
 import { outliveReader } from "../closed-output.node.ts";
+import { write } from "../terminal.node.ts";
 import { createDisplay, type Display } from "../text/up-display.node.ts";
 
 interface UpOptions {
@@ -177,7 +177,7 @@ async function adaptedFor(
 }
 
 function fail(code: 1 | 2, ...lines: readonly string[]): void {
-  for (const line of lines) console.error(printable(line));
+  for (const line of lines) write(process.stderr, `${line}\n`);
   process.exitCode = code;
 }
 

@@ -3,16 +3,20 @@
 import { type Advice, adviceLines, type WithheldAdvice, withheldLine } from "../../../config/runtime/advice.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { withOwnColoursOnly } from "./colours.node.ts";
+import { verbatim, wrap } from "./wrap.node.ts";
 
 /** Its lines, after an empty one; none if there is nothing to do. */
 export function whatToDo(
   advice: readonly Advice[] | undefined,
   remedies: readonly string[],
-  { colours }: Pick<Terminal, "colours">,
+  { colours, columns }: Pick<Terminal, "colours" | "columns">,
 ): string[] {
   const tried = adviceLines(advice ?? []).map((line) => (/^\S/.test(line) ? colours.bold(line) : line));
   const lines = [...tried, ...(tried.length > 0 && remedies.length > 0 ? [""] : []), ...remedies];
-  return lines.length === 0 ? [] : ["", "What to do:", ...lines.map((line) => line && withOwnColoursOnly(`  ${line}`))];
+  // The section's indent comes after wrapping, or prose would be taken for code.
+  const indented = (line: string): string =>
+    verbatim(wrap(withOwnColoursOnly(line), columns && columns - 2).replace(/^/gm, "  "), { columns });
+  return lines.length === 0 ? [] : ["", "What to do:", ...lines.map((line) => line && indented(line))];
 }
 
 /** The section on misses that get no advice; none if there are none. */

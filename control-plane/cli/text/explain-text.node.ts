@@ -11,7 +11,7 @@ import type { Terminal } from "../terminal.node.ts";
 import { whatToDo } from "./advice-text.node.ts";
 import { withOwnColoursOnly } from "./colours.node.ts";
 import { formatAge, formatBytes, formatCount, formatDuration, formatPlace } from "./measures.ts";
-import { drawTable, right } from "./table.node.ts";
+import { drawTable, optional, right } from "./table.node.ts";
 
 /** The parts beyond the verdict. */
 interface Details {
@@ -246,7 +246,7 @@ const COLUMNS = [
   "STORED",
   right("AGE"),
   right("FRESH FOR"),
-  right("SIZE"),
+  optional(right("SIZE")),
   "VARIANT",
   "TAGS",
 ] as const;

@@ -6,7 +6,7 @@ import { PROBE_KINDS, type ProbeKind } from "../../latency/plan.ts";
 import type { ConnectionPhases, LatencyReport, PlaceReport } from "../../latency/report.ts";
 import { directTarget, formatHits, formatMillis, formatSources, formatTimings, middleOf } from "../../latency/text.ts";
 import type { Terminal } from "../terminal.node.ts";
-import { drawTable, right } from "./table.node.ts";
+import { drawTable, optional, right } from "./table.node.ts";
 
 export function latencyText(report: LatencyReport, terminal: Terminal): string {
   const { colours } = terminal;
@@ -15,9 +15,11 @@ export function latencyText(report: LatencyReport, terminal: Terminal): string {
       "PLACE",
       "REGION",
       "",
-      ...["HITS", "P50", "P90", "P99", "MIN", "MAX", "N", "ERR"].map(right),
-      "HITS FROM",
-      "TIMING (P50)",
+      ...["HITS", "P50", "P90", "P99"].map(right),
+      ...["MIN", "MAX"].map(right).map(optional),
+      ...["N", "ERR"].map(right),
+      optional("HITS FROM"),
+      optional("TIMING (P50)"),
     ],
     report.places.flatMap((place) => rowsOf(place, terminal)),
     terminal,

@@ -11,7 +11,7 @@ import { describeScopes } from "../purge-scopes.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { formatAge, formatBytes, formatCount, formatDuration } from "./measures.ts";
 import { shellWord } from "./shell-word.ts";
-import { drawTable, right } from "./table.node.ts";
+import { drawTable, optional, right } from "./table.node.ts";
 
 /**
  * Milliseconds between two of the receipt's instants. They come from different hubs' clocks, so it can be off by their
@@ -75,7 +75,7 @@ function settleText({ settleSeconds, minVersion }: ApiReceipt): readonly string[
 export function receiptListText(page: z.output<typeof receiptPageSchema>, now: number, terminal: Terminal): string {
   if (page.purges.length === 0) return "No purges.";
   const table = drawTable(
-    ["PURGE", "STATE", right("AGE"), right("APPLIED IN"), right("ENTRIES"), "BY", "SCOPE"],
+    ["PURGE", "STATE", right("AGE"), optional(right("APPLIED IN")), optional(right("ENTRIES")), "BY", "SCOPE"],
     page.purges.map((receipt) => [
       receipt.id,
       stateText(receipt.state, terminal) + (receipt.soft ? " (soft)" : ""),

@@ -23,7 +23,7 @@ import type { Terminal } from "../terminal.node.ts";
 import { formatAge, formatBytes, formatCount, formatDuration, formatShare } from "./measures.ts";
 import { receiptListText } from "./receipt-text.node.ts";
 import { ringText } from "./ring-text.ts";
-import { drawTable, right } from "./table.node.ts";
+import { drawTable, optional, right } from "./table.node.ts";
 
 /** The screen's data; a part that could not be fetched is its failure. */
 export interface Status {
@@ -70,9 +70,9 @@ export function statusText(status: Status, now: number, terminal: Terminal): str
   const table = drawTable(
     [
       "REGION",
-      "PLACE",
+      optional("PLACE"),
       "STATE",
-      right("SHARDS"),
+      optional(right("SHARDS")),
       right("REQUESTS"),
       right("HITS"),
       right("P50"),

@@ -1,13 +1,30 @@
 // Tables for a terminal: aligned columns without lines, easy to read, copy and process with other tools.
+// A table that is too wide drops its optional columns, and wraps its last one. Cells that still have no room go below
+// their row. The library's own wrapping is not used, because it truncates a long URL.
 
 import CliTable from "cli-table3";
 import type { Terminal } from "../terminal.node.ts";
 import { withOwnColoursOnly } from "./colours.node.ts";
+import { verbatim, widthOf, wrap, wrapProse } from "./wrap.node.ts";
 
 /** A column's title; numbers are easier to compare in one that is aligned to the right. */
-export type Column = string | { readonly right: string };
+export type Column = string | { readonly title: string; readonly isRight?: true; readonly isOptional?: true };
 
-export const right = (title: string): Column => ({ right: title });
+export const right = (title: string): Column => ({ title, isRight: true });
+
+const described = (column: Column): Exclude<Column, string> =>
+  typeof column === "string" ? { title: column } : column;
+
+/** A column that a narrow terminal hides, the rightmost first. */
+export const optional = (column: Column): Column => ({ ...described(column), isOptional: true });
+
+type Rows = readonly (readonly string[])[];
+
+const GAP = "  ";
+/** Text in a narrower column is hard to read. */
+const MIN_WRAPPED_WIDTH = 24;
+/** Optional columns give way until a wrapped column has room for a usual URL. */
+const GOOD_WRAPPED_WIDTH = 36;
 
 const NO_LINES = {
   top: "",
@@ -24,18 +41,71 @@ const NO_LINES = {
   "mid-mid": "",
   right: "",
   "right-mid": "",
-  middle: "  ",
+  middle: GAP,
 };
 
 /** Rows under a header; cells may contain colours. Trailing blanks are removed. */
 export function drawTable(
   columns: readonly Column[],
-  rows: readonly (readonly string[])[],
-  { colours }: Pick<Terminal, "colours">,
+  rows: Rows,
+  terminal: Pick<Terminal, "colours" | "columns">,
 ): string {
+  const { colours, columns: room } = terminal;
+  const whole = drawWhole(columns, rows, terminal);
+  if (room === undefined || widest(whole) <= room) return whole;
+  const shown = columns.map(described).map((column, index) => {
+    const cells = [colours.dim(column.title), ...rows.map((row) => withOwnColoursOnly(row[index] ?? ""))];
+    return { ...column, cells, width: widest(cells.join("\n")) };
+  });
+  const lastStart = (): number => shown.slice(0, -1).reduce((sum, { width }) => sum + width + GAP.length, 0);
+  const fits = (wrappedWidth: number): boolean => {
+    const { width = 0, isRight, isOptional } = shown.at(-1) ?? {};
+    return lastStart() + (isRight || isOptional ? width : Math.min(width, wrappedWidth)) <= room;
+  };
+  const hidden: string[] = [];
+  for (const column of shown.filter(({ isOptional }) => isOptional).reverse()) {
+    if (fits(GOOD_WRAPPED_WIDTH)) break;
+    shown.splice(shown.indexOf(column), 1);
+    hidden.unshift(column.title);
+  }
+  const below: typeof shown = [];
+  while (shown.length > 1 && !fits(MIN_WRAPPED_WIDTH)) below.unshift(...shown.splice(-1));
+
+  const lines = [columns, ...rows].flatMap((_, row) => {
+    const padded = shown.map(({ cells, width, isRight }) => {
+      const cell = cells[row] ?? "";
+      const padding = " ".repeat(width - widest(cell));
+      return isRight ? padding + cell : cell + padding;
+    });
+    const rest = below
+      .filter(({ cells }) => row > 0 && widthOf(cells[row] ?? "") > 0)
+      .flatMap(({ title, cells }) => wrapProse(`    ${title && colours.dim(`${title}: `)}${cells[row]}`, room));
+    return [...rowLines(padded, room), ...rest];
+  });
+  const note = `Hidden columns: ${hidden.join(", ")}. Use a wider terminal or --json.`;
+  return [verbatim(lines.join("\n"), terminal), ...(hidden.length > 0 ? [colours.dim(note)] : [])].join("\n");
+}
+
+const widest = (text: string): number => text.split("\n").reduce((most, line) => Math.max(most, widthOf(line)), 0);
+
+/** A row with its last cell wrapped. A URL or command that is wider than that column moves left, on its own line. */
+function rowLines(cells: readonly string[], room: number): string[] {
+  const start = [...cells.slice(0, -1), ""].join(GAP);
+  const indent = widthOf(start);
+  return wrap(cells.at(-1)?.trimEnd() ?? "", room - indent)
+    .split("\n")
+    .flatMap((line, index) => {
+      const spare = Math.max(0, room - widthOf(line));
+      if (index === 0 && spare >= indent) return (start + line).trimEnd();
+      const moved = " ".repeat(Math.min(indent, spare)) + line;
+      return index === 0 && start.trim() !== "" ? [start.trimEnd(), moved] : moved;
+    });
+}
+
+function drawWhole(columns: readonly Column[], rows: Rows, { colours }: Pick<Terminal, "colours">): string {
   const table = new CliTable({
-    head: columns.map((column) => colours.dim(typeof column === "string" ? column : column.right)),
-    colAligns: columns.map((column) => (typeof column === "string" ? "left" : "right")),
+    head: columns.map((column) => colours.dim(described(column).title)),
+    colAligns: columns.map((column) => (described(column).isRight ? "right" : "left")),
     chars: NO_LINES,
     // Without the library's own colours.
     style: { head: [], border: [], "padding-left": 0, "padding-right": 0 },

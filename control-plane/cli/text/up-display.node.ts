@@ -9,6 +9,7 @@ import { DEFAULT_STATE_FOLDER } from "../../local/state/state-folder.node.ts";
 import { type ActivityLine, ActivityLines } from "./activity-lines.ts";
 import { forTerminal, ownColours } from "./colours.node.ts";
 import { shellWord } from "./shell-word.ts";
+import { columnsOf, wrap } from "./wrap.node.ts";
 
 export interface Display {
   readonly event: (event: LaunchEvent) => void;
@@ -19,7 +20,7 @@ export interface Display {
 }
 
 const colours = ownColours(pc);
-const say = (line: string): void => console.log(forTerminal(line));
+const say = (line: string): void => console.log(wrap(forTerminal(line), columnsOf(process.stdout)));
 
 /** A display on standard output. */
 export const createDisplay = (asJson: boolean): Display => (asJson ? jsonDisplay() : textDisplay());
@@ -48,7 +49,7 @@ function textDisplay(): Display {
     ready: (cluster, options) => {
       reminder.push(dashboardLine(cluster));
       const more = isTerminal ? setUp(cluster, options) : [];
-      for (const line of [...addresses(cluster), ...more, "", ...commands(cluster), ""]) say(line);
+      for (const line of [...addresses(cluster), ...more, "", commands(cluster).join("\n"), ""]) say(line);
       say("Meridian is ready");
     },
     stopping: () => say(`${colours.dim(secondsSince())}  stopping`),
