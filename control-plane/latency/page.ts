@@ -248,7 +248,7 @@ function method(report: LatencyReport): string {
       ? ""
       : `<dt>direct</dt><dd>The same request to ${escapeHtml(directTarget(report))} without Meridian in between.</dd>`;
   const visits = report.places.some(({ series }) => series.first)
-    ? `<dt>first</dt><dd>The warm URL after a pause in which the edge&rsquo;s copy expires by default, like a visit&rsquo;s first request. These are measured after the other kinds, at most ${LATENCY_LIMITS.latencyVisits} from each place.</dd>`
+    ? `<dt>first</dt><dd>The warm URL after a pause, like a visit&rsquo;s first request. These are measured after the other kinds, at most ${LATENCY_LIMITS.latencyVisits} from each place.</dd>`
     : "";
   const placed =
     report.clients === "placed"

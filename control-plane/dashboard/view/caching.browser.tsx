@@ -1,4 +1,4 @@
-// Miss causes the cache and what to do about it, from the last minutes. A list that is empty has no panel. Names
+// Why requests miss the cache and what to do about it, from the last minutes. A list that is empty has no panel. Names
 // come from clients and origins: they are shown as text and never as markup.
 
 import type { JSX } from "preact";
