@@ -220,8 +220,7 @@ function chaosText(report: readonly PhaseReport[], terminal: Terminal): string {
     formatDuration(slowest.took),
     disturbedFor === 0 ? "-" : formatDuration(disturbedFor),
   ]);
-  return `${drawTable(COLUMNS, rows, terminal)}
-
-Each row has the requests from the beginning of the fault until the next one. "disturbed for": from then until the end of the
+  const note = `Each row has the requests from the beginning of the fault until the next one. "disturbed for": from then until the end of the
 last request that failed or took longer than a second.`;
+  return `${drawTable(COLUMNS, rows, terminal)}\n\n${terminal.columns ? note.replace("\n", " ") : note}`;
 }
