@@ -7,8 +7,8 @@ const MARK = "\ufdd0";
 // biome-ignore lint/suspicious/noControlCharactersInRegex: a colour begins with the escape character
 const COLOUR = /\u001b\[[\d;]*m/g;
 const DOUBLE_WIDTH = /[\u2e80-\ua4cf\uac00-\ud7a3\uff01-\uff60\p{Emoji_Presentation}]/gu;
-/** A line with a deeper indent continues the text beside a label. */
-const CODE = /^ {4,11}\S/;
+/** A sentence is not code. A line with a deeper indent continues the text beside a label. */
+const CODE = /^ {4,11}(?![A-Z].*\.$)\S/;
 /** An indented command, and perhaps its description after a gap. */
 const EXAMPLE = /^( {2}(?:[A-Z_]+=\S+ |\S.* (?:&&|\|) )?(?:npx|curl) .*?)(?: {2,}(\S.*))?$/;
 /** What the rest of a line hangs below: a short label with its gap, or else the indent with any bullet. */

@@ -34,6 +34,10 @@ test.each([
   expect(shown(before + pasted, 20)).toContain(pasted);
 });
 
+test("an indented sentence is not taken for code", () => {
+  expect(shown("    One two three.", 12)).toEqual(["    One two", "    three."]);
+});
+
 test("marked lines are written as they are", () => {
   expect(wrap(verbatim("// a b c\n// d e f", { columns: 4 }), 4)).toBe("// a b c\n// d e f");
 });
