@@ -73,7 +73,9 @@ function settleText({ settleSeconds, minVersion }: ApiReceipt): readonly string[
 
 /** Receipts, one per line. */
 export function receiptListText(page: z.output<typeof receiptPageSchema>, now: number, terminal: Terminal): string {
-  if (page.purges.length === 0) return "No purges.";
+  const more = page.cursor === undefined ? "" : `\n\nMore: npx meridian purge list --cursor ${page.cursor}`;
+  // Other sites' purges can fill a limited token's page.
+  if (page.purges.length === 0) return more === "" ? "No purges." : `No purges on this page.${more}`;
   const table = drawTable(
     ["PURGE", "STATE", right("AGE"), optional(right("APPLIED IN")), optional(right("ENTRIES")), "BY", "SCOPE"],
     page.purges.map((receipt) => [
@@ -87,7 +89,7 @@ export function receiptListText(page: z.output<typeof receiptPageSchema>, now: n
     ]),
     terminal,
   );
-  return page.cursor === undefined ? table : `${table}\n\nMore: npx meridian purge list --cursor ${page.cursor}`;
+  return table + more;
 }
 
 function entriesText(receipt: ApiReceipt, { colours }: Terminal): string {

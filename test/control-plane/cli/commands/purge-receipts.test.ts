@@ -40,6 +40,12 @@ const { signature, ...unsigned } = RECEIPT;
 const foreign = receiptSigner("another deployment's cluster key");
 const foreignReceipt = await foreign.sign(unsigned);
 
+it("an empty page of purges still names its cursor", async () => {
+  const address = await api.start(() => ({ status: 200, body: { purges: [], cursor: "next" } }));
+  const { out } = await runCommand(register, ["purge", "list", "--api", address]);
+  expect(out).toContain("purge list --cursor next");
+});
+
 describe("a receipt that holds", () => {
   it("is signed and in every hub's log, and the output states what that does not prove", async () => {
     const run = await verify(answering(RECEIPT), [RECEIPT.id]);
