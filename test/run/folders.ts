@@ -80,7 +80,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "docs/guide/site-rules.md": ["package/tasks", "sites/staging"],
   "docs/guide/images.md": ["package/tasks", "sites/resized-images"],
   "docs/guide/tutorial.md": ["package/tutorial"],
-  "docs/guide/video.md": ["sites/video"],
+  "docs/guide/video.md": ["package/tasks", "sites/video"],
 
   "edge/": [...scenarios("overload memory"), ...platform("scenarios objects clock")],
   "edge/advice/": [...scenarios("top-cookies local/doctor-site test-api"), ...sites("gitit laravel tiddlywiki")],
