@@ -97,7 +97,8 @@ export function inspect(
   if (own === undefined && shardRequest.request.method === "GET") restoreFirstVisit(ports, shardRequest);
   const whole = whyWhole(ports, judge, shardRequest, own?.entry);
   const lookup = whole?.isPrivate ? "unshared" : own && lookupOf(judge, shardRequest, own.entry);
-  const isLarge = own !== undefined && lookup === "fresh" && !fitsEdge(own.entry);
+  // A body on disk is not read here, and every body that fits there also fits an edge.
+  const isLarge = own !== undefined && lookup === "fresh" && own.tiers.includes("memory") && !fitsEdge(own.entry);
   return {
     v: 1,
     trust: judge.trust(shardRequest),

@@ -111,6 +111,16 @@ test("what only the disk has is found there, and stays there", async () => {
   }
 });
 
+test("the largest body on disk is not too large for a copy after a restart", async () => {
+  const world = new ShardWorld();
+  const answer = world.send("/a");
+  (await world.only()).answer(200, FRESH, "x".repeat(WHOLE_BYTES));
+  await answer;
+  await world.pass(1_000);
+  for (const each of [world, new ShardWorld(CONFIG, undefined, world)])
+    expect(await inspected(each, "/a")).toMatchObject({ lookup: "fresh", notCopied: undefined });
+});
+
 describe("the result of a lookup", () => {
   const TAG: Scope = { kind: "tag", tag: "news" };
 
