@@ -129,12 +129,33 @@ describe("a slow host", () => {
     expect(await ask(site, [])).toEqual(["slow", "slow", "visited"]);
   });
 
-  test("leaves a connection to the fills of other hosts", async () => {
+  test.each(["normal", "high"])("of %s priority leaves a connection to the fills of other hosts", async (priority) => {
     const site = platform((host) => (host === "slow" ? undefined : 200));
     await site.visit(["a"]);
-    await ask(site, times(10, "slow"), { urgency: () => ({ priority: "high" }) });
+    await ask(site, times(10, "slow"), { urgency: () => ({ priority }) });
     await ask(site, ["b"]);
     expect(site.sent).toBe(2);
+  });
+
+  test("gets a free connection after another host, however popular its pages are", async () => {
+    const site = platform(() => undefined);
+    await ask(site, times(20, "slow"), { rank: 500, urgency: () => ({ priority: "high" }) });
+    await ask(site, ["b", "b"], { rank: 1 });
+    for (const index of [0, 1, 2]) {
+      site.world.at(index).answer(answer(200, null).reply);
+      await site.world.settle();
+    }
+    expect(await ask(site, [])).toEqual([...times(4, "slow"), "b", "b"]);
+  });
+
+  test("keeps no other host's fill from an edge by its queue at the gate", async () => {
+    const site = platform(() => undefined);
+    await ask(site, times(100, "slow"), { path: "/", urgency: () => ({ priority: "high" }) });
+    expect(site.client.state.waiting).toBeGreaterThan(0);
+    const fill = { ...get(), wants: "page", clientHost: "a", urgency: () => ({ priority: "normal", patience: 200 }) };
+    const started = await start(site.world, site.client, fill);
+    await site.world.advance(200);
+    expect(started.outcome).toMatchObject({ error: "no-free-connection" });
   });
 
   test("makes no other host's fill wait longer for a connection", async () => {
