@@ -4,9 +4,6 @@
 
 import * as z from "zod";
 
-/** The name of Cloudflare Images' binding in the wrangler file. */
-export const IMAGES_BINDING = "IMAGES";
-
 /** How a route resizes and converts its JPEG, PNG and WebP files. */
 export const imagesSchema = z.strictObject({
   /** `?w=` or `?width=` is rounded up to one of these pixel widths, or down to the greatest. No image is enlarged. */

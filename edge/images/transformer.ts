@@ -2,9 +2,9 @@
 // bill, because `?x=1` and `?x=2` are two originals. The count is on disk, because an idle shard loses its memory.
 // It is raised before the service is called, and lowered only if the service refuses: a broken image must not spend the day.
 
+import { IMAGES_BINDING } from "../../config/runtime/images-binding.ts";
 import type { After } from "../../config/runtime/timers.ts";
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
-import { IMAGES_BINDING } from "../../config/schema/image-schema.ts";
 import type { Connections } from "../../origin/admission/connections.ts";
 import { lengthOf } from "../body/body-parts.ts";
 import type { Hold } from "../body/flight-memory.ts";
