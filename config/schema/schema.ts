@@ -255,7 +255,7 @@ export const regionSchema = z.strictObject({
    */
   shards: shardsSchema.default(4),
   /**
-   * Raise it by one to create the region's shards anew, if they run in the wrong place (`npx meridian region replace`).
+   * Raise it by one to recreate the region's shards, if they run in the wrong place (`npx meridian region replace`).
    */
   generation: z.int().min(1).max(9_999).default(1),
   /**

@@ -99,7 +99,7 @@ const ROLLOUT_ROUTES = {
     access: ["config", "read"],
     isForAllHosts: true,
     body: previewBodySchema,
-    responses: { 200: json(previewSchema, "URLs whose route, key, lifetime or origin would change") },
+    responses: { 200: json(previewSchema, "URLs whose route, key, TTL or origin would change") },
     problems: changing,
   },
   rollback: {

@@ -37,7 +37,7 @@ export async function hasSiteActions(client: ApiClient): Promise<boolean> {
 export async function whyNoTrial(client: ApiClient, settings: WrittenSettings): Promise<string | undefined> {
   const [state, health] = await Promise.all([client.ask(ROUTES.config, {}), client.ask(ROUTES.health, {})]);
   if (state.kind === "answer" && (await hasSettings(client, state.value.version, settings)))
-    return "these routes and origins are in force already";
+    return "these routes and origins are already in effect";
   const isLocal = health.kind === "answer" && health.value.mode === "local";
   return isLocal && !(await hasVisitors(client)) ? "this local run has no visitors" : undefined;
 }

@@ -11,6 +11,6 @@ export type HitSource = (typeof HIT_SOURCES)[number];
 /** The same for people. */
 export const HIT_TEXTS: Readonly<Record<HitSource, string>> = {
   edge: "at the edge",
-  confirmed: "the edge's copy, confirmed by its shard",
+  confirmed: "at the edge, confirmed",
   region: "in the region",
 };

@@ -43,7 +43,7 @@ export const withheldListSchema = z
   )
   .optional()
   .meta({
-    description: "Frequent misses that get no advice, because a lifetime might do harm. Absent if there are none",
+    description: "Frequent misses that get no advice, because a TTL might do harm. Absent if there are none",
   });
 
 /** The member `advice` of an answer. */

@@ -13,7 +13,7 @@ export const shardsBodySchema = z
 export const ringSchema = z
   .strictObject({
     weights: weights.meta({ description: "One for each shard" }),
-    next: weights.optional().meta({ description: "The weights that are in force within seconds" }),
+    next: weights.optional().meta({ description: "The weights that take effect within seconds" }),
     before: weights.optional().meta({
       description: "The weights before the last change, while responses move from their shards when they are requested",
     }),

@@ -70,8 +70,7 @@ export const topsSchema = z
       .array(z.strictObject({ kind: z.enum(HAZARD_KINDS), url: z.string() }))
       .optional()
       .meta({
-        description:
-          "Where visitors have written or were turned away, which speaks against a lifetime. Absent if nowhere",
+        description: "Where visitors have written or were turned away, so that a TTL may be unsafe. Absent if nowhere",
       }),
     missing: z.array(z.enum(REGION_IDS)).meta({ description: "Regions that did not answer" }),
   })

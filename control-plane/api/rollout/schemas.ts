@@ -31,7 +31,7 @@ export const versionBodySchema = z
     canary: z
       .union([region, z.literal("none")])
       .optional()
-      .meta({ description: "The region that tries it first; by default the quietest with enough requests" }),
+      .meta({ description: "The canary region; by default the quietest with enough requests" }),
     trialSeconds: z.number().min(least).max(most).default(usual),
   })
   .meta({ id: "NewVersion", example: EXAMPLES.newVersion });
@@ -105,7 +105,7 @@ export const configStateSchema = z
             "in-force: every request is handled under it; changing: some may be handled under the one before for seconds; kept: this region cannot use the one that was decided",
         }),
         reason: z.string().optional(),
-        inForceAt: instant.optional().meta({ description: "When it is in force, or when that is expected" }),
+        inForceAt: instant.optional().meta({ description: "When it took effect, or is expected to" }),
       }),
     ),
     trial: z

@@ -63,12 +63,12 @@ ${kinds.join("\n")}
 
 Examples:
   npx meridian chaos                            the most common faults, for ten seconds each
-  npx meridian chaos kill:weur                  does anybody notice that a region is lost?
-  npx meridian chaos origin-down:shop           do the site's other origins answer?
+  npx meridian chaos kill:weur                  test failover to another region
+  npx meridian chaos origin-down:shop           test failover to a backup origin
   npx meridian chaos slow:apac:400 origin-down --for 30 --rate 20 --path /a /b
 
-Clients do not wait for each other's responses. One request in ${UNCACHED_EVERY} is for a URL that no cache has.
-Every fault is ended, also after Ctrl-C.
+Requests are sent at a fixed rate. One in ${UNCACHED_EVERY} is for an uncached URL.
+Every fault is reverted, even after Ctrl-C.
 Exit codes: 0 every request was answered without an error, 1 failed, 2 bad usage, 3 some requests failed, or
 Ctrl-C ended it early.`,
     )
@@ -129,7 +129,7 @@ async function chaos(
     uncachedEvery: UNCACHED_EVERY,
   });
   const sending = clients.run();
-  const watch = watching(clients, terminal);
+  const watch = watching(clients, faults, terminal);
   let endExperiment: (() => void) | undefined;
   try {
     endExperiment = await local.beginExperiment();
@@ -159,13 +159,14 @@ async function chaos(
 }
 
 /** Prints a line each second while a person watches: the fault, and what clients received in that second. */
-function watching(clients: SteadyClients, terminal: Terminal) {
+function watching(clients: SteadyClients, faults: readonly LocalFault[], terminal: Terminal) {
+  const width = Math.max(...faults.map(({ name }) => name.length));
   let fault: LocalFault | undefined;
   let seen = 0;
   const timer = setInterval(() => {
     const news = clients.samples.slice(seen);
     seen += news.length;
-    terminal.err(secondText(clients.elapsed, fault?.name, news));
+    terminal.err(secondText(clients.elapsed, (fault?.name ?? "").padEnd(width), news));
   }, 1_000);
   if (!terminal.watched) clearInterval(timer);
   return {
@@ -185,7 +186,7 @@ const TITLES: Readonly<Record<Received, string>> = {
 };
 
 /** The line for one second: `12 s  kill:weur   28 from cache, 2 from origin, slowest 84 ms (London)`. */
-function secondText(elapsed: Millis, fault: string | undefined, samples: readonly ChaosSample[]): string {
+function secondText(elapsed: Millis, fault: string, samples: readonly ChaosSample[]): string {
   const counts = countReceived(samples);
   const parts = RECEIVED.filter((kind) => counts[kind] > 0).map((kind) => `${counts[kind]} ${TITLES[kind]}`);
   const slowest = samples.reduce<ChaosSample | undefined>(
@@ -194,16 +195,16 @@ function secondText(elapsed: Millis, fault: string | undefined, samples: readonl
   );
   if (slowest !== undefined) parts.push(`slowest ${formatDuration(slowest.took)} (${slowest.place})`);
   const time = `${Math.round(elapsed / 1000)} s`.padStart(6);
-  return `${time}  ${(fault ?? "").padEnd(20)}  ${parts.length === 0 ? "no answers" : parts.join(", ")}`;
+  return `${time}  ${fault}  ${parts.length === 0 ? "no answers" : parts.join(", ")}`;
 }
 
 const COLUMNS: readonly Column[] = [
-  "fault",
-  right("requests"),
-  ...RECEIVED.map((kind) => right(TITLES[kind])),
-  optional(right("median")),
-  optional(right("slowest")),
-  right("disturbed for"),
+  "FAULT",
+  optional(right("REQUESTS")),
+  ...RECEIVED.map((kind) => right(TITLES[kind].replace("from ", "").toUpperCase())),
+  optional(right("P50")),
+  optional(right("MAX")),
+  right("RECOVERY"),
 ];
 
 function chaosText(report: readonly PhaseReport[], terminal: Terminal): string {
@@ -220,7 +221,8 @@ function chaosText(report: readonly PhaseReport[], terminal: Terminal): string {
     formatDuration(slowest.took),
     disturbedFor === 0 ? "-" : formatDuration(disturbedFor),
   ]);
-  const note = `Each row has the requests from the beginning of the fault until the next one. "disturbed for": from then until the end of the
-last request that failed or took longer than a second.`;
-  return `${drawTable(COLUMNS, rows, terminal)}\n\n${terminal.columns ? note.replace("\n", " ") : note}`;
+  return `${drawTable(COLUMNS, rows, terminal)}
+
+Each row counts the requests from the start of its fault until the next one.
+RECOVERY is the time from that start until the last failed or slow (over 1 s) request ended.`;
 }

@@ -12,20 +12,23 @@ import { verbatim } from "../text/wrap.node.ts";
 
 const ENTRY = installedFile("control-plane/cli/meridian.mjs");
 
-const START_UP_LINES = `  ~/.bashrc                    source <(node ${shellWord(ENTRY)} completion bash)
-  ~/.zshrc                     source <(node ${shellWord(ENTRY)} completion zsh)
-  ~/.config/fish/config.fish   node ${shellWord(ENTRY)} completion fish | source`;
+const START_UP_LINES = `  ~/.bashrc
+    source <(node ${shellWord(ENTRY)} completion bash)
+  ~/.zshrc
+    source <(node ${shellWord(ENTRY)} completion zsh)
+  ~/.config/fish/config.fish
+    node ${shellWord(ENTRY)} completion fish | source`;
 
 /** Adds `completion`. It describes all commands of `program`, also those that are added later. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   program
     .command("completion")
     .description("print the completion script for a shell")
-    .addArgument(new Argument("<shell>", "the shell that reads it").choices(SHELLS))
+    .addArgument(new Argument("<shell>", "your shell").choices(SHELLS))
     .addHelpText(
       "after",
       `
-Add the line for your shell to its start-up file. It also makes the command meridian available in every folder.`,
+Add the line for your shell to its start-up file. It also makes the meridian command available in every folder.`,
     )
     .addHelpText("after", verbatim(START_UP_LINES, terminal))
     .action((shell: Shell) =>

@@ -90,7 +90,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       wholeNumber(ROLLOUT_LIMITS.trialSeconds.least, ROLLOUT_LIMITS.trialSeconds.most),
       ROLLOUT_LIMITS.trialSeconds.default,
     )
-    .option("--dry-run", "change nothing; show URLs whose route, key, lifetime or origin would change")
+    .option("--dry-run", "change nothing; show URLs whose route, key, TTL or origin would change")
     .option("--urls <file>", "with --dry-run: a list of URLs or paths (default: the most requested ones)")
     .action((file: string | undefined, _options: unknown, command: Command) =>
       run(command, terminal, (call) => apply(call, file)),

@@ -138,7 +138,7 @@ function costText(
     `Slow clients and downloads keep objects awake longer. If none ever sleeps, the total is ${formatDollars(alwaysAwake.total)}.`,
     "Stored bytes are an upper limit: the full disks of all shards (`shelfMiB`).",
     "The last column is a Worker behind Cloudflare's cache, at the same hit ratio. A zone's ordinary cache needs no Worker.",
-    `What requests cause was emulated on ${MEASURED_ON} (npm run cost, in Meridian's repository), not taken from a bill.`,
+    `Usage per request was emulated on ${MEASURED_ON} (npm run cost, in Meridian's repository), not taken from a bill.`,
   ].join("\n");
 }
 
@@ -187,7 +187,7 @@ function tierLines({ answered, objectRequests }: TierUsage): string[] {
   const { responses, confirmations, renewals, shields, hubs, heartbeats, counts } = objectRequests;
   return [
     `Client requests: ${millions(answered.edge)} hits at the edge, ${millions(answered.shard)} hits at shards, ${millions(answered.miss)} misses.`,
-    `Durable Object requests of edges: ${millions(responses)} for responses, ${millions(confirmations)} to confirm copies, ${millions(renewals)} to renew leases.`,
+    `Durable Object requests from edges: ${millions(responses)} for responses, ${millions(confirmations)} to confirm edge hits, ${millions(renewals)} to renew leases.`,
     `Other Durable Object requests: ${millions(shields)} to shields, ${millions(hubs)} to hubs, ${millions(heartbeats)} for their heartbeat, ${millions(counts)} for metrics and alarms.`,
   ];
 }

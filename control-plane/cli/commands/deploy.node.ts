@@ -32,9 +32,9 @@ Examples:
   npx meridian deploy --env staging --new-secrets
   npx meridian deploy
 
-It deploys ${CONFIG_NAME}. At a terminal, a first deployment proposes its hosts, and writes them after a yes.
-It takes a site's traffic last, and gives it back unless the check passes. To go back later:  npx meridian undeploy
-${shown(installedFile("docs/reference/deploying.md"))} leads to the first deployment.`,
+It deploys ${CONFIG_NAME}. In a terminal, a first deployment proposes its hosts, and asks before saving them.
+Traffic is switched over last, and switched back unless the check passes. To switch back later:  npx meridian undeploy
+${shown(installedFile("docs/reference/deploying.md"))} has the details.`,
     )
     .action(async (options: DeployOptions, command: Command) => {
       if (options.dryRun && options.newSecrets)

@@ -87,7 +87,7 @@ Examples:
   npx meridian init localhost:3000 --place weur --print
   npx meridian init http://192.0.2.7 --host www.my-site.example
 
-It requests the page and some of what it links to.`,
+It fetches the page and a sample of its links and assets.`,
     )
     .action((url: string, options: InitOptions, command: Command) => init(url, options, command, terminal));
 }

@@ -33,7 +33,7 @@ export function registerHistory(latency: Command, terminal: Terminal): void {
 Every run of meridian latency is added to the history, in .meridian/latency.jsonl. To measure regularly, use --every, or cron:
   */10 * * * *  cd /path/to/meridian && npx meridian latency --url https://cdn.example --json > /dev/null
 
-The latest run is called slower if it is slower than each of the runs before, which are at least 19.
+The latest run is marked as slower if it is slower than all earlier runs. That needs at least 19 of them.
 Exit codes: 0 done, 1 there is no history, 2 bad usage, 3 some of its lines cannot be read.`,
     )
     .action((_options: unknown, command: Command) => history(command.optsWithGlobals<HistoryOptions>(), terminal));

@@ -52,9 +52,9 @@ export function register(program: Command, terminal: Terminal = processTerminal(
         "the origin without the CDN, for comparison (default: the local run's path to its origin)",
       )
       .option("--html <file>", "write the report as an HTML page with a map and a chart")
-      .option("--save <file>", "save the run, to compare a later one with it")
+      .option("--save <file>", "save the run as a baseline")
       .option("--compare <file>", "compare with a saved run")
-      .option("--fail-if <slowdown...>", "exit with 4 if it is certainly slower by more than this: p90+10%")
+      .option("--fail-if <slowdown...>", "exit with 4 on a significant slowdown above this threshold: p90+10%")
       .option(
         "--concurrency <n>",
         "concurrent probes; more finish sooner but distort the measurement",
@@ -76,16 +76,18 @@ Examples:
   npx meridian latency
   npx meridian latency --places JP,DE,BR --samples 100 --html latency.html
   npx meridian latency --url https://cdn.example --direct https://origin.example --path /a.css --json
-  npx meridian latency --save before.json                               then change something, and:
+  npx meridian latency --save before.json                               save a baseline
   npx meridian latency --compare before.json --fail-if p90+10% cold:p50+20ms
-  npx meridian latency --rate 50                                        how long do clients wait under load?
+  npx meridian latency --rate 50                                        measure under load
   npx meridian latency --url https://cdn.example --probes globalping --places JP,DE,BR --samples 10
-  npx meridian latency --every 10m                                      then: npx meridian latency history
+  npx meridian latency --every 10m                                      record a trend for npx meridian latency history
 
-A local Meridian takes the place that a probe names, and does not count probes as clients' requests. A deployed one
-counts them, and goes by the client's address, so there all probes come from this machine. Cold probes add the query
-parameter meridian-probe and may leave entries behind. "warm" is like the rest of a page. If edges have copies, up to twelve
-probes from each place follow, a second apart: "first" is like a visit's first request.
+The local run emulates each probe's place, and leaves probes out of its statistics.
+A deployment counts them as traffic and routes them by IP address, so without --probes all come from this machine.
+"cold" probes add the query parameter meridian-probe, and may leave cache entries behind.
+"warm" probes repeat a cached URL, like the later requests of a page view.
+"first" probes come after a second's pause, like a visit's first request. Up to twelve per place are sent, if edges cache the URL.
+
 Exit codes: 0 done, 1 failed, 2 bad usage, 3 some probes failed or the history cannot be written, 4 slower than
 --fail-if allows, 5 nothing answers, 6 TLS fails, 7 the certificate is not valid, 8 the address only redirects.
 With --every, it is the last non-zero exit code.`,

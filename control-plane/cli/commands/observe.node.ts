@@ -26,7 +26,7 @@ const NO_PROMETHEUS = `Prometheus is missing, and could not be installed: REASON
   other Linux:  your system's package, or the archive from https://prometheus.io/download
 Any program called \`prometheus\` on the search path will do. Then run this command again.`;
 
-const NO_GRAFANA = `Grafana is missing, so the dashboard is not shown. Prometheus shows the alerts and draws single metrics.
+const NO_GRAFANA = `Grafana is missing, so the dashboard is not shown. Prometheus shows the alerts and graphs individual metrics.
   macOS:   brew install grafana
   Linux:   https://grafana.com/grafana/download
 Then run this command again. If you already have a Grafana elsewhere, import ${shown(installedFile("control-plane/monitoring/grafana-dashboard.json"))} there
@@ -38,7 +38,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .command("observe")
     .description("run Prometheus and Grafana with Meridian's alerts and dashboard")
     .option("--api <url>", "the control API to observe (default: the local run's)")
-    .option("--token-file <file>", "a file with a token of the scope read (default: the local run's)")
+    .option("--token-file <file>", "a file that holds a token with the read scope (default: the local run's)")
     .addOption(
       new Option("--install", "only install Prometheus, if it is missing, and exit").conflicts(["api", "tokenFile"]),
     )
@@ -78,7 +78,7 @@ async function observe(options: ObserveOptions, command: Command, terminal: Term
       port: await freeFrom(PORTS.prometheus),
     });
     running.push(metrics);
-    terminal.out(`Prometheus  ${metrics.url}  alerts and single metrics of ${api.url}`);
+    terminal.out(`Prometheus  ${metrics.url}  alerts and metrics of ${api.url}`);
     const grafana = findGrafana(terminal.environment.PATH);
     if (grafana === undefined) terminal.err(`\n${NO_GRAFANA}\n`);
     else {

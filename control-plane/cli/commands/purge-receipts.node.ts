@@ -54,7 +54,7 @@ export function registerReceipts(purge: Command, terminal: Terminal): void {
       `
 Checks the receipt's signature, compares it with each region's log, and prints what that proves and what it
 does not. With both --receipt and --key it makes no requests and checks only the signature.
-Exit codes: 0 all regions have it and it is applied, 1 failed (a forged receipt, too), 2 bad usage, 3 not everywhere.
+Exit codes: 0 logged and applied in all regions, 1 failed or forged, 2 bad usage, 3 not yet in all regions.
 
 Examples:
   npx meridian purge verify weur.k3f9x2.17

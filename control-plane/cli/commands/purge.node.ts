@@ -117,7 +117,7 @@ Examples:
   npx meridian purge --tag product-7 --settle 30 --not-etag v41
   git diff --name-only --no-renames HEAD~1 | sed 's|^|https://shop.example/|' | npx meridian purge --file -
 
-Exit codes: 0 done, 1 failed, 2 bad usage, 3 accepted, but not in the state that was waited for, or the refill has failures.`,
+Exit codes: 0 done, 1 failed, 2 bad usage, 3 accepted, but the --wait state was not reached, or the refill had failures.`,
     )
     .action((urls: string[], _options: unknown, command: Command) => ask(urls, command, terminal));
   addCommonOptions(purge);

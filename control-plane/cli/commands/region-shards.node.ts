@@ -33,13 +33,13 @@ export function addShards(region: Command, terminal: Terminal): void {
   )
     .addHelpText(
       "after",
-      "\nOnly the keys that must move do. Their new shards get the stored responses from the earlier ones when they are requested,\n" +
-        "for an hour after the change. Purges stay in effect. The number stays until the next change, or until a deploy changes\n" +
+      "\nResharding moves as few keys as possible. On a miss, the new owner of a key asks its previous owner,\n" +
+        "for an hour after the change. Purges stay in effect. The shard count holds until the next change, or until a deploy changes\n" +
         `\`shards\` of this region in ${CONFIG_NAME}.\n\n` +
-        "Examples:\n  npx meridian region shards weur          how many there are, and a change under way\n" +
+        "Examples:\n  npx meridian region shards weur          show the shard count and any pending change\n" +
         "  npx meridian region shards weur 8\n" +
         "  npx meridian region shards weur 1,1,0,1  takes the third out\n\n" +
-        "Exit codes: 0 done, 1 failed, 2 bad usage, 3 the change is logged, but not in force yet.",
+        "Exit codes: 0 done, 1 failed, 2 bad usage, 3 the change is logged, but not in effect yet.",
     )
     .action(async (id: string, written: string | undefined, _options: unknown, command: Command) => {
       const usage = (message: string): never => command.error(`error: ${message}`);
@@ -85,7 +85,7 @@ async function change(
   const region = answer.value;
   const took = formatDuration(millis(performance.now() - begunAt));
   const text = isDone(region)
-    ? `${id} has ${namedShards(weightsOf(shards))}, in force after ${took}`
+    ? `${id} has ${namedShards(weightsOf(shards))}, in effect after ${took}`
     : `The change is logged, but ${region.reason ?? "another one is under way"}: see npx meridian region shards ${id}`;
   return done(region, text, isDone(region) ? EXIT.done : EXIT.partial);
 }

@@ -17,6 +17,7 @@ import { addCommonOptions, callApi, done } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { ownConfiguration } from "../own-configuration.node.ts";
 import { giveUp, processTerminal, type Terminal } from "../terminal.node.ts";
+import { drawTable } from "../text/table.node.ts";
 import { verbatim } from "../text/wrap.node.ts";
 import { addShards } from "./region-shards.node.ts";
 
@@ -45,14 +46,14 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       "after",
       "\nExamples:\n  npx meridian region drain apac      its clients go to the next region; it still serves as a shield and receives purges\n" +
         "  npx meridian region undrain apac\n" +
-        "  npx meridian region shards apac 8   divide its keys among eight shards, while it serves\n" +
-        "  npx meridian region replace apac    its deployed shards run in the wrong place: how to create them anew\n" +
+        "  npx meridian region shards apac 8   reshard to eight shards, without downtime\n" +
+        "  npx meridian region replace apac    show how to recreate misplaced shards\n" +
         "  npx meridian region stop apac       like a power failure; local run only\n" +
         "  npx meridian region isolate apac    cut off from all other regions; its clients still reach it; local run only\n" +
         "  npx meridian region rejoin apac\n" +
         "  npx meridian region cut weur apac   requests from weur to apac are lost, but not those from apac to weur\n" +
         "  npx meridian region heal weur apac\n\n" +
-        "Exit codes: 0 done, 1 failed, 2 bad usage, 3 the change is logged, but not in force.",
+        "Exit codes: 0 done, 1 failed, 2 bad usage, 3 the change is logged, but not in effect.",
     );
   for (const action of ["drain", "undrain"] as const) {
     const description =
@@ -69,8 +70,8 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .option("--json", "print one JSON object and nothing else on standard output")
     .addHelpText(
       "after",
-      "\nThe platform chooses the place of a Durable Object when it is created, and rarely moves it. `npx meridian doctor` shows where\n" +
-        "each region runs. This command changes nothing: it prints the setting to deploy, and what that does.\n\n" +
+      "\nCloudflare places a Durable Object when it is created, and rarely moves it. `npx meridian doctor` shows where\n" +
+        "each region runs. This command changes nothing: it prints the setting to deploy, and its effects.\n\n" +
         "Example:\n  npx meridian region replace apac",
     )
     .action(async (id: string, options: { readonly json?: boolean }, replaced: Command) => {
@@ -130,14 +131,14 @@ function replacementText({ region, generation, settings, shieldOf }: Replacement
     .replaceAll("}", " }");
   const shield =
     shieldOf.length === 0 ? "" : ` As the shield of ${shieldOf.join(" and ")}, they fetch for all regions.`;
-  return `The shards of ${region} have generation ${generation}. To create them anew, change this in ${CONFIG_NAME}, and deploy:
+  return `The shards of ${region} have generation ${generation}. To recreate them, change this in ${CONFIG_NAME}, and deploy:
 
 ${verbatim(`  regions: ${written}`, terminal)}
 
 - Do this while all regions are live (npx meridian status).
-- The new shards start without stored responses, and fetch each object again once.${shield}
+- The new shards start with empty caches, and fetch each object again once.${shield}
 - The old ones serve the nodes that are not updated yet, for about half a minute. Then they are idle and cost nothing.
-- Purges stay in effect, and receipts remain: both are in the region's log, which is not replaced. Until the old${terminal.columns ? " " : "\n  "}shards are idle, a purge may take two seconds longer to complete.`;
+- Purges stay in effect, and receipts remain: both are in the region's log, which is not replaced. Until the old shards are idle, a purge may take two seconds longer to complete.`;
 }
 
 /** A cut link is silent, like a lost one: requests over it wait until they time out. */
@@ -181,11 +182,24 @@ async function change(id: string, action: string, options: LocalCommand): Promis
 async function ask(method: "GET" | "POST", path: string, { state, json, terminal }: LocalCommand): Promise<void> {
   try {
     const answer = await localRun(state ?? findStateFolder(terminal.folder)).ask(method, path);
-    terminal.out(json === true ? JSON.stringify(answer) : answer.regions.map(line).join("\n"));
+    terminal.out(json === true ? JSON.stringify(answer) : regionsText(answer.regions, terminal));
     terminal.exit(EXIT.done);
   } catch (error) {
     giveUp(terminal, (error as Error).message);
   }
+}
+
+/** A table for a terminal, and a line for each region for a pipe. */
+function regionsText(regions: readonly RegionStatus[], terminal: Terminal): string {
+  if (!terminal.columns) return regions.map(line).join("\n");
+  const rows = regions.map(({ region, state, edge, pid, cut }) => [
+    region,
+    state,
+    edge,
+    `${pid ?? "-"}`,
+    cut.join(", "),
+  ]);
+  return drawTable(["REGION", "STATE", "ADDRESS", "PID", "LINKS CUT TO"], rows, terminal);
 }
 
 const line = ({ region, state, edge, pid, cut }: RegionStatus): string =>

@@ -14,6 +14,7 @@ import { EXIT } from "../exit-codes.ts";
 import { wholeNumber } from "../option-values.node.ts";
 import { giveUp, processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatCount, formatDuration } from "../text/measures.ts";
+import { verbatim, widthOf } from "../text/wrap.node.ts";
 
 /** The longest silence of a stream of requests: the API sends a line every five seconds. */
 const TAIL_SILENCE_MILLIS = 20_000;
@@ -52,9 +53,9 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .addHelpText(
       "after",
       `
-Lists are separated by commas. Each line: time (UTC), region, status, outcome, time to the response's header, method, URL, client,
-and where a hit was answered or why there was none. Under load a random sample is shown, and how many requests are not. With --json, each line has a "kind": request, listening,
-omitted or region.
+Lists are comma-separated. Under load, requests are sampled, and the number of omitted ones is shown.
+Columns: time (UTC), region, status, outcome, time to first byte, method, URL, client, and the hit's tier or the miss's cause.
+With --json, each line has a "kind": request, listening, omitted or region.
 
 Examples:
   npx meridian tail
@@ -84,6 +85,7 @@ async function tail(command: Command, terminal: Terminal): Promise<void> {
         if (event.kind === "listening" && query.after === undefined) {
           hasListened = true;
           terminal.err(`Listening to requests in ${event.regions.join(", ")}. Ctrl-C ends it.`);
+          if (isNarrow(terminal)) terminal.err("Hidden columns: client, hit tier. Use a wider terminal or --json.");
         }
         const concernsStream = event.kind === "quiet" || event.kind === "ended";
         const text = options.json && !concernsStream ? JSON.stringify(event) : tailText(event, terminal);
@@ -114,10 +116,11 @@ type ShownRequest = Extract<TailEvent, { readonly kind: "request" }>;
  * One aligned line, with what is read first on the left and what has no fixed length on the right; undefined if there
  * is nothing to say.
  */
-function tailText(event: TailEvent, { colours }: Pick<Terminal, "colours">): string | undefined {
+function tailText(event: TailEvent, terminal: Terminal): string | undefined {
+  const { colours } = terminal;
   switch (event.kind) {
     case "request":
-      return requestText(event, colours);
+      return requestText(event, terminal);
     case "omitted": {
       const { region, omitted, shown } = event;
       const share = ((100 * shown) / (omitted + shown)).toPrecision(2);
@@ -141,21 +144,37 @@ function tailText(event: TailEvent, { colours }: Pick<Terminal, "colours">): str
   }
 }
 
-function requestText(request: ShownRequest, colours: Terminal["colours"]): string {
+/** All columns need this width, with a short URL. */
+const FULL_WIDTH = 120;
+
+const isNarrow = ({ columns = FULL_WIDTH }: Terminal): boolean => columns < FULL_WIDTH;
+
+function requestText(request: ShownRequest, terminal: Terminal): string {
+  const { colours, columns } = terminal;
   const { at, region, status, outcome, tookMillis, method, host, path, client, country, cause, hitFrom } = request;
   const code = status >= 500 ? colours.red(`${status}`) : status >= 400 ? colours.yellow(`${status}`) : `${status}`;
   const isStored = ["hit", "stale", "revalidated"].includes(outcome);
-  return [
-    colours.dim(at.slice(11, 23)),
+  const aligned = [
+    colours.dim(at.slice(11, isNarrow(terminal) ? 19 : 23)),
     region.padEnd(4),
     code,
     isStored ? colours.green(outcome.padEnd(11)) : outcome.padEnd(11),
     formatDuration(millis(tookMillis)).padStart(7),
     method.padEnd(4),
-    `${host}${path}`,
-    colours.dim([client, country].filter((part) => part !== undefined).join(" ")),
-    cause ?? (hitFrom === undefined ? "" : HIT_TEXTS[hitFrom]),
-  ]
-    .join("  ")
-    .trimEnd();
+  ].join(columns ? " " : "  ");
+  const visitor = colours.dim([client, country].filter((part) => part !== undefined).join(" "));
+  const tier = hitFrom === undefined ? "" : HIT_TEXTS[hitFrom];
+  const cells = [aligned, `${host}${path}`, ...(isNarrow(terminal) ? [cause ?? ""] : [visitor, cause ?? tier])];
+  return verbatim(joinCells(cells, columns), terminal);
+}
+
+/** A cell without room begins an indented line. */
+function joinCells([first = "", ...cells]: readonly string[], columns = Number.POSITIVE_INFINITY): string {
+  const lines = [first];
+  for (const cell of cells) {
+    const longer = `${lines.at(-1)}  ${cell}`;
+    if (widthOf(longer) <= columns) lines.splice(-1, 1, longer);
+    else lines.push(`    ${cell}`);
+  }
+  return lines.join("\n").trimEnd();
 }

@@ -34,7 +34,7 @@ Examples:
   npx meridian undeploy shop.example.com --yes
 
 It removes the site's routes, so visitors reach your server without Meridian's cache and rules. It builds nothing, and
-works while Meridian is down. npx meridian deploy purges the old pages and brings the routes back.`,
+works while Meridian is down. npx meridian deploy purges the old pages and restores the routes.`,
     )
     .action((hosts: readonly string[], options: UndeployOptions, command: Command) =>
       run(hosts, options, command, terminal),

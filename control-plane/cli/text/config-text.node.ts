@@ -12,14 +12,16 @@ import { drawTable } from "./table.node.ts";
 const SHOWN_DIFFERENCES = 500;
 const DIFFERENCE_CHARACTERS = 4_096;
 
-type Colours = Pick<Terminal, "colours">;
+type Screen = Pick<Terminal, "colours" | "columns">;
 
-export function differencesText(version: string, found: readonly Difference[], { colours }: Colours): string {
+export function differencesText(version: string, found: readonly Difference[], { colours, columns }: Screen): string {
   if (found.length === 0) return `No differences from version ${version}, which the regions use.`;
   const cut = (text: string): string =>
     text.length <= DIFFERENCE_CHARACTERS ? text : `${text.slice(0, DIFFERENCE_CHARACTERS)}... (--json has all of it)`;
+  // A terminal needs spaces at which to wrap.
+  const json = (value: unknown): string => JSON.stringify(value, null, columns ? 1 : 0).replaceAll(/\n */g, " ");
   const side = (sign: string, value: unknown): string[] =>
-    value === undefined ? [] : [`  ${sign} ${cut(JSON.stringify(value))}`];
+    value === undefined ? [] : [`  ${sign} ${cut(json(value))}`];
   const lines = found
     .slice(0, SHOWN_DIFFERENCES)
     .flatMap(({ path, from, to }) => [
@@ -42,10 +44,18 @@ export function unappliedText({ needsDeployment, notCompared }: Unapplied): stri
   ].filter((line) => line !== undefined);
 }
 
-export function previewText({ checked, changed }: Preview, terminal: Colours): string {
+export function previewText({ checked, changed }: Preview, terminal: Screen): string {
   if (checked === 0) return "There have been no requests in the last minutes: name URLs with --urls FILE.";
   const count = `${changed.length} of ${checked} URLs would change.`;
   if (changed.length === 0) return count;
+  // Three columns of URLs fit no terminal.
+  if (terminal.columns) {
+    const lines = changed.flatMap(({ url, changes }) => [
+      terminal.colours.bold(url),
+      ...changes.map(({ of, from, to }) => `  ${of.padEnd(6)}  ${from} -> ${to}`),
+    ]);
+    return [...lines, "", count].join("\n");
+  }
   const rows = changed.flatMap(({ url, changes }) => changes.map(({ of, from, to }) => [url, of, from, to]));
   return `${drawTable(["URL", "CHANGE", "FROM", "TO"], rows, terminal)}\n\n${count}`;
 }
@@ -54,7 +64,7 @@ export function previewText({ checked, changed }: Preview, terminal: Colours): s
 export function progressText({ trial, regions, version, versions, changes }: ConfigState): string {
   if (trial !== undefined) {
     const { counted } = trial;
-    const start = `${trial.region} tries ${trial.version} for ${trial.seconds} s`;
+    const start = `Canary of ${trial.version} in ${trial.region} for ${trial.seconds} s`;
     const lost = regions.find(({ region, state }) => region === trial.region && state === "unreachable");
     if (lost !== undefined) return `${start}, but ${lost.reason}`;
     if (counted === undefined) return start;
@@ -70,7 +80,7 @@ export function progressText({ trial, regions, version, versions, changes }: Con
   const inForceAt = regions.flatMap((region) => region.inForceAt ?? []).sort();
   const at = `${inForceAt.at(-1)?.slice(11, 19)} UTC`;
   if (changing.length > 0) {
-    const start = `${changing.join(" ")} ${changing.length === 1 ? "changes" : "change"} to ${version}`;
+    const start = `${changing.join(" ")} ${changing.length === 1 ? "is" : "are"} switching to version ${version}`;
     return inForceAt.length === 0 ? start : `${start}, which all requests will use from ${at} on`;
   }
   const [last] = changes;
@@ -81,7 +91,7 @@ export function progressText({ trial, regions, version, versions, changes }: Con
   const without = regions.filter(({ state }) => state !== "in-force");
   return [
     isRolledBack
-      ? `Rolled back to ${version}: ${last.region} tried ${changes[1]?.version}, but ${last.reason}`
+      ? `Rolled back to ${version} after the canary of ${changes[1]?.version} in ${last.region}: ${last.reason}`
       : `Every region uses version ${named}${inForceAt.length === 0 ? "" : ` for all requests since ${at}`}${without.length === 0 ? "" : ", except:"}`,
     ...without.map(({ region, state, reason }) => {
       const later = state === "unreachable" ? "; it follows once it is back" : "";
@@ -90,7 +100,7 @@ export function progressText({ trial, regions, version, versions, changes }: Con
   ].join("\n");
 }
 
-export function historyText(state: ConfigState, terminal: Colours): string {
+export function historyText(state: ConfigState, terminal: Screen): string {
   const { versions, changes, version } = state;
   const present = progressText({ ...state, changes: [] });
   if (versions.length === 0) return `${present}, the compiled configuration. No other version was applied.`;

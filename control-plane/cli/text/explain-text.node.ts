@@ -87,7 +87,7 @@ function wayOf(explanation: ApiExplanation, now: number, { colours }: Terminal):
   const steps: Step[] = [
     [
       "client",
-      `${formatPlace(client.coordinates)}${client.country === undefined ? "" : `, ${client.country}`} (known from: ${client.source})${client.dataCentre === undefined ? "" : `, arrives at ${client.dataCentre}`}`,
+      `${formatPlace(client.coordinates)}${client.country === undefined ? "" : `, ${client.country}`} (source: ${client.source})${client.dataCentre === undefined ? "" : `, arrives at ${client.dataCentre}`}`,
     ],
     [
       "route",
@@ -125,7 +125,7 @@ function wayOf(explanation: ApiExplanation, now: number, { colours }: Terminal):
   }
   steps.push(["origin", `${origin.name}, ${origin.url}`], ...serverSteps(explanation.replicas));
   if (explanation.originPath !== undefined) steps.push(["rewritten", explanation.originPath]);
-  for (const other of otherOrigins) steps.push(["if it fails", `${other.name}, ${other.url}`]);
+  for (const other of otherOrigins) steps.push(["failover", `${other.name}, ${other.url}`]);
   steps.push(...imageSteps(explanation.image), ["key", explanation.key ?? "none: it is never stored"]);
   return steps;
 }
@@ -173,7 +173,7 @@ function ruleText({ regions, shard, excluded = [], rules }: ApiExplanation, now:
   }
   if (excluded.length > 0 && !isDirect)
     lines.push("", ...excluded.map(({ region, because }) => EXCLUDED[because](region)));
-  return [...lines, "", "Rules of the route:", ...ruleLines(rules).map(step(terminal))];
+  return [...lines, "", "Route settings:", ...ruleLines(rules).map(step(terminal))];
 }
 
 const OWN_CODE = {
@@ -225,7 +225,7 @@ function ruleLines(rules: ApiExplanation["rules"]): [string, string][] {
   if (rules.sameForAll)
     lines.push(["sharing", "sameForAll: the first request is cached, whatever its cookies and credentials"]);
   if (rules.unknownCookies) lines.push(["cookies", `unknownCookies ${rules.unknownCookies}`]);
-  lines.push(["cut off", rules.whenCutOff]);
+  lines.push(["whenCutOff", rules.whenCutOff]);
   return lines;
 }
 

@@ -127,10 +127,14 @@ export function dryRunText(dryRun: z.output<typeof dryRunSchema>, terminal: Term
 /** Formats what is proven of a purge, and what is not. */
 export function proofText(proof: PurgeProof, terminal: Terminal): string {
   const { colours } = terminal;
-  const hub = { "has it": colours.green, "lacks it": colours.red, silent: colours.yellow };
+  const hub = {
+    "has it": colours.green("present"),
+    "lacks it": colours.red("missing"),
+    silent: colours.yellow("no answer"),
+  };
   const table = drawTable(
     ["REGION", "LOG", "RECEIPT"],
-    proof.regions.map((one) => [one.region, hub[one.hub](one.hub), stateText(one.receipt, terminal)]),
+    proof.regions.map((one) => [one.region, hub[one.hub], stateText(one.receipt, terminal)]),
     terminal,
   );
   return [

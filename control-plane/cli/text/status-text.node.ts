@@ -209,8 +209,8 @@ function hitLines({ hitsFrom }: z.output<typeof statsSchema>["total"]): string[]
   const hits = edge + confirmed + region;
   if (hits === 0) return [];
   return [
-    `Of the hits, ${formatShare(edge / hits)} came from an edge alone, ${formatShare(confirmed / hits)} from an edge's copy ` +
-      `that a shard confirmed, and ${formatShare(region / hits)} from a region.`,
+    `Hits by tier: ${formatShare(edge / hits)} edge, ${formatShare(confirmed / hits)} edge (confirmed by the region), ` +
+      `${formatShare(region / hits)} region.`,
   ];
 }
 

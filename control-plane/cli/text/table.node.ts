@@ -78,7 +78,7 @@ export function drawTable(
       return isRight ? padding + cell : cell + padding;
     });
     const rest = below
-      .filter(({ cells }) => row > 0 && widthOf(cells[row] ?? "") > 0)
+      .filter(({ cells }) => row > 0 && widthOf(cells[row] ?? "") > 0 && cells[row] !== "-")
       .flatMap(({ title, cells }) => wrapProse(`    ${title && colours.dim(`${title}: `)}${cells[row]}`, room));
     return [...rowLines(padded, room), ...rest];
   });

@@ -12,7 +12,7 @@ const CODE = /^ {4,11}(?![A-Z].*\.$)\S/;
 /** An indented command, and perhaps its description after a gap. */
 const EXAMPLE = /^( {2}(?:[A-Z_]+=\S+ |\S.* (?:&&|\|) )?(?:npx|curl) .*?)(?: {2,}(\S.*))?$/;
 /** What the rest of a line hangs below: a short label with its gap, or else the indent with any bullet. */
-const LABEL = /^(?:.{1,39}[^:]|.{1,16}) {2}(?=\S)|^ *(?:->? )?/;
+const LABEL = /^(?:.{1,39}[^:]|.{1,16}) {2}(?=\S)|^ *(?:->? |\+ )?/;
 /** A command or options after a colon; a command in a sentence; quoted text; a number with its unit. */
 const PHRASE = new RegExp(
   [

@@ -17,7 +17,7 @@ export type LoginFacts =
   | { readonly kind: "observed"; readonly names: readonly string[]; readonly urls: readonly ObservedUrl[] };
 
 const CHECK = "site login";
-const ANOTHER_PAGE = "Copy the cookie anew from a logged-in browser, or name a page that shows the login with --url";
+const ANOTHER_PAGE = "Copy the cookie again from a logged-in browser, or name a page that shows the login with --url";
 
 /** Whether the origin has treated the cookie as a login on a URL that was compared. */
 export const isLoginCompared = (facts: LoginFacts): boolean =>

@@ -162,7 +162,7 @@ export class Rollout {
     if (present !== undefined) {
       return {
         code: "trial-under-way",
-        detail: `${present.region} tries ${present.version}: wait for the result, or roll it back`,
+        detail: `a canary of ${present.version} is running in ${present.region}: wait for the result, or roll it back`,
       };
     }
     if (version.replaces !== settled) {
@@ -250,7 +250,7 @@ export class Rollout {
     if (verdict.kind === "passed" && !(await this.#context.isCurrent())) return;
     if (this.#read().trial?.dot !== trial.dot) return;
     if (verdict.kind === "failed") return this.#returnToSettled({ by, reason: verdict.reason });
-    const reason = `${trial.region} has tried it for ${trial.seconds} seconds`;
+    const reason = `it passed a canary of ${trial.seconds} seconds in ${trial.region}`;
     await this.#context.logged(setup.regions.map((region) => this.#activate(region, trial.version, { by, reason })));
   }
 }

@@ -40,7 +40,7 @@ export function changesText(paths: readonly string[]): string {
 }
 
 const staysText = ({ id }: AppliedVersion, paths: readonly string[]): string =>
-  `the applied version ${id} stays in force, and differs from the file in ${changesText(paths)}. ` +
+  `the applied version ${id} stays in effect, and differs from the file in ${changesText(paths)}. ` +
   "To use the file: npx meridian config apply";
 
 function answered<Value>(answer: ApiAnswer<Value>): Value {

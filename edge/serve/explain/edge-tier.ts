@@ -14,7 +14,7 @@ const NOT_COPIED: Readonly<Record<NotCopied, string>> = {
   private: "the response belongs to one client",
   "cut-off": "the region is cut off, and grants no leases",
   large: `the body is larger than ${EDGE_LIMITS.copyBytes / MiB} MiB, and is not stored in segments`,
-  changed: `an unsafe request has changed the URL in the last ${SHARD_LIMITS.changedUncopiedMillis / 1000} seconds`,
+  changed: `a write such as a POST has changed the URL in the last ${SHARD_LIMITS.changedUncopiedMillis / 1000} seconds`,
 };
 
 /** `report`: that of the client's first region, if it was asked. */
@@ -22,14 +22,14 @@ export function edgeTier(admitted: Pick<Admitted, "handling" | "route">, report?
   const because = whyNotCopied(admitted, report);
   if (because !== undefined) return { copies: false, because, text: `No copy, because ${NOT_COPIED[because]}.` };
   const leaseSeconds = admitted.route.edgeLeaseSeconds;
-  const use = `answers alone for up to ${leaseSeconds} s after any response of the region, and later has its copy confirmed.`;
+  const use = `serves it for up to ${leaseSeconds} s after any response from the region, and then asks the region to confirm it.`;
   if (typeof report !== "object") {
     return { copies: true, leaseSeconds, text: `Keeps a copy of the region's fresh hits. An edge with one ${use}` };
   }
   const isHit = report.lookup === "fresh" && report.wholeBy === undefined;
   const text = isHit
     ? `Keeps a copy of the next response. An edge that has one already ${use}`
-    : "Asks the region, whose next response is no fresh hit and is not copied. A hit after that is.";
+    : "Asks the region, and keeps a copy once the response is a fresh hit there.";
   return { copies: true, leaseSeconds, text };
 }
 

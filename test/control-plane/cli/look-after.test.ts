@@ -426,7 +426,7 @@ describe("meridian region", () => {
     const run = await runCommand(registerRegion, ["region", "shards", "weur", "1,0.5", "--api", address]);
     expect(api.asked.find(({ method }) => method === "POST")?.url).toBe("/v1/regions/weur/shards");
     expect(run.err).toContain("weur changes from 1 shard to 2 shards (weights 1,0.5)");
-    expect(run).toMatchObject({ exit: 0, out: expect.stringMatching(/^weur has 2 shards .*, in force after/) });
+    expect(run).toMatchObject({ exit: 0, out: expect.stringMatching(/^weur has 2 shards .*, in effect after/) });
     const shown = await runCommand(registerRegion, ["region", "shards", "weur", "--api", address]);
     expect(shown.out).toMatch(/^weur has 2 shards .* it had 1 shard, whose responses move when they are requested\.$/);
     const wrong = await runCommand(registerRegion, ["region", "shards", "weur", "many", "--api", address]);

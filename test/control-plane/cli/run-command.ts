@@ -8,6 +8,7 @@ import { Readable } from "node:stream";
 import { Command, CommanderError } from "commander";
 import pc from "picocolors";
 import type { Terminal } from "../../../control-plane/cli/terminal.node.ts";
+import { wrap } from "../../../control-plane/cli/text/wrap.node.ts";
 
 export interface CommandRun {
   readonly out: string;
@@ -18,6 +19,8 @@ export interface CommandRun {
 export interface Surroundings {
   readonly environment?: Record<string, string>;
   readonly folder?: string;
+  /** The width of a terminal. Without it, the output goes to a pipe. */
+  readonly columns?: number;
   readonly input?: string | Uint8Array;
   /** The lines that a person enters, after which the input ends. Without them, nobody is at the terminal. */
   readonly answers?: readonly string[];
@@ -42,12 +45,13 @@ export async function runCommand(
   const answers = surroundings.answers?.values();
   const terminal: Terminal = {
     out: (line) => {
-      out.push(line);
+      out.push(wrap(line, surroundings.columns));
       surroundings.onOut?.(line);
     },
     err: (line) => err.push(line),
     clear: () => undefined,
     colours: pc.createColors(false),
+    columns: surroundings.columns,
     watched: false,
     environment: surroundings.environment ?? {},
     folder: surroundings.folder ?? NOWHERE,

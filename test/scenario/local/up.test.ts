@@ -138,7 +138,7 @@ describe("meridian up", () => {
     await save();
     await api("/versions", { ...named("applied"), canary: "none" });
     await stop();
-    expect(await start()).toMatch(/the applied version \S+ stays in force/);
+    expect(await start()).toMatch(/the applied version \S+ stays in effect/);
     expect(await inForce()).toMatchObject(named("applied"));
     await stop();
     await save();

@@ -67,8 +67,8 @@ describe("meridian config", () => {
         : { status: 200, body: { ...state, regions: [], changes } };
     const shown = await run(answering, "apply", fileWith(SETTINGS), "--canary", "weur", "--watch", "30");
     expect(api.asked[0]).toMatchObject({ method: "POST", url: "/v1/config/versions" });
-    expect(shown.err).toContain(`weur tries ${ID} for ${trial.seconds} s: 310 requests, 0.3 % errors`);
-    expect(shown).toMatchObject({ exit: 1, out: `Rolled back to 0: weur tried ${ID}, but ${reason}` });
+    expect(shown.err).toContain(`Canary of ${ID} in weur for ${trial.seconds} s: 310 requests, 0.3 % errors`);
+    expect(shown).toMatchObject({ exit: 1, out: `Rolled back to 0 after the canary of ${ID} in weur: ${reason}` });
   });
 
   test("apply says at once what to do about a trial without requests", async () => {

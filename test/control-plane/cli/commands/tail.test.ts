@@ -56,7 +56,23 @@ it("prints aligned lines, what is not shown, and regions that do not answer", as
 it("says where a hit was answered", async () => {
   const address = await api.start(() => stream({ ...REQUEST, hitFrom: "edge" }, { ...REQUEST, hitFrom: "confirmed" }));
   const { out } = await runCommand(register, ["tail", "--api", address]);
-  expect(out).toMatch(/JP {2}at the edge\n.*JP {2}the edge's copy, confirmed by its shard$/);
+  expect(out).toMatch(/JP {2}at the edge\n.*JP {2}at the edge, confirmed$/);
+});
+
+it("hides optional columns in a narrow terminal, and keeps a long URL whole", async () => {
+  const path = "/a/rather/long/path/of/an/article-about-brewing";
+  const miss = { ...REQUEST, path, outcome: "miss", cause: "new" };
+  const address = await api.start(() => stream({ ...LISTENING, silent: [] }, { ...REQUEST, hitFrom: "edge" }, miss));
+  const narrow = await runCommand(register, ["tail", "--api", address], { columns: 80 });
+  expect(narrow.err).toContain("Hidden columns: client, hit tier.");
+  expect(narrow.out.split("\n")).toEqual([
+    "10:15:00 apac 200 hit            4 ms GET   shop.example/a?b",
+    "10:15:00 apac 200 miss           4 ms GET ",
+    `    shop.example${path}  new`,
+  ]);
+  const wide = await runCommand(register, ["tail", "--api", address], { columns: 120 });
+  expect(wide.out).toContain("shop.example/a?b  203.0.113.0/24 JP  at the edge\n");
+  expect(wide.err).not.toContain("Hidden");
 });
 
 it("continues where a stream has ended, and stops after the given number of requests", async () => {

@@ -3,6 +3,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { expect, test } from "vitest";
 import { forTerminal, ownColours } from "../../../../control-plane/cli/text/colours.node.ts";
+import { differencesText, previewText } from "../../../../control-plane/cli/text/config-text.node.ts";
 import { type Column, drawTable, optional, right } from "../../../../control-plane/cli/text/table.node.ts";
 import { columnsOf, joinSentences, verbatim, wrap } from "../../../../control-plane/cli/text/wrap.node.ts";
 
@@ -69,4 +70,21 @@ test("a table wraps its last column, or puts it below the row if it has no room"
     "     as private",
   ]);
   expect(table(["URL", "WHY"], [url, cause], 50)).toEqual(["URL", url, `    WHY: ${cause}`]);
+});
+
+test("a changed route wraps between its values, and a pipe gets compact JSON", () => {
+  const to = { name: "my cart", match: { paths: ["/cart"] }, mode: "bypass" };
+  const diff = (columns?: number) => shown(differencesText("0", [{ path: "a", to }], { colours, columns }), columns);
+  expect(diff(44)).toEqual([
+    "a",
+    '  + { "name": "my cart", "match": { "paths":',
+    '    [ "/cart" ] }, "mode": "bypass" }',
+  ]);
+  expect(diff()).toEqual(["a", `  + ${JSON.stringify(to)}`]);
+});
+
+test("a dry run lists each URL's changes below it", () => {
+  const changes = ["route", "origin"].map((of) => ({ of, from: "old", to: "new" }));
+  const text = previewText({ checked: 1, changed: [{ url: "https://a.test/", changes }] }, { colours, columns: 80 });
+  expect(shown(text, 80).slice(0, 3)).toEqual(["https://a.test/", "  route   old -> new", "  origin  old -> new"]);
 });
