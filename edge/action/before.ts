@@ -13,7 +13,7 @@ import { type FieldLine, Fields } from "../http/fields.ts";
 import type { Admitted, RefusedRequest } from "../request/admit.ts";
 import { withoutRemoved } from "../request/field-rules.ts";
 import { challenge, type JwtRule, takeToken, withoutUnkeyedToken, wrongClaim } from "../request/jwt.ts";
-import { isCertificateChallenge } from "../request/plain-http.ts";
+import { isCertificateChallenge, isUnencrypted, secureUrlOf } from "../request/plain-http.ts";
 import { accessOf } from "./access.ts";
 import { isPreflight, preflightFields } from "./cors.ts";
 import type { ErrorPages } from "./error-page.ts";
@@ -143,15 +143,15 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
 
 /** The request without any password of the site, if it has the one that it needs. */
 async function checkPasswords(
-  { admitted, method, fields }: Arriving,
+  { admitted, method, fields, askedUrl, local }: Arriving,
   { checkPassword }: BeforePorts,
   said: readonly FieldLine[],
 ): Promise<Before> {
   const [needed, given] = [passwordsFor(admitted), fields.get("authorization") ?? ""];
   let hasPassword = needed.length > 0;
   // A browser would send the password unencrypted.
-  if (hasPassword && admitted.secureUrl !== undefined && !isCertificateChallenge(method, admitted.url)) {
-    const location = Fields.from([["location", admitted.secureUrl]]);
+  if (hasPassword && !local && isUnencrypted(askedUrl, fields) && !isCertificateChallenge(method, admitted.url)) {
+    const location = Fields.from([["location", secureUrlOf(askedUrl)]]);
     return { kind: "answered", what: "redirect", status: 307, fields: location, said };
   }
   for (const secret of needed) {

@@ -11,11 +11,15 @@ import type { Fields } from "../http/fields.ts";
 export const PLAIN_HTTP = "plain-http";
 
 /**
- * Whether a request for `url` under `route` is such a request. Only Cloudflare's proxy sends `CF-Visitor`. The local run
- * and `wrangler dev` lack it, and their plain HTTP stands for https. A bucket has neither redirects nor logins.
+ * Whether a deployment's visitor uses plain HTTP. Only Cloudflare's proxy sends `CF-Visitor`. The local run and
+ * `wrangler dev` lack it, and their plain HTTP stands for https.
  */
+export const isUnencrypted = (url: string, fields: Fields): boolean =>
+  url.startsWith("http:") && /"http"/i.test(fields.get("cf-visitor") ?? "");
+
+/** Whether a request for `url` under `route` is such a request. A bucket has neither redirects nor logins. */
 export function isPlainHttp(url: string, fields: Fields, route: Route, { origins }: Pick<Config, "origins">): boolean {
-  if (!url.startsWith("http:") || !/"http"/i.test(fields.get("cf-visitor") ?? "")) return false;
+  if (!isUnencrypted(url, fields)) return false;
   const origin = origins[route.origin];
   return origin !== undefined && /^https:/i.test(origin.url) && origin.s3 === undefined;
 }

@@ -78,6 +78,8 @@ const RULES: Readonly<Record<string, Partial<ConfigInput["routes"][number]>>> = 
   header: { actions: { request: { set: { "x-api-key": KEY } } } },
   rewrite: { actions: { rewrite: [{ from: "/*", to: "/index.html" }] } },
   signed: { actions: { signed: { keys: { a: "URL_KEY" } } } },
+  "staging-bucket": { origin: "bucket", actions: { password: { secret: "URL_KEY" } } },
+  "staging-plain": { origin: "plain", actions: { password: { secret: "URL_KEY" } } },
   resident: { residency: ["weur"] },
 };
 
@@ -123,6 +125,13 @@ describe("without own code", () => {
     expect(await redirectOf(`http:${url}`)).toBe(`301 https:${url}`);
     expect(await redirectOf(`http:${url}`, LOGIN)).toBe(`301 https:${url}`);
     expect(ports()).toEqual([80, 80]);
+  });
+
+  test.each(["staging-bucket", "staging-plain"])("%s asks for its password only under https", async (site) => {
+    const url = `//${site}.example.com/a?b`;
+    expect(await redirectOf(`http:${url}`)).toBe(`307 https:${url}`);
+    expect((await visit(`https:${url}`)).status).toBe(401);
+    expect(ports()).toEqual([]);
   });
 
   test("neither scheme gets the other's response, and a POST on http leaves the https page cached", async () => {
