@@ -131,8 +131,7 @@ async function askAll(asked: ControlApi): Promise<void> {
   // Signed out, or signed in with another token, while the requests were pending.
   if (asked !== api) return;
   const lost = (problem: PageProblem) => dispatch({ kind: "lost", at: epochMillis(Date.now()), problem });
-  // The regions need the same scope, so a token that may read only those is limited.
-  const isLimited = stats === undefined || (stats.kind === "problem" && stats.problem.status === 403);
+  const isLimited = stats === undefined || (stats.kind === "problem" && stats.problem.code === "host-not-allowed");
   const found = valueIn(regions, lost);
   const [sample, listed] = [isLimited ? undefined : api && valueIn(stats, lost), api && valueIn(purges, lost)];
   dispatch({ kind: "answered", answers });
@@ -140,12 +139,13 @@ async function askAll(asked: ControlApi): Promise<void> {
     dispatch({ kind: "refreshed", list: found, sample, purges: listed.purges });
 }
 
-/** The traffic, and what only the open view shows. What was forbidden is not requested again. */
+/** The traffic, and what only the open view shows. What the API has forbidden is not requested again. */
 async function askForView(asked: ControlApi): Promise<ViewAnswers> {
   const answers = (["traffic", ...VIEWS[state.address.view].asks] as const).map(async (name) => {
     const last = state.answers[name];
     const path = name === "traffic" ? `traffic?hours=${state.choices.hours}` : name;
-    return [name, last?.kind === "problem" && last.problem.status === 403 ? last : await asked.ask(name, path)];
+    const isForbidden = last?.kind === "problem" && last.problem.status === 403 && last.problem.code !== undefined;
+    return [name, isForbidden ? last : await asked.ask(name, path)];
   });
   return Object.fromEntries(await Promise.all(answers));
 }

@@ -61,6 +61,8 @@ export function scopesOf({ scopes }: Purge): readonly { readonly kind: string; r
 /** A failed request, as an RFC 9457 problem. `status` 0: no answer came. */
 export interface PageProblem {
   readonly status: number;
+  /** Absent if something other than the API has answered, such as a firewall. */
+  readonly code?: string;
   readonly title: string;
   readonly detail?: string;
   /** Faults of single fields, by JSON pointer into the request body. */
@@ -86,6 +88,7 @@ export function problemOf(status: number, body: unknown): PageProblem {
   const errors = Array.isArray(entry.errors) ? entry.errors.filter(isJsonObject) : [];
   return {
     status,
+    ...(typeof entry.code === "string" && { code: entry.code }),
     title: typeof entry.title === "string" ? entry.title : `The answer was ${status}`,
     ...(typeof entry.detail === "string" && { detail: entry.detail }),
     errors: errors.flatMap(({ pointer, detail }) =>

@@ -115,6 +115,21 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
       expect(await page.evaluate("sessionStorage.length")).toBe(0);
     });
 
+    it.each([
+      ["is not taken for a limited one after a firewall's refusal", { body: "Blocked" }, true],
+      ["with limits asks for no statistics again", { json: { code: "host-not-allowed" } }, false],
+    ])("%s", async (_, refusal, asksAgain) => {
+      expected = [/403/];
+      await page.route("**/v1/stats", (route) => route.fulfill({ status: 403, ...refusal }), { times: 1 });
+      await open(`/#token=${FAKE_TOKEN}`);
+      const refreshes = async () => {
+        await page.clock.runFor(DASHBOARD_LIMITS.dashboardRefreshMillis);
+        return api.asked.filter((path) => path === "GET /v1/regions").length;
+      };
+      await expect.poll(refreshes, { timeout: 20_000 }).toBeGreaterThan(3);
+      expect(api.asked.includes("GET /v1/stats")).toBe(asksAgain);
+    });
+
     it("with read access gets an error when it purges", async () => {
       expected = [/403/];
       await open(`/#token=${FAKE_READER}`);

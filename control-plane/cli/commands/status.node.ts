@@ -50,6 +50,8 @@ async function status(command: Command, terminal: Terminal): Promise<void> {
 
 /** What one screen leaves for the next. */
 interface Remembered {
+  /** A limited token would be refused again, and refusals go into the audit log. */
+  refusedStats?: { readonly kind: "failed"; readonly failure: CommandFailure };
   version?: CheckedVersion;
   replicas?: Replicas | undefined;
   undeployedProtection?: UndeployedProtection | undefined;
@@ -90,11 +92,13 @@ async function readStatus(
   const [local, regions, stats, purges, checked] = await Promise.all([
     localRegions(terminal.folder, client.api),
     client.ask(ROUTES.regions, {}),
-    client.ask(ROUTES.stats, {}),
+    remembered.refusedStats ?? client.ask(ROUTES.stats, {}),
     client.ask(ROUTES.purges, { query: { limit: "5" } }),
     checkVersion(client, remembered.version),
   ]);
   if (regions.kind === "failed") return regions.failure;
+  if (stats.kind === "failed" && stats.failure.kind === "problem" && stats.failure.problem.code === "host-not-allowed")
+    remembered.refusedStats = stats;
   // The screen shows hubs that do not answer, and the first release has no versions.
   if (!("failure" in checked)) {
     const isCompared = checked === remembered.version && remembered.undeployedProtection?.kind !== "not-compared";

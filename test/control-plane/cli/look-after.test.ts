@@ -193,6 +193,22 @@ describe("meridian status", () => {
     expect(run.out).toContain("enam");
   });
 
+  it("asks only once for statistics that a limited token may not read", async () => {
+    const address = await api.start((asked, count) =>
+      asked.url === "/v1/stats" ? problemReply("host-not-allowed", "it is limited") : healthy(asked, count),
+    );
+    let interrupt = (): void => undefined;
+    let screens = 0;
+    const run = await runCommand(registerStatus, ["status", "--watch", "1", "--api", address], {
+      interrupt: (callback) => {
+        interrupt = callback;
+      },
+      onOut: () => ++screens === 2 && interrupt(),
+    });
+    expect(run.out.match(/No statistics/g)).toHaveLength(2);
+    expect(api.asked.filter(({ url }) => url === "/v1/stats")).toHaveLength(1);
+  });
+
   it("shows cut links and lost regions, with their ages", async () => {
     const ago = (seconds: number) => new Date(Date.now() - seconds * 1000).toISOString();
     const list = {
