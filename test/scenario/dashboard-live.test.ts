@@ -82,7 +82,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a running cluster${r
 
   it("shows the health of origins", async () => {
     await open("Network");
-    await watched.page.getByRole("table", { name: "Origin health" }).getByText("answers").first().waitFor();
+    await watched.page.getByRole("table", { name: "Origin health" }).getByText("healthy").first().waitFor();
   });
 
   it("purges a URL, shows when it is applied, and clients get a new response", async () => {

@@ -127,7 +127,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     );
     const fileHits = counted.get("/site.css")?.hits ?? 0;
     expect(await summary.innerText()).toContain(
-      `Hits of files: ${percent(fileHits, 300)}. Of pages: ${percent(hits - fileHits, 29)}.`,
+      `File hit ratio: ${percent(fileHits, 300)}. Page hit ratio: ${percent(hits - fileHits, 29)}.`,
     );
     for (const [name, row] of counted)
       expect([name, ...(await cellsOf(name)).slice(0, 3)]).toEqual([

@@ -200,7 +200,7 @@ function contentText({ pages, files }: z.output<typeof statsSchema>["total"]): s
       ? `${formatShare(counts.hits / counts.requests)} of ${formatCount(counts.requests)} for ${name}`
       : [],
   );
-  return parts.length === 0 ? "" : `\nHits were ${parts.join(", and ")}.`;
+  return parts.length === 0 ? "" : `\nHit ratio: ${parts.join(", and ")}.`;
 }
 
 /** Where hits were answered; no line without any. */

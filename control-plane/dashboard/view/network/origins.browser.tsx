@@ -9,9 +9,9 @@ import { panel, table, withDot } from "../table.browser.tsx";
 type OriginRow = OriginVerdict & { readonly regions: readonly string[] };
 
 const STATES = {
-  up: { tone: "good", text: "answers" },
-  errors: { tone: "warn", text: "is failing" },
-  down: { tone: "bad", text: "is down" },
+  up: { tone: "good", text: "healthy" },
+  errors: { tone: "warn", text: "failing" },
+  down: { tone: "bad", text: "down" },
 } as const;
 
 /** The panel, with a row for each verdict on an origin. */

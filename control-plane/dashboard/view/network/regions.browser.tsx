@@ -37,7 +37,7 @@ export function regionsPanel(state: PageState, controls: PageControls): JSX.Elem
       number("Action", (region) => drainButton(state, region, controls)),
     ],
   });
-  return panel("regions", "Regions", list, "Rates are current. Hit ratio and times are since a region began to count.");
+  return panel("regions", "Regions", list, "Rates are current. Hit ratio and times are cumulative.");
 }
 
 function stateCell(state: PageState, region: Region): ComponentChildren {

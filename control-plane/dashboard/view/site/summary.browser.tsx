@@ -46,7 +46,7 @@ function savings(traffic: SiteTraffic, state: PageState): JSX.Element {
       <p>{`${since}, ${speedOf(traffic)}`}</p>
       <p class="note">
         {`Times are averages until the first byte, without the visitor's network. The cache answered ${formatCount(hits)} of ${formatCount(requests)} requests (${formatHits(traffic.total)}), and ${formatCount(originRequests)} went to your origin. `}
-        Hits of files: <strong>{formatHits(files)}</strong>. Of pages: <strong>{formatHits(pages)}</strong>.{" "}
+        File hit ratio: <strong>{formatHits(files)}</strong>. Page hit ratio: <strong>{formatHits(pages)}</strong>.{" "}
         {pages.hits < pages.requests / 2 && <a href="#caching">Why so few?</a>}
       </p>
     </>
