@@ -18,7 +18,8 @@ const DOES_NOT_KNOW = /^(?:\?|unknown|(?:i )?don'?t know)$/i;
 export async function askForPlace(proposal: PlaceProposal, { say, ask }: Dialogue): Promise<PlaceChoice> {
   const isProposed = proposal.kind === "guessed";
   say("Where does the site's server run in production? Every miss goes through the region nearest to it.");
-  for (const ids of [REGION_IDS.slice(0, 6), REGION_IDS.slice(6)]) say(`  ${ids.map(regionText).join(", ")}`);
+  const regions = REGION_IDS.map(regionText);
+  for (let at = 0; at < regions.length; at += 4) say(`  ${regions.slice(at, at + 4).join(", ")}`);
   if (isProposed) say(`${placeText(proposal.place)} is a guess: ${proposal.basis}.`);
   const prompt = `A region, a city, latitude,longitude, or ? if you do not know [${isProposed ? placeText(proposal.place) : "?"}]: `;
   for (;;) {
