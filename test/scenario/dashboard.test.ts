@@ -2,7 +2,7 @@
 // attack it. The test moves the page's clock, so that it never waits for a refresh.
 
 import type { Browser, Page } from "playwright-core";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { bundleDashboard } from "../../control-plane/dashboard/build.node.ts";
 import { DASHBOARD_LIMITS } from "../../control-plane/dashboard/limits.ts";
 import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
@@ -116,12 +116,16 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
     });
 
     it.each([
-      ["is not taken for a limited one after a firewall's refusal", { body: "Blocked" }, true],
-      ["with limits asks for no statistics again", { json: { code: "host-not-allowed" } }, false],
-    ])("%s", async (_, refusal, asksAgain) => {
+      ["is not taken for a limited one after a firewall's refusal", { body: "Blocked" }, /The answer is invalid/, true],
+      ["with limits asks for no statistics again", { json: { code: "host-not-allowed" } }, / 9 regions serve/, false],
+    ])("%s", async (_, refusal, shown, asksAgain) => {
       expected = [/403/];
-      await page.route("**/v1/stats", (route) => route.fulfill({ status: 403, ...refusal }), { times: 1 });
+      await page.route("**/v1/stats", (route) => route.fulfill({ status: 403, ...refusal }));
+      onTestFinished(() => page.unrouteAll());
       await open(`/#token=${FAKE_TOKEN}`);
+      // The clock must not advance before this, or the refused request could time out.
+      await page.getByText(shown).first().waitFor();
+      await page.unrouteAll({ behavior: "wait" });
       const refreshes = async () => {
         await page.clock.runFor(DASHBOARD_LIMITS.dashboardRefreshMillis);
         return api.asked.filter((path) => path === "GET /v1/regions").length;
