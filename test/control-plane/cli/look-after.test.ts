@@ -468,6 +468,8 @@ describe("meridian region", () => {
       const asked = { method: "POST", url: `/regions/apac/${action}`, token: "Bearer local-admin-token" };
       expect(api.asked.at(-1)).toMatchObject(asked);
       expect(run).toMatchObject({ exit: 0, out: expect.stringMatching(/^apac +live .* cut to weur, enam$/) });
+      const table = await runCommand(registerRegion, ["region", action, "apac", "--state", state], { columns: 80 });
+      expect(table.out).toMatch(/^REGION .* LINKS CUT TO\napac +live .* weur, enam$/);
       expect(await runCommand(registerRegion, ["region", action, "mars", "--state", state])).toMatchObject({ exit: 2 });
     },
   );

@@ -88,3 +88,9 @@ test("a dry run lists each URL's changes below it", () => {
   const text = previewText({ checked: 1, changed: [{ url: "https://a.test/", changes }] }, { colours, columns: 80 });
   expect(shown(text, 80).slice(0, 3)).toEqual(["https://a.test/", "  route   old -> new", "  origin  old -> new"]);
 });
+
+test("a cell without a value gets no line below its row", () => {
+  const rowWith = (tags: string) => table(["URL", "TAGS"], ["https://a.test/a/b", tags], 20).slice(1);
+  expect(rowWith("tea")).toEqual(["https://a.test/a/b", "    TAGS: tea"]);
+  expect(rowWith("-")).toEqual(["https://a.test/a/b"]);
+});
