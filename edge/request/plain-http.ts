@@ -17,7 +17,7 @@ export const PLAIN_HTTP = "plain-http";
 export const isUnencrypted = (url: string, fields: Fields): boolean =>
   url.startsWith("http:") && /"http"/i.test(fields.get("cf-visitor") ?? "");
 
-/** Whether a request for `url` under `route` is such a request. A bucket has neither redirects nor logins. */
+/** Whether a visitor on plain HTTP asks for an https origin. A bucket has neither redirects nor logins. */
 export function isPlainHttp(url: string, fields: Fields, route: Route, { origins }: Pick<Config, "origins">): boolean {
   if (!isUnencrypted(url, fields)) return false;
   const origin = origins[route.origin];

@@ -49,7 +49,7 @@ Examples:
   npx meridian prefetch https://shop.example/ https://shop.example/products/7 --wait
   npx meridian prefetch --sitemap https://shop.example/sitemap.xml --regions weur,apac --wait
 
-Exit codes: 0 done, 1 failed or nothing is warm, 2 bad usage, 3 only some URLs are warm.`,
+Exit codes: 0 done, 1 failed or nothing is warm, 2 bad usage, 3 some URLs or regions are not warm.`,
     )
     .action((urls: string[], _options: unknown, self: Command) => run(self, urls, terminal));
   addCommonOptions(command);
