@@ -9,6 +9,7 @@ import { parseJson } from "../runtime/parse-json.ts";
 import { migrateSettings, withFormat } from "../runtime/stored/applied-settings.ts";
 import { COMPILED, type VersionContent, type VersionId } from "../runtime/version.ts";
 import { originGroup } from "../schema/origin-group.ts";
+import { valuesWithEffect } from "../schema/route-effects.ts";
 import type { Config, ConfigInput, Route } from "../schema/schema.ts";
 import type { ConfigError } from "../schema/schema-errors.ts";
 import { sentSecrets } from "../schema/secrets.ts";
@@ -154,22 +155,9 @@ function hasMoved({ origin }: Route, before: Config, next: Config): boolean {
   });
 }
 
-/**
- * Everything that determines what a route stores. Left out are only the fields that select requests and regions, or act
- * on the way to the client. So a field that is added to the schema counts, until somebody decides otherwise.
- */
-function rulesOf(route: Route, { origins }: Config): string {
-  const { match, residency, prefer, whenCutOff, edgeCache, websocket, showKey, invalidation, ...rest } = route;
-  const {
-    actions,
-    actionsFrom,
-    edgeLeaseSeconds,
-    invalidationHosts,
-    changedIn: _changedIn,
-    address: _address,
-    otherAddresses: _others,
-    ...rules
-  } = rest;
+/** Everything that determines what a route stores. A version that is being applied has no `changedIn` or `address` yet. */
+function rulesOf({ changedIn: _changedIn, address: _address, ...route }: Route, { origins }: Config): string {
   const { url, host } = origins[route.origin] ?? {};
-  return JSON.stringify([rules, actions?.rewrite, actions?.request, actions?.signed !== undefined, url, host]);
+  const values = (["namespace", "key-rules", "stored"] as const).map((effect) => valuesWithEffect(route, effect));
+  return JSON.stringify([values, url, host]);
 }

@@ -19,6 +19,7 @@ import {
 } from "../../config/runtime/spelling/normal-url.ts";
 import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
 import { SIGNATURE_PARAMETERS } from "../../config/runtime/spelling/signed-url.ts";
+import { valuesWithEffect } from "../../config/schema/route-effects.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
 import type { Fields } from "../http/fields.ts";
 import { keyBeside } from "../ring/ring.ts";
@@ -268,29 +269,17 @@ function parameterFilter(query: Route["key"]["query"]): (name: string) => boolea
   return "only" in query ? listed : (name) => !listed(name);
 }
 
-/**
- * Everything in a route that affects what a key means or how its responses are made, including its requests to the
- * origin.
- */
+/** A hash of everything in a route that affects what a key means, or how its responses are made. */
 const namespaceOf = memoizedFor((route: Route): string => {
-  const asks = [route.actions?.rewrite, route.actions?.request].filter((rules) => rules !== undefined);
-  const { name, key, forward, variantHeaders, changedIn, address } = route;
-  const changed = changedIn === undefined && address === undefined ? [] : [{ changedIn, address }];
   // Up to release 0.4.0, routes that forward everything could store one client's response for another.
-  const rules = forward === "all" ? 3 : 2;
-  // No scout has checked these fills, so they must end with the owner's word.
-  const word = route.sameForAll ? ["sameForAll"] : [];
-  return shortHash(JSON.stringify([rules, name, key, forward, variantHeaders, ...asks, ...changed, ...word]));
+  const rules = route.forward === "all" ? 3 : 2;
+  return shortHash(JSON.stringify([rules, ...valuesWithEffect(route, "namespace")]));
 });
 
 /**
  * Equal for two routes that divide requests into the same keys and variants, and make the same fills for them
- * (key-agreement.ts). The lists of cookies count, because they take locale cookies out of the key.
+ * (key-agreement.ts).
  */
-export const keyRulesOf = memoizedFor((route: Route): string => {
-  const { ignoreCookies, bypassCookies, storePersonal, safePost, actions } = route;
-  const others = [ignoreCookies, bypassCookies, storePersonal, safePost, actions?.signed !== undefined];
-  // A node without `images` would answer the request for a rendition with the original.
-  if (route.images) others.push(["images"]);
-  return shortHash(JSON.stringify([namespaceOf({ ...route, name: "" }), ...others]));
-});
+export const keyRulesOf = memoizedFor((route: Route): string =>
+  shortHash(JSON.stringify([namespaceOf({ ...route, name: "" }), ...valuesWithEffect(route, "key-rules")])),
+);

@@ -1,0 +1,110 @@
+// What a change of each of a route's keys means for cached responses. A new key or action does not compile without an
+// entry. Each effect includes those below it:
+//
+//     namespace   it is a part of every cache key, so responses that were stored under another value are never found
+//     key-rules   nodes with different values take no responses from each other (edge/request/key-agreement.ts)
+//     stored      `config apply` of another value empties the route's cache (config/version/settings.ts)
+//     nothing     it selects requests or regions, or acts on the way to the client
+//
+// Invariant: a route that an earlier release accepts keeps its hashes. So the order of the first two groups is fixed, and
+// a new key of theirs must be optional, without a default.
+
+import type { Actions } from "./action-schema.ts";
+import type { Route } from "./schema.ts";
+
+type Settings = Route & Actions;
+type RouteKey = Exclude<keyof Settings, "actions">;
+type Effect = "namespace" | "key-rules" | "stored" | "nothing";
+
+/** The effect of every key of a route and of its actions. */
+export const ROUTE_EFFECTS: Readonly<Record<RouteKey, Effect>> = {
+  name: "namespace",
+  key: "namespace",
+  forward: "namespace",
+  variantHeaders: "namespace",
+  rewrite: "namespace",
+  request: "namespace",
+  changedIn: "namespace",
+  address: "namespace",
+  // No scout has checked its fills, so they must end with the owner's word.
+  sameForAll: "namespace",
+
+  // These two take locale cookies out of the key.
+  ignoreCookies: "key-rules",
+  bypassCookies: "key-rules",
+  storePersonal: "key-rules",
+  safePost: "key-rules",
+  signed: "key-rules",
+  // A node without it would answer the request for a rendition with the original.
+  images: "key-rules",
+
+  origin: "stored",
+  mode: "stored",
+  ttl: "stored",
+  detectVary: "stored",
+  framework: "stored",
+  unknownCookies: "stored",
+  clientCacheControl: "stored",
+  storeSetCookie: "stored",
+  storePost: "stored",
+  targets: "stored",
+  tagHeader: "stored",
+  notModified: "stored",
+  compress: "stored",
+
+  match: "nothing",
+  residency: "nothing",
+  prefer: "nothing",
+  whenCutOff: "nothing",
+  edgeCache: "nothing",
+  edgeCopies: "nothing",
+  edgeLeaseSeconds: "nothing",
+  websocket: "nothing",
+  showKey: "nothing",
+  invalidation: "nothing",
+  invalidationHosts: "nothing",
+  access: "nothing",
+  rateLimit: "nothing",
+  waitingRoom: "nothing",
+  password: "nothing",
+  jwt: "nothing",
+  cors: "nothing",
+  redirect: "nothing",
+  response: "nothing",
+  errorPages: "nothing",
+  // No owner writes these four.
+  actionsFrom: "nothing",
+  wasCached: "nothing",
+  isForGraphql: "nothing",
+  otherAddresses: "nothing",
+};
+
+/** How released keys stand in a hash. Any other stands there with its name, if it is set. */
+const RELEASED_FORMS: Partial<Record<RouteKey, (settings: Settings) => unknown[]>> = {
+  name: ({ name }) => [name],
+  key: ({ key }) => [key],
+  forward: ({ forward }) => [forward],
+  variantHeaders: ({ variantHeaders }) => [variantHeaders],
+  rewrite: ({ rewrite }) => (rewrite ? [rewrite] : []),
+  request: ({ request }) => (request ? [request] : []),
+  changedIn: ({ changedIn, address }) => ((changedIn ?? address) === undefined ? [] : [{ changedIn, address }]),
+  // It stands beside `changedIn`.
+  address: () => [],
+  sameForAll: ({ sameForAll }) => (sameForAll ? ["sameForAll"] : []),
+  ignoreCookies: ({ ignoreCookies }) => [ignoreCookies],
+  bypassCookies: ({ bypassCookies }) => [bypassCookies],
+  storePersonal: ({ storePersonal }) => [storePersonal],
+  safePost: ({ safePost }) => [safePost],
+  // Signing keys may rotate without a change of what is stored.
+  signed: ({ signed }) => [signed !== undefined],
+  // A rendition has its width, format and quality in its own key.
+  images: ({ images }) => (images ? [["images"]] : []),
+};
+
+/** The values of a route's keys that have exactly this effect, to be compared or hashed as JSON. */
+export function valuesWithEffect(route: Route, effect: Exclude<Effect, "nothing">): unknown[] {
+  const settings: Settings = { ...route, ...route.actions };
+  const named = (key: RouteKey): unknown[] => (settings[key] === undefined ? [] : [{ [key]: settings[key] }]);
+  const keys = (Object.keys(ROUTE_EFFECTS) as RouteKey[]).filter((key) => ROUTE_EFFECTS[key] === effect);
+  return keys.flatMap((key) => RELEASED_FORMS[key]?.(settings) ?? named(key));
+}

@@ -1,0 +1,71 @@
+// One table says what each of a route's keys means for cached responses, and released routes keep their hashes.
+
+import { expect, test } from "vitest";
+import { actionsSchema } from "../../../config/schema/action-schema.ts";
+import { ROUTE_EFFECTS } from "../../../config/schema/route-effects.ts";
+import { routeSchema } from "../../../config/schema/schema.ts";
+import { validate } from "../../../config/schema/validate.ts";
+import { keptRoutes, withAddresses } from "../../../config/version/settings.ts";
+import { Fields } from "../../../edge/http/fields.ts";
+import { cacheKey, keyRulesOf } from "../../../edge/request/cache-key.ts";
+
+function configWith(settings) {
+  const routes = [{ name: "pages", origin: "shop", ...settings }];
+  return withAddresses(
+    validate({ origins: { shop: { url: "https://shop.example" } }, regions: { weur: {} }, routes }).config,
+  );
+}
+const namespaceOf = (route) => cacheKey({ url: "https://h.example/a", fields: new Fields() }, route).key.split(" ")[0];
+
+test("every setting and action of a route has an effect", () => {
+  const keys = [...Object.keys(routeSchema.shape), ...Object.keys(actionsSchema.shape)];
+  expect(keys.filter((key) => !(key in ROUTE_EFFECTS))).toEqual(["actions"]);
+});
+
+test.each([
+  [{}, "1jbf2lxju28cf", "172ju6tgavx4s", "0dw9m3xdaes2r"],
+  [{ sameForAll: false }, "1jbf2lxju28cf", "172ju6tgavx4s", "0dw9m3xdaes2r"],
+  [{ sameForAll: true, images: {} }, "1ffcsmzqkv7kw", "0s0zhkchkqp2x", "111tef9d8eqgh"],
+  [
+    { forward: "all", variantHeaders: ["X-A"], key: { query: "none" } },
+    "0erx7lmwx5o7y",
+    "0dsfq4pamsp6p",
+    "09hfo44ir1o6f",
+  ],
+  [
+    { ignoreCookies: ["a"], bypassCookies: ["b"], storePersonal: "explicit", safePost: "always" },
+    "1jbf2lxju28cf",
+    "172ju6tgavx4s",
+    "07xjj1mudvhy1",
+  ],
+  [
+    {
+      actions: { rewrite: [{ from: "/*", to: "/a/*" }], request: { remove: ["X-A"] }, signed: { keys: { a: "KEY" } } },
+    },
+    "1bvdxdhuzhra0",
+    "1btbl1dkwia2r",
+    "0o2n8qrqve5of",
+  ],
+])("a route with %j has the hashes of release 0.19.0", (settings, compiled, applied, keyRules) => {
+  const [route] = configWith(settings).routes;
+  expect(namespaceOf(route)).toBe(compiled);
+  expect(namespaceOf({ ...route, changedIn: "weur.7" })).toBe(applied);
+  expect(keyRulesOf(route)).toBe(keyRules);
+});
+
+test.each([
+  [{}, { actions: { rewrite: [{ from: "/*", to: "/a/*" }] } }, ["namespace", "key-rules", "stored"]],
+  [{}, { images: {} }, ["key-rules", "stored"]],
+  [{}, { ttl: { maxSeconds: 5 } }, ["stored"]],
+  [{}, { actions: { password: { secret: "TEAM" } }, showKey: true }, []],
+  [{ images: { perDay: 40 } }, { images: { perDay: 50, widths: [48, 384] } }, []],
+])("a change from %j to %j has the effects %j", (from, to, effects) => {
+  const [before, next] = [configWith(from), configWith(to)];
+  const differsIn = (hashOf) => hashOf(before.routes[0]) !== hashOf(next.routes[0]);
+  const seen = {
+    namespace: differsIn(namespaceOf),
+    "key-rules": differsIn(keyRulesOf),
+    stored: keptRoutes(before, next).pages === undefined,
+  };
+  expect(Object.keys(seen).filter((effect) => seen[effect])).toEqual(effects);
+});
