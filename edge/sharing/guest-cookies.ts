@@ -3,7 +3,7 @@
 // Bob has none, so he goes to the origin and gets his own.
 //
 // The origin must give the page a lifetime itself. The fill's body must also equal a visitor's (agreement.ts), because
-// a form's token would belong to one value of the cookie.
+// a form's token would belong to one value of the cookie. Under `sameForAll` no bodies are compared, so only files qualify.
 //
 // Likewise, a response that deletes a cookie is stored without Set-Cookie, and answers only visitors who lack the
 // cookie.
@@ -11,7 +11,7 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { INTERNAL_PREFIX } from "../../config/schema/reserved-fields.ts";
 import type { Fields } from "../http/fields.ts";
-import { hasExplicitLifetime } from "../http/freshness.ts";
+import { hasExplicitLifetime, isStaticFile } from "../http/freshness.ts";
 import { isToken } from "../http/list.ts";
 import { isOriginError } from "../http/store.ts";
 import type { Policy } from "../http/terms.ts";
@@ -57,9 +57,11 @@ export function withoutGuestCookies<Answer extends Pick<UpstreamAnswer, "status"
 ): Answer {
   const names = cookiesSetBy(answer.fields, answer.responseAt);
   if (names.length === 0 || policy.storeSetCookie !== "never" || isOriginError(answer.status)) return answer;
+  const isFile = answer.status < 300 && isStaticFile(answer.fields);
+  const mayHideToken = policy.sameForAll && !isFile && !names.every(isDeletion);
   const isForAll =
     answer.status === 304 ||
-    hasExplicitLifetime({ fields: answer.fields, bornAt: answer.responseAt }, policy) ||
+    (hasExplicitLifetime({ fields: answer.fields, bornAt: answer.responseAt }, policy) && !mayHideToken) ||
     (namesFile(context.url) && holdsFile(answer));
   const keyed = cookiesIn(sent.all("cookie")).map(({ name }) => `${name}=`);
   const isNeedless = (name: string) =>

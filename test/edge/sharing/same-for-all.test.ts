@@ -74,6 +74,28 @@ test("Vary holds for a HEAD, whose response is not stored", async () => {
   expect((await world.get("/a", { ...GUEST, "x-tenant": "7" }, "HEAD")).answer.status).toBe(200);
 });
 
+/** Gives each request without the cookie `id` a new one, and shows its value. */
+const beginningSessions = (fields) =>
+  new TwoTiers(WORD, (seen) => {
+    const cookie = seen.fields.get("cookie");
+    return { fields: { ...PAGE, ...fields, ...(!cookie && { "set-cookie": "id=new" }) }, body: cookie ?? "id=new" };
+  });
+
+test.each(["text/html", "application/json"])("%s that begins a session is not shared with members", async (type) => {
+  const members = ["id=ann", "id=bob", "id=ann"].map((cookie) => ({ ...GUEST, cookie }));
+  expect(await inTurn(beginningSessions({ "content-type": type }), ...members)).toEqual(["id=ann", "id=bob", "id=ann"]);
+});
+
+test.each([
+  ["/a.png", "image/png"],
+  ["/photos/7", "image/jpeg"],
+  ["/film.m3u8", "application/vnd.apple.mpegurl"],
+])("a balancer's cookie on %s costs no hit", async (path, type) => {
+  const world = beginningSessions({ "content-type": type });
+  for (const cookie of ["id=ann", "id=bob", "id=eve"]) await world.get(path, { cookie });
+  expect(world.seen).toHaveLength(1);
+});
+
 test("bypassCookies still hold", async () => {
   const world = siteWith({}, { bypassCookies: ["session"] });
   expect(await inTurn(world, member("ann"), GUEST, member("bob"))).toEqual(["session=ann", "guest", "session=bob"]);
