@@ -32,6 +32,9 @@ export const hasOwnGuard = ({ actions, actionsFrom }: Route): boolean =>
 export const isProtected = (route: Route): boolean =>
   route.mode === "bypass" || route.residency !== undefined || hasOwnGuard(route);
 
-/** Whether `route` has every guard that `other` has from the site. Only a switch can make that false. */
+/**
+ * Whether `route` has switched off no guard that `other` has from the site. Its own password may still replace the
+ * site's, depending on the host (edge/route/route-password.ts).
+ */
 export const hasSiteGuardsOf = (route: Route, { actionsFrom }: Route): boolean =>
   actionsFrom === undefined || GUARDING.every((action) => !actionsFrom.site[action] || route.actionsFrom?.site[action]);

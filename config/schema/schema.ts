@@ -299,7 +299,7 @@ export const configSchema = z.strictObject({
    * Whether a path that an origin may interpret as belonging to a protected route (`//vip/a`, `/vip%2Fa`,
    * `/x/..;/vip/a`, `/VIP/a`) is handled by that route. Protected are routes with `password`, `signed`, `jwt`, `access`,
    * `rateLimit`, `waitingRoom`, `residency` or `mode: "bypass"`. If two of them match, the path is refused. A guard
-   * of the whole site counts only against routes that switch it off.
+   * of the whole site counts only against routes that switch it off, or have another password.
    */
   strictPaths: z.boolean().default(true),
   /**

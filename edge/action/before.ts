@@ -136,7 +136,12 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
     if (checked?.kind === "refused") return checked;
     said = checked?.said ?? said;
   }
-  const entered = await checkPasses(actions, { ...arriving, fields: opened.fields }, ports, said);
+  const entered = await checkPasses(
+    actions,
+    { ...arriving, admitted: opened.admitted, fields: opened.fields },
+    ports,
+    said,
+  );
   if (entered.kind === "refused" || actions.removed.length === 0) return entered;
   return { ...entered, fields: withoutRemoved(entered.fields, actions.removed) };
 }
@@ -147,10 +152,13 @@ async function checkPasswords(
   { checkPassword }: BeforePorts,
   said: readonly FieldLine[],
 ): Promise<Before> {
+  // Such a request goes only to the server's port 80, without its headers and past every cache.
+  const isForPort80 = admitted.secureUrl !== undefined && admitted.handling === "pass-at-edge";
+  if (isForPort80 && isCertificateChallenge(method, admitted.url)) return { kind: "on", admitted, fields, said };
   const [needed, given] = [passwordsFor(admitted), fields.get("authorization") ?? ""];
   let hasPassword = needed.length > 0;
   // A browser would send the password unencrypted.
-  if (hasPassword && !local && isUnencrypted(askedUrl, fields) && !isCertificateChallenge(method, admitted.url)) {
+  if (hasPassword && !local && isUnencrypted(askedUrl, fields)) {
     const location = Fields.from([["location", secureUrlOf(askedUrl)]]);
     return { kind: "answered", what: "redirect", status: 307, fields: location, said };
   }
@@ -165,7 +173,8 @@ async function checkPasswords(
   }
   for (const secret of passwordsAtHost(admitted, fields))
     hasPassword ||= (await checkPassword(secret, given)) === "right";
-  return { kind: "on", admitted, fields: hasPassword ? withoutPassword(fields) : fields, said };
+  if (!hasPassword) return { kind: "on", admitted, fields, said };
+  return { kind: "on", admitted: { ...admitted, hasPassword }, fields: withoutPassword(fields), said };
 }
 
 /** The request once it has shown the signature, the token and the waiting rooms' passes that these actions demand. */

@@ -1,44 +1,39 @@
 // Which password a request needs (`actions.password`), by HTTP basic authentication (RFC 7617).
-// **Decided: at its hosts, a route's own password replaces the site's**, because a request can carry only one. At all
-// other hosts the site's still holds, so only `password: false` opens a route.
+// The edge removes a password that it has checked, so all its holders share responses, and no origin sees it.
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
-import { layersOf } from "../../config/schema/site-actions.ts";
 import type { FieldLine, Fields } from "../http/fields.ts";
 import type { Admitted } from "../request/admit.ts";
-import { anyOf, hostOf } from "../route/match-route.ts";
+import { passwordsAt } from "../route/route-password.ts";
 
-const rulesOf = memoizedFor((route: Route) =>
-  Object.entries(layersOf(route)).flatMap(([layer, { password }]) =>
-    password ? [{ isOwn: layer === "route", secret: password.secret, covers: anyOf(password.hosts) }] : [],
-  ),
-);
-
-/** The names of the secrets that a request's password must equal. An alias serves its site's pages, so both names count. */
-export function passwordsFor({ route, guardedBy = [], host, alias = host }: Admitted): string[] {
+/**
+ * The names of the secrets that a request's password must equal. Each route that guards the request demands its own.
+ * The site's yields to those, so the password of `/preview/*` opens its first page, `/preview`.
+ */
+export function passwordsFor(admitted: Admitted): string[] {
+  const { route, guardedBy = [] } = admitted;
   if (route.actions?.password === undefined && guardedBy.length === 0) return [];
-  const rules = [route, ...guardedBy]
-    .flatMap((one) => rulesOf(one))
-    .filter(({ covers }) => covers(hostOf(host)) || covers(hostOf(alias)));
-  const own = rules.filter(({ isOwn }) => isOwn);
-  return (own.length > 0 ? own : rules).map(({ secret }) => secret);
+  const ofGuards = guardedBy.map((guard) => passwordsAt(guard, admitted));
+  const { site, route: own } = passwordsAt(route, admitted);
+  const hasOwnGuard = ofGuards.some((guard) => guard.route !== undefined);
+  const needed = [own ?? (hasOwnGuard ? undefined : site), ...ofGuards.map((guard) => guard.route ?? guard.site)];
+  return [...new Set(needed.filter((secret) => secret !== undefined))];
 }
 
-const rulesOfSite = memoizedFor(({ routes }: Config) => routes.flatMap((route) => rulesOf(route)));
+const closedRoutes = memoizedFor(({ routes }: Config): Route[] => routes.filter(({ actions }) => actions?.password));
 
 /**
  * The names of the secrets that a request may carry without need. A browser that was asked at `/admin` sends the password
  * to all paths of that host (section 2.2).
  */
-export function passwordsAtHost({ config, host, alias = host }: Admitted, fields: Fields): string[] {
+export function passwordsAtHost(admitted: Admitted, fields: Fields): string[] {
   if (!/^basic /i.test(fields.get("authorization") ?? "")) return [];
-  const rules = rulesOfSite(config).filter(({ covers }) => covers(hostOf(host)) || covers(hostOf(alias)));
-  return [...new Set(rules.map(({ secret }) => secret))];
+  return [...new Set(closedRoutes(admitted.config).flatMap((route) => Object.values(passwordsAt(route, admitted))))];
 }
 
 /** Whether any route has a password. */
-export const hasPasswords = (config: Config): boolean => rulesOfSite(config).length > 0;
+export const hasPasswords = (config: Config): boolean => closedRoutes(config).length > 0;
 
 /** The fields of a request whose `Authorization` was meant for the edge. */
 export const withoutPassword = (fields: Fields): Fields => fields.only((name) => name !== "authorization");

@@ -65,11 +65,12 @@ export async function purgeAnnounced<Ports extends ReportPorts>(
   edge: ChangingEdge<Ports>,
   ports: Ports,
 ): Promise<ChangeFailure | undefined> {
-  const { url, config, route } = serving.admitted;
+  const { url, config, route, hasPassword } = serving.admitted;
   const { method, fields: request } = serving;
   if (extentOf(method, route) === undefined) return undefined;
   const purge = announcedPurge(method, url, answer);
-  const answered = { method, url, route, request, status: answer.status, response: answer.fields, at: edge.now() };
+  const { status, fields: response } = answer;
+  const answered = { method, url, route, request, hasPassword, status, response, at: edge.now() };
   const purging = purgingRouteOf(answered, serving.admitted);
   const groups = purging === undefined ? [] : editedHosts(serving.admitted, purging).map(pagesTag);
   if (purge === undefined && groups.length === 0) return undefined;

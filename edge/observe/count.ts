@@ -226,6 +226,7 @@ function countHazards(tops: Tops, { request: { admitted, received }, response }:
     url,
     route,
     request: received.fields,
+    hasPassword: admitted.hasPassword,
     status,
     response: given.fields,
     at,

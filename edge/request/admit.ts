@@ -57,6 +57,8 @@ export interface Admitted {
   readonly route: Route;
   /** Other routes whose guards it must pass (`guardsBySlash`). */
   readonly guardedBy?: readonly Route[] | undefined;
+  /** The edge has checked and removed its password. */
+  readonly hasPassword?: true;
   readonly client: TrustedClient;
   readonly place: Place;
   /** Purges that the response must cover (Meridian-Min-Purge). */
@@ -191,8 +193,10 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
   });
   if ("kind" in place) return refused(400, "bad-meridian-from", place.detail);
 
+  const alias = url === normal.url ? undefined : partsOfUrl(normal.url).host;
   const subject: RouteSubject = {
     host,
+    alias,
     path,
     method: arrival.method,
     meets: arrival.meets ?? ((when) => meets(when, { fields, country: place.country })),
@@ -222,7 +226,6 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
   const requiredPurges = dot === undefined ? EMPTY_VECTOR : { [dot.hub]: dot.counter };
   const unmarked = withoutWriterCookie(fields, config);
   const { handling, privateBy } = handlingOf(unmarked ? { ...arrival, fields: unmarked } : arrival, url, route);
-  const alias = url === normal.url ? undefined : partsOfUrl(normal.url).host;
   const admitted = {
     kind: "admitted",
     config,

@@ -17,6 +17,8 @@ export interface AnsweredRequest {
   readonly url: string;
   readonly route: Route;
   readonly request: Fields;
+  /** It had the site's password, which `request` lacks. */
+  readonly hasPassword?: boolean | undefined;
   readonly status: number;
   readonly response: Fields;
   readonly at: EpochMillis;
@@ -58,10 +60,10 @@ export const isBackOffice = ({ invalidation, match: { paths } }: Route): boolean
   invalidation === "site" && paths !== undefined && !paths.some((path) => path === "/*" || path === "*");
 
 /** Who has sent a request. `maybe-member`: it has a cookie that no list knows, which may be a login. */
-export function senderKindOf({ request, route }: AnsweredRequest): "member" | "maybe-member" | "guest" {
+export function senderKindOf({ request, route, hasPassword }: AnsweredRequest): "member" | "maybe-member" | "guest" {
   const cookies = cookiesOf(request, route);
   const hasLogin = cookies.some(({ name, role }) => role === "session" || name === route.actions?.jwt?.cookie);
-  if (hasLogin || [...request].some(([name]) => isCredential(name))) return "member";
+  if (hasLogin || hasPassword || [...request].some(([name]) => isCredential(name))) return "member";
   return cookies.some(({ name, role }) => role === "unknown" && !isNoLogin(name)) ? "maybe-member" : "guest";
 }
 

@@ -5,8 +5,8 @@
 // names that really contain `%2F`, `;` or capitals still work; at worst they are protected too. The request is refused
 // (400) only if two protected routes match and neither can replace the other. `strictPaths: false` turns this off, for
 // origins known to read paths in only one way. A guard of the whole site protects a route only against those that switch
-// it off. **Decided**: a final slash never changes the route, because `/products` may need another key and TTL than
-// `/products/*`. The request must pass the guards of both routes instead.
+// it off, or replace it by a password of their own. **Decided**: a final slash never changes the route, because
+// `/products` may need another key and TTL than `/products/*`. The request must pass the guards of both routes instead.
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { unescapedOnce } from "../../config/runtime/spelling/unescaping.ts";
@@ -25,6 +25,7 @@ import {
   type RouteSubject,
   spellPath,
 } from "./match-route.ts";
+import { mayReplaceSitePassword, replacesSitePassword } from "./route-password.ts";
 
 export type RouteChoice =
   | { readonly kind: "route"; readonly route: Route }
@@ -61,19 +62,24 @@ export function chooseRoute(
       : NONE;
   if (others.size === 0 || (others.size === 1 && others.has(written))) return { kind: "route", route: written };
   const claims = [...new Set([written, ...others])];
-  const route = claims.find((one) => claims.every((other) => canReplace(one, other)));
+  const route = claims.find((one) => claims.every((other) => canReplace(one, other, subject)));
   if (route !== undefined) return { kind: "route", route };
   return { kind: "ambiguous", routes: claims.filter((claim) => needsProtection(routes).has(claim)) };
 }
 
-const canReplace = (route: Route, other: Route): boolean =>
-  route === other || (!isProtected(other) && hasSiteGuardsOf(route, other));
+const canReplace = (route: Route, other: Route, subject: RouteSubject): boolean =>
+  route === other || (!isProtected(other) && keepsSiteGuards(route, other, subject));
+
+/** Whether a request that passes the guards of `route` has passed all that `other` has from the site. */
+const keepsSiteGuards = (route: Route, other: Route, subject: RouteSubject): boolean =>
+  hasSiteGuardsOf(route, other) && !replacesSitePassword(route, other, subject);
 
 /** The routes that not every other one can replace. */
-const needsProtection = memoizedFor(
-  (routes: readonly Route[]): ReadonlySet<Route> =>
-    new Set(routes.filter((route) => isProtected(route) || routes.some((other) => !hasSiteGuardsOf(other, route)))),
-);
+const needsProtection = memoizedFor((routes: readonly Route[]): ReadonlySet<Route> => {
+  const mayLoseSiteGuard = (route: Route): boolean =>
+    routes.some((other) => !hasSiteGuardsOf(other, route) || mayReplaceSitePassword(other, route));
+  return new Set(routes.filter((route) => isProtected(route) || mayLoseSiteGuard(route)));
+});
 
 /**
  * A host that the site redirects needs no route of its own: that of its target redirects it. A certificate's challenge
@@ -99,7 +105,7 @@ export function allowsSpelling(
 ): boolean {
   const literal = chooseRoute(routes, written, paths);
   if (literal.kind !== "route") return false;
-  return literal.route.origin === route.origin && canReplace(route, literal.route);
+  return literal.route.origin === route.origin && canReplace(route, literal.route, written);
 }
 
 /**
@@ -115,7 +121,7 @@ export function guardsBySlash(routes: readonly Route[], route: Route, subject: R
     const other = path.endsWith("/") ? path.slice(0, -1) : `${path}/`;
     for (const { route: guard, small, exact } of folding.guarded) {
       if (guard === route || !small(other) || small(path)) continue;
-      if (!hasOwnGuard(guard) && hasSiteGuardsOf(route, guard)) continue;
+      if (!hasOwnGuard(guard) && keepsSiteGuards(route, guard, subject)) continue;
       if (firstMatch(folding.routes, subject, (one) => one.small(other)) !== guard) continue;
       const hasOwnRoute = folding.routes.some((one) => one.route === route && one.exact.has(path) && !one.small(other));
       // The site's page `/downloads` is no part of a bucket's `/downloads/*`.

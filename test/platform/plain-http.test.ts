@@ -78,6 +78,7 @@ const RULES: Readonly<Record<string, Partial<ConfigInput["routes"][number]>>> = 
   header: { actions: { request: { set: { "x-api-key": KEY } } } },
   rewrite: { actions: { rewrite: [{ from: "/*", to: "/index.html" }] } },
   signed: { actions: { signed: { keys: { a: "URL_KEY" } } } },
+  staging: { actions: { password: { secret: "URL_KEY" } } },
   "staging-bucket": { origin: "bucket", actions: { password: { secret: "URL_KEY" } } },
   "staging-plain": { origin: "plain", actions: { password: { secret: "URL_KEY" } } },
   resident: { residency: ["weur"] },
@@ -152,7 +153,7 @@ describe("without own code", () => {
     expect(arrived.at(-1)).toMatchObject({ port: 80, body: LOGIN.body, headers: { "x-forwarded-proto": "http" } });
   });
 
-  test.each(["www", "named", "vercel", "redirect", "header", "rewrite", "resident"])(
+  test.each(["www", "named", "vercel", "redirect", "header", "rewrite", "resident", "staging"])(
     "a certificate's challenge reaches port 80 of %s, without a key",
     async (site) => {
       const { text } = await visit(`http://${site}.example.com${CHALLENGE}`, { headers: { "x-api-key": "forged" } });

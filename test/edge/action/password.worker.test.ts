@@ -22,6 +22,9 @@ const SITE = {
   routes: [
     route("admin", { password: { secret: "ADMIN" } }),
     route("live", { password: { secret: "ADMIN", hosts: ["www.test"] } }),
+    route("same", { password: { secret: "TEAM" } }),
+    route("team", {}),
+    { name: "tools", match: { paths: ["/t*"] }, origin: "site", actions: { password: { secret: "ADMIN" } } },
     route("unset", { password: { secret: "UNSET" } }),
     route("empty", { password: { secret: "EMPTY" } }),
     route("hooks", { password: false }),
@@ -64,6 +67,38 @@ test.each([
   expect(await verdict(`https://${at}`, { authorization: right })).toBe("removed");
 });
 
+test.each([
+  ...[
+    "/admin/..%2Fa",
+    "/admin/%2e%2e%2fa",
+    "/admin/..%5Ca",
+    "/admin/..;/a",
+    "/admin/..%252Fa",
+    "/ADMIN/a",
+    "//admin/a",
+  ],
+  ...["/admin%2Fa", "/a/..%2Fadmin/a", "/admin/..%2Fteam/a", "/admin/..%2Fsame/a"],
+])("%s may belong to routes with different passwords, so neither opens it", async (path) => {
+  for (const host of ["staging.test", "other.test", "a.preview.test"])
+    for (const authorization of [ADMIN, TEAM])
+      expect(await verdict(`https://${host}${path}`, { authorization })).toBe(400);
+});
+
+test.each([
+  ["staging.test/admin/a%2Fb", ADMIN],
+  ["staging.test/admin/Tea.html", ADMIN],
+  ["staging.test/Docs/a%2Fb", TEAM],
+  ["staging.test/SAME/a", TEAM],
+  ["www.test/admin/..%2Fa", ADMIN],
+])("%s needs one password in every reading, and opens with it", async (at, authorization) => {
+  expect(await verdict(`https://${at}`, { authorization })).toBe("removed");
+});
+
+test("a route's password does not open the first page of a folder that has the site's", async () => {
+  expect(await verdict("https://staging.test/team", { authorization: ADMIN })).toBe(401);
+  expect(await verdict("https://www.test/team", { authorization: ADMIN })).toBe("removed");
+});
+
 test.each(["www.test/", "staging.test/hooks/a"])("%s is open, and keeps the application's token", async (at) => {
   expect(await verdict(`https://${at}`, { authorization: "Bearer x" })).toBe("kept");
 });
@@ -100,6 +135,15 @@ test("a WebSocket needs the password, and only cors answers a preflight without 
 
 test("a visitor on plain HTTP is sent to https before the browser asks", async () => {
   expect(await verdict("http://staging.test/", { "cf-visitor": '{"scheme":"http"}' })).toBe(307);
+});
+
+test("a certificate's challenge needs no password only on its way to port 80", async () => {
+  const [challenge, plain] = ["staging.test/.well-known/acme-challenge/t", { "cf-visitor": '{"scheme":"http"}' }];
+  expect(await verdict(`http://${challenge}`, plain)).toBe("removed");
+  expect(await verdict(`https://${challenge}`)).toBe(401);
+  expect(await verdict(`http://${challenge}/..%2F..%2F..%2Fa`, plain)).toBe(307);
+  expect(await verdict(`http://${challenge}`, plain, "POST")).toBe(307);
+  expect(await verdict(`http://${challenge}`, { ...plain, upgrade: "websocket", "sec-websocket-key": "a" })).toBe(307);
 });
 
 test("a deployment needs the secrets of the site and of its routes", () => {

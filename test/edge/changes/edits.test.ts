@@ -235,3 +235,24 @@ test.each([
   await cdn.pass(2_000);
   expect((await cdn.get(path, {}, "GET", from)).text).toBe(expected);
 });
+
+const PASSWORD = { authorization: "Basic TEAM" };
+
+test.each([
+  ["/admin/posts", PASSWORD, undefined, true],
+  ["/api/save", { ...PASSWORD, ...from("/admin/posts") }, undefined, true],
+  ["/api/save", from("/admin/posts"), undefined, false],
+  ["/contact", PASSWORD, undefined, false],
+  ["/admin/posts", {}, ["staging.test"], false],
+])(
+  "a POST to %s with %j, where the editors' password is for the hosts %j, purges: %s",
+  async (path, fields, hosts, purges) => {
+    const actions = { password: { secret: "TEAM", hosts } };
+    const editors = { name: "editors", match: { paths: ["/admin/*"] }, mode: "bypass", invalidation: "site", actions };
+    const routes = [editors, { name: "pages" }].map((route) => ({ ...route, origin: "shop" }));
+    const cdn = new TwoTiers(routes, () => ({ status: 303 }));
+    await cdn.get(path, fields, "POST");
+    expect(cdn.values("authorization")).toEqual(["-"]);
+    expect(cdn.purgedTags).toEqual(purges ? ["meridian-pages:site.test"] : []);
+  },
+);

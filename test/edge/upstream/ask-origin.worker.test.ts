@@ -1,4 +1,4 @@
-// What is counted and logged when a site's first origin fails.
+// What is counted and logged when a site's first origin fails, and what a bucket is never asked.
 
 import { expect, test, vi } from "vitest";
 import { Tally } from "../../../config/runtime/metrics/tally.ts";
@@ -65,4 +65,20 @@ async function askSite(backup: "up" | "down") {
 test("a failover is reported if another origin has answered, and not if all have failed", async () => {
   expect(await askSite("up")).toEqual({ answer: "answer", logged: 1, failovers: 1 });
   expect(await askSite("down")).toEqual({ answer: "failure", logged: 0, failovers: 0 });
+});
+
+test("a certificate's challenge, which has shown no password, does not reach a bound bucket", async () => {
+  const actions = { password: { secret: "TEAM" }, rewrite: [{ from: "/*", to: "/index.html" }] };
+  const { config } = validate({
+    origins: { files: { url: "https://files.test" } },
+    regions: { weur: {} },
+    routes: [{ name: "all", origin: "files", actions }],
+  });
+  const context = { ...REQUEST.context, url: "http://site.test/.well-known/acme-challenge/t", privateBy: "plain-http" };
+  const answer = await askOrigin({ ...REQUEST, context }, config.routes[0], {
+    config,
+    env: { ORIGIN_FILES: { get: () => expect.unreachable() } },
+    clientOf: () => expect.unreachable(),
+  });
+  expect(answer).toMatchObject({ kind: "failure", proxyError: "proxy_configuration_error" });
 });
