@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { decodedFields, fieldsInCoding, identityFields } from "../../../edge/http/compression.ts";
+import { predatesRequest } from "../../../edge/http/freshness.ts";
 import type { Terms } from "../../../edge/http/terms.ts";
 import { dateIn, decide, fieldsOf, NOW, policyWith, type RouteOptions, termsOf } from "./exchange.ts";
 
@@ -185,4 +186,18 @@ test.each<[string, object, Sent, number]>([
   ["does not prolong the origin's lifetime", { defaultSeconds: 60 }, { age: "500", "cache-control": "max-age=9" }, 9],
 ])("another cache's Age %s", (_, ttl, fields, seconds) => {
   expect(freshSeconds({ ...HTML, ...fields }, ttl)).toBe(seconds);
+});
+
+test.each<[string, Sent, boolean]>([
+  ["a rendered response that was modified two seconds ago", { "last-modified": dateIn(-2) }, true],
+  ["a rendered response that was modified a second ago", { "last-modified": dateIn(-1) }, false],
+  [
+    "a file that nginx has just got",
+    { "last-modified": dateIn(0), etag: `"${hex(NOW / 1000)}-a"`, "content-length": "10" },
+    true,
+  ],
+  ["a response without a date of modification", {}, false],
+])("%s (%j) predates its request: %s", (_, sent, predates) => {
+  const fields = fieldsOf({ date: dateIn(0), "content-type": "image/png", ...sent });
+  expect(predatesRequest({ status: 200, fields, bornAt: NOW })).toBe(predates);
 });

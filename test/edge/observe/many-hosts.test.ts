@@ -38,6 +38,13 @@ test("a host has its hits and errors, but a waiting room is no error, and reside
   ]);
 });
 
+test("a host's hit ratio counts its hits, and not its misses", () => {
+  const tally = new Tally("an-edge-1", "apac");
+  countHost(tally, recorded({}, HIT), 3);
+  countHost(tally, recorded({}, FAILED), 1);
+  expect(hostsIn(tally.tops)).toMatchObject([{ requests: 4, hitRatio: 0.75 }]);
+});
+
 test.each([5_000, 50_000])("with %i hosts, every table keeps its limit, and the busiest host is first", (hosts) => {
   const [edge, shard] = [new Tally("an-edge-1", "weur"), new Tally("a-shard-1", "weur")];
   const [sums, ledger] = [new RequestSums(edge), new MeterLedger(undefined, NOW, "isolate")];

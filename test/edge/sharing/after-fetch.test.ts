@@ -142,3 +142,14 @@ test.each<[string, Fills, SharingDecision]>([
 ])("Cache-Status explains a whole request with %s", (expected, fills, sharing) => {
   expect(whyForwardedWhole({ ...NOTHING_KNOWN, fills }, sharing)).toBe(expected);
 });
+
+test.each<[string, Record<string, string>, AfterFetch]>([
+  ["takes a fill's response that may answer her", {}, TAKE],
+  ["sends her own request if the fill's response varies by everything", { vary: "*" }, OWN_REQUEST],
+])("under sameForAll, Ann %s", (_, fields, expected) => {
+  const visitor = { ...BARE.visitor, isVouchedFor: true };
+  const fetched = { ...OF_HEAD, answer: head(200, fields) };
+  expect(decideUnstored(NOTHING_KNOWN, { ...BOB, ...ANN, ...HEAD, visitor }, fetched, epochMillis(0))).toEqual(
+    expected,
+  );
+});
