@@ -25,7 +25,7 @@ import { type Addressed, type Content, hookedExchange, type Prepared } from "./h
 import { hasDotSegment, s3Path } from "./object-path.ts";
 import { contentTypeOf, OriginClient } from "./origin.ts";
 import { aroundOrigin, HookFailed } from "./own-code.worker.ts";
-import { OWN_FETCH_FIELD, ownFetchMark, withKnownHost } from "./own-host.worker.ts";
+import { OWN_FETCH_FIELD, ownFetchMark, RETURNED_FIELD, withKnownHost } from "./own-host.worker.ts";
 import type { OriginPorts, OriginReply, OriginRequest, Sending } from "./ports.ts";
 import { isCachedByPlatform, NEUTRAL_FIELDS, platformOptions, resolveOrigin, type Target } from "./resolve-origin.ts";
 import { askBucket, bucketFields } from "./s3.worker.ts";
@@ -145,7 +145,9 @@ export async function sendOnward(request: Request, target: Target): Promise<Resp
   const init = { ...options, headers, redirect: "manual", encodeResponseBody: "manual" } as const;
   const response = await fetch(request, init);
   if (response.webSocket) return response;
-  return new Response(response.body, { status: response.status, headers: response.headers, encodeBody: "manual" });
+  const marked = new Headers(response.headers);
+  marked.set(RETURNED_FIELD, "1");
+  return new Response(response.body, { status: response.status, headers: marked, encodeBody: "manual" });
 }
 
 /**

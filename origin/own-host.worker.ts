@@ -19,6 +19,9 @@ const OWN_FETCH_MILLIS = 60_000;
 /** Marks a request that Meridian has sent to its origin: the time, the name to resolve, and the signature. */
 export const OWN_FETCH_FIELD = `${INTERNAL_PREFIX}fetch`;
 
+/** Marks the response to such a request if it has returned to an edge. Only `doctor`'s probe reads it. */
+export const RETURNED_FIELD = `${INTERNAL_PREFIX}returned`;
+
 /**
  * The origin with the client's `Host` as a fixed one, if it wants that and the name is known: its own, one that a
  * route has in full, or a subdomain that a route covers in the origin's zone. Any other name is never resolved, because

@@ -25,6 +25,7 @@ export interface ProbeFault {
 export const PROBED_FIELDS = [
   "cache-tag",
   "cf-cache-status",
+  "cf-mitigated",
   "content-encoding",
   "content-length",
   "content-type",
@@ -56,6 +57,11 @@ export const PROBE_REQUESTS = [
 export interface UrlProbe {
   /** One for each of `PROBE_REQUESTS`, up to the first fault. */
   readonly replies: ProbedReply[];
+  /**
+   * Whether a request returned to an edge of this deployment. Absent if the origin is not fetched by a name of
+   * the site, and in earlier releases.
+   */
+  readonly returned?: boolean | undefined;
   /**
    * For an origin whose `host` needs the platform's `resolveOverride`: two GETs with it, and one without. They carry no
    * secret.

@@ -3,7 +3,7 @@
 // a result. Settings are those of a route. `doctor`, `explain`, `prefetch`, `tail`, `top` and the dashboard
 // use these tables, and docs/reference/errors.md is generated from them. errors.ts has the causes that are errors.
 
-import { errorText } from "./errors.ts";
+import { EXEMPT_FROM_CHALLENGE, errorText } from "./errors.ts";
 import type { LABEL_VALUES } from "./metrics/metric-catalogue.ts";
 
 interface CauseText {
@@ -179,6 +179,10 @@ const FALLBACK_CAUSES: Readonly<Record<FallbackCause, CauseText>> = {
   "no-free-connection": {
     text: "the shield had no free connection, so the edge asked the origin",
     advice: "If it is frequent, add shards to the shield with npx meridian region shards.",
+  },
+  "shard-challenged": {
+    text: "Cloudflare challenged the shard's request to the origin, so the edge asked the origin",
+    advice: EXEMPT_FROM_CHALLENGE,
   },
 };
 

@@ -22,6 +22,10 @@ const SIGN = "Sign the URL with npx meridian sign.";
 const CLIENT = "Correct the client.";
 const RANGES = "Check that the origin answers requests with Range. Its own log may have the reason.";
 
+/** The remedy if Cloudflare challenges the requests of Durable Objects. */
+export const EXEMPT_FROM_CHALLENGE =
+  "Exempt Meridian's origin requests from the rule that the zone's Security Events name (docs/reference/deploying.md).";
+
 /** The origin gave no response that could be used. */
 export const ORIGIN_ERRORS: ErrorTexts = {
   "origin-connection-refused": [502, "the origin refuses connections", `Is its server running? ${ASK}`],
@@ -61,6 +65,11 @@ export const ORIGIN_ERRORS: ErrorTexts = {
     503,
     "the origin failed repeatedly, so it is asked only every few seconds",
     `The failures before have the reason: npx meridian tail --status 5xx. ${ASK}`,
+  ],
+  "origin-challenged": [
+    502,
+    "Cloudflare challenges the shard's request, and the edge may not ask the origin instead",
+    EXEMPT_FROM_CHALLENGE,
   ],
   "origin-bucket-redirect": [
     502,

@@ -12,10 +12,12 @@ import {
   type ProbeFault,
   type UrlProbe,
 } from "../../config/node/probe-facts.ts";
+import { EXEMPT_FROM_CHALLENGE } from "../../config/runtime/errors.ts";
 import { lossText, lostFields } from "../../config/runtime/lost-fields.ts";
 import type { Origin } from "../../config/schema/schema.ts";
 import type { Probes } from "../api/observe/diagnosis.ts";
 import { type CommandFailure, describeFailure, OLDER_RELEASE } from "../operations/failure.ts";
+import { isChallenged } from "../site/zone-signs.ts";
 import { type CheckResult, ok, problem, unsettled, warning } from "./check-result.ts";
 import { type ClockReading, checkEdgeClocks } from "./edge-clocks.ts";
 
@@ -197,9 +199,15 @@ function checkOrigin(name: string, all: readonly SeenUrl[]): CheckResult[] {
     const advice = "Give the origin a name that is no custom domain of this Worker, or use a route in its own zone";
     return [...host, problem(check, "are answered by Meridian, not by the origin", advice)];
   }
+  if (all.some(({ replies }) => responsesIn(replies).some(isChallenged))) {
+    const detail =
+      "get a challenge of Cloudflare in an object, so nothing new is cached, and routes with residency fail";
+    return [problem(check, detail, EXEMPT_FROM_CHALLENGE)];
+  }
   const urls = all.filter(({ replies }) => outcomeOf(replies[0]) === "status 200");
   if (urls.length > 0) {
     const checks = [
+      ...checkReturn(`way to ${name}`, urls),
       checkCache(`cache before ${name}`, urls),
       checkTags(`Cache-Tag of ${name}`, urls),
       checkEntityTags(`ETag of ${name}`, urls),
@@ -212,9 +220,19 @@ function checkOrigin(name: string, all: readonly SeenUrl[]): CheckResult[] {
   return [...host, unsettled(check, `an object gets ${got}`, ANOTHER_PAGE)];
 }
 
+/** Only a fetch from outside the zone meets the Worker's route again. An origin with another name shows nothing. */
+function checkReturn(check: string, urls: readonly SeenUrl[]): CheckResult[] {
+  const seen = urls.flatMap(({ returned }) => returned ?? []);
+  if (seen.length === 0) return [];
+  const detail = seen.includes(true)
+    ? "the probe returned to an edge, so objects fetch from outside the zone: its rules apply to them, and each fetch runs the Worker again"
+    : "the probe did not return to an edge, so objects fetch as part of the zone";
+  return [ok(check, detail)];
+}
+
 function checkCache(check: string, urls: readonly SeenUrl[]): CheckResult {
   const advice =
-    "In the origin's zone, add a Cache Rule that bypasses the cache for Meridian's requests. In the Worker's own zone, a compatibility_date from 2025-04-02 on is enough";
+    "In the origin's zone, add a Cache Rule that bypasses the cache for Meridian's requests. The Worker also needs a compatibility_date from 2025-04-02 on, which may be enough in its own zone";
   for (const url of urls) {
     // A miss counts too: the cache has looked, and may answer next time.
     const states = responsesIn(url.replies).map(({ fields }) => fields["cf-cache-status"] ?? "");

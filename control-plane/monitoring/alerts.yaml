@@ -82,7 +82,7 @@ groups:
           runbook_url: control-plane/monitoring/ALERTS.md#meridianoverloaded
 
       - alert: MeridianShardsUnavailable
-        expr: sum by (region) (increase(meridian_fallbacks_total{reason="shards-unavailable"}[5m])) > 10
+        expr: sum by (region) (increase(meridian_fallbacks_total{reason=~"shards-unavailable|shard-challenged"}[5m])) > 10
         labels: { severity: ticket }
         annotations:
           summary: "Requests for {{ $labels.region }} went to the origin uncached, because no shard could answer"
@@ -90,7 +90,7 @@ groups:
 
       # A few belong to every burst of new URLs.
       - alert: MeridianShardsBusy
-        expr: sum by (reason) (rate(meridian_fallbacks_total{reason!="shards-unavailable"}[5m])) > 1
+        expr: sum by (reason) (rate(meridian_fallbacks_total{reason!~"shards-unavailable|shard-challenged"}[5m])) > 1
         for: 10m
         labels: { severity: ticket }
         annotations:

@@ -12,7 +12,7 @@ import { Fields } from "../http/fields.ts";
 import type { ByteRange } from "../http/range.ts";
 import { withoutOwnFields } from "../http/validate.ts";
 import { selectContent } from "../store/release.ts";
-import { SEGMENT_FAILURES } from "../tier/failures.ts";
+import { ORIGIN_FAILURES, reportsChallenge, SEGMENT_FAILURES } from "../tier/failures.ts";
 import { contentOf, type ManifestAnswer } from "../tier/reply.ts";
 import type { TierRequest, Upstream, UpstreamResult } from "../tier/tier.ts";
 import type { RequestContext, SegmentAsked } from "../tier/wire.ts";
@@ -65,6 +65,7 @@ export function segmentIn(result: UpstreamResult, asked: SegmentAsked): OpenedSe
     return { source: sourceOf(result.body), isStored: result.facts?.answered.outcome === "hit" };
   }
   discard(result.body);
+  if (reportsChallenge(result)) throw new SegmentError(ORIGIN_FAILURES.challenged);
   throw new SegmentError(result.status === SEGMENT_REPLACED ? "replaced" : SEGMENT_FAILURES.unavailable);
 }
 

@@ -1,11 +1,12 @@
-// Continues a large response from the origin when the owner of a segment has a full disk, so that the disk costs hits
-// and not the download. The rest takes one request, and is not stored. It is accepted only from the same version.
+// Continues a large response from the origin when the owner of a segment has a full disk or gets a challenge, so that
+// this costs hits and not the download. The rest takes one request, and is not stored.
+// It is accepted only from the same version.
 
 import { partOf, sourceOf } from "../body/body-parts.ts";
 import { type ByteSource, discard } from "../body/source.ts";
 import { Fields } from "../http/fields.ts";
 import type { ByteRange } from "../http/range.ts";
-import { SEGMENT_FAILURES } from "../tier/failures.ts";
+import { ORIGIN_FAILURES, SEGMENT_FAILURES } from "../tier/failures.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import type { SegmentSet } from "../tier/wire.ts";
 import { SegmentError } from "./assemble.ts";
@@ -14,7 +15,10 @@ import { coveredBy } from "./segments.ts";
 /** Sends the client's request to the origin, with these fields in place of its own range and conditions. */
 export type AskForPart = (part: Fields) => Promise<UpstreamAnswer>;
 
-/** The bytes `range` of an object: from `segments`, and from the origin once an owner cannot use its storage. */
+/** The failures that concern only a segment's owner, so that the edge's own request may succeed. */
+const RESUMABLE: readonly SegmentError["reason"][] = [SEGMENT_FAILURES.noStorage, ORIGIN_FAILURES.challenged];
+
+/** The bytes `range` of an object: from `segments`, and from the origin once an owner cannot provide them. */
 export function resuming(segments: ByteSource, set: SegmentSet, range: ByteRange, ask: AskForPart): ByteSource {
   let source = segments;
   let position = range.first;
@@ -23,7 +27,7 @@ export function resuming(segments: ByteSource, set: SegmentSet, range: ByteRange
     try {
       return await source.read();
     } catch (cause) {
-      if (!(cause instanceof SegmentError) || cause.reason !== SEGMENT_FAILURES.noStorage) throw cause;
+      if (!(cause instanceof SegmentError) || !RESUMABLE.includes(cause.reason)) throw cause;
       const rest = await restOf(set, { first: position, last: range.last }, ask);
       if (rest === undefined) throw cause;
       source = rest;

@@ -1,7 +1,9 @@
 // When an edge asks the origin itself, because no shard can help. The origin then gets the visitor's whole request, and
 // its response is stored nowhere. The route's actions have run before, so access rules and waiting rooms hold.
 // **Decided: only a failure of Meridian itself is a reason.** A full `maxConcurrent` or an open breaker protects the
-// origin, and an overloaded shard keeps a crowd away from it. docs/reference/origins.md lists the requests that are refused.
+// origin, and an overloaded shard keeps a crowd away from it. A challenge of a shard's fetch counts as such a failure: the
+// visitor has passed the zone's rules, but a Durable Object may be a stranger to them.
+// docs/reference/origins.md lists the requests that are refused.
 
 import type { FallbackCause } from "../../config/runtime/causes.ts";
 import { isSafe } from "../http/invalidate.ts";
@@ -9,14 +11,17 @@ import { onlyIfCached } from "../http/reuse.ts";
 import { policyOf } from "../http/terms.ts";
 import { REGION_FAILURES } from "../regions/region-failures.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
-import { FAILURES, SHIELD_FAILURES } from "../tier/failures.ts";
+import { FAILURES, ORIGIN_FAILURES, SHIELD_FAILURES } from "../tier/failures.ts";
+import type { UpstreamAnswer } from "../tier/tier.ts";
+import { isChallenge } from "../upstream/origin-answer.ts";
 import { withoutShards } from "./direct.ts";
 
 /**
  * Why no shard has helped. `unreached`: none was there. `declined`: one runs, but has not sent the request on, as
  * if it lacks the version, the route or disk space. `broken`: one has taken the request, and may have sent it to the origin.
+ * `challenged`: one has sent it, and got a challenge.
  */
-export type ShardTrouble = "unreached" | "declined" | "broken" | "overloaded" | "no-free-connection";
+export type ShardTrouble = "unreached" | "declined" | "broken" | "overloaded" | "no-free-connection" | "challenged";
 
 const FAILURES_BY_TROUBLE: readonly (readonly [ShardTrouble, ...{ readonly code: string }[]])[] = [
   ["unreached", REGION_FAILURES.allLost, REGION_FAILURES.noRegion],
@@ -25,6 +30,7 @@ const FAILURES_BY_TROUBLE: readonly (readonly [ShardTrouble, ...{ readonly code:
   ["broken", REGION_FAILURES["broke-off"], REGION_FAILURES.late, FAILURES.crashed, FAILURES.alwaysPurged],
   ["broken", SHIELD_FAILURES.lost, SHIELD_FAILURES["broke-off"], SHIELD_FAILURES.behind],
   ["overloaded", REGION_FAILURES.overloaded, SHIELD_FAILURES.overloaded],
+  ["challenged", ORIGIN_FAILURES.challenged],
 ];
 
 const CAUSES: Readonly<Record<ShardTrouble, FallbackCause>> = {
@@ -33,11 +39,18 @@ const CAUSES: Readonly<Record<ShardTrouble, FallbackCause>> = {
   broken: "shards-unavailable",
   overloaded: "shard-overloaded",
   "no-free-connection": "no-free-connection",
+  challenged: "shard-challenged",
 };
 
 /** The trouble that an error's code stands for; undefined if the error is no reason to ask the origin. */
 export const troubleOf = (code: string): ShardTrouble | undefined =>
   FAILURES_BY_TROUBLE.find(([, ...failures]) => failures.some((failure) => failure.code === code))?.[0];
+
+/** The trouble that a shard's answer shows, if any. A shard of an earlier release forwards a challenge as it came. */
+export function troubleIn({ fields, facts }: Pick<UpstreamAnswer, "fields" | "facts">): ShardTrouble | undefined {
+  if (facts?.failure !== undefined) return troubleOf(facts.failure);
+  return isChallenge(fields) ? "challenged" : undefined;
+}
 
 /** The request as the edge sends it to the origin after this trouble; undefined if the request or its route forbids that. */
 export function fallbackOf(serving: AdmittedRequest, trouble: ShardTrouble): AdmittedRequest | undefined {
@@ -47,6 +60,7 @@ export function fallbackOf(serving: AdmittedRequest, trouble: ShardTrouble): Adm
   if (route.whenCutOff === "refuse" && (trouble === "unreached" || trouble === "broken")) return undefined;
   if (onlyIfCached(fields, policyOf(route, config.maxRetentionSeconds))) return undefined;
   // An upload can be read only once, and a POST must not arrive twice.
-  const isSpent = upload === undefined ? trouble === "broken" && !isSafe(method) : trouble !== "unreached";
+  const mayHaveArrived = trouble === "broken" || trouble === "challenged";
+  const isSpent = upload === undefined ? mayHaveArrived && !isSafe(method) : trouble !== "unreached";
   return isSpent ? undefined : withoutShards({ ...serving, admitted: { ...admitted, fallback: CAUSES[trouble] } });
 }

@@ -31,7 +31,7 @@ import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { originBinding } from "../../config/schema/origin-binding.ts";
 import type { Origin } from "../../config/schema/schema.ts";
 import { originSender } from "../../origin/fetch.worker.ts";
-import { withKnownHost } from "../../origin/own-host.worker.ts";
+import { ownFetchMark, RETURNED_FIELD, withKnownHost } from "../../origin/own-host.worker.ts";
 import { resolveOrigin } from "../../origin/resolve-origin.ts";
 import { CHECK_FIELDS } from "../upstream/ask-origin.worker.ts";
 import { probeClock } from "./clock-probe.worker.ts";
@@ -268,7 +268,7 @@ export class ProbeObject {
     let isCached = false;
     do {
       const sentAt = now();
-      const reply = await this.#send(target, { method: "HEAD", fields: {} }, "all-fields");
+      const reply = await this.#send(target, { method: "HEAD", fields: {} });
       if ("fault" in reply) return reply;
       const { fields } = reply;
       if (reply.status >= 500 || (status ?? reply.status) !== reply.status) return { fault: `status ${reply.status}` };
@@ -283,28 +283,32 @@ export class ProbeObject {
 
   async #probeUrl(target: ProbeTarget): Promise<UrlProbe> {
     const replies: ProbedReply[] = [];
+    let hasReturned = false;
     for (const request of PROBE_REQUESTS) {
       const reply = await this.#send(target, request);
-      replies.push(reply);
+      replies.push(reported(reply));
+      hasReturned ||= "fields" in reply && RETURNED_FIELD in reply.fields;
       if ("fault" in reply) break;
     }
     const isBound = boundAs(this.#env, originBinding(target.origin)) !== undefined;
     const named = withKnownHost(this.#env, target.settings, target.clientHost);
     const resolved = resolveOrigin(named, "/", isBound ? "binding" : "global-fetch");
-    if (resolved.kind === "refused" || resolved.resolveOverride === undefined) return { replies };
+    if (resolved.kind === "refused") return { replies };
+    const mayReturn = !isBound && (await ownFetchMark(this.#env, "GET", resolved, target.clientHost)) !== undefined;
+    const seen = { replies, returned: mayReturn ? hasReturned : undefined };
+    if (resolved.resolveOverride === undefined) return seen;
     // Without the override the request may reach another server, which must not get the secret.
     const open = { ...named, secretHeader: undefined, s3: undefined };
-    const ask = (settings: Origin) => this.#send({ ...target, settings }, PROBE_REQUESTS[0]);
+    const ask = (settings: Origin) => this.#send({ ...target, settings }, PROBE_REQUESTS[0]).then(reported);
     const first = await ask(open);
     const without = await ask({ ...open, url: resolved.url, host: undefined });
-    return { replies, override: { with: [first, await ask(open)], without } };
+    return { ...seen, override: { with: [first, await ask(open)], without } };
   }
 
   /** Sends a request as a shard does, but past its gate and breaker, and reads only the response's header. */
   async #send(
     { origin, settings, path, clientHost, fields }: ProbeTarget,
     request: { readonly method: string; readonly fields: ProbeTarget["fields"] },
-    wanted: "reported-fields" | "all-fields" = "reported-fields",
   ): Promise<ProbedReply> {
     const all = [...CHECK_FIELDS, ...Object.entries({ ...fields, ...request.fields })];
     const send = originSender(this.#env, origin, settings, this.#after);
@@ -316,9 +320,13 @@ export class ProbeObject {
       return { fault: `a redirect to the region ${reply.bucketRegion}` };
     if (reply.kind === "error") return { fault: reply.error === "cancelled" ? "no response in time" : reply.error };
     reply.body?.cancel();
-    const reported = reply.fields.filter(
-      ([name]) => wanted === "all-fields" || PROBED_FIELDS.some((field) => field === name),
-    );
-    return { status: reply.status, fields: Object.fromEntries(reported) };
+    return { status: reply.status, fields: Object.fromEntries(reply.fields) };
   }
+}
+
+/** A reply with only the fields that may leave the object. */
+function reported(reply: ProbedReply): ProbedReply {
+  if ("fault" in reply) return reply;
+  const fields = Object.entries(reply.fields).filter(([name]) => PROBED_FIELDS.some((field) => field === name));
+  return { status: reply.status, fields: Object.fromEntries(fields) };
 }

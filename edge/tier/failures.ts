@@ -4,7 +4,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import { type OriginFailure, originFailure } from "../../origin/failure.ts";
 import type { OriginOutcome } from "../../origin/ports.ts";
-import type { UpstreamFailure, UpstreamResult } from "./tier.ts";
+import type { UpstreamAnswer, UpstreamFailure, UpstreamResult } from "./tier.ts";
 
 const failure = (
   status: UpstreamFailure["status"],
@@ -198,6 +198,12 @@ export const ORIGIN_FAILURES = {
     "http_protocol_error",
     "The origin answered 206 to a request without Range: it has to send the whole content, with 200.",
   ),
+  challenged: failure(
+    502,
+    "origin-challenged",
+    "destination_unavailable",
+    "Cloudflare answered the cache's request to the origin with a challenge, which only a browser passes.",
+  ),
   errorBroken: failure(502, "origin-body-broken", "http_response_incomplete", "The origin's error response broke off."),
   pageBroken: failure(502, "origin-body-broken", "http_response_incomplete", "The origin's page was incomplete."),
 } as const;
@@ -241,3 +247,7 @@ export const NO_FREE_CONNECTION: UpstreamFailure = originFailed(originFailure("n
 
 export const lacksConnection = (result: UpstreamResult): boolean =>
   result.kind === "failure" && result.code === NO_FREE_CONNECTION.code;
+
+/** Whether a tier's answer is its report of a challenged fetch. */
+export const reportsChallenge = ({ facts }: UpstreamAnswer): boolean =>
+  facts?.failure === ORIGIN_FAILURES.challenged.code;

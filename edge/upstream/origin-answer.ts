@@ -5,8 +5,11 @@
 // every route.** A client cannot use a 304 to a GET without conditions, or a 206 to a GET without Range: it would take
 // them for the whole object, or for nothing (RFC 9110 sections 15.3.7, 15.4.5). Other caches forward both, and the CDN
 // is blamed. A 206 that covers the whole object becomes the 200 that it should have been.
+// **Decided: a challenge of a cache's fetch is a failure, not a response.** It is about the shard, so it is never stored
+// or shared, and shows nothing about its URL. The edge then asks the origin itself (serve/fallback.ts).
 
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
+import type { Fields } from "../http/fields.ts";
 import { withoutHopByHop } from "../http/forwardable.ts";
 import { parseHttpDate } from "../http/http-date.ts";
 import { isNoncePolicy } from "../http/nonce.ts";
@@ -30,8 +33,13 @@ export const normaliseAnswers =
     return answer.kind === "failure" || answer.facts !== undefined ? answer : fitting(request, received(answer));
   };
 
+/** Whether Cloudflare has answered with a challenge, instead of the origin ("Detect a Challenge Page response"). */
+export const isChallenge = (fields: Fields): boolean => fields.get("cf-mitigated") === "challenge";
+
 /** The answer, if it fits this request. */
-function fitting({ method, fields }: UpstreamRequest, answer: UpstreamAnswer): UpstreamResult {
+function fitting({ method, fields, context }: UpstreamRequest, answer: UpstreamAnswer): UpstreamResult {
+  const isForCache = context.tier !== "edge" && !context.passes;
+  if (isForCache && isChallenge(answer.fields)) return rejected(answer, ORIGIN_FAILURES.challenged);
   const isRead = method === "GET" || method === "HEAD";
   const isConditional = fields.has("if-none-match") || fields.has("if-modified-since");
   if (answer.status === 304 && isRead && !isConditional) return rejected(answer, ORIGIN_FAILURES.notModifiedUnasked);

@@ -203,3 +203,81 @@ test("private requests pass an overloaded shard, and those for a cacheable page 
   expect(await site.until(Promise.all(visits))).toMatchObject([passed, passed, { status: 503 }, { status: 503 }]);
   expect(site.asked.toSorted()).toEqual(["/cart", "/cart/7"]);
 });
+
+describe("while the zone challenges the objects' requests", () => {
+  // A challenge that invites caching, so that only its mark keeps it out of the cache.
+  const CHALLENGE = { status: 403, headers: { "cf-mitigated": "challenge", "cache-control": "max-age=3600" } };
+  const FALLBACK = "meridian-edge;fwd=bypass;fwd-status=200;detail=shard-challenged";
+
+  async function zone(options = {}) {
+    const rule = { isOn: false };
+    return { rule, site: await siteWith({ ...options, forObjects: () => (rule.isOn ? CHALLENGE : undefined) }) };
+  }
+
+  test.each([
+    ["a new page", "/article", "GET"],
+    ["a purged page", "/start/IAD", "GET"],
+    ["a private page", "/cart", "GET"],
+    ["a header", "/article", "HEAD"],
+  ])("each of a crowd gets %s, with one request to the origin", async (_, path, method) => {
+    const { site, rule } = await zone();
+    await purge(site);
+    rule.isOn = true;
+    site.asked.length = 0;
+    const visits = await site.until(many(24, (index) => site.visit(path, { ...anywhere(index), method })));
+    expect(visits.map(({ cacheStatus }) => cacheStatus)).toContain(FALLBACK);
+    expect([statuses(visits), site.asked.length]).toEqual([[200], 24]);
+  });
+
+  test.each(DATA_CENTRES)("a page is cached in %s as soon as the challenge has ended", async (from) => {
+    const { site, rule } = await zone();
+    const visit = () => site.until(site.visit("/article", { from }));
+    rule.isOn = true;
+    for (let count = 0; count < 12; count += 1) expect((await visit()).cacheStatus).toBe(FALLBACK);
+    rule.isOn = false;
+    expect(statuses([await visit(), await visit()])).toEqual([200]);
+    expect((await visit()).cacheStatus).toContain(";hit");
+  });
+
+  test("a challenged refresh does not replace the stored page", async () => {
+    const { site, rule } = await zone({ pageAt: () => ({ cacheControl: "max-age=5, stale-while-revalidate=600" }) });
+    for (let count = 0; count < 3; count += 1) await site.until(site.visit("/article"));
+    rule.isOn = true;
+    site.asked.length = 0;
+    const visits = await site.until(many(4, (index) => site.visit("/article", { after: 10_000 * (index + 1) })));
+    expect([visits.map(({ text }) => text), site.asked]).toEqual([Array(4).fill("/article"), []]);
+    expect(site.intercepted).toBeGreaterThan(0);
+  });
+
+  test.each(["IAD", "AMS"])("a large file that is cached in part continues from the origin in %s", async (from) => {
+    const file = "0123456789".repeat(1_000_000);
+    const pageAt = (_, { headers }) => {
+      const [, first, last = `${file.length - 1}`] = /^bytes=(\d+)-(\d+)?$/.exec(headers.get("range") ?? "") ?? [];
+      const own = { etag: '"1"', "content-type": "video/mp4", "accept-ranges": "bytes" };
+      if (first === undefined) return { body: file, headers: own };
+      const body = file.slice(Number(first), Number(last) + 1);
+      const range = `bytes ${first}-${Number(first) + body.length - 1}/${file.length}`;
+      return { status: 206, body, headers: { ...own, "content-range": range } };
+    };
+    const { site, rule } = await zone({ pageAt: (path, request) => (path === "/film" ? pageAt(path, request) : {}) });
+    const part = { from, fields: { range: "bytes=0-9" } };
+    for (let count = 0; count < 3; count += 1) await site.until(site.visit("/film", part));
+    rule.isOn = true;
+    const { status, text } = await site.until(site.visit("/film", { from, fields: { range: "bytes=0-" } }));
+    expect([status, text === file, site.intercepted > 0]).toEqual([206, true, true]);
+  });
+
+  test("a route with residency fails, and its POST is sent once", async () => {
+    const { site, rule } = await zone({ route: { residency: ["enam"] } });
+    rule.isOn = true;
+    expect(await site.until(site.visit("/form", { method: "POST" }))).toMatchObject({ status: 403 });
+    expect(site.intercepted).toBe(1);
+    const page = await site.until(site.visit("/article"));
+    expect([page.status, page.text, site.asked]).toEqual([502, expect.stringContaining("origin-challenged"), []]);
+  });
+
+  test("a visitor gets a challenge that the edge gets too, after one more request", async () => {
+    const site = await siteWith({ pageAt: (path) => (path === "/article" ? CHALLENGE : {}) });
+    expect([(await site.until(site.visit("/article"))).status, site.asked.length]).toEqual([403, 2]);
+  });
+});

@@ -12,6 +12,9 @@ import { Usage } from "./usage.ts";
 /** A data centre in each region. */
 export const DATA_CENTRES = ["IAD", "AMS", "NRT"] as const;
 
+/** Marks the requests that an edge sends itself. */
+const FROM_EDGE = "x-from-edge";
+
 /** How the origin answers. By default it sends a cacheable page at once. */
 interface Page {
   /** In milliseconds, with the way there and back. */
@@ -31,6 +34,8 @@ export interface SiteOptions {
   readonly origin?: object;
   readonly route?: object;
   readonly otherOrigins?: object;
+  /** Cloudflare answers the objects' requests with this status and these headers, if there are any. */
+  readonly forObjects?: () => ResponseInit | undefined;
   readonly pageAt: (path: string, request: Request) => Page;
 }
 
@@ -57,6 +62,8 @@ export class SlowSite {
   /** The paths that the origin was asked for, and the most requests that it had at once. */
   readonly asked: string[] = [];
   mostAtOnce = 0;
+  /** How many requests `forObjects` has answered. */
+  intercepted = 0;
   #atOnce = 0;
   #visitors = 0;
   readonly #edges = new Map<string, Edge>();
@@ -71,7 +78,7 @@ export class SlowSite {
     return site;
   }
 
-  constructor(start: StartIsolate, { shards = 1, origin, otherOrigins, route, pageAt }: SiteOptions) {
+  constructor(start: StartIsolate, { shards = 1, origin, otherOrigins, route, pageAt, forObjects }: SiteOptions) {
     const config = {
       origins: { site: { url: "https://origin.test", shield: "enam", ...origin }, ...otherOrigins },
       regions: { enam: { shards }, weur: { shards }, apac: { shards } },
@@ -84,7 +91,12 @@ export class SlowSite {
       start,
       config,
       connections: ORIGIN_LIMITS.platformConnections,
-      origin: (request) => this.#answer(request, pageAt),
+      origin: (request) => {
+        const instead = request.headers.has(FROM_EDGE) ? undefined : forObjects?.();
+        if (instead === undefined) return this.#answer(request, pageAt);
+        this.intercepted += 1;
+        return Promise.resolve(new Response("Just a moment", instead));
+      },
     });
   }
 
@@ -119,7 +131,10 @@ export class SlowSite {
   edge(colo: string, isolate: number): Edge {
     const { time, chances, start } = this.platform.parts;
     const name = `${colo} ${isolate}`;
-    const around = { time, chance: chances.of(name), fetch: this.platform.fetching(FREE), timers: FREE };
+    const send = this.platform.fetching(FREE);
+    const marking: typeof fetch = (url, init) =>
+      send(url, { ...init, headers: [...new Headers(init?.headers), [FROM_EDGE, "1"]] });
+    const around = { time, chance: chances.of(name), fetch: marking, timers: FREE };
     const edge = this.#edges.get(name) ?? { colo, script: start(around) };
     this.#edges.set(name, edge);
     return edge;

@@ -196,6 +196,7 @@ test("if the origin's name is the site's own, doctor probes it and does not comp
   expect(found).toMatchObject({
     "origin site": expect.stringMatching(/^ok: .* leads to Meridian from this machine/),
     site: expect.stringMatching(/not compared: the origin's name leads to Meridian/),
+    "way to site": expect.stringMatching(/^ok: the probe did not return to an edge/),
     "cache before site": expect.stringMatching(/^ok/),
     "Cache-Tag of site": expect.stringMatching(/^warning: could not be settled, because none arrives/),
     "ETag of site": expect.stringMatching(/^ok: arrives strong/),

@@ -1,15 +1,19 @@
 // The deployed script with the site's own name as its origin. Here the platform returns each of its fetches to the
 // edge, and only the edge's onward request reaches the server: the worse reading of Cloudflare's documents.
 
+import { createHash } from "node:crypto";
 import { type Miniflare, type Request, Response } from "miniflare";
 import { afterAll, expect, test } from "vitest";
 import type { ConfigInput } from "../../config/schema/schema.ts";
 import { launchScript } from "../fixtures/whole-script.node.ts";
 
 const SITE = "https://www.example.com";
+const CONTROL = "https://cdn.example.com";
 const MARK = "meridian-internal-fetch";
+const TOKEN = "the-admins-token";
 const config: ConfigInput = {
   origins: { site: { url: SITE, host: "client" } },
+  controlHost: new URL(CONTROL).host,
   regions: { weur: {} },
   routes: [{ name: "all", origin: "site" }],
 };
@@ -25,7 +29,9 @@ async function platform(request: Request): Promise<Response> {
     lastMark = headers.get(MARK) ?? lastMark;
     const init = { method, body, headers: { ...Object.fromEntries(headers), "x-returned": "1" } };
     const answer = await cdn.dispatchFetch(url, init);
-    const fields = [...answer.headers].filter(([name]) => ["cache-control", "content-type"].includes(name));
+    const fields = [...answer.headers].filter(([name]) =>
+      /^(?:cache-control|content-type|meridian-internal-.*)$/.test(name),
+    );
     return new Response(await answer.text(), { status: answer.status, headers: fields });
   }
   arrived.push(request);
@@ -34,6 +40,7 @@ async function platform(request: Request): Promise<Response> {
 }
 
 const cdn: Miniflare = await launchScript(new URL("../platform/fixture/patient.worker.ts", import.meta.url), config, {
+  tokens: [{ name: "admin", sha256: createHash("sha256").update(TOKEN).digest("hex"), scopes: ["admin"] }],
   bindings: {
     VERSION: { id: "version-1" },
     MERIDIAN_ROUTES: JSON.stringify([{ pattern: "shop.example.com/*", kind: "route" }]),
@@ -76,6 +83,15 @@ test("the check after a deployment is answered without the origin, and confirms 
     (await visit(`${SITE}/check`, { headers: { "meridian-deployment": version } })).fields["meridian-deployment"];
   expect([await match("version-1"), await match("version-2")]).toEqual(["same", "other"]);
   expect(arrived.filter(({ url }) => url.endsWith("/check"))).toEqual([]);
+});
+
+test("the doctor's probe reports that it has returned to an edge", async () => {
+  const body = JSON.stringify({
+    urls: [{ origin: "site", path: "/probed", clientHost: "www.example.com", fields: {} }],
+  });
+  const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
+  const { text } = await visit(`${CONTROL}/v1/diagnosis/probes`, { method: "POST", headers, body });
+  expect(JSON.parse(text)).toMatchObject({ urls: [{ returned: true }] });
 });
 
 test("a request ends with 508 if the edge's own fetch returns too", async () => {

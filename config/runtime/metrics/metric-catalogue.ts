@@ -51,7 +51,7 @@ export const LABEL_VALUES = {
   /** How a call of a data centre's store ended. `skipped`: it is failing, or memory is short. `invalid`: rubbish. */
   result: ["found", "absent", "written", "skipped", "late", "invalid", "failed"],
   /** Why an edge has asked the origin in place of a shard. */
-  reason: ["shards-unavailable", "shard-overloaded", "no-free-connection"],
+  reason: ["shards-unavailable", "shard-overloaded", "no-free-connection", "shard-challenged"],
   /** An image was `made`, its original was `unchanged`, or why there is no result (../image-reasons.ts). */
   image: [
     "made",

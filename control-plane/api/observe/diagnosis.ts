@@ -92,10 +92,20 @@ export const probesSchema = z
     roundTrips: callsSchema.meta({ description: "The same for consecutive round trips between two objects" }),
     callsAtOnce: orFault(z.int()).meta({ description: "How many of one object's calls were open at once" }),
     fetchMillis: orFault(z.array(z.number())).meta({ description: "The times of concurrent HEADs for the last URL" }),
-    urls: z.array(orFault(z.object({ replies: z.array(replySchema), override: overrideSchema.optional() }))).meta({
-      description:
-        "For each URL, the replies to two GETs, a HEAD and a range; for an origin with a host, also to GETs with and without resolveOverride",
-    }),
+    urls: z
+      .array(
+        orFault(
+          z.object({
+            replies: z.array(replySchema),
+            returned: z.boolean().optional(),
+            override: overrideSchema.optional(),
+          }),
+        ),
+      )
+      .meta({
+        description:
+          "For each URL, the replies to two GETs, a HEAD and a range; for an origin with a host, also to GETs with and without resolveOverride; for an origin with a name of the site, whether a request returned to an edge",
+      }),
   })
   .meta({ id: "Probes", example: EXAMPLES.probes });
 

@@ -15,7 +15,13 @@ import { isOriginError } from "../../http/store.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import { isSegment, mismatchOf, rangeOf, SEGMENT_ABSENT } from "../../segments/segments.ts";
 import type { Entry } from "../../store/entry.ts";
-import { FAILURES, SEGMENT_FAILURES, segmentOriginFailed } from "../../tier/failures.ts";
+import {
+  FAILURES,
+  ORIGIN_FAILURES,
+  reportsChallenge,
+  SEGMENT_FAILURES,
+  segmentOriginFailed,
+} from "../../tier/failures.ts";
 import type { KeyedRequest, UpstreamAnswer, UpstreamResult } from "../../tier/tier.ts";
 import type { SegmentAsked, ShardChange } from "../../tier/wire.ts";
 import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
@@ -175,6 +181,7 @@ const isUsable = (wanted: WantedSegment, answer: UpstreamAnswer): boolean =>
 function refusalOf(answer: UpstreamResult): NoSegment {
   if (answer.kind === "failure") return { kind: "failed", failure: answer };
   discard(answer.body);
+  if (reportsChallenge(answer)) return { kind: "failed", failure: ORIGIN_FAILURES.challenged };
   return isOriginError(answer.status)
     ? { kind: "failed", failure: segmentOriginFailed(answer.status) }
     : { kind: "replaced" };

@@ -30,7 +30,14 @@ interface Seen extends Partial<Probes>, Partial<UrlProbe> {
 const faultsOf = (results: readonly CheckResult[]): string[] =>
   results.flatMap(({ severity, check, detail }) => (severity === "ok" ? [] : [`${severity} ${check}: ${detail}`]));
 
-function judge({ path = "/a.css", direct = { replies: all() }, replies = all(), override, ...seen }: Seen): string[] {
+function resultsOf({
+  path = "/a.css",
+  direct = { replies: all() },
+  replies = all(),
+  override,
+  returned,
+  ...seen
+}: Seen) {
   const probes: Probes = {
     acceptEncoding: { field: "br, gzip", client: "identity" },
     clock: trials([52, 53]),
@@ -38,13 +45,15 @@ function judge({ path = "/a.css", direct = { replies: all() }, replies = all(), 
     roundTrips: { reached: 7, error: TOO_DEEP },
     callsAtOnce: 8,
     fetchMillis: [40, 41, 41, 42, 44, 45, 47, 59],
-    urls: [{ replies, override }],
+    urls: [{ replies, override, returned }],
     ...seen,
   };
   const url = { origin: "shop", path, clientHost: "shop.example", fields: {}, settings, direct };
   const clocks = ["one", "other"].map((isolate) => ({ isolate, now: 20, sentAt: 0, receivedAt: 40 }));
-  return faultsOf(checkProbes({ kind: "probed", probes, urls: [url], clocks }));
+  return checkProbes({ kind: "probed", probes, urls: [url], clocks });
 }
+
+const judge = (seen: Seen): string[] => faultsOf(resultsOf(seen));
 
 const tagged = { etag: '"1"', "cache-tag": "a" };
 
@@ -95,6 +104,7 @@ test.each<[Seen, string]>([
   [{ replies: all({ ...tagged, etag: 'W/"1"' }), direct: UNREACHED }, "warning ETag of shop: could not be settled"],
   [{ direct: { replies: all().with(1, reply(200, { etag: '"2"' })) } }, "warning ETag of shop: could not be settled"],
   [{ replies: all({ "meridian-request-id": "1" }) }, "problem fetches from shop: are answered by Meridian"],
+  [{ replies: [reply(403, { "cf-mitigated": "challenge" })] }, "problem fetches from shop: get a challenge"],
   [{ urls: [{ fault: "the time is up" }] }, "warning fetches from shop: could not be settled"],
   [{ override: { with: [reply(200), reply(200)], without: reply(200) } }, "warning host of shop: could not be settled"],
   [{ override: { with: [reply(200), reply(503)], without: reply(404) } }, "warning host of shop: could not be settled"],
@@ -115,4 +125,15 @@ test("a CDN of an earlier release settles nothing, and that is no problem", () =
   expect(faultsOf(checkProbes({ kind: "failed", failure }))).toEqual([
     "warning platform: could not be settled, because the CDN has no probes",
   ]);
+});
+
+test.each<[Seen, string[]]>([
+  [{ returned: true }, ["the probe returned to an edge"]],
+  [{ returned: false }, ["the probe did not return to an edge"]],
+  // A rule of the zone may have refused it before the Worker's route.
+  [{ returned: false, replies: [reply(403)] }, []],
+  [{}, []],
+])("for %j, the way to the origin is reported as %j", (seen, expected) => {
+  const way = resultsOf(seen).filter(({ check }) => check === "way to shop");
+  expect(way.map(({ detail }) => detail.split(",")[0])).toEqual(expected);
 });

@@ -81,6 +81,21 @@ tests:
               runbook_url: control-plane/monitoring/ALERTS.md#meridianshardsbusy
       - { eval_time: 55m, alertname: MeridianShardsBusy, exp_alerts: [] }
 
+  - name: challenged shards count as unavailable, and not as busy
+    interval: 1m
+    input_series:
+      - series: 'meridian_fallbacks_total{region="weur",reason="shard-challenged"}'
+        values: "0+120x30"
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: MeridianShardsUnavailable
+        exp_alerts:
+          - exp_labels: { severity: ticket, region: weur }
+            exp_annotations:
+              summary: Requests for weur went to the origin uncached, because no shard could answer
+              runbook_url: control-plane/monitoring/ALERTS.md#meridianshardsunavailable
+      - { eval_time: 25m, alertname: MeridianShardsBusy, exp_alerts: [] }
+
   - name: URLs are folded into hosts for longer than a quarter of an hour
     interval: 1m
     input_series:

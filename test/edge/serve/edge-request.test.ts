@@ -69,3 +69,15 @@ test("an open breaker's error that arrives after its lease does not send the req
   const { served, asked } = await declined({}, { askShard: async () => ({ kind: "answer", answer }) });
   expect([served, asked.origin]).toMatchObject([{ answer: { status: 503 } }, []]);
 });
+
+test.each([
+  [{ "cf-mitigated": "challenge" }, 1],
+  [{}, 0],
+])("a 403 with %j from a shard of an earlier release causes %i requests from the edge", async (sent, requests) => {
+  const cacheStatus = ["meridian-shard;fwd=uri-miss;fwd-status=403;detail=private"];
+  const facts = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus, timings: {} };
+  const fields = Fields.from(Object.entries(sent));
+  const answer = { status: 403, fields, body: { kind: "none" }, facts, requestAt: 0, responseAt: 0 };
+  const { asked } = await declined({}, { askShard: async () => ({ kind: "answer", answer }) });
+  expect(asked.origin).toHaveLength(requests);
+});

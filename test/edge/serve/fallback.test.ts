@@ -8,9 +8,9 @@ import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 
 const { config } = new ShardWorld(CONFIG);
 
-test("neither an origin's failure nor a limit that protects it is a reason", () => {
+test("a challenge is a reason, but no other failure of an origin, and no limit that protects it", () => {
   const codes = [...Object.keys(ORIGIN_ERRORS), "too-many-fills", "too-many-waiting", "cut-off", "lost-on-the-way"];
-  expect(codes.filter(troubleOf)).toEqual([]);
+  expect(codes.filter(troubleOf)).toEqual(["origin-challenged"]);
 });
 
 test.each([
@@ -20,6 +20,9 @@ test.each([
   ["POST", "a form", "declined", false],
   ["POST", "a form", "broken", false],
   ["POST", "a form", "unreached", true],
+  ["GET", undefined, "challenged", true],
+  ["POST", undefined, "challenged", false],
+  ["POST", "a form", "challenged", false],
 ])("a %s with the body %s goes to the origin if its shard was %s: %s", (method, upload, trouble, goes) => {
   const serving = { admitted: { config, route: config.routes[0] }, method, upload, fields: new Fields() };
   expect(fallbackOf(serving, trouble) !== undefined).toBe(goes);
