@@ -295,11 +295,20 @@ describe("on a network", () => {
     await site.deploy({ [PLUGIN]: "<?php" });
   });
 
-  test("a change of code purges every site", async () => {
+  // The first row meets pages of the earlier plugin. The second's token lacks the hosts of sites that were added later.
+  test.each([
+    [`wordpress:${HOST}/*`, "*.example.com"],
+    ["wordpress*", HOST],
+  ])("a change of code purges every site, and no other WordPress, with a token for the tags %s", async (tag, host) => {
+    await useToken({ hosts: [host], tags: [tag] });
     expect(await purgedBy("do_action('deleted_theme', 'old', true)")).toEqual(SITES);
+    const receipts = JSON.stringify((await shared.api("/v1/purges")).json);
+    expect(receipts).toContain(`"wordpress:${HOST}/:network"`);
+    expect(receipts).not.toContain('"wordpress"');
   });
 
   test("an author's new name purges the sites with that author's posts", async () => {
+    await useToken();
     expect(await purgedBy("wp_update_user(['ID' => 2, 'display_name' => 'Robert'])")).toEqual([BOB]);
   });
 

@@ -6,13 +6,13 @@
 
 namespace Meridian;
 
-// The pages of every WordPress have this tag, besides those of their own site.
+// The pages of every WordPress have this tag, so the plugin never purges it. The tags of a site or network begin with it.
 const TAG = 'wordpress';
 // The nonces in a page may expire after twelve hours.
 const LIFETIME_SECONDS = 10 * HOUR_IN_SECONDS;
 
 if (!defined('MERIDIAN_API') || !defined('MERIDIAN_TOKEN')) return;
-if (!headers_sent()) header('Surrogate-Key: ' . implode(' ', [TAG, ...site_tags()]), false);
+if (!headers_sent()) header('Surrogate-Key: ' . implode(' ', [TAG, ...site_tags(), ...network_tags()]), false);
 
 function host_of(string $url): string {
     return strtolower((string) wp_parse_url($url, PHP_URL_HOST));
@@ -41,6 +41,13 @@ function site_tags(): array {
     static $tags = [];
     $homes = array_filter([get_option('home'), wp_load_alloptions()['home'] ?? '']);
     return $tags[get_current_blog_id()] ??= array_values(array_unique(array_map(fn($home) => tag_of($home), $homes)));
+}
+
+/** The tag of all pages of a network, on any host. No site's tag equals it, because folders are percent-encoded. */
+function network_tags(): array {
+    if (!is_multisite()) return [];
+    $network = get_network(get_main_network_id());
+    return [TAG . ':' . host_of("//$network->domain") . '/' . rawurlencode(trim($network->path, '/')) . ':network'];
 }
 
 /** Runs a callback as one site of a network, unless that site has been deleted. */
@@ -100,7 +107,7 @@ function deliver(array $scopes, string $wait): void {
     }
     $reason = is_wp_error($response) ? $response->get_error_message() : "$status " . wp_remote_retrieve_body($response);
     error_log("Meridian: the purge failed, and will be retried: $reason");
-    $retry = in_array(TAG, $scopes['tags']) ? 'meridian_purge_code' : 'meridian_purge_host';
+    $retry = array_intersect(network_tags(), $scopes['tags']) ? 'meridian_purge_code' : 'meridian_purge_host';
     wp_schedule_single_event(time() + MINUTE_IN_SECONDS, $retry);
 }
 
@@ -127,7 +134,15 @@ function purge_host(): void {
 /** All sites of a network run the same code. */
 function purge_code(): void {
     purge_host();
-    if (is_multisite()) purge(['tags' => [TAG]]);
+    purge(['tags' => network_tags()]);
+    if (is_multisite() && !get_site_option('meridian_has_purged')) purge_network_hosts();
+}
+
+/** Until this has succeeded once, cached pages may lack the network's tag. A purge has at most 5,000 scopes. */
+function purge_network_hosts(): void {
+    $tags = array_map(fn($site) => pages_tag("//$site->domain"), get_sites(['number' => 4000]));
+    $status = wp_remote_retrieve_response_code(send(['tags' => array_unique($tags)], 'accepted'));
+    if (in_array($status, [200, 202])) add_site_option('meridian_has_purged', 1);
 }
 
 function purge_media(int $id): void {
