@@ -6,7 +6,7 @@ import { normaliseUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
 import type { Scope } from "../purge/event.ts";
 import { hostOfPagesTag, probesOf } from "../purge/purge-target.ts";
-import { absoluteUrls, scopeKey } from "../purge/scope.ts";
+import { absoluteUrls } from "../purge/scope.ts";
 import { authorize, type TokenRecord } from "./access.ts";
 import { scopesOfLimits } from "./webhook.ts";
 
@@ -68,18 +68,20 @@ export const readableHosts = ({ hosts = [], prefixes = [] }: TokenLimits): reado
 export const hostAllowed = (hosts: readonly string[], host: string): boolean =>
   hosts.some((allowed) => allowed === host || (allowed.startsWith("*.") && host.endsWith(allowed.slice(1))));
 
+/** Whether `own` may purge all that the limits of `other` allow. */
+export const coversLimits = (own: TokenLimits, other: TokenLimits): boolean =>
+  !isLimited(own) || (isLimited(other) && scopesOfLimits(other).every((one) => mayPurge(own, one)));
+
 /**
  * The rights that `wanted` has and `own` lacks, in words; empty if there are none. A token may create, rotate and
- * revoke only those that may do no more than itself.
+ * revoke only those that may do no more than itself. The words never name the limits of `wanted`: they may be another
+ * client's hosts.
  */
 export function rightsBeyond(own: Rights, wanted: Rights): readonly string[] {
   const beyond: string[] = wanted.scopes
     .filter((scope) => authorize(own, scope === "webhook" ? [scope, "purge"] : [scope]).kind === "denied")
     .map((scope) => `the scope ${scope}`);
-  if (isLimited(own)) {
-    if (!isLimited(wanted)) beyond.push(`everything: the own token is limited to ${limitsOf(own)}`);
-    for (const scope of scopesOfLimits(wanted)) if (!mayPurge(own, scope)) beyond.push(scopeKey(scope));
-  }
+  if (!coversLimits(own, wanted)) beyond.push(`rights beyond its limits (${limitsOf(own)})`);
   return beyond;
 }
 

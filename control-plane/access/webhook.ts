@@ -16,7 +16,7 @@ interface Rights {
 export const isWebhook = ({ scopes }: Rights): boolean => scopes.includes("webhook");
 
 /** A token's limits as the scopes of a purge. */
-export const scopesOfLimits = ({ hosts = [], prefixes = [], tags = [] }: Rights): Scope[] => [
+export const scopesOfLimits = ({ hosts = [], prefixes = [], tags = [] }: Omit<Rights, "scopes">): Scope[] => [
   ...hosts.map((host) => ({ kind: "host", host }) as const),
   ...prefixes.map((prefix) => ({ kind: "prefix", prefix }) as const),
   ...tags.map((tag) => ({ kind: "tag", tag }) as const),

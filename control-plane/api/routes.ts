@@ -123,6 +123,7 @@ const oneRegion = {
 const draining = {
   method: "post",
   access: ["regions"],
+  isForAllHosts: true,
   problems: ["no-such-region", "hub-unreachable", "not-joined", "not-durable", "storage-failed"],
   ...oneRegion,
 } as const;

@@ -213,7 +213,13 @@ export const regionListSchema = z
     expiringWebhooks: z
       .array(z.strictObject({ name: z.string(), expiresAt: instant }))
       .optional()
-      .meta({ description: "Webhooks that expire within 30 days. Absent if there are none" }),
+      .meta({
+        description: "Webhooks that expire within 30 days, unless made for a day or less. Absent if there are none",
+      }),
+    expiringTokens: z
+      .array(z.strictObject({ name: z.string(), expiresAt: instant }))
+      .optional()
+      .meta({ description: "The same for other tokens that may purge" }),
   })
   .meta({ id: "RegionList", example: EXAMPLES.regionList });
 

@@ -5,7 +5,6 @@
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import {
-  type ExpiringWebhook,
   expiryTexts,
   findingsOf,
   type HealthFacts,
@@ -48,7 +47,8 @@ export interface AlertFacts {
   readonly regions: readonly Region[];
   readonly lostRegions: readonly LostRegion[];
   readonly cutLinks: readonly CutLink[];
-  readonly expiringWebhooks?: readonly ExpiringWebhook[] | undefined;
+  readonly expiringWebhooks?: HealthFacts["expiringWebhooks"];
+  readonly expiringTokens?: HealthFacts["expiringTokens"];
   readonly rates: Readonly<Partial<Record<RegionId, Rates>>>;
   /** Of the regions that answered. */
   readonly reports: readonly RegionReport[];
@@ -143,7 +143,7 @@ function alertOf(finding: HealthFinding, now: EpochMillis): Alert {
     case "expiring": {
       const { finding: what, remedy: action } = expiryTexts(finding);
       const detail = "After that, its calls purge nothing, and edited pages stay old.";
-      return { id: `webhook:${finding.name}`, severity: "warn", title: `The ${what}`, detail, action };
+      return { id: `${finding.noun}:${finding.name}`, severity: "warn", title: `The ${what}`, detail, action };
     }
     case "down": {
       const { origin, regions } = finding;

@@ -62,6 +62,7 @@ export interface PageState {
   readonly regions?: readonly Region[];
   readonly lostRegions: readonly LostRegion[];
   readonly expiringWebhooks?: RegionList["expiringWebhooks"];
+  readonly expiringTokens?: RegionList["expiringTokens"];
   readonly cutLinks: readonly CutLink[];
   readonly sample?: Sample | undefined;
   readonly purges?: readonly Purge[];
@@ -226,10 +227,31 @@ export function alertsIn(state: PageState): readonly AlertNow[] {
 
 function currentAlerts(state: PageState): readonly Alert[] {
   if (!state.regions) return [];
-  const { regions, lostRegions, cutLinks, expiringWebhooks, rates, purges = [], hubsDifferSince, sample } = state;
+  const {
+    regions,
+    lostRegions,
+    cutLinks,
+    expiringWebhooks,
+    expiringTokens,
+    rates,
+    purges = [],
+    hubsDifferSince,
+    sample,
+  } = state;
   const reports = sample?.regions.filter(({ reachable }) => reachable) ?? [];
   const series = sample?.total.series ?? [];
-  const facts = { regions, lostRegions, cutLinks, expiringWebhooks, rates, reports, purges, series, hubsDifferSince };
+  const facts = {
+    regions,
+    lostRegions,
+    cutLinks,
+    expiringWebhooks,
+    expiringTokens,
+    rates,
+    reports,
+    purges,
+    series,
+    hubsDifferSince,
+  };
   const { slowOrigins, heldOrigins } = sample ?? {};
   return alertsOf({ ...facts, slowOrigins, heldOrigins, fault: trafficIn(state)?.fault }, nowOf(state));
 }
@@ -252,7 +274,7 @@ export function nowOf(state: PageState): EpochMillis {
 }
 
 function refreshed(state: PageState, { list, sample, purges }: Extract<Action, { kind: "refreshed" }>): PageState {
-  const { regions, lostRegions = [], cutLinks = [], expiringWebhooks } = list;
+  const { regions, lostRegions = [], cutLinks = [], expiringWebhooks, expiringTokens } = list;
   const differ = regionsBehind(regions).length > 0;
   const recent = sample ? addSample(state.recent, sample) : [];
   const now = nowOf({ ...state, sample });
@@ -262,6 +284,7 @@ function refreshed(state: PageState, { list, sample, purges }: Extract<Action, {
     regions,
     lostRegions,
     expiringWebhooks,
+    expiringTokens,
     cutLinks,
     sample,
     purges,

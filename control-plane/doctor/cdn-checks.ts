@@ -4,7 +4,7 @@
 import { RELAY_ADVICE } from "../../config/runtime/purge-methods.ts";
 import { formatPlural } from "../../config/runtime/wording.ts";
 import type { DiagnosedNode, Diagnosis } from "../api/observe/diagnosis.ts";
-import { type ExpiringWebhook, expiryTexts } from "../api/observe/findings.ts";
+import { expiringIn, expiryTexts, type HealthFacts } from "../api/observe/findings.ts";
 import type { TopsAnswer } from "../api/observe/top.ts";
 import { type CommandFailure, describeFailure } from "../operations/failure.ts";
 import { type CheckResult, ok, problem, warning } from "./check-result.ts";
@@ -72,9 +72,11 @@ export function checkRefusedPurges({ refusedPurges = [] }: Pick<TopsAnswer, "ref
   return [warning("purges", detail, RELAY_ADVICE)];
 }
 
-/** A warning for each webhook that expires soon. */
-export const checkWebhooks = (expiring: readonly ExpiringWebhook[] = []): CheckResult[] =>
-  expiring.map(expiryTexts).map(({ finding, remedy }) => warning("purges", `the ${finding}`, remedy));
+/** A warning for each token that purges and expires soon. */
+export const checkExpiry = (facts: HealthFacts): CheckResult[] =>
+  expiringIn(facts)
+    .map(expiryTexts)
+    .map(({ finding, remedy }) => warning("purges", `the ${finding}`, remedy));
 
 const nameOf = ({ kind, region, index }: DiagnosedNode): string =>
   index === undefined ? `${kind} of ${region}` : `${kind} ${index} of ${region}`;

@@ -124,7 +124,7 @@ function describeProblem({ problem, tokenGiven }: Extract<CommandFailure, { kind
       return [
         summary,
         problem.code === "host-not-allowed"
-          ? "Use a token without this limit, or one for this host. Create one with: npx meridian token create --name NAME --scopes SCOPE,... --hosts HOST,..."
+          ? "Use a token whose limits cover this, or one without limits. Create one with: npx meridian token create --name NAME --scopes SCOPE,..."
           : problem.code === "rights-exceeded"
             ? "Nobody can give or change rights that they lack: use a token with them (--token)."
             : "Use a token with this scope. Create one with: npx meridian token create --name NAME --scopes SCOPE,...",

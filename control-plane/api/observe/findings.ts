@@ -14,7 +14,7 @@ type RegionList = z.output<typeof regionListSchema>;
 type Region = RegionList["regions"][number];
 type LostRegion = NonNullable<RegionList["lostRegions"]>[number];
 type CutLink = NonNullable<RegionList["cutLinks"]>[number];
-export type ExpiringWebhook = NonNullable<RegionList["expiringWebhooks"]>[number];
+type Expiry = NonNullable<RegionList["expiringTokens"]>[number];
 type RegionReport = z.output<typeof statsSchema>["regions"][number];
 
 /** What is known. An absent part has no findings. */
@@ -22,7 +22,8 @@ export interface HealthFacts {
   readonly regions?: readonly Region[];
   readonly lostRegions?: readonly LostRegion[] | undefined;
   readonly cutLinks?: readonly CutLink[] | undefined;
-  readonly expiringWebhooks?: readonly ExpiringWebhook[] | undefined;
+  readonly expiringWebhooks?: readonly Expiry[] | undefined;
+  readonly expiringTokens?: readonly Expiry[] | undefined;
   readonly reports?: readonly RegionReport[] | undefined;
   readonly slowOrigins?: readonly SlowOrigin[] | undefined;
   readonly heldOrigins?: readonly HeldOrigin[] | undefined;
@@ -38,21 +39,25 @@ interface FailingOrigin {
   readonly regions: readonly RegionId[];
 }
 
+/** A token that purges and will soon expire. */
+type ExpiringToken = { readonly kind: "expiring"; readonly noun: "webhook" | "token" } & Expiry;
+
 export type HealthFinding =
   | ({ readonly kind: "lost" } & LostRegion)
   | { readonly kind: "unreachable" | "joining"; readonly region: Region }
   | ({ readonly kind: "cut" } & CutLink)
-  | ({ readonly kind: "expiring" } & ExpiringWebhook)
+  | ExpiringToken
   | FailingOrigin
   | ({ readonly kind: "slow" } & SlowOrigin)
   | ({ readonly kind: "held" } & HeldOrigin);
 
-/** All that is wrong: with regions, with links and webhooks, then with origins. */
+/** All that is wrong: with regions, with links and tokens, then with origins. */
 export function findingsOf({
   regions = [],
   lostRegions = [],
   cutLinks = [],
-  expiringWebhooks = [],
+  expiringWebhooks,
+  expiringTokens,
   reports = [],
   slowOrigins = [],
   heldOrigins = [],
@@ -69,7 +74,7 @@ export function findingsOf({
     ...regions.flatMap(ofRegion),
     ...unlisted.map((lost) => ({ kind: "lost" as const, ...lost })),
     ...cutLinks.map((link) => ({ kind: "cut" as const, ...link })),
-    ...expiringWebhooks.map((webhook) => ({ kind: "expiring" as const, ...webhook })),
+    ...expiringIn({ expiringWebhooks, expiringTokens }),
     ...failingOrigins("down", reports),
     ...failingOrigins("errors", reports),
     ...slowOrigins.map((slow) => ({ kind: "slow" as const, ...slow })),
@@ -77,10 +82,18 @@ export function findingsOf({
   ];
 }
 
-/** The words for an expiring webhook, which `doctor` uses too. */
-export const expiryTexts = ({ name, expiresAt }: ExpiringWebhook): { finding: string; remedy: string } => ({
-  finding: `webhook ${name} expires on ${expiresAt.slice(0, 10)}`,
-  remedy: `Give its CMS a new address: npx meridian token rotate --overlap 24h --expires 366d ${name.startsWith("-") ? "-- " : ""}${name}`,
+/** The findings about tokens, which `doctor` reports too. */
+export const expiringIn = ({ expiringWebhooks = [], expiringTokens = [] }: HealthFacts): readonly ExpiringToken[] => [
+  ...expiringWebhooks.map((expiry) => ({ kind: "expiring", noun: "webhook", ...expiry }) as const),
+  ...expiringTokens.map((expiry) => ({ kind: "expiring", noun: "token", ...expiry }) as const),
+];
+
+const RENEWALS = { webhook: "Give its CMS a new address", token: "Give its program a new secret" } as const;
+
+/** The words for an expiring token. */
+export const expiryTexts = ({ noun, name, expiresAt }: ExpiringToken): { finding: string; remedy: string } => ({
+  finding: `${noun} ${name} expires on ${expiresAt.slice(0, 10)}`,
+  remedy: `${RENEWALS[noun]}: npx meridian token rotate --overlap 24h --expires 366d ${name.startsWith("-") ? "-- " : ""}${name}`,
 });
 
 /** The words for requests that are held back. `duration` words a time in milliseconds. */

@@ -4,16 +4,15 @@
 import type { Millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { regionsOf, shardCount, weightsOf } from "../../../config/schema/places.ts";
-import { isLimited } from "../../access/token-limits.ts";
 import type { DrainCommand, HubState, ShardsCommand } from "../../hub/commands.ts";
 import type { Requested } from "../../purge/event.ts";
+import { expiringFor } from "../access/expiring-tokens.worker.ts";
 import { requesterOf } from "../access/request-facts.worker.ts";
 import { readAs } from "../body.worker.ts";
 import { linksOf } from "../links.ts";
 import { ask, askAll, askHubs, type NodeAnswer, problemOf, reasonOf } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { presentConfig } from "../present-version.worker.ts";
-import { expiringWebhooks } from "../purges/webhooks.worker.ts";
 import { type Call, jsonResponse, type Mount, mount, noSuchRegion, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
 import { regionListSchema, regionSchema } from "../schemas.ts";
@@ -24,10 +23,10 @@ import { shardsBodySchema } from "./ring-schemas.ts";
 export function mountRegions(on: Mount): void {
   const { ports } = on;
   mount(on, ROUTES.regions, async ({ token }) => {
-    const webhooks = isLimited(token) ? undefined : expiringWebhooks(on);
+    const expiring = expiringFor(ports, token);
     // `watch` makes the hubs probe each other too, so that cut links show without traffic.
     const regions = viewAll(ports, await askAll<HubState>(ports, ports.hub, { path: "/state?watch" }));
-    const answer = { answeredBy: ports.ownRegion, regions, ...linksOf(regions), expiringWebhooks: await webhooks };
+    const answer = { answeredBy: ports.ownRegion, regions, ...linksOf(regions), ...(await expiring) };
     return jsonResponse(regionListSchema, answer);
   });
   mount(on, ROUTES.region, async ({ context }) => {
@@ -63,8 +62,7 @@ function drain(ports: ControlPorts, call: Call<unknown>, drained: boolean): Prom
     const command: DrainCommand = { v: 1, region, drained, ...requester };
     return { path: "/drain", command };
   };
-  const namesRoutes = drained && !isLimited(call.token);
-  return decide(ports, call, about, namesRoutes ? (all) => withoutRegions(ports, all) : undefined);
+  return decide(ports, call, about, drained ? (all) => withoutRegions(ports, all) : undefined);
 }
 
 /** The routes that a drain has left without a region. An unknown configuration costs only this warning. */

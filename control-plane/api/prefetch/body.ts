@@ -116,7 +116,9 @@ export function whyNotServed(config: Config, url: string, mode: "local" | "produ
   if (!servesAll) return `no route has the host ${host}`;
   // Without aliases the run's ports are unknown, so any host may belong to it.
   if (mode === "production" || sites.length === 0 || sites.some((site) => portOf(site) === port)) return undefined;
-  return `${host} is not a host of this run, which is ${sites.at(-1)}: add it to a route's hosts or to the aliases`;
+  // Any other alias may be another client's host.
+  const own = sites.findLast((site) => /^(?:127\.0\.0\.1|localhost):/.test(site));
+  return `${host} is not a host of this run${own === undefined ? "" : `, which is ${own}`}: add it to a route's hosts or to the aliases`;
 }
 
 /** A host of the configuration: exact without port, or `*.example.com` for its subdomains. */

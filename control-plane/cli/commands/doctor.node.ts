@@ -10,7 +10,7 @@ import { regionsOf } from "../../../config/schema/places.ts";
 import type { Diagnosis } from "../../api/observe/diagnosis.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { checkConfiguration } from "../../deploy/checks/configuration-checks.ts";
-import { checkCdn, checkOwnCode, checkReach, checkRefusedPurges, checkWebhooks } from "../../doctor/cdn-checks.ts";
+import { checkCdn, checkExpiry, checkOwnCode, checkReach, checkRefusedPurges } from "../../doctor/cdn-checks.ts";
 import type { CheckResult } from "../../doctor/check-result.ts";
 import { checkDetours, checkSharedPages } from "../../doctor/help-checks.ts";
 import { checkMachine } from "../../doctor/machine-checks.ts";
@@ -113,8 +113,8 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const counted = answer.kind === "answer" ? await client.ask(ROUTES.top, {}) : undefined;
   const tops = counted?.kind === "answer" ? counted.value : undefined;
   const regions = answer.kind === "answer" ? await client.ask(ROUTES.regions, {}) : undefined;
-  const webhooks = checkWebhooks(regions?.kind === "answer" ? regions.value.expiringWebhooks : []);
-  const purges = [...(tops === undefined ? [] : checkRefusedPurges(tops)), ...webhooks];
+  const expiring = regions?.kind === "answer" ? checkExpiry(regions.value) : [];
+  const purges = [...(tops === undefined ? [] : checkRefusedPurges(tops)), ...expiring];
   begin("the site with and without Meridian");
   const ownRun = run?.control === client.api ? run : undefined;
   const sources = {

@@ -82,9 +82,7 @@ export function statusText(status: Status, now: number, terminal: Terminal): str
     rows,
     terminal,
   );
-  const site = traffic
-    ? totalText(traffic.total)
-    : `No statistics: ${describeFailure(stats as CommandFailure).join(" ")}`;
+  const site = traffic ? totalText(traffic.total) : noStatisticsText(stats as CommandFailure);
   const lines = [site, "", table, ""];
   for (const region of regions.regions) if (region.reason !== undefined) lines.push(`${region.id}: ${region.reason}`);
   for (const region of regions.regions) if (region.ring?.next ?? region.ring?.before) lines.push(ringText(region));
@@ -171,6 +169,15 @@ function localLines(local: readonly RegionStatus[], { colours }: Terminal): read
     );
     return [...process, ...links];
   });
+}
+
+/** A limited token is refused by design, so its holder gets no advice to replace it. */
+function noStatisticsText(failure: CommandFailure): string {
+  const isLimited = failure.kind === "problem" && failure.problem.code === "host-not-allowed";
+  if (isLimited)
+    return "No statistics: they cover all hosts, and this token is limited. For its own URLs, run: npx meridian top";
+  const sentences = describeFailure(failure).map((line, index) => (index === 0 ? line.replace(/\.?$/, ".") : line));
+  return `No statistics: ${sentences.join(" ")}`;
 }
 
 function totalText(total: z.output<typeof statsSchema>["total"]): string {

@@ -28,11 +28,11 @@ const TABLE: Readonly<Record<string, Row>> = {
   "POST /v1/tokens": [403, { body: { name: "more", scopes: ["read"] } }],
   "POST /v1/tokens/{name}/rotate": [403, { path: "/v1/tokens/bank/rotate" }],
   "POST /v1/tokens/{name}/revoke": [403, { path: "/v1/tokens/bank/revoke" }],
-  "GET /v1/regions": ["common"],
+  "GET /v1/regions": ["filtered"],
   "GET /v1/regions/{id}": ["common"],
-  "POST /v1/regions/{id}/drain": ["common"],
-  "POST /v1/regions/{id}/undrain": ["common"],
-  "POST /v1/regions/{id}/shards": ["common", { body: { shards: 2 } }],
+  "POST /v1/regions/{id}/drain": [403],
+  "POST /v1/regions/{id}/undrain": [403],
+  "POST /v1/regions/{id}/shards": [403, { body: { shards: 2 } }],
   "GET /v1/config": [403],
   "GET /v1/config/versions/{id}": [403, { path: "/v1/config/versions/0" }],
   "POST /v1/config/versions": [403],
@@ -87,7 +87,9 @@ async function shared(limits: object): Promise<Deployment> {
     ],
   });
   await world.purge({ urls: [BANK] }, "admin");
-  await call(world, "admin", "POST /v1/tokens", { body: { name: "bank", scopes: ["read"], hosts: ["bank.example"] } });
+  await call(world, "admin", "POST /v1/tokens", {
+    body: { name: "bank", scopes: ["purge"], hosts: ["bank.example"], expiresInSeconds: 864_000 },
+  });
   const latest = { at: world.time, status: 200, content: "page" } as const;
   const own = { requests: 11, causes: { new: 1 }, before: 0, latest };
   const failing = { ...own, requests: 50, failedInRow: 50, latest: { ...latest, status: 502 } };
@@ -116,7 +118,7 @@ describe.each([HOST, FOLDER, { tags: ["shop-*"] }])("a token limited to %j", (li
     for (const [route, [gets, sent]] of Object.entries(TABLE)) {
       const answer = await call(world, "shop", route, sent);
       expect.soft(answer.status, route).toBe(typeof gets === "number" ? gets : 200);
-      if (typeof gets === "string") expect.soft(await answer.text(), route).not.toMatch(/bank/);
+      expect.soft(await answer.text(), route).not.toMatch(/bank/);
       if (gets !== "filtered" && gets !== 404) continue;
       const owners = await call(world, "admin", route, sent);
       expect.soft(owners.status, route).toBe(200);
@@ -155,12 +157,4 @@ test("a limited token's pages of receipts are not filled by other sites' purges"
   const first = await page("");
   expect(first).toMatchObject({ purges: [{ id: "weur.abcd12.4" }] });
   expect(await page(`&cursor=${first.cursor}`)).toEqual({ purges: [expect.objectContaining({ id: "weur.abcd12.2" })] });
-});
-
-test("a drain names the routes without a region only to a token without limits", async () => {
-  const world = await shared(HOST);
-  world.hub("weur").drained = ["enam", "apac"];
-  const drain = async (as: "shop" | "admin") => (await call(world, as, "POST /v1/regions/weur/drain")).json();
-  expect(await drain("admin")).toHaveProperty("unservedRoutes");
-  expect(await drain("shop")).not.toHaveProperty("unservedRoutes");
 });

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { addMillis, millis } from "../../../config/runtime/units.ts";
 import { API_REQUEST_BURST } from "../../../control-plane/api/access/admission.worker.ts";
 import { findingsOf } from "../../../control-plane/api/observe/findings.ts";
-import { checkWebhooks } from "../../../control-plane/doctor/cdn-checks.ts";
+import { checkExpiry } from "../../../control-plane/doctor/cdn-checks.ts";
 import { Deployment, TOKENS } from "./deployment.ts";
 
 const DAY_SECONDS = 86_400;
@@ -101,5 +101,36 @@ test("its expiry is a finding for the last 30 days", async () => {
   world.time = addMillis(world.time, millis(2 * DAY_SECONDS * 1000));
   const later = await regions();
   expect(findingsOf(later)).toMatchObject([{ kind: "expiring", name: "cms" }]);
-  expect(checkWebhooks(later.expiringWebhooks)).toMatchObject([{ severity: "warning" }]);
+  expect(checkExpiry(later)).toMatchObject([{ severity: "warning" }]);
+});
+
+const inDays = (world: Deployment, days: number): string =>
+  new Date(world.time + days * DAY_SECONDS * 1000).toISOString();
+
+test.each([
+  [["purge"], 10, 0, "token cms"],
+  [["admin"], 10, 0, "token cms"],
+  [["purge"], 2, 0, "token cms"],
+  [["webhook"], 10, 0, "webhook cms"],
+  [["read", "prefetch"], 10, 0, undefined],
+  [["purge"], 31, 0, undefined],
+  [["purge"], 1, 0, undefined],
+  [["webhook"], 0.25, 0, undefined],
+  [["purge"], 10, 9.75, undefined],
+])("a token for %j that ends in %d days and begins in %d warns of: %s", async (scopes, ends, begins, named) => {
+  const world = await Deployment.start();
+  const times = { validFrom: inDays(world, begins), expiresInSeconds: ends * DAY_SECONDS };
+  expect((await post(world, "/v1/tokens", { ...CMS, scopes, ...times })).status).toBe(201);
+  const list = await (await world.request("/v1/regions", { as: "read" })).json();
+  const expected = named === undefined ? [] : [`the ${named} expires on ${inDays(world, ends).slice(0, 10)}`];
+  expect(checkExpiry(list).map(({ detail }) => detail)).toEqual(expected);
+  expect(findingsOf(list)).toHaveLength(expected.length);
+});
+
+test("a client's token is warned of its own expiry, also in its last hour, and of no wider token's", async () => {
+  const { world, secret } = await withWebhook({ scopes: ["purge", "read"], expiresInSeconds: 10 * DAY_SECONDS });
+  await post(world, "/v1/tokens", { name: "agency", scopes: ["purge"], expiresInSeconds: 10 * DAY_SECONDS });
+  world.time = addMillis(world.time, millis((10 * DAY_SECONDS - 3_600) * 1000));
+  const list = await (await world.request("/v1/regions", { bearer: secret })).json();
+  expect(findingsOf(list)).toMatchObject([{ kind: "expiring", name: "cms" }]);
 });

@@ -205,7 +205,7 @@ describe("meridian status", () => {
       },
       onOut: () => ++screens === 2 && interrupt(),
     });
-    expect(run.out.match(/No statistics/g)).toHaveLength(2);
+    expect(run.out.match(/No statistics: they cover all hosts/g)).toHaveLength(2);
     expect(api.asked.filter(({ url }) => url === "/v1/stats")).toHaveLength(1);
   });
 

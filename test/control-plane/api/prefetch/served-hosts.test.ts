@@ -47,6 +47,11 @@ test("a deployment whose routes all name hosts serves no other", () => {
   expect(whyNotServed(config, "https://shop.example/", "production")).toBeUndefined();
 });
 
+test("a local run's refusal names no configured host, which may be another client's", () => {
+  const config = { ...configOf(), aliases: { "localhost:8787": "127.0.0.1:8787", "bank.example": "www.bank.example" } };
+  expect(whyNotServed(config, "http://other.example:81/", "local")).toContain("which is 127.0.0.1:8787:");
+});
+
 test("a prefetch reports each URL that no client can request, and warms nothing", () => {
   const urls = ["http://127.0.0.1:8787/a", "http://other.example/b", "http://third.example/c"];
   const body = readPrefetchBody(JSON.stringify({ urls }), configOf(), "local");
