@@ -219,6 +219,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     // A purge that follows another one sooner is not counted.
     await sleep(COUNT_ENTRIES_MILLIS);
     await page.getByRole("link", { name: "Purges" }).click();
+    await page.locator(".purge textarea").waitFor();
     expect(await page.locator(".summary, .verdict").count()).toBe(0);
     await page.locator(".purge textarea").fill("https://wrong.example/products/1");
     await page.getByRole("button", { name: "Purge 1 URL" }).click();
