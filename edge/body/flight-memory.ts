@@ -10,7 +10,7 @@ import { EDGE_LIMITS } from "../limits.ts";
 /** Chunk size for reading another node's body while memory is short: the runtime's default. */
 export const LEAST_READ_BYTES = 4 * KiB;
 /** What one body may hold of the free memory once all flights together exceed their share. */
-const BODY_PART_OF_FREE = 1 / 16;
+export const BODY_PART_OF_FREE = 1 / 16;
 
 /** Counts memory that a flight has taken, or has returned if negative. */
 export type Hold = (byteLength: number) => void;

@@ -29,7 +29,7 @@ import { bornAtOfAnswer } from "../upstream/origin-answer.ts";
 import { IMAGE_FILL } from "./image-request.ts";
 import { IMAGE_LIMITS } from "./limits.ts";
 import { varyByAccept } from "./stand-in.ts";
-import type { Transformer, Untransformed } from "./transformer.ts";
+import type { Transform, Transformer, Untransformed } from "./transformer.ts";
 
 /** What a shard provides. */
 export interface RenditionPorts {
@@ -47,12 +47,18 @@ type Objection = "status" | "private" | "no-transform" | "type" | "too-large" | 
 const NOTE_STATUS = 307;
 
 /** A rendition, a 304 if the stored one is current, a note, or the origin's error. */
-export async function renditionFor(
+export function renditionFor(ports: RenditionPorts, request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
+  return ports.transformer.run((transform) => attemptRendition(ports, request, route, transform));
+}
+
+/** Undefined if there is no memory for the original yet. */
+async function attemptRendition(
   ports: RenditionPorts,
   request: UpstreamRequest,
   route: Route,
-): Promise<UpstreamResult> {
-  const { config, tally, now, transformer } = ports;
+  transform: Transform,
+): Promise<UpstreamResult | undefined> {
+  const { config, tally, now } = ports;
   const original = await confirmedOriginal(ports, request);
   if (original.kind === "failure") return original;
   const answer = (status: number, fields: Fields, body: Body, own?: Partial<ResponseFacts>): UpstreamAnswer => {
@@ -80,7 +86,12 @@ export async function renditionFor(
     return answer(304, fields, NO_BODY);
   }
   const job = { body: original.body, type: typeOf(original.fields), rendition, rank: rankOf(request) };
-  const result = await transformer.transform({ ...job, perDay: route.images?.perDay ?? 0 });
+  const result = await transform({
+    ...job,
+    perDay: route.images?.perDay ?? 0,
+    leaveUnread: () => leaveUnread(original),
+  });
+  if (result === undefined) return undefined;
   if (typeof result === "string") return note(result);
   tally.count("meridian_images_total", { image: result.outcome });
   fields.set(IMAGE_FIELD, result.outcome);

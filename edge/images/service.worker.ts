@@ -16,7 +16,14 @@ export const imageService =
     try {
       const binding = boundAs(env, IMAGES_BINDING) as ImagesBinding | undefined;
       if (binding === undefined) throw new Error(`add images.binding = "${IMAGES_BINDING}" to the wrangler file`);
-      const source = binding.input(new Response(bytes).body as ReadableStream<Uint8Array>);
+      // One chunk: the binding would copy a response's body whole, in pieces of 4 KiB.
+      const body = new ReadableStream<Uint8Array>({
+        start(controller) {
+          controller.enqueue(bytes);
+          controller.close();
+        },
+      });
+      const source = binding.input(body);
       const sized = width ? source.transform({ width: Number(width), fit: "scale-down" }) : source;
       const wanted = (format ? `image/${format}` : type) as ImageOutputOptions["format"];
       result = await sized.output({ format: wanted, quality: Number(quality) });

@@ -1,21 +1,27 @@
-// Runs a shard's transformations, a few at a time and a limited number in a day. A list of widths does not bound the
-// bill, because `?x=1` and `?x=2` are two originals. The count is on disk, because an idle shard loses its memory.
-// It is raised before the service is called, and lowered only if the service refuses: a broken image must not spend the day.
+// Runs a shard's transformations, a few at a time, within the day's limit (billed-sizes.ts) and the isolate's memory.
+// Invariant: a job keeps its original only while it has memory for it, also in the queue. Without memory it drops the
+// original, waits, and requests it again. All shards of an isolate check the same count, so their number does not matter.
 
+import { shortHash } from "../../config/runtime/hash.ts";
 import { IMAGES_BINDING } from "../../config/runtime/images-binding.ts";
 import type { After } from "../../config/runtime/timers.ts";
-import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
+import { type EpochMillis, KiB, type Millis, millis } from "../../config/runtime/units.ts";
 import type { Connections } from "../../origin/admission/connections.ts";
 import { lengthOf } from "../body/body-parts.ts";
-import type { Hold } from "../body/flight-memory.ts";
+import { BODY_PART_OF_FREE, type FlightMemory, type Hold } from "../body/flight-memory.ts";
 import { waitFor } from "../body/in-flight.ts";
 import { type Body, discard } from "../body/source.ts";
 import { type Gathered, gathered } from "../body/whole-body.ts";
 import { EDGE_LIMITS } from "../limits.ts";
+import { BilledSizes, type Disk } from "./billed-sizes.ts";
 import { IMAGE_LIMITS } from "./limits.ts";
 
-const DAY_MILLIS = 86_400_000;
-const COUNT_KEY = "transformations";
+/** A job holds its original, and a result of about that size at most. */
+const COPIES = 2;
+/** An original of unknown length is read this far before it needs the memory for the largest. */
+const USUAL_BYTES = 512 * KiB;
+/** A shard's first waiting job checks the memory at this interval, because objects cannot wake each other. */
+const POLL_MILLIS = 50;
 
 /** An encoded image with its media type. */
 export interface Picture {
@@ -28,8 +34,11 @@ export type ImageService = (original: Picture, rendition: string) => Promise<Pic
 
 interface TransformerPorts {
   readonly service: ImageService;
-  readonly disk: { get(key: string): unknown; put(key: string, value: unknown): void };
+  readonly digest: (bytes: Uint8Array) => string;
+  readonly disk: Disk;
   readonly connections: Connections | undefined;
+  /** The isolate's count, to which `hold` adds. */
+  readonly memory: Pick<FlightMemory, "held" | "free">;
   readonly hold: Hold;
   readonly now: () => EpochMillis;
   readonly after: After;
@@ -37,6 +46,8 @@ interface TransformerPorts {
 
 interface Job {
   readonly body: Body;
+  /** Called instead of reading the body. */
+  readonly leaveUnread: () => void;
   readonly type: string;
   readonly rendition: string;
   readonly perDay: number;
@@ -49,70 +60,127 @@ export type Untransformed = "too-large" | "per-day" | "failed" | "slow";
 /** `not-smaller` has the original's bytes. They are stored as the rendition, so that it is not paid for again. */
 type Result = (Picture & { readonly outcome: "made" | "not-smaller" }) | Untransformed;
 
+/** Reads or discards the job's body. Undefined if memory is short. Rejects only if the disk fails. */
+export type Transform = (job: Job) => Promise<Result | undefined>;
+
+/** One request's time and memory, through all its attempts. The sizes are those of originals. */
+interface Claim {
+  readonly left: () => Millis;
+  reserved: number;
+  wanted: number;
+}
+
+/** A call with so little time would probably be paid for in vain. */
+const isLate = ({ left }: Claim): boolean => left() < IMAGE_LIMITS.patienceMillis;
+
 /** One for each shard, shared by all routes and versions of the configuration. */
 export class Transformer {
   readonly #ports: TransformerPorts;
-  /** Each belongs to a flight, so the limit on flights bounds them. */
-  readonly #waiting: (() => void)[] = [];
+  readonly #billed: BilledSizes;
+  /** Each job in these two queues belongs to a flight, so the limit on flights bounds them. */
+  readonly #waitingForTurn: (() => void)[] = [];
+  #lastWaitForMemory: Promise<void> = Promise.resolve();
   #jobs = 0;
 
   constructor(ports: TransformerPorts) {
     this.#ports = ports;
+    this.#billed = new BilledSizes(ports.disk, ports.now);
   }
 
-  /** Reads or discards the job's body. Rejects only if the disk fails. */
-  async transform(job: Job): Promise<Result> {
-    const { hold, now } = this.#ports;
-    const until = now() + IMAGE_LIMITS.transformMillis;
-    const heldInQueue = job.body.kind === "bytes" ? job.body.bytes.byteLength : 0;
-    hold(heldInQueue);
-    if (++this.#jobs > IMAGE_LIMITS.atOnce) await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    // The original, and a result of about its size at most.
-    const held = 2 * (lengthOf(job.body) ?? EDGE_LIMITS.entryBytes);
-    hold(held - heldInQueue);
+  /** `attempt` requests an original. If `transform` returns undefined, so must it, and it runs again when there is memory. */
+  async run<Answer>(attempt: (transform: Transform) => Promise<Answer | undefined>): Promise<Answer> {
+    const { now } = this.#ports;
+    let until: number | undefined;
+    const left = (): Millis => {
+      until ??= now() + IMAGE_LIMITS.transformMillis;
+      return millis(Math.max(0, until - now()));
+    };
+    const claim: Claim = { left, reserved: 0, wanted: 0 };
     try {
-      return await this.#inTurn(job, () => millis(Math.max(0, until - now())));
+      // A repeat needs a larger original than the last. A late job ends as `slow`.
+      while (true) {
+        const answer = await attempt((job) => this.#transform(job, claim));
+        if (answer !== undefined) return answer;
+        this.#reserve(claim, 0);
+        this.#lastWaitForMemory = this.#lastWaitForMemory.then(() => this.#waitForMemory(claim));
+        await this.#lastWaitForMemory;
+      }
     } finally {
-      hold(-held);
+      this.#reserve(claim, 0);
+    }
+  }
+
+  async #waitForMemory(claim: Claim): Promise<void> {
+    while (!isLate(claim) && !this.#reserve(claim, claim.wanted))
+      await new Promise<void>((resolve) => this.#ports.after(millis(POLL_MILLIS), resolve));
+  }
+
+  /** Bytes that jobs may fill, together with all other flights. The other half is left for other requests. */
+  get #maxHeld(): number {
+    const { held, free } = this.#ports.memory;
+    return (held + free) / 2;
+  }
+
+  /** Changes a claim's memory to that for an original of `length` bytes, if there is enough. */
+  #reserve(claim: Claim, length: number): boolean {
+    const { memory, hold } = this.#ports;
+    const more = COPIES * (length - claim.reserved);
+    // Small pictures must not wait for long downloads. They may take as much as any other body (flight-memory.ts).
+    const room = Math.max(0, this.#maxHeld - memory.held, memory.free * BODY_PART_OF_FREE);
+    claim.wanted = Math.max(claim.wanted, length);
+    if (more > room) return false;
+    claim.reserved = length;
+    if (more !== 0) hold(more);
+    return true;
+  }
+
+  async #transform(job: Job, claim: Claim): Promise<Result | undefined> {
+    const bytes = await this.#read(job, claim);
+    if (bytes === undefined || typeof bytes === "string") return bytes;
+    this.#reserve(claim, bytes.byteLength);
+    if (++this.#jobs > IMAGE_LIMITS.atOnce) await new Promise<void>((resolve) => this.#waitingForTurn.push(resolve));
+    try {
+      const connection = await this.#ports.connections?.take({ to: IMAGES_BINDING, rank: job.rank, signal: undefined });
+      if (connection !== undefined && connection.kind !== "admitted") return "slow";
+      return await this.#call({ type: job.type, bytes }, job, claim).finally(connection?.leave);
+    } finally {
       this.#jobs -= 1;
-      this.#waiting.shift()?.();
+      this.#waitingForTurn.shift()?.();
     }
   }
 
-  async #inTurn(job: Job, left: () => Millis): Promise<Result> {
-    const { connections, after } = this.#ports;
-    const { body, type, rank } = job;
-    const whole: Gathered = body.kind === "stream" ? await gathered(body, EDGE_LIMITS.entryBytes, left(), after) : body;
-    if (whole.kind !== "bytes") {
-      discard(whole);
-      return whole.stoppedBy === "size" ? "too-large" : whole.stoppedBy === "time" ? "slow" : "failed";
+  /** The whole original, in reserved memory. It is read before the job's turn, so that its fetch does not stall. */
+  async #read(job: Job, claim: Claim): Promise<Uint8Array | Untransformed | undefined> {
+    // A small `memoryMiB` lowers the limit. The original's own flight needs memory too.
+    const maxBytes = Math.min(EDGE_LIMITS.entryBytes, Math.floor(this.#maxHeld / (COPIES + 1)));
+    const length = lengthOf(job.body);
+    let body: Gathered = job.body;
+    const drop = (reason?: Untransformed): Untransformed | undefined => {
+      if (body === job.body) job.leaveUnread();
+      else discard(body);
+      return reason;
+    };
+    if ((length ?? 0) > maxBytes) return drop("too-large");
+    if (isLate(claim)) return drop("slow");
+    for (const limit of length === undefined ? [Math.max(USUAL_BYTES, claim.reserved), maxBytes] : [length]) {
+      if (!this.#reserve(claim, limit)) return drop();
+      if (body.kind === "stream") body = await gathered(body, limit, claim.left(), this.#ports.after);
+      if (body.kind === "bytes") return body.bytes;
+      if (body.stoppedBy !== "size") return drop(body.stoppedBy === "time" ? "slow" : "failed");
     }
-    const connection = await connections?.take({ to: IMAGES_BINDING, rank, signal: undefined });
-    if (connection !== undefined && connection.kind !== "admitted") return "slow";
-    return this.#call({ type, bytes: whole.bytes }, job, left()).finally(connection?.leave);
+    return drop(length === undefined ? "too-large" : "failed");
   }
 
-  async #call(original: Picture, { rendition, perDay }: Job, left: Millis): Promise<Result> {
-    const { service, disk, after } = this.#ports;
-    // A call with so little time would probably be paid for in vain.
-    if (left < IMAGE_LIMITS.patienceMillis) return "slow";
-    const { day, count } = this.#today();
-    if (count >= perDay) return "per-day";
-    disk.put(COUNT_KEY, { day, count: count + 1 });
-    const made = await waitFor(service(original, rendition), left, after);
+  async #call(original: Picture, { rendition, perDay }: Job, claim: Claim): Promise<Result> {
+    const { service, digest, after } = this.#ports;
+    if (isLate(claim)) return "slow";
+    const settle = this.#billed.charge(shortHash(`${digest(original.bytes)} ${original.type} ${rendition}`), perDay);
+    if (settle === undefined) return "per-day";
+    const made = await waitFor(service(original, rendition), claim.left(), after);
     if (made === undefined) return "slow";
-    if (made === "refused") {
-      const later = this.#today();
-      if (later.day === day) disk.put(COUNT_KEY, { day, count: later.count - 1 });
-    }
+    settle(made === "refused" ? "refused" : "made");
     if (typeof made === "string") return "failed";
     const isSmaller = made.bytes.byteLength < original.bytes.byteLength;
     return isSmaller ? { ...made, outcome: "made" } : { ...original, outcome: "not-smaller" };
-  }
-
-  #today(): { readonly day: number; readonly count: number } {
-    const day = Math.floor(this.#ports.now() / DAY_MILLIS);
-    const stored = this.#ports.disk.get(COUNT_KEY) as { day: number; count: number } | undefined;
-    return stored?.day === day ? stored : { day, count: 0 };
   }
 }

@@ -212,7 +212,7 @@ describe("the original stands in", () => {
   });
 
   test("beyond the day's limit, also after a restart", async () => {
-    const site = await siteWith({ route: { images: { perDay: 2 } } });
+    const site = await siteWith({ route: { images: { perDay: 2 } }, pageAt: (_, { url }) => ({ body: url }) });
     await site.until(Promise.all([1, 2, 3, 4].map((at) => site.load(`${SIZE}&x=${at}`))));
     await site.pass(600_000);
     expect([(await site.get(SIZE)).reason, site.service.calls]).toEqual(["per-day", 2]);

@@ -208,6 +208,11 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
   Images: [
     ["Original", size(EDGE_LIMITS.entryBytes), "Visitors get the original."],
     ["Transformations under way in a shard", count(IMAGE_LIMITS.atOnce), "Further ones wait."],
+    [
+      "Memory for transformations",
+      "half of the isolate's memory for bodies",
+      "Further ones wait. A small `memoryMiB` also lowers the largest original.",
+    ],
     ["Wait for a new size", duration(IMAGE_LIMITS.patienceMillis), "Visitors get the original until it is ready."],
     ["Transformation, with its wait", duration(IMAGE_LIMITS.transformMillis), "It is given up."],
   ],

@@ -1,0 +1,69 @@
+// Counts the transformations that Cloudflare bills, against a shard's daily limit. A list of widths does not bound the
+// bill, because an origin may have any number of pictures. The same bytes in the same size are billed once in a calendar
+// month (Cloudflare's changelog, 2026-07-01), so a repeat is not counted. All is on disk: an idle shard loses its memory.
+// The count is raised before the service is called, so concurrent calls and restarts cannot exceed the limit.
+
+import { hash32 } from "../../config/runtime/hash.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
+
+const DAY_MILLIS = 86_400_000;
+const COUNT_KEY = "transformations";
+/** Sizes are recorded in this many rows, which each month reuses. */
+const ROWS = 4_096;
+/** A full row drops its oldest size, which then counts again. All rows hold eight times a month's default limit. */
+const MAX_SIZES_IN_ROW = 64;
+
+/** A shard's durable keys and values. */
+export interface Disk {
+  get(key: string): unknown;
+  put(key: string, value: unknown): void;
+}
+
+/** Ends a call that was allowed. One that is given up instead stays counted. */
+type Settle = (outcome: "made" | "refused") => void;
+
+const rowKeyOf = (size: string): string => `billed-sizes:${hash32(size) % ROWS}`;
+
+/** What one shard has spent. */
+export class BilledSizes {
+  readonly #disk: Disk;
+  readonly #now: () => EpochMillis;
+
+  constructor(disk: Disk, now: () => EpochMillis) {
+    this.#disk = disk;
+    this.#now = now;
+  }
+
+  /** Allows a call for `size`, a digest of the bytes and parameters. Undefined if it would exceed `perDay`. */
+  charge(size: string, perDay: number): Settle | undefined {
+    if (perDay === 0) return undefined;
+    const month = new Date(this.#now()).toISOString().slice(0, "2026-07".length);
+    if (this.#rowOf(size, month).includes(size)) return () => undefined;
+    const { day, count } = this.#today();
+    if (count >= perDay) return undefined;
+    this.#disk.put(COUNT_KEY, { day, count: count + 1 });
+    return (outcome) => {
+      const row = this.#rowOf(size, month);
+      // A concurrent call may have paid for the same size.
+      const isFree = outcome === "refused" || row.includes(size);
+      if (isFree) this.#refund(day);
+      else this.#disk.put(rowKeyOf(size), { month, sizes: [...row, size].slice(-MAX_SIZES_IN_ROW) });
+    };
+  }
+
+  #refund(chargedDay: number): void {
+    const { day, count } = this.#today();
+    if (day === chargedDay) this.#disk.put(COUNT_KEY, { day, count: count - 1 });
+  }
+
+  #rowOf(size: string, month: string): readonly string[] {
+    const stored = this.#disk.get(rowKeyOf(size)) as { month: string; sizes: string[] } | undefined;
+    return stored?.month === month ? stored.sizes : [];
+  }
+
+  #today(): { readonly day: number; readonly count: number } {
+    const day = Math.floor(this.#now() / DAY_MILLIS);
+    const stored = this.#disk.get(COUNT_KEY) as { day: number; count: number } | undefined;
+    return stored?.day === day ? stored : { day, count: 0 };
+  }
+}
