@@ -6,9 +6,12 @@ import type { CauseTexts } from "./causes.ts";
 
 /** The reasons by their names. */
 export const IMAGE_REASONS = {
-  "not-asked": { text: "the URL has no width, and Accept asks for no other format" },
+  "not-asked": { text: "the URL has no width, and the file is no JPEG or Accept asks for no other format" },
   credentials: { text: "the request has credentials, for which the origin may send another image" },
-  cors: { text: "the request has Origin, so it needs the origin's CORS headers", advice: "Set actions.cors." },
+  cors: {
+    text: "the request comes from another site, so it needs the origin's CORS headers",
+    advice: "Set actions.cors.",
+  },
   status: { text: "the origin does not answer an anonymous request with a 200" },
   private: {
     text: "the original is not cached for all visitors",

@@ -1,18 +1,20 @@
 // Decides at the edge which rendition of an image a visitor asks for. The route's guards have run before.
 // A rendition is requested like a fill, so nothing of its visitor shapes it, and that request never goes from an edge to
-// the origin. If it brings no rendition, the visitor's whole request for the original follows (stand-in.ts).
+// the origin. If it brings no rendition, the visitor's whole request for the original follows
+// (scout.ts, stand-in.ts).
 
 import type { ImageReason } from "../../config/runtime/image-reasons.ts";
 import { hasOwnCredential } from "../http/credentials.ts";
 import { membersOf } from "../http/list.ts";
 import { ownNames } from "../http/vary.ts";
-import type { AdmittedRequest } from "../request/admit.ts";
-import { IMAGE_FIELD, isImage, widthIn, withoutSize } from "../request/image-url.ts";
+import type { AdmittedRequest, ImageChoice } from "../request/admit.ts";
+import { IMAGE_FIELD, isImage, JPEG, typeByName, widthIn, withoutSize } from "../request/image-url.ts";
 import { withoutCredentials } from "../request/keyed-fields.ts";
+import { equalsFill } from "../sharing/suitability.ts";
 import { isCookie } from "../sharing/traits.ts";
-import { visitorOf } from "../sharing/visitor.ts";
+import { type VisitorFacts, visitorOf } from "../sharing/visitor.ts";
 
-/** No scout precedes this fill. So it stores only a 200, and not the refusal of an origin that demands a `Referer`. */
+/** A fill that stores only a 200, and not the refusal of an origin that demands a `Referer`. */
 export const IMAGE_FILL = { cookies: [], like: { status: 200, allowsOrigins: false, vary: [] } } as const;
 
 /**
@@ -20,6 +22,8 @@ export const IMAGE_FILL = { cookies: [], like: { status: 200, allowsOrigins: fal
  * the original, which the client may have got under the same URL.
  */
 const KEPT = ["cookie", "user-agent", "sec-ch-ua-mobile", "if-none-match", "cache-control", "pragma", "cdn-loop"];
+/** With `forward: "all"`, it keeps all but these. No scout shows there whether the origin needs a `Referer`. */
+const OF_THE_ORIGINAL = /^(?:accept|accept-encoding|range|if-.*)$/;
 
 /** The request to send first for a visitor: that for a rendition, for an original, or `serving` if it is for no image. */
 export function forImage(serving: AdmittedRequest): AdmittedRequest {
@@ -31,18 +35,27 @@ export function forImage(serving: AdmittedRequest): AdmittedRequest {
     admitted: { ...admitted, url: withoutSize(url), written: written && withoutSize(written) },
   };
   const width = widthIn(url, route);
+  if (width === undefined && typeByName(url) !== JPEG) return original;
   const types = acceptedTypes(fields.get("accept") ?? "");
   const format = route.images.formats.find((each) => types.includes(`image/${each}`));
   // A browser that opens or saves the file itself begins with text/html.
   const isAsked = width !== undefined || (format !== undefined && types[0]?.startsWith("image/"));
-  const reason = isAsked ? objectionTo(original) : "not-asked";
+  const visitor = visitorOf(fields, { ...original.admitted, logins: serving.sharing?.logins }, route);
+  const reason = isAsked ? objectionTo(original, visitor) : "not-asked";
   if (reason !== undefined) return { ...original, image: { kind: "original", reason } };
   const kept = [...KEPT, ...ownNames(route), ...route.key.headers.map((name) => name.toLowerCase())];
-  const sent = withoutCredentials(fields, route, url).only((name) => kept.includes(name));
+  const isKept = (name: string): boolean =>
+    kept.includes(name) || (route.forward === "all" && !OF_THE_ORIGINAL.test(name));
+  const sent = withoutCredentials(fields, route, url).only(isKept);
   sent.set(IMAGE_FIELD, [width, format, route.images.quality].join("."));
-  const sharing = { ...serving.sharing, logins: undefined, fill: IMAGE_FILL };
+  const needsNoScout = route.sameForAll && equalsFill(visitor);
+  const sharing = { ...serving.sharing, logins: undefined, fill: needsNoScout ? { cookies: [] } : IMAGE_FILL };
   return { ...original, fields: sent, sharing, image: { kind: "rendition", width, format, original } };
 }
+
+/** Whether a request is useless if its edge sends it to the origin: only a shield makes renditions, or learns from a scout. */
+export const needsShield = (image: ImageChoice | undefined): boolean =>
+  image?.kind === "rendition" || image?.kind === "scout";
 
 const acceptedTypes = (accept: string): string[] =>
   membersOf(accept.toLowerCase())
@@ -51,10 +64,13 @@ const acceptedTypes = (accept: string): string[] =>
     .map(([type = ""]) => type);
 
 /** Why only the origin can say what this visitor gets. As for any asset, cookies count only if it is opened by itself. */
-function objectionTo({ admitted, fields, sharing }: AdmittedRequest): ImageReason | undefined {
-  const { route } = admitted;
-  if (fields.has("origin") && route.actions?.cors === undefined) return "cors";
-  const { traits, wants, isVouchedFor } = visitorOf(fields, { ...admitted, logins: sharing?.logins }, route);
+function objectionTo(
+  { admitted, fields }: AdmittedRequest,
+  { traits, wants, isVouchedFor }: VisitorFacts,
+): ImageReason | undefined {
+  const { route, client, host, alias = host } = admitted;
+  const isFromOtherSite = fields.has("origin") && fields.get("origin") !== `${client.scheme}://${alias}`;
+  if (isFromOtherSite && route.actions?.cors === undefined) return "cors";
   const isInDoubt = traits.some((trait) => trait.proof !== "none" && (wants !== "asset" || !isCookie(trait)));
   const hasToken = fields.has("authorization") || hasOwnCredential(fields, route);
   return isInDoubt || (hasToken && !isVouchedFor) ? "credentials" : undefined;

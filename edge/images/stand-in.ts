@@ -16,6 +16,15 @@ import { visitorOf } from "../sharing/visitor.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import { IMAGE_LIMITS } from "./limits.ts";
+import type { Original } from "./original.ts";
+import { afterScout, objectionToScout, scoutFor } from "./scout.ts";
+
+/** The reasons that end by themselves. After any other, a browser would only get the same original again. */
+export const PASSING_REASONS: readonly ImageReason[] = ["settling", "per-day", "failed", "slow", "unavailable"];
+
+/** The next request for an image; undefined if its visitor gets `reply`, or it is for no image. */
+export const nextForImage = (serving: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined =>
+  scoutFor(serving, reply) ?? afterScout(serving, reply) ?? standInFor(serving, reply);
 
 /** The request for the original, if `reply` lacks the rendition that was asked for. Its body is then discarded. */
 export function standInFor({ image, fields }: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
@@ -53,20 +62,29 @@ export function varyByAccept(fields: Fields): void {
 }
 
 /** Completes the client's `fields` for an image, after the route's rules. `given` is the response as it was stored. */
-export function markImage(fields: Fields, image: ImageChoice, given: Pick<UpstreamAnswer, "status" | "fields">): void {
+export function markImage(fields: Fields, image: ImageChoice, given: Original): void {
   varyByAccept(fields);
-  const reason = image.kind === "rendition" ? reasonIn(given.fields) : image.reason;
-  if (reason !== undefined && reason !== "not-asked") fields.append("cache-status", `meridian-image;detail=${reason}`);
-  const isMeant = reason === "no-transform" || reason === "type";
-  if (image.kind === "stand-in" && !isMeant && (given.status < 300 || given.status === 304)) shortenLifetime(fields);
+  const reason = whyOriginal(image, given);
+  if (reason === undefined || reason === "not-asked") return;
+  fields.append("cache-status", `meridian-image;detail=${reason}`);
+  if (PASSING_REASONS.includes(reason) && (given.status < 300 || given.status === 304)) shortenLifetime(fields);
+}
+
+function whyOriginal(image: ImageChoice, given: Original): ImageReason | undefined {
+  if (image.kind === "rendition") return reasonIn(given.fields);
+  return image.kind === "scout" ? (objectionToScout(image, given, "own") ?? "unavailable") : image.reason;
 }
 
 const PROLONGING = /^(?:max-age|s-maxage|stale-while-revalidate|immutable)\b/i;
 
+/** Invariant: no cache may keep the response longer than before, or share it with more clients. */
 function shortenLifetime(fields: Fields): void {
   const given = fields.get("cache-control") ?? "";
-  const { maxAge = 0, noStore, noCache } = parseCacheControl(given);
+  const { maxAge = 0, sMaxAge, noStore, noCache } = parseCacheControl(given);
   if (noStore || noCache) return;
-  const others = membersOf(given).filter((directive) => !PROLONGING.test(directive));
-  fields.set("cache-control", [...others, `max-age=${Math.min(maxAge, IMAGE_LIMITS.noteSeconds)}`].join(", "));
+  const shortened = (name: string, seconds: number): string => `${name}=${Math.min(seconds, IMAGE_LIMITS.noteSeconds)}`;
+  const directives = membersOf(given).filter((directive) => !PROLONGING.test(directive));
+  directives.push(shortened("max-age", maxAge));
+  if (sMaxAge !== undefined) directives.push(shortened("s-maxage", sMaxAge));
+  fields.set("cache-control", directives.join(", "));
 }

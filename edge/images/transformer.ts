@@ -13,6 +13,7 @@ import { waitFor } from "../body/in-flight.ts";
 import { type Body, discard } from "../body/source.ts";
 import { type Gathered, gathered } from "../body/whole-body.ts";
 import { EDGE_LIMITS } from "../limits.ts";
+import { hasWidth } from "../request/image-url.ts";
 import { BilledSizes, type Disk } from "./billed-sizes.ts";
 import { IMAGE_LIMITS } from "./limits.ts";
 
@@ -55,7 +56,7 @@ interface Job {
 }
 
 /** Why a job has no result. */
-export type Untransformed = "too-large" | "per-day" | "failed" | "slow";
+export type Untransformed = "not-asked" | "too-large" | "per-day" | "failed" | "slow";
 
 /** `not-smaller` has the original's bytes. They are stored as the rendition, so that it is not paid for again. */
 type Result = (Picture & { readonly outcome: "made" | "not-smaller" }) | Untransformed;
@@ -72,6 +73,10 @@ interface Claim {
 
 /** A call with so little time would probably be paid for in vain. */
 const isLate = ({ left }: Claim): boolean => left() < IMAGE_LIMITS.patienceMillis;
+
+/** Whether a file begins like a PNG, a WebP or a GIF. Servers take the type from the name, which may be wrong. */
+const mayBeLossless = (bytes: Uint8Array): boolean =>
+  /^(?:\x89PNG|RIFF|GIF8)/.test(String.fromCharCode(...bytes.subarray(0, 4)));
 
 /** One for each shard, shared by all routes and versions of the configuration. */
 export class Transformer {
@@ -137,6 +142,7 @@ export class Transformer {
   async #transform(job: Job, claim: Claim): Promise<Result | undefined> {
     const bytes = await this.#read(job, claim);
     if (bytes === undefined || typeof bytes === "string") return bytes;
+    if (!hasWidth(job.rendition) && mayBeLossless(bytes)) return "not-asked";
     this.#reserve(claim, bytes.byteLength);
     if (++this.#jobs > IMAGE_LIMITS.atOnce) await new Promise<void>((resolve) => this.#waitingForTurn.push(resolve));
     try {

@@ -87,7 +87,7 @@ export interface AdmittedRequest {
   /** See `TierRequest`. */
   readonly content?: Uint8Array;
   /** See `RequestContext`. */
-  readonly sharing?: Pick<RequestContext, "fill" | "referable" | "logins" | "isPrefetch" | "takesStale">;
+  readonly sharing?: Pick<RequestContext, "fill" | "referable" | "logins" | "isPrefetch" | "takesStale" | "original">;
   /** See `RequestContext`. */
   readonly replaced?: number;
   /** Set for an image on a route with `images`. */
@@ -104,6 +104,8 @@ export type ImageChoice =
       readonly format?: string;
       readonly original: AdmittedRequest;
     }
+  /** `whole` is sent before the request for a `rendition` is repeated. */
+  | { readonly kind: "scout"; readonly whole: AdmittedRequest; readonly rendition: AdmittedRequest }
   | { readonly kind: "original" | "stand-in"; readonly reason: ImageReason };
 
 /** An admitted request with what is known of its content. */

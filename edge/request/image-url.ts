@@ -20,6 +20,18 @@ const SIZING = /^(?:w|width|h|height|q|quality|f|fm|format|fit|auto|dpr|aspect_r
 export const isImage = (url: string, { images }: Route): boolean =>
   images !== undefined && IMAGE_PATH.test(partsOfUrl(url).path);
 
+/** The only format that is converted without a width. The others may be lossless or animated. */
+export const JPEG = "image/jpeg";
+
+/** The media type that an image's path suggests. */
+export function typeByName(url: string): string {
+  const ending = /\.(png|webp)$/i.exec(partsOfUrl(url).path)?.[1];
+  return ending === undefined ? JPEG : `image/${ending.toLowerCase()}`;
+}
+
+/** Whether a value of `IMAGE_FIELD` in a request has a width. */
+export const hasWidth = (rendition: string): boolean => !rendition.startsWith(".");
+
 /** The width in an image's URL, rounded up to one of the route's; undefined if it has no positive number. */
 export function widthIn(url: string, route: Route): number | undefined {
   if (route.images === undefined || !isImage(url, route)) return undefined;

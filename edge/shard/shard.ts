@@ -7,7 +7,7 @@ import { LIMITS } from "../../config/limits.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { KiB } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import type { Config } from "../../config/schema/schema.ts";
+import type { Config, Route } from "../../config/schema/schema.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { bodyFrom } from "../body/body-buffer.ts";
 import { flightMemory } from "../body/flight-memory.ts";
@@ -21,6 +21,7 @@ import {
 import type { Outcome } from "../http/cache-status.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { RenditionWaits } from "../images/patience.ts";
+import { type Standing, standingOf } from "../images/standing.ts";
 import { canonicalUrls, keyOf, routeOfRequest } from "../request/cache-key.ts";
 import { renditionIn } from "../request/image-url.ts";
 import { withOwnKeyRules } from "../request/key-agreement.ts";
@@ -39,6 +40,7 @@ import type { CopyPorts } from "./answer/copy-grant.ts";
 import { grantLease, isFromEdge } from "./answer/lease-grant.ts";
 import { Releaser, type ShardArrival } from "./answer/releaser.ts";
 import { CachedRequest } from "./cached-request.ts";
+import { restoreFirstVisit } from "./fetch/first-visits.ts";
 import { Flights } from "./fetch/flights.ts";
 import type { FetchPorts } from "./fetch/keep.ts";
 import { LongPollNews } from "./fetch/long-polls.ts";
@@ -184,6 +186,16 @@ export class ShardCore {
       ? this.#cached(shardRequest, signal)
       : this.#renditions.inTime(shardRequest.key, (overdue) => this.#cached(shardRequest, overdue)));
     return answer ? this.#spread(shardRequest, answer) : this.#releaser.failed(shardRequest, FAILURES.tooLate);
+  }
+
+  /** What the rules of sharing know of an image's original. It releases nothing, so it needs no lease. */
+  standingOf(request: TierRequest, route: Route): Standing {
+    const { config, now } = this.#ports;
+    const asked = shardRequestOf(config, { request, route, leaseState: { kind: "leased" }, arrivedAt: now() });
+    const found = this.#judge.look(asked);
+    if (found.kind === "miss") restoreFirstVisit(this.#ports, asked);
+    const entry = found.kind === "miss" ? "none" : found.reuse.kind === "fresh" ? "fresh" : "stale";
+    return standingOf(entry, this.#judge.knownOf(asked).known);
   }
 
   /** Adds the lease for an edge, unless the owner of a forwarded request has done so. */

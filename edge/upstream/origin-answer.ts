@@ -19,7 +19,9 @@ import { ORIGIN_FAILURES } from "../tier/failures.ts";
 import type { Upstream, UpstreamAnswer, UpstreamFailure, UpstreamRequest, UpstreamResult } from "../tier/tier.ts";
 
 /** When the response had age 0, by the shield's facts or by its fields, whichever is earlier. */
-export function bornAtOfAnswer(answer: UpstreamAnswer): EpochMillis {
+export function bornAtOfAnswer(
+  answer: Pick<UpstreamAnswer, "fields" | "facts" | "requestAt" | "responseAt">,
+): EpochMillis {
   const byFields = bornAt({ fields: answer.fields, requestAt: answer.requestAt, responseAt: answer.responseAt });
   // mutant: age-lost-between-tiers, with byFields
   return answer.facts?.bornAt === undefined ? byFields : epochMillis(Math.min(answer.facts.bornAt, byFields));

@@ -27,7 +27,8 @@ export class ImageSite extends SlowSite {
         const headers = { "content-type": "image/jpeg", etag: `"${text}"`, "cache-tag": "photo", ...page.headers };
         const status = page.status ?? (request.headers.get("if-none-match") === headers.etag ? 304 : 200);
         source.statuses.push(status);
-        return { ...page, status, headers, body: text.padEnd(bytes) };
+        // A header that the page sets to `undefined` is left out.
+        return { ...page, status, headers: JSON.parse(JSON.stringify(headers)), body: text.padEnd(bytes) };
       },
     });
     this.source = source;

@@ -5,6 +5,7 @@ import { BROWSER_ACCEPT } from "../../config/runtime/browser-fields.ts";
 import { MiB } from "../../config/runtime/units.ts";
 import { ImageSite } from "./image-site.node.ts";
 import { type StartIsolate, scriptOf } from "./isolate.node.ts";
+import { DATA_CENTRES } from "./slow-site.node.ts";
 
 let start: StartIsolate;
 beforeAll(async () => {
@@ -24,12 +25,12 @@ const [OLD, NEW] = ["640 image/webp old", "640 image/webp new"];
 const SITE = "https://www.site.test";
 
 describe("a size", () => {
-  test("is one of few, made from one download, whatever visitors ask for", async () => {
+  test("is one of few, made from one download after a scout, whatever visitors ask for", async () => {
     const site = await siteWith({ shards: 4 });
     const load = (at: number) => site.load(`/a.jpg?w=${at * 50 + 1}&q=${at}`, {}, { from: at % 2 ? "AMS" : "IAD" });
     const all = await site.until(Promise.all(Array.from({ length: 50 }, (_, at) => load(at))));
     expect([...new Set(all.map(({ text }) => Number.parseInt(text, 10)))]).toEqual([384, 640, 828, 1200, 1920]);
-    expect(site.source.statuses).toEqual([200]);
+    expect(site.source.statuses).toEqual([200, 200]);
     expect(site.service).toMatchObject({ calls: 5, mostAtOnce: 2 });
   });
 
@@ -59,7 +60,8 @@ describe("a size", () => {
     for (const cookie of ["a=1", "PHPSESSID=ann", "a=2"]) expect((await site.get(SIZE, { cookie })).text).toBe(OLD);
     await site.pass(60_000);
     expect((await site.get("/a.jpg?width=300")).text).toBe("384 image/webp old");
-    expect([site.service.calls, site.source.statuses]).toEqual([2, [200]]);
+    const scout = options.route?.sameForAll ? [] : [200];
+    expect([site.service.calls, site.source.statuses]).toEqual([2, [...scout, 200]]);
   });
 
   test("is stored after a HEAD, is sent whole for a range, and is revalidated by its tag", async () => {
@@ -82,7 +84,32 @@ describe("a size", () => {
     expect((await site.get(SIZE)).headers["cache-status"]).toMatch(/^meridian-(shard|edge);hit/);
     await site.pass(50_000);
     expect(await site.get(SIZE)).toMatchObject({ text: OLD, headers: { "content-type": "image/webp" } });
-    expect([site.service.calls, site.source.statuses]).toEqual([2, [200, 304]]);
+    expect([site.service.calls, site.source.statuses]).toEqual([2, [200, 200, 304]]);
+  });
+
+  test.each([
+    ["/a.png", "image/png", "old"],
+    ["/a.webp", "image/webp", "old"],
+    ["/a.jpg", "image/png", "old"],
+    ["/a.jpg", "image/jpeg", "RIFF old"],
+  ])("of %s as %s with %j is made only for a width, because it may be lossless", async (path, type, body) => {
+    const site = await siteWith({ pageAt: () => ({ body, headers: { "content-type": type } }) });
+    const unchanged = { text: body, reason: undefined, headers: { "cache-control": "max-age=3600" } };
+    for (let turn = 0; turn < 3; turn++) expect(await site.get(path)).toMatchObject(unchanged);
+    expect((await site.get(`${path}?w=640`)).text).toBe(`640 image/webp ${body}`);
+  });
+
+  test.each([
+    [{ origin: SITE }, {}],
+    [{ range: "bytes=0-" }, {}],
+    [{ "if-none-match": '"old"' }, {}],
+    [{}, { "content-type": "binary/octet-stream" }],
+    [{}, { "content-type": "image/jpg" }],
+    [{}, { "content-type": "" }],
+  ])("reaches its first visitor, who sends %j, from an origin that sends %j", async (fields, headers) => {
+    const site = await siteWith({ pageAt: () => ({ headers }) });
+    expect((await site.get(SIZE, fields)).text).toBe(OLD);
+    expect(site.source.statuses).toHaveLength(2);
   });
 
   test("is served stale while the origin fails", async () => {
@@ -148,8 +175,23 @@ describe("the original stands in", () => {
     ["too-large", {}, 8 * MiB + 1],
   ])("as %s for %j", async (reason, page, bytes) => {
     const site = await siteWith({ bytes, pageAt: () => page });
-    expect(await site.get(SIZE)).toMatchObject({ reason, text: "old" });
+    const headers = { "cache-control": page.cacheControl ?? "max-age=3600" };
+    for (let turn = 0; turn < 3; turn++) expect(await site.get(SIZE)).toMatchObject({ reason, text: "old", headers });
     expect(site.service.calls).toBe(0);
+  });
+
+  test("without a body for a HEAD, although its scout is a GET", async () => {
+    const site = await siteWith({ pageAt: () => ({ cacheControl: "private" }) });
+    expect(await site.get(SIZE, {}, { method: "HEAD" })).toMatchObject({ status: 200, reason: "private", text: "" });
+  });
+
+  test.each([
+    ["max-age=600, s-maxage=5", "max-age=60, s-maxage=5"],
+    ["max-age=5, s-maxage=600, stale-while-revalidate=600", "max-age=5, s-maxage=60"],
+  ])("after a failure, which shortens %s to %s", async (cacheControl, shortened) => {
+    const site = await siteWith({ pageAt: () => ({ cacheControl }) });
+    site.service.refuses = true;
+    expect(await site.get(SIZE)).toMatchObject({ reason: "failed", headers: { "cache-control": shortened } });
   });
 
   test.each([
@@ -175,7 +217,7 @@ describe("the original stands in", () => {
     const pageAt = (path: string) => ({ cacheControl: "max-age=0", body: path === "/a.jpg" ? "old" : `${++serial}` });
     const site = await siteWith({ pageAt });
     expect((await site.get("/captcha.jpg")).reason).toBe("private");
-    for (let turn = 0; turn < 2; turn++) expect((await site.get(SIZE)).text).toBe(OLD);
+    for (const text of ["old", OLD, OLD]) expect((await site.get(SIZE)).text).toBe(text);
     expect(site.service.calls).toBe(1);
   });
 
@@ -222,6 +264,64 @@ describe("the original stands in", () => {
     const site = await siteWith({ pageAt: (_, { headers }) => ({ body: headers.get("cookie") ?? "guest" }) });
     site.platform.fault = "refused";
     expect(await site.get(SIZE, { cookie: "id=ann" })).toMatchObject({ text: "id=ann", reason: "unavailable" });
+  });
+});
+
+describe("visitors get the same pictures with and without images", () => {
+  let serial = 0;
+  const cookieOf = ({ headers }) => headers.get("cookie") ?? "nobody";
+  const captcha = (cacheControl, headers) => (request) => ({
+    cacheControl,
+    headers,
+    body: `${cookieOf(request)} ${++serial}`,
+  });
+  const own = (visitor) => new RegExp(`^id=${visitor} `);
+  /** How the origin answers, and what each visitor must get. */
+  const PICTURES = {
+    "a captcha with a tag": [captcha("max-age=0"), own],
+    "a captcha without one": [captcha("max-age=0", { etag: undefined }), own],
+    "a captcha of PHP": [captcha("no-cache, must-revalidate", { etag: undefined }), own],
+    "a member's own file": [captcha("private, max-age=600"), own],
+    "a members' file with a placeholder": [
+      ({ headers }) => (headers.has("cookie") ? { cacheControl: "private", body: "photo" } : { body: "log in" }),
+      () => /photo/,
+    ],
+    "a file with a placeholder for hotlinks": [
+      ({ headers }) => ({ body: headers.has("referer") ? "photo" : "no hotlinking" }),
+      () => /photo/,
+    ],
+    "a file that refuses hotlinks": [
+      ({ headers }) => (headers.has("referer") ? { body: "photo" } : { status: 403 }),
+      () => /photo/,
+    ],
+    "a public file": [() => ({ body: "photo" }), () => /photo/],
+  };
+  const PAUSES = { "at once": 10, "in turn": 5_000 };
+
+  async function play(images, answer, pause, cookie) {
+    const site = await siteWith({ route: { images }, pageAt: (_, request) => answer(request) });
+    // A site in use has spent its early fills.
+    for (const from of DATA_CENTRES)
+      for (let file = 0; file < 6; file++) await site.get(`/${from}/${file}.gif`, {}, { from });
+    const views = [];
+    for (let visitor = 0; visitor < 12; visitor++, await site.pass(pause))
+      views.push(site.load(SIZE, { cookie: cookie(visitor), referer: SITE }, { from: DATA_CENTRES[visitor % 3] }));
+    return (await site.until(Promise.all(views))).map(({ text }) => text.replace("640 image/webp ", ""));
+  }
+
+  describe.each(Object.entries(PAUSES))("%s, in three regions", (_, pause) => {
+    test.each(Object.keys(PICTURES))("%s", async (name) => {
+      const [answer, right] = PICTURES[name];
+      const isOwn = right === own;
+      const cookie = (visitor) => (isOwn || name.includes("member") ? `id=${visitor}` : "");
+      for (const images of [undefined, {}]) {
+        const texts = await play(images, answer, pause, cookie);
+        expect(
+          texts.filter((text, visitor) => !right(visitor).test(text)),
+          `images: ${images}`,
+        ).toEqual([]);
+      }
+    });
   });
 });
 

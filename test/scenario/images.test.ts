@@ -53,6 +53,18 @@ test("a prefetch makes only the size that browsers get, which is counted and exp
     .toMatch(/^meridian_images_total.*"made".* 1$/m);
 });
 
+test("a refill makes the sizes that visitors got, and no other", async () => {
+  const sizes = ["/b.png?w=384", "/b.png?w=1200"];
+  for (const path of sizes) await (await cdn.cached(path, IMG)).arrayBuffer();
+  const purged = await api("/v1/purges", { urls: [`${cdn.url}/b.png`], refill: 9, wait: "complete" });
+  expect(JSON.parse(purged).refill).toMatchObject({ urls: 2, warm: 2, failures: [] });
+  for (const path of sizes) {
+    const { headers, cache } = await cdn.fetch(path, IMG);
+    expect([headers.get("content-type"), cache.outcome]).toEqual(["image/webp", "hit"]);
+  }
+  expect((await cdn.fetch("/b.png?w=640", IMG)).cache.outcome).not.toBe("hit");
+});
+
 test("prefetch and explain say why a broken image has no size", async () => {
   expect(await api("/v1/prefetch", { urls: [`${cdn.url}/broken.png?w=640`] })).toContain("the image is broken");
   expect(await (await cdn.cached("/broken.png?w=640", { headers: { accept: "*/*" } })).text()).toBe("no picture");

@@ -8,6 +8,7 @@ import type { ImageChoice } from "../../request/admit.ts";
 
 /** `noted`: the reason that a shard has stored in place of the rendition. */
 export function explainImage(image: ImageChoice, noted: ImageReason | undefined): Explanation["image"] {
+  if (image.kind === "scout") return undefined;
   if (image.kind !== "rendition") return original(image.reason);
   if (noted !== undefined) return original(noted);
   const { width, format } = image;

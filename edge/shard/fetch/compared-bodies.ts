@@ -103,7 +103,8 @@ function verdictOn(
   // An origin that never expected a cache chooses the language without saying so in `Vary`.
   const isTranslated = outlines.some((other) => haveOtherLanguages(fill, other));
   if (isTranslated && hasPageLifetime({ ...answer, bornAt: answer.responseAt }, policy, url)) return "different";
-  const doubts = { mayBeOneOff: expects.follows === "scout" && mayBeOneOff(answer, { policy, url }) };
+  const isUnproven = expects.follows === "scout" || expects.follows === "doubt";
+  const doubts = { mayBeOneOff: isUnproven && mayBeOneOff(answer, { policy, url }) };
   const byHeader = judgeFill(withContent(fill, answer, undefined), outlines, doubts);
   if (byHeader !== "unknown" || body.kind !== "bytes" || status === 206) return byHeader;
   return judgeFill(withContent(fill, answer, digestOf(digester, fields, body.bytes)), outlines, doubts);

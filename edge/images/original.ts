@@ -1,0 +1,61 @@
+// Whether a rendition can be made of a response, according to its header. The edge asks that of a scout's response, and
+// the shield of its cached original.
+
+import type { Route } from "../../config/schema/schema.ts";
+import { lengthOf } from "../body/body-parts.ts";
+import { Fields } from "../http/fields.ts";
+import { decideStore } from "../http/store.ts";
+import type { Policy, StoredResponse } from "../http/terms.ts";
+import { EDGE_LIMITS } from "../limits.ts";
+import { hasWidth, JPEG, typeByName } from "../request/image-url.ts";
+import { GUEST_COOKIES_FIELD } from "../sharing/guest-cookies.ts";
+import { isForBrowsers } from "../sharing/suitability.ts";
+import { visitorOf } from "../sharing/visitor.ts";
+import type { UpstreamAnswer } from "../tier/tier.ts";
+import { bornAtOfAnswer } from "../upstream/origin-answer.ts";
+
+/** A response for an image's URL without its size. */
+export type Original = Pick<UpstreamAnswer, "status" | "fields" | "body" | "facts" | "requestAt" | "responseAt">;
+
+/** Why no rendition is made of an original. */
+export type Objection = "status" | "private" | "no-transform" | "type" | "not-asked" | "too-large" | "settling";
+
+interface Wanted {
+  readonly url: string;
+  readonly route: Route;
+  readonly policy: Policy;
+  /** Such as `640.webp.75`. */
+  readonly rendition: string;
+}
+
+/** The objection to an original; undefined if there is none. */
+export function objectionTo(original: Original, { url, route, policy, rendition }: Wanted): Objection | undefined {
+  const { status, fields, facts, body } = original;
+  if (status !== 200) return "status";
+  const terms = termsOf(original, policy);
+  const isShared = terms && isForBrowsers({ status, fields, terms }, visitorOf(new Fields(), { url }, route), policy);
+  if (!isShared || facts?.isUnconfirmed || fields.has(GUEST_COOKIES_FIELD)) return "private";
+  if (/\bno-transform\b/i.test(fields.get("cache-control") ?? "")) return "no-transform";
+  const type = imageTypeOf(fields, url);
+  if (!/^image\/(?:jpeg|png|webp)$/.test(type) || fields.has("content-encoding")) return "type";
+  if (type !== JPEG && !hasWidth(rendition)) return "not-asked";
+  if ((lengthOf(body) ?? 0) > EDGE_LIMITS.entryBytes) return "too-large";
+  // The rendition could not be stored, so each visitor would cost a transformation.
+  return facts?.settling ? "settling" : undefined;
+}
+
+/** Buckets send these for files that were uploaded without a proper type. The service reads the bytes. */
+const UNTYPED = /^(?:|image\/jpg|image\/pjpeg|\w+\/octet-stream)$/;
+
+/** The media type of an original: the one that its origin states, or else the one that its name suggests. */
+export function imageTypeOf(fields: Fields, url: string): string {
+  const stated = (fields.get("content-type") ?? "").replace(/\s*;.*/, "").toLowerCase();
+  return UNTYPED.test(stated) ? typeByName(url) : stated;
+}
+
+/** The terms under which a fill's response with this header is stored; undefined if it is not. */
+export function termsOf(answer: Original, policy: Policy): StoredResponse["terms"] | undefined {
+  const response = { ...answer, bornAt: bornAtOfAnswer(answer), receivedAt: answer.responseAt };
+  const decision = decideStore({ method: "GET", fields: new Fields() }, response, policy);
+  return decision.kind === "store" ? decision.terms : undefined;
+}

@@ -1,0 +1,60 @@
+// The first request for a picture. Its original is fetched anonymously only where the ordinary rules would do that
+// (sharing/decide.ts), so the first visitor gets a size of what a reload would have brought:
+//
+// 1. A shield that does not know the original answers that it needs a scout (standing.ts).
+// 2. The edge sends the visitor's whole request. The visitor keeps a private, unsuitable or possibly one-off response.
+// 3. Otherwise the edge drops the body, and asks for the rendition once more.
+//
+// **Decided: the body is not held.** Unread, it would keep the connection and the origin's slot that the fill needs.
+
+import type { ImageReason } from "../../config/runtime/image-reasons.ts";
+import { discard } from "../body/source.ts";
+import { policyOf } from "../http/terms.ts";
+import type { RegionsReply } from "../regions/region-failures.ts";
+import type { AdmittedRequest, ImageChoice } from "../request/admit.ts";
+import { IMAGE_FIELD, renditionIn } from "../request/image-url.ts";
+import { mayBeOneOff } from "../sharing/one-off.ts";
+import { findingOf } from "../sharing/referral.ts";
+import { type Original, objectionTo } from "./original.ts";
+import { NEEDS_SCOUT } from "./standing.ts";
+
+type Scout = ImageChoice & { readonly kind: "scout" };
+
+/** The scout for a rendition, if `reply` asks for one. A request has at most one. */
+export function scoutFor(serving: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
+  const { image, sharing } = serving;
+  if (image?.kind !== "rendition" || sharing?.original !== undefined) return undefined;
+  if (reply.kind !== "response" || reply.answer.fields.get(IMAGE_FIELD) !== NEEDS_SCOUT) return undefined;
+  discard(reply.answer.body);
+  // A HEAD would prepare no fill.
+  const whole = { ...image.original, method: "GET" };
+  const scout = { kind: "scout", whole, rendition: serving } as const;
+  return { ...whole, sharing: { ...whole.sharing, original: "scouting" }, image: scout };
+}
+
+/** The second request for a rendition, unless its visitor keeps the scout's `reply`. */
+export function afterScout({ image, admitted }: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
+  if (image?.kind !== "scout" || admitted.handling !== "lookup") return undefined;
+  if (reply.kind === "refused" || reply.kind === "referral") return undefined;
+  const { answer, isOwn } = reply;
+  if (objectionToScout(image, answer, isOwn ? "own" : "shared") !== undefined) return undefined;
+  discard(answer.body);
+  const { rendition } = image;
+  return { ...rendition, sharing: { ...rendition.sharing, original: isOwn ? "scouted" : "shared" } };
+}
+
+/** Why a scout's visitor keeps its response; undefined if that shows a public picture. */
+export function objectionToScout(
+  { whole, rendition }: Scout,
+  given: Original,
+  made: "own" | "shared",
+): ImageReason | undefined {
+  const { url, route, config } = whole.admitted;
+  // The answer to a visitor's own range or condition stands for the whole picture.
+  const answer = given.status === 206 || given.status === 304 ? { ...given, status: 200 } : given;
+  const policy = policyOf(route, config.maxRetentionSeconds);
+  const objection = objectionTo(answer, { url, route, policy, rendition: renditionIn(rendition.fields, route) ?? "" });
+  if (objection !== undefined || made === "shared") return objection;
+  const isCacheable = findingOf(whole, answer, answer.responseAt) !== undefined;
+  return isCacheable && !mayBeOneOff(answer, { policy, url }) ? undefined : "private";
+}

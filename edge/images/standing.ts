@@ -1,0 +1,40 @@
+// Decides at the shield whether the original of a rendition may be fetched by a fill. Invariant: it may only where the
+// ordinary rules of sharing would send that fill (sharing/decide.ts), so `images` changes nobody's picture.
+
+import type { Route } from "../../config/schema/schema.ts";
+import type { Known } from "../sharing/known.ts";
+import type { RequestContext } from "../tier/wire.ts";
+
+/** The answer of a shield that has seen no visitor get the original (scout.ts). No client sees this word. */
+export const NEEDS_SCOUT = "needs-scout";
+
+/** What the ordinary rules know of an original. `shared`: it is stored, or was before. */
+export type Standing = "shared" | "scouted" | "private" | "doubted" | "unknown";
+
+/** The standing of an original, from its shard's entry and hints. */
+export function standingOf(entry: "fresh" | "stale" | "none", { fills, markers }: Known): Standing {
+  if (entry === "fresh") return "shared";
+  if (fills.kind === "refused" || (entry === "none" && markers.length > 0)) return "private";
+  if (fills.kind === "doubted") return "doubted";
+  if (entry === "stale" || fills.kind === "shared" || fills.kind === "failing") return "shared";
+  return fills.kind;
+}
+
+/**
+ * `compared-fill`: its response must agree with what visitors got. `blind-fill`: nothing is known to compare it with.
+ * The other two are answers without an original.
+ */
+export type Approach = "compared-fill" | "blind-fill" | "private" | typeof NEEDS_SCOUT;
+
+/** How the request for a rendition gets its original. */
+export function approachTo(standing: Standing, { isPrefetch, fill, original }: RequestContext, route: Route): Approach {
+  // The edge expects nothing of a fill that the owner's word covers (image-request.ts).
+  const isVouchedFor = route.sameForAll === true && fill?.like === undefined;
+  if (isVouchedFor || standing === "shared") return "compared-fill";
+  // Another visitor's scout is not enough: it may have been a captcha, whose fill the region must see too.
+  if (standing === "scouted" && original !== undefined) return "compared-fill";
+  // This shard may have forgotten what a region still shares. Only the outline of a real rendition has a type.
+  const isSharedBelow = original === "shared" || (fill?.like?.status === 200 && fill.like.type !== undefined);
+  if (isPrefetch || (standing === "unknown" && isSharedBelow)) return "blind-fill";
+  return standing === "private" ? standing : NEEDS_SCOUT;
+}
