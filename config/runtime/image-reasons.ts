@@ -1,6 +1,6 @@
 // Why a visitor gets an image's original on a route with `images`, and what to do about it.
 // The names appear in `Cache-Status` and in `meridian_images_total`.
-// `explain` and `prefetch` print the texts, and docs/reference/errors.md is generated from them.
+// The commands and the dashboard show the texts, and docs/reference/errors.md is generated from them.
 
 import type { CauseTexts } from "./causes.ts";
 
@@ -19,7 +19,7 @@ export const IMAGE_REASONS = {
   },
   "no-transform": { text: "the original's Cache-Control has no-transform" },
   type: { text: "the original's Content-Type is not that of a JPEG, PNG or WebP, or it has a Content-Encoding" },
-  "too-large": { text: "the original has more than 8 MiB" },
+  "too-large": { text: "the original has more than 8 MiB", advice: "Upload a smaller file." },
   "not-smaller": { text: "the result was not smaller than the original" },
   settling: { text: "the original was just purged, and the origin may still send the old one" },
   "per-day": { text: "the day's transformations are spent", advice: "Raise images.perDay, or set key.query." },
@@ -30,3 +30,10 @@ export const IMAGE_REASONS = {
 
 /** Why a visitor gets the original. */
 export type ImageReason = keyof typeof IMAGE_REASONS;
+
+/** These are intended, cost visitors nothing, or end within seconds. */
+const HARMLESS: readonly ImageReason[] = ["not-asked", "not-smaller", "no-transform", "settling"];
+
+/** Whether a word is a reason that the site's owner should be warned of. */
+export const isImageFault = (word: string): word is ImageReason =>
+  Object.hasOwn(IMAGE_REASONS, word) && !HARMLESS.includes(word as ImageReason);

@@ -298,6 +298,10 @@ export const statsSchema = z
       .array(z.strictObject({ origin: z.string(), visitors: heldSchema, crawlers: heldSchema }))
       .optional()
       .meta({ description: "Origins whose requests were held back in the last minute; absent without any" }),
+    originalImages: z
+      .array(z.strictObject({ reason: z.string(), attempts: z.number().min(0) }))
+      .optional()
+      .meta({ description: "Why images got no size in the last ten minutes, as in Cache-Status; absent without any" }),
     regions: z.array(
       z.strictObject({
         region,

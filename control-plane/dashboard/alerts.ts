@@ -10,6 +10,7 @@ import {
   type HealthFacts,
   type HealthFinding,
   heldTexts,
+  originalsTexts,
   regionsBehind,
   verdictsOf,
 } from "../api/observe/findings.ts";
@@ -54,6 +55,7 @@ export interface AlertFacts {
   readonly reports: readonly RegionReport[];
   readonly slowOrigins?: HealthFacts["slowOrigins"];
   readonly heldOrigins?: HealthFacts["heldOrigins"];
+  readonly originalImages?: HealthFacts["originalImages"];
   readonly purges: readonly Purge[];
   /** The cluster's traffic, in spans without gaps, oldest first. */
   readonly series: readonly Span[];
@@ -63,7 +65,7 @@ export interface AlertFacts {
 
 /** All alerts at `now`: `bad` before `warn`, each in the order of the regions or purges. */
 export function alertsOf(facts: AlertFacts, now: EpochMillis): readonly Alert[] {
-  const { reports, slowOrigins, heldOrigins, ...network } = facts;
+  const { reports, slowOrigins, heldOrigins, originalImages, ...network } = facts;
   const alerts = [
     ...findingsOf(network).map((finding) => alertOf(finding, now)),
     ...purgeAlerts(facts.purges, now),
@@ -72,6 +74,7 @@ export function alertsOf(facts: AlertFacts, now: EpochMillis): readonly Alert[] 
     ...errorAlerts(facts.series),
     ...(facts.fault ? [{ id: "site", severity: "bad", ...facts.fault, action: SEE_REQUESTS } as const] : []),
     ...detourAlerts(facts),
+    ...findingsOf({ originalImages }).map((finding) => alertOf(finding, now)),
   ];
   const behind = regionsBehind(facts.regions);
   if (behind.length > 0 && facts.hubsDifferSince !== undefined && lasted(facts.hubsDifferSince, now)) {
@@ -173,6 +176,8 @@ function alertOf(finding: HealthFinding, now: EpochMillis): Alert {
         action:
           "Check the origin's load and its maxConcurrent. The Caching view shows which requests reach it, and why.",
       };
+    case "originals":
+      return { id: `originals:${finding.reason}`, severity: "warn", ...originalsTexts(finding) };
     case "slow": {
       const { origin, pageMillis, usualPageMillis } = finding;
       return {

@@ -252,8 +252,8 @@ function currentAlerts(state: PageState): readonly Alert[] {
     series,
     hubsDifferSince,
   };
-  const { slowOrigins, heldOrigins } = sample ?? {};
-  return alertsOf({ ...facts, slowOrigins, heldOrigins, fault: trafficIn(state)?.fault }, nowOf(state));
+  const { slowOrigins, heldOrigins, originalImages } = sample ?? {};
+  return alertsOf({ ...facts, slowOrigins, heldOrigins, originalImages, fault: trafficIn(state)?.fault }, nowOf(state));
 }
 
 /** The site's traffic, once it is known. */

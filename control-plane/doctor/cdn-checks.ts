@@ -4,7 +4,7 @@
 import { RELAY_ADVICE } from "../../config/runtime/purge-methods.ts";
 import { formatPlural } from "../../config/runtime/wording.ts";
 import type { DiagnosedNode, Diagnosis } from "../api/observe/diagnosis.ts";
-import { expiringIn, expiryTexts, type HealthFacts } from "../api/observe/findings.ts";
+import { expiringIn, expiryTexts, type HealthFacts, originalsTexts } from "../api/observe/findings.ts";
 import type { TopsAnswer } from "../api/observe/top.ts";
 import { type CommandFailure, describeFailure } from "../operations/failure.ts";
 import { type CheckResult, ok, problem, warning } from "./check-result.ts";
@@ -77,6 +77,14 @@ export const checkExpiry = (facts: HealthFacts): CheckResult[] =>
   expiringIn(facts)
     .map(expiryTexts)
     .map(({ finding, remedy }) => warning("purges", `the ${finding}`, remedy));
+
+/** A warning for each reason why visitors have got originals in the last minutes. */
+export const checkImages = ({ originalImages = [] }: HealthFacts): CheckResult[] =>
+  originalImages
+    .map(originalsTexts)
+    .map(({ title, detail, action }) =>
+      warning("images", `${title.toLowerCase()}. ${detail.replace(/\.$/, "")}`, action.replace(/\.$/, "")),
+    );
 
 const nameOf = ({ kind, region, index }: DiagnosedNode): string =>
   index === undefined ? `${kind} of ${region}` : `${kind} ${index} of ${region}`;

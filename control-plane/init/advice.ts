@@ -17,6 +17,7 @@ import { FILE_NOTES, fileSettingFor } from "./file-lifetime.ts";
 import { guessedSeconds, isPrivate, isPurgedByItself, purgeWarnings, saysHowLong } from "./lifetimes.ts";
 import type { MobileTheme } from "./mobile-theme.ts";
 import { type OriginAdvice, originAdvice } from "./origin-advice.ts";
+import { withImagesNote } from "./photographs.ts";
 import { type Recognized, recognize } from "./programs.ts";
 import { type Answers, PRICE_OF_PAGES } from "./questions.ts";
 import { listed, type Seen } from "./seen.ts";
@@ -78,7 +79,7 @@ export function adviceOn(survey: SiteSurvey, answers: Answers = {}, mobileTheme?
   return {
     ...origin,
     removesNoIndex,
-    routes: [...backOffice(offices), ...(isWiki ? routes.map(withSaves) : routes)],
+    routes: [...backOffice(offices), ...withImagesNote(isWiki ? routes.map(withSaves) : routes, seen)],
     names: site.names,
     warnings: [
       ...origin.warnings,

@@ -8,6 +8,7 @@ import { LIMITS } from "../../config/limits.ts";
 import { gone, type PopularUrl } from "../../config/runtime/metrics/popular-urls.ts";
 import type {
   HeldSpan,
+  ImageSpan,
   MeterPush,
   MeterSample,
   MeterTotals,
@@ -19,6 +20,7 @@ import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { addHeld } from "./held-requests.ts";
 import { endOfKeeping, extendQuarter, type Quarter, quarterToStore } from "./history.ts";
 import { METER_LIMITS } from "./limits.ts";
+import { addImageSpans } from "./original-images.ts";
 import { addPageWaits } from "./page-waits.ts";
 import { Popularity, type StoredPopularity } from "./popularity.ts";
 import { addSample, emptySample, type SampleCounts, summarise } from "./summary.ts";
@@ -42,6 +44,7 @@ export interface StoredLedger {
   readonly samples: MeterSample[];
   readonly pageWaits?: readonly PageWaits[];
   readonly held?: readonly HeldSpan[];
+  readonly images?: readonly ImageSpan[];
   /** What was requested most, and when the counts were last halved. */
   readonly tops?: { readonly names: Tops; readonly halvedAt: EpochMillis };
   /** The latest quarter of the history. */
@@ -95,6 +98,8 @@ export class MeterLedger {
     if (pageWaits.length > 0) this.#state = { ...this.#state, pageWaits };
     const held = addHeld(this.#state.held ?? [], push.deltas, now);
     if (held.length > 0 || this.#state.held) this.#state = { ...this.#state, held };
+    const images = addImageSpans(this.#state.images ?? [], push.deltas, now);
+    if (images.length > 0 || this.#state.images) this.#state = { ...this.#state, images };
     if (push.tops !== undefined) this.#addTops(push.tops, now);
     if (push.popular !== undefined) this.#popularity.add(push.popular, now);
     return { kind: "counted" };
@@ -110,6 +115,7 @@ export class MeterLedger {
       samples: withoutGaps(this.#state.samples, now),
       ...(this.#state.pageWaits && { pageWaits: this.#state.pageWaits }),
       ...(this.#state.held && { held: this.#state.held }),
+      ...(this.#state.images && { images: this.#state.images }),
     };
   }
 

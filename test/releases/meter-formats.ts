@@ -39,6 +39,7 @@ export const heldSpan = {
   requests: "number",
   seconds: "number",
 } as const;
+export const imageSpan = { at: "instant", reason: text, attempts: "number" } as const;
 export const pageWaits = {
   origin: text,
   recent: [{ at: "instant", times: distribution }],

@@ -14,8 +14,10 @@ const KEY = "k".repeat(43);
 const IMG = { headers: { accept: "image/webp" } };
 
 const site = createServer(({ url }, response) => {
-  response.writeHead(200, { "content-type": "image/png", "cache-control": "max-age=600" });
-  response.end(url === "/broken.png" ? "no picture" : PNG);
+  const body = url === "/huge.png" ? Buffer.alloc(8 * 2 ** 20 + 1) : url === "/broken.png" ? "no picture" : PNG;
+  const version = url === "/huge.png" && { etag: '"1"', "content-length": body.length };
+  response.writeHead(200, { "content-type": "image/png", "cache-control": "max-age=600", ...version });
+  response.end(body);
 });
 
 let cdn: Cdn;
@@ -69,6 +71,16 @@ test("prefetch and explain say why a broken image has no size", async () => {
   expect(await api("/v1/prefetch", { urls: [`${cdn.url}/broken.png?w=640`] })).toContain("the image is broken");
   expect(await (await cdn.cached("/broken.png?w=640", { headers: { accept: "*/*" } })).text()).toBe("no picture");
   expect(await explained("/broken.png?w=640")).toMatchObject({ image: { reason: "failed" } });
+  await expect
+    .poll(async () => JSON.parse(await api("/v1/stats")).originalImages, { interval: 250, timeout: 15_000 })
+    .toMatchObject([{ reason: "failed" }]);
+});
+
+test("explain promises no size for an original that is too large or unknown", async () => {
+  expect(await explained("/huge.png?w=640")).toMatchObject({ image: { text: expect.stringContaining("8 MiB") } });
+  // Without a width, no size is attempted, so no shard has a note.
+  await (await cdn.cached("/huge.png", { headers: { accept: "*/*" } })).arrayBuffer();
+  expect(await explained("/huge.png?w=640")).toMatchObject({ image: { reason: "too-large" } });
 });
 
 test("a signed URL opens its own width and no other", async () => {

@@ -140,6 +140,13 @@ export interface HeldSpan {
   readonly seconds: number;
 }
 
+/** One minute's attempts that brought no size of an image (control-plane/meter/original-images.ts). */
+export interface ImageSpan {
+  readonly at: EpochMillis;
+  readonly reason: string;
+  readonly attempts: number;
+}
+
 /** The meter's answer to `GET /totals`. The last sample may still be growing. */
 export interface MeterTotals {
   readonly v: 1;
@@ -149,6 +156,7 @@ export interface MeterTotals {
   readonly samples: readonly MeterSample[];
   readonly pageWaits?: readonly PageWaits[];
   readonly held?: readonly HeldSpan[];
+  readonly images?: readonly ImageSpan[];
 }
 
 /** The key of a series. Characters that would break it or the exposition become `_`; long values are truncated. */

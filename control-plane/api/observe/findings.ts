@@ -3,9 +3,12 @@
 // are imported from the schemas, so the dashboard's page contains no schema library.
 
 import type { z } from "zod";
+import type { CauseTexts } from "../../../config/runtime/causes.ts";
+import { IMAGE_REASONS } from "../../../config/runtime/image-reasons.ts";
 import { formatPlural } from "../../../config/runtime/wording.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Held, HeldOrigin } from "../../meter/held-requests.ts";
+import type { OriginalImages } from "../../meter/original-images.ts";
 import type { SlowOrigin } from "../../meter/page-waits.ts";
 import { countOf, join, type Vector } from "../../purge/vector.ts";
 import type { regionListSchema, statsSchema } from "../schemas.ts";
@@ -27,6 +30,7 @@ export interface HealthFacts {
   readonly reports?: readonly RegionReport[] | undefined;
   readonly slowOrigins?: readonly SlowOrigin[] | undefined;
   readonly heldOrigins?: readonly HeldOrigin[] | undefined;
+  readonly originalImages?: readonly OriginalImages[] | undefined;
 }
 
 /** One region's verdict on an origin (control-plane/meter/origin-health.ts). */
@@ -49,9 +53,10 @@ export type HealthFinding =
   | ExpiringToken
   | FailingOrigin
   | ({ readonly kind: "slow" } & SlowOrigin)
-  | ({ readonly kind: "held" } & HeldOrigin);
+  | ({ readonly kind: "held" } & HeldOrigin)
+  | ({ readonly kind: "originals" } & OriginalImages);
 
-/** All that is wrong: with regions, with links and tokens, then with origins. */
+/** All that is wrong: with regions, with links and tokens, then with origins and images. */
 export function findingsOf({
   regions = [],
   lostRegions = [],
@@ -61,6 +66,7 @@ export function findingsOf({
   reports = [],
   slowOrigins = [],
   heldOrigins = [],
+  originalImages = [],
 }: HealthFacts): readonly HealthFinding[] {
   const ofRegion = (region: Region): HealthFinding[] => {
     const lost = lostRegions.find((one) => one.region === region.id);
@@ -79,6 +85,7 @@ export function findingsOf({
     ...failingOrigins("errors", reports),
     ...slowOrigins.map((slow) => ({ kind: "slow" as const, ...slow })),
     ...heldOrigins.map((held) => ({ kind: "held" as const, ...held })),
+    ...originalImages.map((images) => ({ kind: "originals" as const, ...images })),
   ];
 }
 
@@ -109,6 +116,20 @@ export function heldTexts(
     detail: `In the last minute, ${waits.join(" and ")} on average.`,
   };
 }
+
+/** A later release may report a reason that this one lacks. */
+const REASONS: CauseTexts = IMAGE_REASONS;
+
+/** What to do if visitors get originals for this reason. */
+export const originalsAdvice = (reason: string): string =>
+  REASONS[reason]?.advice ?? `Such responses have meridian-image;detail=${reason} in Cache-Status.`;
+
+/** The words for images that got no size. */
+export const originalsTexts = ({ reason, attempts }: OriginalImages) => ({
+  title: "Visitors get some images in full size",
+  detail: `In the last ten minutes, ${formatPlural(attempts, "attempt")} to resize failed, because ${REASONS[reason]?.text ?? reason}.`,
+  action: originalsAdvice(reason),
+});
 
 /** The hits among all requests. Releases up to 0.10.0 report only those among the cacheable ones. */
 export const hitShareOf = (counts: Pick<RegionReport, "hitRatio" | "hitShare"> | undefined): number | null =>

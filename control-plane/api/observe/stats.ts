@@ -16,6 +16,7 @@ import { instant } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { heldOriginsOf } from "../../meter/held-requests.ts";
 import { healthOf } from "../../meter/origin-health.ts";
+import { originalImagesOf } from "../../meter/original-images.ts";
 import { slowOriginsOf } from "../../meter/page-waits.ts";
 import { breakersOf, quantileOf, ratio, type SampleCounts, summarise, sumSamples } from "../../meter/summary.ts";
 import { emptyTotals, mergeTotals } from "../../meter/totals.ts";
@@ -40,6 +41,8 @@ export function statsAnswer(regions: readonly RegionTotals[], now: EpochMillis):
   const slowOrigins = slowOriginsOf(waits, now);
   const heldSpans = measured.flatMap(({ held = [] }) => held);
   const heldOrigins = heldOriginsOf(heldSpans, now);
+  const imageSpans = measured.flatMap(({ images = [] }) => images);
+  const originalImages = originalImagesOf(imageSpans, now);
   return {
     at: instant(now),
     sampleSeconds: LIMITS.meterSampleMillis / 1000,
@@ -49,6 +52,7 @@ export function statsAnswer(regions: readonly RegionTotals[], now: EpochMillis):
     },
     ...(slowOrigins.length > 0 && { slowOrigins }),
     ...(heldOrigins.length > 0 && { heldOrigins }),
+    ...(originalImages.length > 0 && { originalImages }),
     regions: regions.map(({ region, totals }) => ({
       region,
       reachable: totals !== undefined,

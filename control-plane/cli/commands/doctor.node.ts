@@ -10,7 +10,14 @@ import { regionsOf } from "../../../config/schema/places.ts";
 import type { Diagnosis } from "../../api/observe/diagnosis.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { checkConfiguration } from "../../deploy/checks/configuration-checks.ts";
-import { checkCdn, checkExpiry, checkOwnCode, checkReach, checkRefusedPurges } from "../../doctor/cdn-checks.ts";
+import {
+  checkCdn,
+  checkExpiry,
+  checkImages,
+  checkOwnCode,
+  checkReach,
+  checkRefusedPurges,
+} from "../../doctor/cdn-checks.ts";
 import type { CheckResult } from "../../doctor/check-result.ts";
 import { checkDetours, checkSharedPages } from "../../doctor/help-checks.ts";
 import { checkMachine } from "../../doctor/machine-checks.ts";
@@ -115,6 +122,8 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const regions = answer.kind === "answer" ? await client.ask(ROUTES.regions, {}) : undefined;
   const expiring = regions?.kind === "answer" ? checkExpiry(regions.value) : [];
   const purges = [...(tops === undefined ? [] : checkRefusedPurges(tops)), ...expiring];
+  const stats = answer.kind === "answer" ? await client.ask(ROUTES.stats, {}) : undefined;
+  const images = stats?.kind === "answer" ? checkImages({ originalImages: stats.value.originalImages }) : [];
   begin("the site with and without Meridian");
   const ownRun = run?.control === client.api ? run : undefined;
   const sources = {
@@ -158,6 +167,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
           ...checkCdn({ diagnosis: answer.value, runsOn }),
           ...protection,
           ...purges,
+          ...images,
           ...platform,
           ...shields,
           ...site,

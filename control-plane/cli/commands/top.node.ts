@@ -17,7 +17,7 @@ import { wholeNumber } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { whatToDo, withheldText } from "../text/advice-text.node.ts";
 import { formatCount, formatDuration, formatShare } from "../text/measures.ts";
-import { errorCountsText } from "../text/status-text.node.ts";
+import { errorCountsText, findingLines } from "../text/status-text.node.ts";
 import { type Column, drawTable, optional, right } from "../text/table.node.ts";
 
 /** The lists, with the countries of the last hour. */
@@ -56,14 +56,18 @@ const top = (command: Command, terminal: Terminal): Promise<void> =>
     if (answer.kind === "failed") return answer;
     // Releases up to 0.10.0 keep no history, and the lists are useful without it.
     const hour = await client.ask(ROUTES.traffic, { query: { hours: "1" } });
+    // A limited token would be refused the statistics, and refusals go into the audit log.
+    const stats = hour.kind === "answer" && !hour.value.limited ? await client.ask(ROUTES.stats, {}) : undefined;
+    const originalImages = stats?.kind === "answer" ? stats.value.originalImages : undefined;
+    const images = findingLines({ originalImages }, Date.now(), terminal).flatMap((line) => [line, ""]);
     const lists = { ...answer.value, ...(hour.kind === "answer" && { countries: hour.value.countries }) };
     const shown = firstOf(lists, rows);
     const json = command.getOptionValueSource("rows") === "cli" ? shown : lists;
     const errors = hour.kind === "answer" ? errorLines(hour.value, verbose ? rows : BRIEF.faults, terminal) : [];
     const hosts = (lists.hosts ?? []).length > 1 ? hostLines(shown, terminal) : [];
     return done(
-      json,
-      topText(shown, [...errors, ...hosts], verbose ? "all" : "brief", terminal),
+      { ...json, ...(originalImages && { originalImages }) },
+      topText(shown, [...errors, ...images, ...hosts], verbose ? "all" : "brief", terminal),
       shown.missing.length === 0 ? EXIT.done : EXIT.partial,
     );
   });

@@ -10,6 +10,7 @@ import {
   type HealthFacts,
   heldTexts,
   hitShareOf,
+  originalsTexts,
   regionsBehind,
 } from "../../api/observe/findings.ts";
 import type { receiptPageSchema, regionListSchema, statsSchema } from "../../api/schemas.ts";
@@ -87,8 +88,8 @@ export function statusText(status: Status, now: number, terminal: Terminal): str
   for (const region of regions.regions) if (region.reason !== undefined) lines.push(`${region.id}: ${region.reason}`);
   for (const region of regions.regions) if (region.ring?.next ?? region.ring?.before) lines.push(ringText(region));
   lines.push(...findingLines(regions, now, terminal), ...localLines(local, terminal));
-  const { regions: reports, slowOrigins, heldOrigins } = traffic ?? {};
-  lines.push(...findingLines({ reports, slowOrigins, heldOrigins }, now, terminal));
+  const { regions: reports, slowOrigins, heldOrigins, originalImages } = traffic ?? {};
+  lines.push(...findingLines({ reports, slowOrigins, heldOrigins, originalImages }, now, terminal));
   const down = findingsOf({ reports }).flatMap((finding) => (finding.kind === "down" ? finding.origin : []));
   lines.push(...replicaLines(status.replicas ?? {}, down));
   for (const busy of traffic ? busyRegions(regions.regions, traffic) : []) {
@@ -110,7 +111,7 @@ function busyText({ id, kind, load, needed }: BusyRegion): string {
   return `${id}: its misses need about ${load} connections at once, so some may not be cached. If that lasts, ${step}`;
 }
 
-/** Lost regions, cut links, and origins that fail or are slow. */
+/** Lost regions, cut links, origins that fail or are slow, and images without a size. */
 export function findingLines(facts: HealthFacts, now: number, { colours }: Terminal): readonly string[] {
   const age = (at: string): string => formatAge(millis(now - Date.parse(at)));
   return findingsOf(facts).flatMap((finding) => {
@@ -143,6 +144,10 @@ export function findingLines(facts: HealthFacts, now: number, { colours }: Termi
       case "held": {
         const { title, detail } = heldTexts(finding, (wait) => formatDuration(millis(wait)));
         return colours.yellow(`${title}. ${detail}`);
+      }
+      case "originals": {
+        const { title, detail, action } = originalsTexts(finding);
+        return colours.yellow(`${title}. ${detail} ${action}`);
       }
       default:
         // The table of regions shows which are unreachable or joining.

@@ -32,6 +32,7 @@ import {
   isServedElsewhere,
   type ObservedUrl,
 } from "./observation.ts";
+import { originalImages } from "./original-images.ts";
 import { sharedTokens } from "./shared-tokens.ts";
 
 export type SiteFacts =
@@ -120,6 +121,7 @@ export function checkSite(facts: SiteFacts, advice: readonly Advice[] = adviceOn
     ...(findings.some(({ check }) => check === "site links") ? [] : unseenLinks(urls)),
     ...misses,
     ...([...findings, ...misses].every(({ severity }) => severity === "ok") ? withoutCachedPage(urls) : []),
+    ...grouped(urls, originalImages),
     ...hiddenFromSearch(urls),
     ...longLifetimes(urls, facts.lastPurgeAt),
   ];

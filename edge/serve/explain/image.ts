@@ -1,19 +1,46 @@
 // The part of an explanation that names an image's width and format, or says why the visitor gets the original.
-// The request shows some reasons. Those that depend on the original are known only while a shard has its note.
+// The request shows some reasons. Those that depend on the original are known only while a shard has a note
+// or the original itself. Until then, a size is named with its conditions.
 // Nothing is fetched or transformed.
 
 import type { Explanation } from "../../../config/runtime/explanation.ts";
 import { IMAGE_REASONS, type ImageReason } from "../../../config/runtime/image-reasons.ts";
+import { EDGE_LIMITS } from "../../limits.ts";
 import type { ImageChoice } from "../../request/admit.ts";
+import type { Inspection } from "../../shard/inspect.ts";
 
-/** `noted`: the reason that a shard has stored in place of the rendition. */
-export function explainImage(image: ImageChoice, noted: ImageReason | undefined): Explanation["image"] {
+type Reports = ReadonlyMap<string, Inspection | string>;
+/** That a rendition is stored, or why there is none. Undefined if the shards cannot tell. */
+type Known = "made" | ImageReason | undefined;
+
+const inspectionsIn = (reports: Reports = new Map()): Inspection[] =>
+  [...reports.values()].filter((report) => typeof report === "object");
+
+/** What the shards' reports on a rendition show. */
+export function knownOfRendition(reports: Reports | undefined): Known {
+  const inspections = inspectionsIn(reports);
+  const noted = inspections.find(({ whyOriginal }) => whyOriginal !== undefined)?.whyOriginal;
+  const isMade = inspections.some(({ lookup, stored }) => lookup === "fresh" && stored[0]?.status === 200);
+  return noted ?? (isMade ? "made" : undefined);
+}
+
+/** What their reports on the original show. A purged or expired file may have been replaced by a smaller one. */
+export function knownOfOriginal(reports: Reports): Known {
+  const fresh = inspectionsIn(reports).filter(({ lookup }) => lookup === "fresh");
+  return fresh.some(({ stored }) => (stored[0]?.bytes ?? 0) > EDGE_LIMITS.entryBytes) ? "too-large" : undefined;
+}
+
+const CONDITIONS = ", if the original is public and has at most 8 MiB";
+
+/** The size that a visitor gets, or why it is the original. */
+export function explainImage(image: ImageChoice, known: Known): Explanation["image"] {
   if (image.kind === "scout") return undefined;
   if (image.kind !== "rendition") return original(image.reason);
-  if (noted !== undefined) return original(noted);
+  if (known !== undefined && known !== "made") return original(known);
   const { width, format } = image;
   const size = width === undefined ? "the original's width" : `at most ${width} pixels wide`;
-  return { width, format, text: `${size}, ${format ? `as ${format}` : "in the original's format for this Accept"}` };
+  const type = format ? `as ${format}` : "in the original's format for this Accept";
+  return { width, format, text: `${size}, ${type}${known === "made" ? "" : CONDITIONS}` };
 }
 
 const original = (reason: ImageReason) => ({ reason, text: `the original, because ${IMAGE_REASONS[reason].text}` });

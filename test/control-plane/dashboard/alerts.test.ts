@@ -188,6 +188,11 @@ describe("alerts", () => {
     expect(ids({ heldOrigins: [{ origin: "api", visitors: held, crawlers: held }] })).toEqual(["held:api"]);
   });
 
+  test("images without a size have an alert for each reason", () => {
+    const originalImages = ["per-day", "type"].map((reason) => ({ reason, attempts: 1 }));
+    expect(ids({ originalImages })).toEqual(["originals:per-day", "originals:type"]);
+  });
+
   it("name a region for which another origin answers", () => {
     expect(ids({ rates: { enam: { ...CALM, originFailoversPerSecond: 0.1 } } })).toEqual(["failover:enam"]);
   });

@@ -75,8 +75,20 @@ async function init(of: Site, flags: string, answers?: readonly string[], start 
   expect(settingWarnings(checked.config)).toEqual([]);
   const { routes } = checked.config;
   const routeOf = (method: string, path: string) => matchRoute(routes, { host: "a.test", method, path }) as Route;
-  return { err, routes, routeOf, last: routes.at(-1) as Route };
+  return { out, err, routes, routeOf, last: routes.at(-1) as Route };
 }
+
+test.each([
+  [300 * 1024, true],
+  [300 * 1024 - 1, false],
+])("for a picture of %i bytes, a comment mentions images: %s", async (bytes, isMentioned) => {
+  const { out, routes } = await init(
+    (path, sent) => (path === "/logo.png" ? { body: "x".repeat(bytes) } : BLOG(path, sent)),
+    "",
+  );
+  expect(/large images: \/logo\.png.*images: \{\}.*name: "files"/s.test(out)).toBe(isMentioned);
+  expect(routes.filter(({ images }) => images)).toEqual([]);
+});
 
 describe("pages and editors", () => {
   const jsonFor =

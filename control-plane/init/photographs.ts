@@ -1,0 +1,29 @@
+// Mentions `images` in a comment, if the look at a site has met large photographs. It never writes the setting,
+// because Cloudflare bills transformations, and a deployment needs a binding for them.
+
+import { KiB } from "../../config/runtime/units.ts";
+import { mediaTypeOf, pathOnly } from "../site/response.ts";
+import { listed, type Seen } from "./seen.ts";
+import type { AdvisedRoute } from "./wordpress.ts";
+
+/** A photograph that already fits a page's width is usually smaller. */
+const LARGE_BYTES = 300 * KiB;
+
+/** Without `Content-Length`, the digest of the body begins with the bytes that were read. */
+const bytesOf = ({ fields, body }: Seen): number => Number.parseInt(fields["content-length"] ?? body, 10);
+
+/** `images` goes by the path's ending, so it would not resize `/_next/image`. */
+const isLargePhotograph = (one: Seen): boolean =>
+  one.status === 200 &&
+  /\.(?:jpe?g|png|webp)$/i.test(pathOnly(one.path)) &&
+  mediaTypeOf(one) !== "text/html" &&
+  bytesOf(one) >= LARGE_BYTES;
+
+/** Adds the note to the route for files, or else to the last route, which takes all other paths. */
+export function withImagesNote(routes: readonly AdvisedRoute[], seen: readonly Seen[]): readonly AdvisedRoute[] {
+  const large = seen.filter(isLargePhotograph);
+  if (large.length === 0) return routes;
+  const serving = routes.find(({ route }) => route.name === "files") ?? routes.at(-1);
+  const note = `The site has large images: ${listed(large)}. With \`images: {}\` on this route, browsers get JPEGs as WebP, and ?w=640 selects a width. Cloudflare may bill that: see docs/guide/images.md.`;
+  return routes.map((one) => (one === serving ? { ...one, notes: [...one.notes, note] } : one));
+}
