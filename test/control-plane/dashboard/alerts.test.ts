@@ -188,7 +188,7 @@ describe("alerts", () => {
     expect(ids({ heldOrigins: [{ origin: "api", visitors: held, crawlers: held }] })).toEqual(["held:api"]);
   });
 
-  test("images without a size have an alert for each reason", () => {
+  it("images without a size have an alert for each reason", () => {
     const originalImages = ["per-day", "type"].map((reason) => ({ reason, attempts: 1 }));
     expect(ids({ originalImages })).toEqual(["originals:per-day", "originals:type"]);
   });

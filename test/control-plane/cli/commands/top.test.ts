@@ -127,9 +127,20 @@ it("shows the last hour's countries with their regions, also in --json", async (
   const counts = { requests: 40, hits: 30, meanMillis: 29, regions: [{ region: "apac", requests: 40 }] };
   const countries = ["JP", "XX", "KR"].map((country) => ({ country, ...counts }));
   const hour = { ...EXAMPLES.traffic, countries };
-  const address = await api.start((_, count) => ({ status: 200, body: count % 2 === 1 ? TOPS : hour }));
+  const address = await api.start((_, count) => ({ status: 200, body: count % 3 === 1 ? TOPS : hour }));
   const { out } = await runCommand(register, ["top", "--rows", "2", "--api", address]);
   expect(out).toMatch(/SERVED BY\n +40 +75\.0 % +Japan +29 ms +apac\n.* Unknown .*\n\n/);
   const json = await runCommand(register, ["top", "--json", "--api", address]);
   expect(JSON.parse(json.out)).toEqual({ ...TOPS, countries });
+});
+
+it.each([
+  ["says why visitors get original images", undefined, true],
+  ["asks for no statistics with a limited token", { at: EXAMPLES.traffic.since }, false],
+])("%s", async (_, limited, isSaid) => {
+  const stats = { ...EXAMPLES.stats, originalImages: [{ reason: "per-day", attempts: 3 }] };
+  const bodies = [TOPS, { ...EXAMPLES.traffic, limited }, stats];
+  const address = await api.start((_, count) => ({ status: 200, body: bodies[count - 1] }));
+  const { out } = await runCommand(register, ["top", "--api", address]);
+  expect(/3 attempts.*transformations are spent\. Raise images\.perDay/.test(out)).toBe(isSaid);
 });
