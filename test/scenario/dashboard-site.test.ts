@@ -66,11 +66,12 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
       routes: [archive, { name: "all", origin: "site" }],
     };
     [cdn, browser] = await Promise.all([startCdn({ input, regions: ["weur"] }), startBrowser(executable ?? "")]);
-    await visit("/site.css", 300);
     await visit("/", 12);
     await visit("/products/1", 6);
     await visit("/about", 9);
     await visit("/api/stock", 4, { accept: "application/json" });
+    // Advice comes from a sample, which has every request only up to `TOP_REQUESTS` a second. So pages go first.
+    await visit("/site.css", 300);
     for (const secret of ["green", "black"]) await visit(`/search?q=${secret}`, 1);
     const allCounted = async () => {
       const { urls: rows, total } = await traffic();
