@@ -18,7 +18,10 @@ export const IMAGE_REASONS = {
     advice: "Give it a TTL, and send no cookie with it.",
   },
   "no-transform": { text: "the original's Cache-Control has no-transform" },
-  type: { text: "the original's Content-Type is not that of a JPEG, PNG or WebP, or it has a Content-Encoding" },
+  type: {
+    text: "the original's Content-Type is not that of a JPEG, PNG or WebP, or it has a Content-Encoding",
+    advice: "Send it uncompressed, with its own type.",
+  },
   "too-large": { text: "the original has more than 8 MiB", advice: "Upload a smaller file." },
   "not-smaller": { text: "the result was not smaller than the original" },
   settling: { text: "the original was just purged, and the origin may still send the old one" },

@@ -30,7 +30,7 @@ export function knownOfOriginal(reports: Reports): Known {
   return fresh.some(({ stored }) => (stored[0]?.bytes ?? 0) > EDGE_LIMITS.entryBytes) ? "too-large" : undefined;
 }
 
-const CONDITIONS = ", if the original is public and has at most 8 MiB";
+const CONDITIONS = ", if the original is a public JPEG, PNG or WebP of at most 8 MiB";
 
 /** The size that a visitor gets, or why it is the original. */
 export function explainImage(image: ImageChoice, known: Known): Explanation["image"] {
