@@ -113,6 +113,28 @@ describe("a slow host", () => {
     expect(await ask(site, ["slow"])).toHaveLength(16);
   });
 
+  test.each([
+    [4_999, 4],
+    [5_000, 3],
+  ])("is one that needs five seconds: after an answer in %i ms, it holds %i of four slots", async (took, running) => {
+    const site = setUp({ maxConcurrent: 4, maxQueued: 20, headerTimeoutSeconds: 90 });
+    await ask(site, ["apex"]);
+    site.world.at(0).answer(answer(200, null).reply);
+    await ask(site, times(10, "www"));
+    await site.world.advance(took);
+    site.world.at(1).answer(answer(200, null).reply);
+    await site.world.settle();
+    expect(site.client.state.running).toBe(running);
+  });
+
+  test("does not wait behind invented hosts that make most of the load", async () => {
+    const site = setUp({ maxConcurrent: 1, maxQueued: 100 });
+    await ask(site, [...times(20, "www"), ...names(30, "invented")]);
+    site.world.at(0).answer(answer(200, null).reply);
+    await site.world.settle();
+    expect(await ask(site, [])).toEqual(["www", "www"]);
+  });
+
   test("does not use up the share of other hosts' pages with the same path", async () => {
     expect(await ask(setUp({ maxConcurrent: 16 }), [...times(20, "slow"), "a"], { path: "/" })).toContain("a");
   });
@@ -141,6 +163,7 @@ describe("a slow host", () => {
     const site = platform(() => undefined);
     await ask(site, times(20, "slow"), { rank: 500, urgency: () => ({ priority: "high" }) });
     await ask(site, ["b", "b"], { rank: 1 });
+    await site.world.advance(5_000);
     for (const index of [0, 1, 2]) {
       site.world.at(index).answer(answer(200, null).reply);
       await site.world.settle();

@@ -35,6 +35,16 @@ test("two slow origins together leave a connection for high priority", async () 
   expect((await want(1, "shop")).open).toBe(5);
 });
 
+test.each([2, 3])("%i origins that hang together leave a connection to another origin's host", async (count) => {
+  const { world, connections } = setUp();
+  const take = (name) => connections.take({ to: name, host: name, urgency: () => ({ priority: "high" }) });
+  for (let index = 0; index < 30; index += 1) void take(`hanging-${index % count}`);
+  let outcome;
+  void take("well").then(({ kind }) => (outcome = kind));
+  await world.settle();
+  expect(outcome).toBe("admitted");
+});
+
 test("a request gives up when its patience ends, unless it has become more urgent", async () => {
   const { world, connections, want } = setUp();
   await want(3, "shop", "normal");
