@@ -1,17 +1,14 @@
 // The circuit breakers of an origin: one for each host, and a common one that counts the results of all. A server may
-// lack one host's certificate, or close its connections. So an open common breaker refuses only as far as the failures
-// since the last answer reach (`OUTAGE`), and any host's answer closes it. It sends nothing and reads no clock.
-// Invariant: with one host, both breakers are always in the same state.
+// lack one host's certificate, or close its connections. So an open common breaker refuses only hosts that are not known
+// to work, after very many have failed (`OUTAGE`). Any host's answer closes it. It sends nothing and reads no clock.
+// Invariants: with one host, both breakers are always in the same state. A host that works is never refused.
 
 import { type EpochMillis, millis } from "../config/runtime/units.ts";
 import { Breaker, type BreakerLimits, type BreakerResult, type Open, type Readiness } from "./breaker.ts";
 import { type Host, HostTable } from "./host-table.ts";
-import { ORIGIN_LIMITS } from "./limits.ts";
 import type { OriginRequest } from "./ports.ts";
 
 const OUTAGE = {
-  /** All hosts are refused once so many have stopped working: more names than one site has. */
-  lostHosts: 8,
   /** Hosts that are not known to work are refused once so many have failed. */
   failedHosts: 64,
   /** If fewer clients have asked for those, only they are refused, because a scanner may have invented the names. */
@@ -40,7 +37,6 @@ export interface Permit {
 interface Failures {
   readonly hosts: Set<Host>;
   readonly clients: Set<Asker["client"]>;
-  lostHosts: number;
 }
 
 export class HostBreakers {
@@ -88,7 +84,7 @@ export class HostBreakers {
       settle: (result, at, part) => {
         const hasAnswered = result === "success" || result === "checked";
         if (hasAnswered) this.#failures = undefined;
-        if (result === "failure") this.#addFailure(asker, row);
+        if (result === "failure") this.#addFailure(asker);
         if (result !== "abandoned") row.isWorking = hasAnswered;
         row.breaker.settle(own, result, at, part);
         if (common.kind === "approval") return this.#common.settle(common, result, at, part);
@@ -98,19 +94,16 @@ export class HostBreakers {
   }
 
   /** Whether the common breaker decides about this request. */
-  #isInOutage({ clientHost, client }: Asker, { isWorking }: Row): boolean {
+  #isInOutage({ client }: Asker, { isWorking }: Row): boolean {
     if (this.state === "closed" || this.#failures === undefined) return false;
-    const { hosts, clients, lostHosts } = this.#failures;
-    if (lostHosts >= OUTAGE.lostHosts) return true;
-    if (hosts.has(clientHost)) return hosts.size >= ORIGIN_LIMITS.severalHosts;
+    const { hosts, clients } = this.#failures;
     return !isWorking && hosts.size >= OUTAGE.failedHosts && (clients.size >= OUTAGE.clients || clients.has(client));
   }
 
-  #addFailure({ clientHost, client }: Asker, { isWorking }: Row): void {
-    this.#failures ??= { hosts: new Set(), clients: new Set(), lostHosts: 0 };
+  #addFailure({ clientHost, client }: Asker): void {
+    this.#failures ??= { hosts: new Set(), clients: new Set() };
     const { hosts, clients } = this.#failures;
     if (hosts.size < OUTAGE.failedHosts) hosts.add(clientHost);
     if (clients.size < OUTAGE.clients) clients.add(client);
-    if (isWorking) this.#failures.lostHosts += 1;
   }
 }

@@ -5,8 +5,6 @@ export const ORIGIN_LIMITS = {
   checkMillis: 5_000,
   /** Hosts of one origin whose failures and latencies a node remembers. Those that fail or are busy are used often. */
   hosts: 512,
-  /** So many failing hosts are more than one site with and without `www`. */
-  severalHosts: 3,
   /** The part of the slots and of the queue that one page, one client, all uploads or all crawlers may take. */
   largestShare: 3 / 4,
   /** How often an edge tells a shard that it still uses a lent slot. Most responses end sooner. */

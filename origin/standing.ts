@@ -6,7 +6,9 @@ import { type EpochMillis, epochMillis } from "../config/runtime/units.ts";
 import type { BreakerLimits, BreakerResult, Readiness } from "./breaker.ts";
 import { HostBreakers } from "./host-breakers.ts";
 import { type Host, HostTable } from "./host-table.ts";
-import { ORIGIN_LIMITS } from "./limits.ts";
+
+/** So many failing hosts are more than one site with and without `www`. */
+const SEVERAL_HOSTS = 3;
 
 /** What the latest requests have shown, of one host or of all. A member is absent until there was one. */
 interface Signs {
@@ -54,7 +56,7 @@ export class Standing {
    */
   readinessByChecks(host: Host): Readiness {
     const own = this.#hosts.of(host);
-    const failsForAll = this.#failedChecks.size >= ORIGIN_LIMITS.severalHosts;
+    const failsForAll = this.#failedChecks.size >= SEVERAL_HOSTS;
     if (!own.hasFailedCheck && !failsForAll) return "ready";
     return (failsForAll ? this.#all : own).checks > 0 ? "resting" : "due";
   }
@@ -81,7 +83,7 @@ export class Standing {
     own.latestCheck = send().then(() => {
       for (const signs of [own, this.#all]) signs.checks -= 1;
       own.hasFailedCheck = (own.answeredAt ?? 0) < sentAt;
-      if (own.hasFailedCheck && this.#failedChecks.size < ORIGIN_LIMITS.severalHosts) this.#failedChecks.add(host);
+      if (own.hasFailedCheck && this.#failedChecks.size < SEVERAL_HOSTS) this.#failedChecks.add(host);
       return !own.hasFailedCheck;
     });
     return own.latestCheck;

@@ -66,11 +66,29 @@ describe("a failing host", () => {
   });
 });
 
+test("twelve busy hosts that have lost their certificate close no other", async () => {
+  const site = platform(() => 200);
+  await site.visit([...names(12, "gone"), "well"]);
+  site.statusOf = goneWith(526);
+  for (let round = 0; round < 12; round++) await site.visit(names(12, "gone"));
+  expect(await site.visit(["well", "new"])).toBe(2);
+});
+
 describe("an origin that is wholly down", () => {
+  test("returns after one pause, also for a site with three names", async () => {
+    const site = platform(() => 521);
+    await site.visit(["apex", "static", ...times(20, "www")]);
+    await site.world.advance(5_000);
+    expect(await site.visit(times(2, "www"))).toBe(1);
+    site.statusOf = () => 200;
+    await site.world.advance(5_000);
+    expect(await site.visit(times(5, "www"))).toBe(5);
+  });
+
   test.each([
-    [10, 300, 300],
+    [300, 300, 300],
     [64, 300, 0],
-    [40, 40, 0],
+    [80, 40, 0],
   ])("gets %i requests for %i hosts, of which %i had worked", async (sent, hosts, worked) => {
     const site = platform(() => 200);
     await site.visit(names(worked));
