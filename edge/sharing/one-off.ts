@@ -40,7 +40,9 @@ export function mayBeOneOff(
   if (freshFor > 0 && source !== "heuristic" && !noCache) return false;
   if (isOriginError(status) || predatesRequest(response) || streamPartOf(fields, url) !== undefined) return false;
   const mayBeServedStale = !noCache && source !== "silent" && Boolean(staleWhileRevalidate || staleIfError);
-  return isStaticFile(fields) || !mayBeServedStale;
+  if (!mayBeServedStale) return true;
+  // The origin's own window is its word for any type. A route's also covers captchas.
+  return isStaticFile(fields) && !selected.directives.staleWhileRevalidate;
 }
 
 /** The record of a URL after an unconfirmed `fill`. */
