@@ -4,14 +4,15 @@
 //
 // A wrong marker would send a crowd to the origin. So a marker usually needs two private responses in a row:
 //
-// | the private response                    | the first holds for   | the second in a row holds for |
-// |-----------------------------------------|-----------------------|-------------------------------|
-// | `status`: an early 404, a refused robot | nobody                | those who waited              |
-// | `success`                               | those who waited      | all, while it is used         |
-// | `held`: a long poll                     | all, while it is used |                               |
+// | the private response                    | the first holds for   | the second in a row holds for              |
+// |-----------------------------------------|-----------------------|--------------------------------------------|
+// | `status`: an early 404, a refused robot | nobody                | those who waited; all, until it is overdue |
+// | `form`: a page with a token             | nobody                | those who waited; all, while it is popular |
+// | `success`                               | those who waited      | all, while it is used                      |
+// | `held`: a long poll                     | all, while it is used |                                            |
 //
-// A URL is *popular* while its requests are only seconds apart. Once a request has waited in vain for a second `status`,
-// that marker holds for all while the URL stays popular. Otherwise each visitor of a busy 404 would wait for two requests.
+// A URL is *popular* while its requests are only seconds apart. A `status` is overdue once twice its time has passed
+// without another. A quick 404 may then have become a slow, cacheable page, so its crowd waits for a scout again.
 
 import { hash32 } from "../../config/runtime/hash.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
@@ -30,7 +31,9 @@ export const GUESTS = "guests";
 
 export interface PrivateResponse {
   readonly reason: PrivateReason;
-  readonly weight: "status" | "success" | "held";
+  readonly weight: "status" | "form" | "success" | "held";
+  /** Its status is 404 or 410. */
+  readonly isMissing?: boolean;
   readonly isHtml?: boolean;
   /** When its request arrived. */
   readonly askedAt: EpochMillis;
@@ -43,7 +46,9 @@ export interface HitForPass extends Omit<PrivateResponse, "askedAt"> {
   /** Whether a second response was private, or a waiting request has used a marker of the weight `success`. */
   readonly isConfirmed: boolean;
   readonly at: EpochMillis;
-  /** When the last request arrived. For a `status`, only those count that this marker has sent to the origin. */
+  /** When the next response is overdue. */
+  readonly dueAt: EpochMillis;
+  /** When the last request arrived. For a `form`, only those count that this marker has sent to the origin. */
   readonly askedAt?: EpochMillis | undefined;
 }
 
@@ -89,10 +94,11 @@ export const lastReason = (markers: Markers, visitor: VisitorFacts, now: EpochMi
 export function marked(markers: Markers, visitor: VisitorFacts, response: PrivateResponse, now: EpochMillis): Markers {
   const group = visitorGroupOf(visitor);
   const earlier = markers.find((marker) => marker.group === group && isLive(marker, now));
-  const askedAt = response.weight === "status" ? earlier?.askedAt : later(response.askedAt, earlier?.askedAt);
+  const askedAt = response.weight === "form" ? earlier?.askedAt : later(response.askedAt, earlier?.askedAt);
   const others = markers.filter((marker) => marker.group !== group);
   const isConfirmed = earlier !== undefined;
-  return [{ ...response, group, isConfirmed, at: now, askedAt }, ...others].slice(0, MOST_MARKERS);
+  const dueAt = epochMillis(now + Math.min(2 * (now - response.askedAt), POPULAR_MILLIS));
+  return [{ ...response, group, isConfirmed, at: now, dueAt, askedAt }, ...others].slice(0, MOST_MARKERS);
 }
 
 /** Renews the markers that have sent a visitor to the origin. The edge reports if the response was cacheable. */
@@ -125,14 +131,16 @@ const isLive = ({ at }: HitForPass, now: EpochMillis): boolean => now - at < PRI
 
 const later = (one: EpochMillis, other = one): EpochMillis => epochMillis(Math.max(one, other));
 
-/** Whether a request has arrived soon after another for the marker's URL. */
-export const isPopular = ({ askedAt }: HitForPass, arrivedAt: EpochMillis): boolean =>
-  askedAt !== undefined && arrivedAt - askedAt < POPULAR_MILLIS;
+/** Whether a request has arrived soon after another for the marker's private page. */
+export const isPopular = ({ weight, askedAt }: HitForPass, arrivedAt: EpochMillis): boolean =>
+  weight !== "status" && askedAt !== undefined && arrivedAt - askedAt < POPULAR_MILLIS;
 
 function holds(marker: HitForPass, hasWaited: boolean, now: EpochMillis): boolean {
   const { weight, isConfirmed } = marker;
   switch (weight) {
     case "status":
+      return isConfirmed && (hasWaited || now < marker.dueAt);
+    case "form":
       return isConfirmed && (hasWaited || isPopular(marker, now));
     case "success":
       return isConfirmed || hasWaited;

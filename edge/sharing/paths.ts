@@ -52,7 +52,9 @@ export function learnOfPath(
     case "private": {
       const { response, visitor, isHtml } = observation;
       const isNews =
-        markersFor(before.markers, visitor).length === 0 && response.weight !== "status" && !response.unless;
+        markersFor(before.markers, visitor).length === 0 &&
+        ["success", "held"].includes(response.weight) &&
+        !response.unless;
       if (!isNews || (path !== undefined && path.kind !== "private")) return known;
       return { kind: "private", reason: response.reason, urls: (path?.urls ?? 0) + 1, isHtml, at: now };
     }

@@ -9,6 +9,7 @@ import { scriptOf } from "../cost/isolate.node.ts";
 const LARGE: Day = { workers: 64, workMillis: [1_000, 2_000], seconds: 30 };
 const DAYS: Readonly<Record<string, Day>> = {
   viral: { views: 40, onPost: 0.75, consent: 1 / 3 },
+  published: { views: 50, onPost: 0.9, seconds: 30, publishedAfter: 10_000 },
   crawler: { crawls: 20 },
   "crawled-search": { crawls: 20, isSearchPrivate: true },
   purged: { views: 40, seconds: 30, begins: "purged" },

@@ -24,6 +24,8 @@ const USUAL = {
   onPost: 0,
   rare: 0.03,
   consent: 0,
+  /** For so many milliseconds the post is a quick 404. */
+  publishedAfter: 0,
   /** What the crawler sends. */
   crawler: { "user-agent": "ExampleBot/1.0", accept: "*/*" } as BrowserFields,
   /** Whether the crawled pages forbid caching, as many shops' searches do. */
@@ -44,8 +46,12 @@ const [BACKLOG, GATEWAY_MILLIS] = [511, 60_000];
 const BUYER_LEAVES_MILLIS = 15_000;
 const TTL = { pageSeconds: 300, pageStaleSeconds: 3_600 };
 const LOGIN = "shop_session";
+/** The site's second name, and how often somebody types it. The web server redirects it without a worker. */
+const [APEX, APEX_MILLIS] = ["site.test", 10_000];
+const POST = "/the-post";
 
 interface Asked {
+  readonly host?: string;
   readonly method: string;
   readonly path: string;
   readonly fields: BrowserFields;
@@ -59,6 +65,7 @@ class Pool {
   state: Day["begins"] = "warm";
   requests = 0;
   mostAtOnce = 0;
+  publishedAt = 0;
   readonly #time: VirtualTime;
   readonly #workers: number;
   readonly #work: () => number;
@@ -73,9 +80,11 @@ class Pool {
   }
 
   /** The status of a request. */
-  async ask(): Promise<number> {
+  async ask({ host, path }: Pick<Asked, "host" | "path">): Promise<number> {
     this.requests += 1;
+    if (host === APEX) return 301;
     if (this.state === "failing" || this.#queue.length >= BACKLOG) return 502;
+    if (path === POST && this.#time.now < this.publishedAt) return 404;
     return Promise.race([this.#render(), waited(this.#time, GATEWAY_MILLIS).then(() => 504)]);
   }
 
@@ -100,7 +109,12 @@ type Front = (day: typeof USUAL) => Promise<{
 export const noCdn: Front = async (day) => {
   const time = new VirtualTime();
   const pool = new Pool(time, day);
-  return { time, pool, ask: () => waited(time, ORIGIN_MILLIS).then(() => pool.ask()), purge: () => undefined };
+  return {
+    time,
+    pool,
+    ask: (asked) => waited(time, ORIGIN_MILLIS).then(() => pool.ask(asked)),
+    purge: () => undefined,
+  };
 };
 
 /** Varnish with a usual VCL: it drops all cookies but the login, collapses, has grace, and refuses beyond six connections a worker. */
@@ -108,25 +122,26 @@ export const varnish: Front = async (day) => {
   const { time, pool } = await noCdn(day);
   const [storedAt, fills] = [new Map<string, number>(), new Map<string, Promise<number>>()];
   let open = 0;
-  async function backend(): Promise<number> {
+  async function backend(asked: Asked): Promise<number> {
     if (open >= 6 * day.workers) return 503;
     open += 1;
-    const status = await pool.ask();
+    const status = await pool.ask(asked);
     open -= 1;
     return status;
   }
-  async function fill(path: string): Promise<number> {
-    const status = await backend();
+  async function fill(asked: Asked): Promise<number> {
+    const { path } = asked;
+    const status = await backend(asked);
     fills.delete(path);
     if (status === 200) storedAt.set(path, time.now);
     return status;
   }
   async function ask(asked: Asked): Promise<number> {
     await waited(time, ORIGIN_MILLIS);
-    if (isPrivate(asked, day)) return backend();
+    if (isPrivate(asked, day) || asked.host === APEX) return backend(asked);
     const age = (time.now - (storedAt.get(asked.path) ?? Number.NEGATIVE_INFINITY)) / 1_000;
     if (age < TTL.pageSeconds) return 200;
-    const filled = fills.get(asked.path) ?? fill(asked.path);
+    const filled = fills.get(asked.path) ?? fill(asked);
     fills.set(asked.path, filled);
     return age < TTL.pageSeconds + TTL.pageStaleSeconds ? 200 : filled;
   }
@@ -139,7 +154,8 @@ export const meridian =
     const site = await SlowSite.start(script, { ...day, route: { ttl: TTL, ...day.route }, pageAt: () => ({}) });
     const pool = new Pool(site.time, day);
     async function origin({ url, method, headers, signal }: Request): Promise<Response> {
-      const status = await unlessAborted(signal, pool.ask());
+      const asked = { host: headers.get("x-forwarded-host") ?? "", path: new URL(url).pathname };
+      const status = await unlessAborted(signal, pool.ask(asked));
       const body = `<p>${url}</p>`;
       const own = isPrivate({ method, path: url, fields: Object.fromEntries(headers) }, day) && {
         "cache-control": "no-store",
@@ -183,7 +199,7 @@ export async function playDay(front: Front, changes: Day): Promise<DayResult> {
       (error) => (leaving.signal.aborted ? 0 : Promise.reject(error)),
     );
     stopTimer();
-    return status === 200;
+    return status === 200 || status === 404;
   }
   async function view(path: string, visitor: number, consent = day.consent): Promise<boolean> {
     const [browser, began] = [navigationFields(visitor), time.now];
@@ -191,7 +207,7 @@ export async function playDay(front: Front, changes: Day): Promise<DayResult> {
     return (await isAnswered({ method: "GET", path, fields }, visitor)) && time.now - began <= day.goodMillis;
   }
   function pathFor(visitor: number): string {
-    if (chance.is(day.onPost)) return "/the-post";
+    if (chance.is(day.onPost)) return POST;
     return chance.is(day.rare) ? `/archive/${visitor}` : `/page/${Math.floor((day.pages + 1) ** chance.number()) - 1}`;
   }
   async function checkOut(visitor: number): Promise<boolean> {
@@ -214,7 +230,9 @@ export async function playDay(front: Front, changes: Day): Promise<DayResult> {
     for (const after of [0, 3_000, 6_000])
       time.at(page * pause + after, () => void view(`/page/${page}`, ++visitors, 0));
   await time.run(time.now + day.pages * pause + 10_000);
-  Object.assign(pool, { state: day.begins, requests: 0, mostAtOnce: 0 });
+  Object.assign(pool, { state: day.begins, requests: 0, mostAtOnce: 0, publishedAt: time.now + day.publishedAfter });
+  for (let at = 0; at < 1_000 * day.seconds; at += APEX_MILLIS)
+    time.at(at, () => void isAnswered({ host: APEX, method: "GET", path: "/", fields: navigationFields(0) }, 0));
   if (day.begins === "purged") purge();
   const playing = Promise.all([
     percentOf(day.views, (visitor) => view(pathFor(visitor), visitor)),

@@ -147,11 +147,17 @@ export class Platform {
       method = "GET",
       fields = navigationFields(0),
       signal,
-    }: { readonly method?: string; readonly fields?: BrowserFields; readonly signal?: AbortSignal } = {},
+      host = "www.site.test",
+    }: {
+      readonly method?: string;
+      readonly host?: string;
+      readonly fields?: BrowserFields;
+      readonly signal?: AbortSignal;
+    } = {},
   ): Promise<Response> {
     const { usage } = this.parts;
     usage.workerRequests += 1;
-    const request = new Request(`https://www.site.test/${path}`, {
+    const request = new Request(`https://${host}/${path}`, {
       method,
       headers: fields,
       ...(signal && { signal }),

@@ -126,8 +126,9 @@ function privateResponse(
   askedAt: EpochMillis,
 ): PrivateResponse {
   // Only a shard can see that a page has lost its token, so its requests stay scouts unless it is popular.
-  if (reason === "form-token") return { reason, weight: "status", askedAt };
+  if (reason === "form-token") return { reason, weight: "form", askedAt };
   const isSuccess = answer.status < 300 || answer.status === 304;
   const weight = isSuccess && isLongPoll(answer) ? "held" : isSuccess || unless !== undefined ? "success" : "status";
-  return { reason, unless, weight, askedAt };
+  const isMissing = weight === "status" && [404, 410].includes(answer.status);
+  return { reason, unless, weight, isMissing, askedAt };
 }
