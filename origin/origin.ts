@@ -26,15 +26,7 @@ import { errorOfReply, FAILURES, type OriginError, originFailure } from "./failu
 import { HostBreakers } from "./host-breakers.ts";
 import type { Host } from "./host-table.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
-import type {
-  CancelSignal,
-  LentSlot,
-  OriginCheck,
-  OriginOutcome,
-  OriginPorts,
-  OriginRequest,
-  OriginResponse,
-} from "./ports.ts";
+import type { LentSlot, OriginCheck, OriginOutcome, OriginPorts, OriginRequest, OriginResponse } from "./ports.ts";
 import { sendInTime } from "./send-in-time.ts";
 import { Standing } from "./standing.ts";
 
@@ -156,11 +148,7 @@ export class OriginClient<Body, Socket = never> {
     const turn = await this.#admission.enter(request);
     this.#ports.waited?.(millis(Math.max(0, this.#ports.now() - arrivedAt)), request.wants);
     if (turn.kind !== "admitted") return this.#refuse(turn.kind);
-    const outcome = this.#sendInTurn(request, turn);
-    // An edge has no queue. It waits for a cancelled fetch, because it must then return the slot that it was lent.
-    return this.#origin.maxQueued === 0 || request.signal === undefined
-      ? outcome
-      : unlessCancelled(outcome, request.signal);
+    return this.#sendInTurn(request, turn);
   }
 
   /** Sends a request that has a slot, or lends the slot to an edge if no connection is free. */
@@ -310,18 +298,6 @@ export class OriginClient<Body, Socket = never> {
     this.#ports.count(error);
     return { ...originFailure(error, retryIn === undefined ? undefined : wholeSeconds(retryIn)), bucketRegion };
   }
-}
-
-/** The outcome, or a failure as soon as `signal` fires. A cancelled fetch may go on, but its caller need not wait. */
-function unlessCancelled<Socket>(
-  outcome: Promise<OriginOutcome<Socket>>,
-  signal: CancelSignal,
-): Promise<OriginOutcome<Socket>> {
-  return new Promise((resolve, reject) => {
-    const onAbort = (): void => resolve(originFailure("cancelled"));
-    signal.addEventListener("abort", onAbort);
-    void outcome.then(resolve, reject).then(() => signal.removeEventListener("abort", onAbort));
-  });
 }
 
 /**

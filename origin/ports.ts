@@ -103,6 +103,8 @@ export interface OriginRequest<Body> {
    * script or an app. `crawl`: a crawler's request. Absent if the ceiling does not apply, as for a checkout.
    */
   readonly wants?: "page" | "data" | "file" | "crawl" | undefined;
+  /** The caller takes a response whose header arrives after `signal` has fired, to store it. It reads or cancels the body. */
+  readonly keepsLateAnswer?: boolean | undefined;
   /** It is a function because more visitors may come while the request waits. Absent: `normal`. */
   readonly urgency?: (() => Urgency) | undefined;
 }

@@ -103,7 +103,7 @@ export function sendInTime<Body, Socket>(
       }
       // From here on, cancelling aborts the body. The header of a cancelled fetch still shows how the origin does.
       body = reply.body;
-      if (signal?.aborted) return giveUp("cancelled");
+      if (signal?.aborted && !request.keepsLateAnswer) return giveUp("cancelled");
       const forget = () => signal?.removeEventListener("abort", onAbort);
       void reply.ended.then(forget, forget);
     });

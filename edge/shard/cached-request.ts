@@ -10,6 +10,7 @@
 //     wait ────> look    other visitors' comparisons have ended, or the first fill has         `MOST_WAITS` (decide.ts)
 //     lease ───> look    a stored response had to wait for a pending lease                     once
 //     header ──> look    the flight got no connection                                          `MOST.unsentFills`
+//     header ──> look    another token's request is slow, so this one is sent too              once
 //     result ──> look    a scout or a fill has shown more about the URL                        `MOST_WAITS`
 //     result ──> look    a purge has overtaken the fetch, or it brought another variant        `MOST.attempts`
 //     result ──> look    the request needs its own fetch, or a second fill after an error      the client's time
@@ -79,8 +80,10 @@ import { planMiss, wantsOnlyStored } from "./request/miss-plan.ts";
 import { impersonal, type ShardRequest, timeLeft } from "./request/shard-request.ts";
 import type { Hit } from "./store/shard-store.ts";
 
-/** How long a request waits for the origin if a stale response could answer. The origin's timeout suits long polls. */
+/** The age of a fetch from which a stale response answers in its place. The origin's timeout suits long polls. */
 export const STALE_AFTER_MILLIS = 10_000;
+/** How long a request with credentials waits for another client's own response, which is most likely private. */
+const OTHERS_AWAITED_MILLIS = 5_000;
 /** How often a request may take each way back. */
 const MOST = {
   /** Responses that could not be used. Then the request fails. */
@@ -292,6 +295,10 @@ export class CachedRequest {
     return this.#parts.judge.knownOf(this.#request).known;
   }
 
+  get #hasCredentials(): boolean {
+    return this.#request.visitor.unkeyed === "credentials";
+  }
+
   get #isPending(): boolean {
     return this.#request.leaseState.kind === "pending";
   }
@@ -337,11 +344,14 @@ export class CachedRequest {
     const { round } = phase;
     if (flightMemory.isFull) return this.#fail(FAILURES.overloaded);
     const left = timeLeft(this.#request, ports.now());
-    const patience = this.#hasStandby(round) ? millis(Math.min(left, STALE_AFTER_MILLIS)) : left;
-    const endings = await waitFor(phase.ended, patience, ports.after, this.#signal);
+    const hasStandby = this.#hasStandby(round);
+    const mayGoAlone = !hasStandby && this.#hasCredentials && phase.for === "comparison";
+    const patience = hasStandby ? STALE_AFTER_MILLIS : mayGoAlone ? OTHERS_AWAITED_MILLIS : left;
+    const endings = await waitFor(phase.ended, millis(Math.min(left, patience)), ports.after, this.#signal);
     if (this.#signal?.aborted) return this.#fail(FAILURES.clientGone);
     this.#request = await judge.withLease(this.#request);
     if (judge.trust(this.#request) === "refuse") return this.#fail(FAILURES.cutOff);
+    if (mayGoAlone && endings === undefined) return look(round, "own-request");
     const standby = endings?.some((ending) => ending !== "failed") ? undefined : round.standby;
     if (standby === undefined || !this.#mayServeStale(standby)) return this.#lookAfter(phase.for, round);
     return this.#stale(round, standby.entry, endings === undefined ? "late" : "origin-error");
@@ -401,11 +411,16 @@ export class CachedRequest {
     const stored = round.standby ?? found;
     const isForOthers = joined.flight.shared || sharing.kind === "compare";
     const mayLeaveEarly = isForOthers && left > STALE_AFTER_MILLIS && this.#mayServeStale(stored);
-    if (mayLeaveEarly && (await this.#isSlow(joined)) && this.#mayServeStale(stored)) {
+    if (mayLeaveEarly && (await this.#outlasts(joined, STALE_AFTER_MILLIS)) && this.#mayServeStale(stored)) {
       // The fetch continues as if its first request still waited. Otherwise a slow page would never be refreshed.
       const rest = joined.isLeader ? timeLeft(shardRequest, ports.now()) : millis(0);
       void flights.wait(joined, rest).then((result) => discardUnused({ joined, result }));
       return this.#stale(this.#afterWaitFor(joined.flight, round), stored.entry, "late");
+    }
+    const awaitsOtherClient = joined.flight.isWhole && !joined.isLeader;
+    if (awaitsOtherClient && this.#hasCredentials && (await this.#outlasts(joined, OTHERS_AWAITED_MILLIS))) {
+      void flights.wait(joined, millis(0));
+      return look(round, "own-request");
     }
     const waitedFor = await flights.wait(joined, timeLeft(shardRequest, ports.now()), this.#signal);
     const isFill = waitedFor?.kind === "kept" && !(joined.isLeader && joined.flight.isWhole);
@@ -457,10 +472,11 @@ export class CachedRequest {
     return { ...round, joinableAt: epochMillis(Math.max(round.joinableAt, flight.endedAt ?? now())) };
   }
 
-  /** Whether the fetch outlasts `STALE_AFTER_MILLIS`, and the shard may still serve a stale response then. */
-  async #isSlow({ flight }: JoinedFlight): Promise<boolean> {
+  /** Whether the fetch reaches this age without a header, and the shard may still serve responses then. */
+  async #outlasts({ flight }: JoinedFlight, age: number): Promise<boolean> {
     const { ports, judge } = this.#parts;
-    const result = await waitFor(flight.head, millis(STALE_AFTER_MILLIS), ports.after, this.#signal);
+    const left = Math.min(age, Math.max(1, flight.begunAt + age - ports.now()));
+    const result = await waitFor(flight.head, millis(left), ports.after, this.#signal);
     if (result !== undefined || this.#signal?.aborted) return false;
     this.#request = await judge.withLease(this.#request);
     return judge.trust(this.#request) !== "refuse";

@@ -73,7 +73,7 @@ const STALE = `If Meridian [serves an expired response](caching.md#lifetimes), \
 | \`refreshing\` | A new response is being fetched in the background (\`stale-while-revalidate\`). |
 | \`origin-503\`, or another status | The origin has answered with this error (\`stale-if-error\`). |
 | \`origin-error\` | Another visitor's request for this URL has just failed. |
-| \`late\` | The origin has not answered within ${STALE_AFTER_MILLIS / 1_000} seconds, or the request's time is up. |
+| \`late\` | The origin's fetch is over ${STALE_AFTER_MILLIS / 1_000} seconds old, or the request's time is up. |
 | the code of [an error](#errors) | The visitor would have got this error. |
 | \`cut-off\` | The region is [cut off](consistency.md#when-a-region-is-cut-off). This hides the other reasons. |`;
 

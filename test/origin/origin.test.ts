@@ -394,19 +394,20 @@ describe("a client that cancels", () => {
         const { reply, end } = answer(200);
         world.at(0).answer({ ...reply, body: { ...reply.body, cancel: end } });
       },
+      { status: 200 },
     ],
-    ["it is 25 seconds old", (world) => world.advance(1)],
-  ])("a fetch leaves at once, but the fetch keeps its slot until %s", async (_, end) => {
+    ["it is 25 seconds old", (world) => world.advance(1), { error: "cancelled" }],
+  ])("a fetch leaves that fetch its slot until %s", async (_, end, outcome) => {
     const { world, client } = setUp({ breakerFailures: 1 });
     const controller = new AbortController();
     const gone = await start(world, client, { ...get(), signal: controller.signal });
     controller.abort();
     await world.settle();
-    expect(gone.outcome).toMatchObject({ error: "cancelled" });
     await world.advance(24_999);
     expect([world.at(0).cancelled, client.state.running]).toEqual([false, 1]);
     await end(world);
     await world.settle();
+    expect(gone.outcome).toMatchObject(outcome);
     expect(world.at(0).cancelled).toBe(true);
     expect(client.state).toMatchObject({ running: 0, waiting: 0, breaker: "closed" });
   });

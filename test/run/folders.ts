@@ -135,6 +135,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     ...scenarios("differential one-cdn sharing"),
     "platform/coders",
     "cost/popular-pages",
+    "cost/slow-requests",
     ...sites("express wordpress"),
   ],
   "edge/store/": scenarios("memory restart"),

@@ -66,10 +66,11 @@ export interface Flight {
   waiting: number;
   /** The visitors who have joined it, including those who wait at edges. */
   visitors: number;
-  /** No request waited for it, so it was cancelled: no request joins any more. */
+  /** No request waited for it, so it was cancelled: no request joins any more. A late response is still stored. */
   abandoned: boolean;
   /** A POST or the like has changed its URL, or could do so unnoticed. No request joins, and nothing is stored. */
   invalidated: boolean;
+  readonly begunAt: EpochMillis;
   endedAt?: EpochMillis;
   /** Whether other requests may find it; if not, it is one client's own. */
   readonly shared: boolean;
