@@ -157,7 +157,8 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "origin/object-path.ts": sites("seaweedfs"),
   "origin/s3.worker.ts": sites("seaweedfs"),
 
-  "test/bench/log/": below("bench/log", "log wait"),
+  "test/bench/log/": [...below("bench/log", "log wait"), "bench/pages/pages"],
+  "test/bench/pages/": ["bench/pages/pages"],
   "test/differential/": ["differential/checks"],
   "test/platform/fixture/": ["platform/rules"],
   "wrangler.toml": ["scenario/wrangler-dev", "package/wrangler-file"],

@@ -21,7 +21,7 @@ const PATTERNS = {
   proof: [
     "test/sim/{simulate,mutants,exhaustive,gossip-scale,idle}.test.ts",
     "test/cost/{changed-keys,counts,current,fallback,frequent-edits,images,mechanisms,overloaded-origin,popular-pages,quiet-site,replicas,round-trips,slow-objects,slow-requests}.test.ts",
-    "test/{bench/log/{log,wait},differential/checks,fuzz/fuzz}.test.ts",
+    "test/{bench/log/{log,wait},bench/pages/pages,differential/checks,fuzz/fuzz}.test.ts",
     "test/edge/{advice/closed-loop,observe/many-hosts,serve/frameworks,shard/fetch/selection,sharing/{learn,visitors}}.test.ts",
     "test/origin/admission/generated-origins.test.ts",
     "test/control-plane/hub/{folded,lease,speed}.test.ts",

@@ -31,6 +31,8 @@ export interface Conditions {
   readonly lifetimes: Lifetimes;
   /** The origin's `place` in the configuration. */
   readonly place?: RegionId | undefined;
+  /** The route's setting of this name. */
+  readonly sameForAll?: boolean | undefined;
   /** The settings of each region. */
   readonly region: { readonly shards?: number };
   /** How long a data centre's store keeps a record at most. The default is that of `emulatedStore`. */
@@ -75,12 +77,13 @@ export class Deployment implements Verdict {
   }
 
   private constructor(site: LoggedSite, conditions: Conditions, script: StartIsolate) {
-    const { time, lifetimes, place, region } = conditions;
+    const { time, lifetimes, place, region, sameForAll } = conditions;
     this.#site = site;
     this.#conditions = conditions;
     this.#script = script;
     const { pageSeconds } = site;
     const ttl = pageSeconds === undefined ? {} : { pageSeconds, pageStaleSeconds: PAGE_STALE_SECONDS };
+    const key = { query: { except: CAMPAIGN_PARAMETERS } };
     this.#platform = new Platform({
       time,
       usage: new Usage(),
@@ -91,9 +94,7 @@ export class Deployment implements Verdict {
         origins: { site: { url: ORIGIN, ...(place && { place }) } },
         regions: Object.fromEntries(REGIONS.map((id) => [id, region])),
         // Node compresses in other threads, outside virtual time.
-        routes: [
-          { name: "all", origin: "site", compress: "off", ttl, key: { query: { except: CAMPAIGN_PARAMETERS } } },
-        ],
+        routes: [{ name: "all", origin: "site", compress: "off", ttl, key, ...(sameForAll && { sameForAll }) }],
       },
     });
   }

@@ -78,9 +78,7 @@ export async function optionsOf(args: readonly string[]): Promise<Options | "hel
   if (only !== undefined && only !== "load" && only !== "wait") needs("only", "load or wait", only);
   const ttlSeconds = whole("ttl", values.ttl);
   const idleSeconds = values.idle === undefined ? undefined : whole("idle", values.idle);
-  const at =
-    placeNamed(values["origin-at"]) ??
-    needs("origin-at", `a data centre such as FRA, or a region (${REGION_IDS.join(", ")})`, values["origin-at"]);
+  const at = originPlaceOf(values["origin-at"]);
   const wait: WaitOptions = {
     ttlSeconds,
     cachesPages: values["cache-pages"],
@@ -99,14 +97,20 @@ export async function optionsOf(args: readonly string[]): Promise<Options | "hel
   };
 }
 
-function needs(option: string, wanted: string, text: string): never {
+/** Throws an error that names the option and what it takes. */
+export function needs(option: string, wanted: string, text: string): never {
   throw new Error(`--${option} needs ${wanted}, not "${text}".`);
 }
 
-const whole = (option: string, text: string, least = 1, most = 999_999_999): number =>
+/** An option's whole number within these bounds. Throws for any other text. */
+export const whole = (option: string, text: string, least = 1, most = 999_999_999): number =>
   /^(?:0|[1-9]\d*)$/.test(text) && Number(text) >= least && Number(text) <= most
     ? Number(text)
     : needs(option, `a whole number from ${least} to ${most}`, text);
+
+/** The data centre or region that `--origin-at` names. Throws if there is none. */
+export const originPlaceOf = (text: string): string =>
+  placeNamed(text) ?? needs("origin-at", `a data centre such as FRA, or a region (${REGION_IDS.join(", ")})`, text);
 
 function placeOf(text: string): RegionId | undefined {
   const name = text.toLowerCase();

@@ -15,7 +15,7 @@ const MOST_FILES = 100;
 /** The added request follows its visit's first one by this time. */
 const ADDED_AFTER_MILLIS = 20_000;
 /** The least lifetime of files. */
-const FILE_TTL_SECONDS = 86_400;
+export const FILE_TTL_SECONDS = 86_400;
 
 /** The kinds of request, in the order of the table. "POST" includes all methods but GET and HEAD. */
 export const KINDS = ["first page", "later page", "file", "uncacheable page", "POST"] as const;

@@ -18,19 +18,35 @@ import type { Traffic } from "./traffic.ts";
 /** The pauses after which isolates end, unless `MeridianOptions` names another for the objects. */
 export const IDLE_SECONDS = { object: 120, edge: 300 } as const;
 
+/** The waits of one replay, and the origin's load during it. */
+export interface Replayed extends Waits {
+  /** Includes those of the steps that only warm the caches. */
+  readonly originRequests: number;
+}
+
 /** Every visitor connects to the origin. */
-export function waitsWithoutCdn({ steps }: Traffic, origin: Origin): Promise<Waits> {
+export async function waitsWithoutCdn({ steps }: Traffic, origin: Origin): Promise<Replayed> {
   const time = new VirtualTime();
-  return browse(steps, time, {
+  const waits = await browse(steps, time, {
     tripFrom: (colo) => tripBetween(colo, origin.at),
     serve: (request) => waited(time, millisFor(origin, request)),
   });
+  return { ...waits, originRequests: waits.ofRequest.size };
 }
 
 /** The model in this file's header. For `staleSeconds`, both its caches serve an expired page while they refresh it. */
-export function waitsBehindOrdinaryCdn({ site, steps }: Traffic, origin: Origin, staleSeconds = 0): Promise<Waits> {
+export async function waitsBehindOrdinaryCdn(
+  { site, steps }: Traffic,
+  origin: Origin,
+  staleSeconds = 0,
+): Promise<Replayed> {
   const time = new VirtualTime();
-  const reachOrigin = reaching(origin, time);
+  const reach = reaching(origin, time);
+  let originRequests = 0;
+  const reachOrigin = (from: string, request: Logged): Promise<void> => {
+    originRequests += 1;
+    return reach(from, request);
+  };
   /** Each fetch resolves with the instant at which its response expires. */
   type Fetch = () => Promise<number>;
   const entries = new Map<string, { expiresAt: number; isFetching: boolean; fetched: Promise<number> }>();
@@ -62,11 +78,12 @@ export function waitsBehindOrdinaryCdn({ site, steps }: Traffic, origin: Origin,
     await waited(time, oneWay);
     return expiresAt;
   };
-  return browse(steps, time, {
+  const waits = await browse(steps, time, {
     tripFrom: () => 0,
     serve: (request, colo) =>
       isRead(request) ? through(colo, request, () => fromUpperCache(request, colo)) : reachOrigin(colo, request),
   });
+  return { ...waits, originRequests };
 }
 
 /** What only Meridian's replay needs. */
@@ -77,20 +94,23 @@ export interface MeridianOptions {
   readonly startMillis: number;
   /** Shards and hubs lose their isolates after such a pause. */
   readonly idleSeconds: number;
+  /** The route's setting of this name, which `init` does not write. */
+  readonly sameForAll?: boolean | undefined;
 }
 
 /** The deployed script, with what `init` writes. */
 export async function waitsBehindMeridian(
   { site, steps }: Traffic,
   origin: Origin,
-  { place, startMillis, idleSeconds }: MeridianOptions,
-): Promise<Waits & Verdict> {
+  { place, startMillis, idleSeconds, sameForAll }: MeridianOptions,
+): Promise<Replayed & Verdict> {
   const time = new VirtualTime();
   const idleMillis = 1_000 * idleSeconds;
   const deployment = await Deployment.start(site, {
     time,
     lifetimes: { shardMillis: idleMillis, hubMillis: idleMillis, edgeMillis: 1_000 * IDLE_SECONDS.edge, startMillis },
     place,
+    sameForAll,
     region: {},
     storedForMillis: Number.POSITIVE_INFINITY,
     reachOrigin: reaching(origin, time),
@@ -99,5 +119,5 @@ export async function waitsBehindMeridian(
     tripFrom: () => 0,
     serve: (request, colo) => deployment.ask(request, colo),
   });
-  return { ...waits, refused: deployment.refused, wrong: deployment.wrong };
+  return { ...waits, originRequests: deployment.load.requests, refused: deployment.refused, wrong: deployment.wrong };
 }
