@@ -32,8 +32,11 @@ import { Completions } from "./completions.ts";
 import type { LeaseHolders } from "./lease-holders.ts";
 import { ReceiptQueries } from "./receipt-queries.ts";
 
-/** How long one query for a purge's state is held open; it is repeated until the client's time is up. */
-export const AWAIT_SLICE_MILLIS = 1_000;
+/**
+ * How long one query for a purge's state is held open; it is repeated until the client's time is up. A busy region
+ * waits 1.1 seconds for its edges' leases, and one query should outlast that.
+ */
+export const AWAIT_SLICE_MILLIS = 1_250;
 /** How late the answer to a query may arrive that was held open until its timeout: the longest round trip. */
 export const AWAIT_LATE_MILLIS = 500;
 
@@ -130,12 +133,17 @@ export class Receipts {
       // longer.
       const untilComplete = Math.max(1, ...events.map(({ dot }) => this.#completeAt(dot) - this.#ports.now()));
       const slice = millis(Math.max(0, Math.min(left, AWAIT_SLICE_MILLIS, goal === "complete" ? untilComplete : left)));
-      const here = goal === "applied" ? this.#awaitHere(events, slice) : undefined;
+      const sliceEndsAt = this.#ports.now() + slice;
+      const here = this.#awaitHere(events, slice);
+      const returned = Promise.withResolvers<void>();
       const waitedFor = new Set(this.#parts.peers.others);
       const answers = this.#parts.peers.others.map((region) => {
         // A region that did not answer last time is queried again, but a purge may be complete without it.
         const isSilent = left > 0 && this.#unanswered.has(region);
-        const answer = this.#query(region, events, slice).then(() => waitedFor.delete(region));
+        const answer = this.#query(region, events, slice).then(() => {
+          waitedFor.delete(region);
+          if (isSilent && !this.#unanswered.has(region)) returned.resolve();
+        });
         return isSilent ? undefined : answer;
       });
       const all = Promise.all([here, ...answers]);
@@ -145,12 +153,13 @@ export class Receipts {
         return;
       }
       if (left <= 0 || events.every((event) => hasReached(this.receipt(event), goal))) return;
-      // Regions that fail do so at once and are not queried again before the next slice. Leases expire without a
-      // message.
+      // Regions that fail do so at once and are not queried again before the next slice, unless one of them has
+      // returned. Leases expire without a message.
       const now = this.#ports.now();
       const expiries = goal === "complete" ? events.map(({ dot }) => this.#completeAt(dot) - now) : [];
       const mustPause = this.#unanswered.size > 0 || expiries.length > 0;
-      if (mustPause) await this.#ports.timer(millis(Math.max(1, Math.min(slice, ...expiries)))).done;
+      if (mustPause)
+        await this.#within(returned.promise, millis(Math.max(1, Math.min(sliceEndsAt - now, ...expiries))));
     }
   }
 
@@ -230,10 +239,9 @@ export class Receipts {
   }
 
   async #awaitHere(events: readonly PurgeEvent[], duration: Millis): Promise<void> {
-    await this.#parts.condition.until(
-      () => events.every(({ dot }) => this.#stateHere(dot).appliedAt !== undefined),
-      duration,
-    );
+    const isDone = ({ dot }: PurgeEvent): boolean =>
+      this.#stateHere(dot).appliedAt !== undefined || this.#completions.at(dot) !== undefined;
+    await this.#parts.condition.until(() => events.every(isDone), duration);
   }
 
   /** Queries one region for the purges whose state there may still change. */

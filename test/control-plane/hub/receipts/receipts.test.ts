@@ -271,3 +271,37 @@ describe("a purge that was complete", () => {
     expect(regions.find(({ region }) => region === "weur")?.state).toBe("complete");
   });
 });
+
+describe("a client that waits for `complete`", () => {
+  test.each([
+    { regions: ["weur"], busy: "weur", edgesFor: 0 },
+    { regions: ["weur"], busy: "weur", edgesFor: 1_100 },
+    { regions: THREE, busy: "weur", edgesFor: 1_100 },
+    { regions: THREE, busy: "apac", edgesFor: 1_100 },
+    { regions: THREE, busy: "apac", edgesFor: AWAIT_SLICE_MILLIS + 200 },
+  ] as const)(
+    "gets it as soon as the edges of $busy need $edgesFor ms: $regions",
+    async ({ regions, busy, edgesFor }) => {
+      const network = await met(regions);
+      network.delay = () => 10;
+      await network.sync(busy, 0);
+      shard(network, busy, 0).appliesIn = millis(edgesFor);
+      const askedAt = network.now;
+      expect(receiptOf(await network.purge("weur", { wait: "complete" })).state).toBe("complete");
+      expect(network.now - askedAt).toBeGreaterThanOrEqual(edgesFor);
+      expect(network.now - askedAt).toBeLessThan(edgesFor + HUB_LIMITS.sentMarginMillis + 50);
+    },
+  );
+
+  test("does not wait out a slice for a region that did not answer the last query", async () => {
+    const network = await met(THREE);
+    network.delay = () => 10;
+    network.cut.add("weur>apac");
+    const dot = dotOf(receiptOf(await network.purge("weur", { wait: "applied", timeoutSeconds: 5 })));
+    network.cut.clear();
+    const askedAt = network.now;
+    const waiting = network.hub("weur").receipt(dot, { wait: "complete", timeoutSeconds: 10 });
+    expect(receiptOf(await network.finish(waiting)).state).toBe("complete");
+    expect(network.now - askedAt).toBeLessThan(AWAIT_SLICE_MILLIS / 2);
+  });
+});
