@@ -8,7 +8,7 @@ import type { Route } from "../../config/schema/schema.ts";
 import { hostsOf, pagesTag } from "../../control-plane/purge/purge-target.ts";
 import { announcedPurge } from "../http/announced-purge.ts";
 import { cacheStatusMember } from "../http/cache-status.ts";
-import type { KnownRegions } from "../regions/known-regions.ts";
+import type { KnownRegions, ProbePorts } from "../regions/known-regions.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
 import { purgingRouteOf } from "../request/back-office.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
@@ -26,10 +26,9 @@ import {
 } from "./report-change.ts";
 
 /** The messages of the request that has made a change. */
-export interface ReportPorts {
+export interface ReportPorts extends ProbePorts {
   /** Never rejects. */
   sendReport(to: ShardId, report: ChangeReport): Promise<ReportOutcome>;
-  readonly waitUntil: (work: Promise<unknown>) => void;
 }
 
 /** The edge that has handled it. */
@@ -112,6 +111,7 @@ function reportingEdge<Ports extends ReportPorts>(
     now,
     homeOf: (route) => regions.homeOf({ config, place, route }),
     choicesFor: (route) => regions.choicesFor({ config, place, route }).map(({ region }) => region),
+    probe: (region) => regions.probe(admitted, region, ports),
     send: async (region, report) => {
       const reply = await ports.sendReport(regions.rings.ownerOf(config, region, key), report);
       if (typeof reply !== "string") regions.learnDrained(reply.drained);

@@ -7,7 +7,7 @@ import { regionsOf } from "../../config/schema/places.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
-import { KnownRings } from "../ring/known-rings.ts";
+import { KnownRings, type ShardId } from "../ring/known-rings.ts";
 import type { Ring } from "../ring/ring.ts";
 import { SpreadKeys } from "../ring/spread-keys.ts";
 import { chooseRegion, type RegionChoice } from "../route/choose-region.ts";
@@ -49,6 +49,13 @@ function shieldOf({ config, route }: Client): RegionId | undefined {
   return origin && shieldRegions(origin, config, route.residency)[0];
 }
 
+/** How a request probes shards. */
+export interface ProbePorts {
+  /** Whether a shard answers a probe in time. Never rejects. */
+  isAlive(to: ShardId): Promise<boolean>;
+  readonly waitUntil: (work: Promise<unknown>) => void;
+}
+
 export class KnownRegions {
   readonly health: RegionHealth;
   readonly rings: KnownRings;
@@ -76,6 +83,18 @@ export class KnownRegions {
     if (choices.length > 0 || !isOld) return choices;
     this.#drained.at = now;
     return this.#choose(client, unhealthy, NONE);
+  }
+
+  /** Probes the lost regions that could serve a request, in the background. */
+  probeLost(admitted: Admitted, ports: ProbePorts): void {
+    if (this.health.unhealthy(this.#now()).size === 0) return;
+    for (const { region } of this.#choose(admitted, NONE, NONE)) this.probe(admitted, region, ports);
+  }
+
+  /** Probes one region in the background, if it is lost and a probe is due. */
+  probe({ config, url }: Admitted, region: RegionId, ports: ProbePorts): void {
+    const probe = this.health.probe(region, this.#now(), () => ports.isAlive(this.rings.ownerOf(config, region, url)));
+    if (probe !== undefined) ports.waitUntil(probe);
   }
 
   /** The region that serves a client while none is avoided or drained. */

@@ -1,7 +1,8 @@
-// What one isolate has learned of the regions from its own requests. There are no separate probes, so an idle isolate
-// sends nothing. After a failure, or some seconds of very slow responses, a region is *avoided*: it is asked last. After
-// a pause, one request tries it. Other requests avoid the region until that one is answered, so a dead region costs one
-// client per pause, however busy the isolate is.
+// What one isolate has learned of the regions from its own requests. After a failure, or some seconds of very slow
+// responses, a region is *avoided*: it is asked last. After a pause, one request tries it, and the others avoid it until
+// that one is answered. A lost region must first answer a probe, for which no client waits. The probe alone does not
+// restore trust, because a region without its storage answers probes too.
+// Only requests start probes, so an idle isolate sends nothing and has no timer.
 // A mistake costs distance, never a response: an avoided region is still at the end of the list (choose-region.ts).
 
 import { addMillis, between, type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
@@ -12,6 +13,8 @@ import { EDGE_LIMITS } from "../limits.ts";
 export const VERY_SLOW_FOR_MILLIS = 5_000;
 /** The longest that a region is avoided after repeated failures: how late an isolate may notice that it is back. */
 export const REGION_AVOIDED_MAX_MILLIS = 30_000;
+/** The shortest time between two probes of a lost region. */
+export const PROBE_INTERVAL_MILLIS = 5_000;
 /** A slow response takes longer than `slowFromMillis`, and this many times as long as the region's fastest one. */
 export const SLOW_TIMES = 5;
 /**
@@ -31,6 +34,9 @@ interface Pause {
   readonly because: AvoidedBecause;
   readonly from: EpochMillis;
   readonly until: EpochMillis;
+  /** When the last probe was sent, after `until`. */
+  probedAt?: EpochMillis;
+  hasAnsweredProbe?: true;
 }
 
 interface HealthRecord {
@@ -98,7 +104,24 @@ export class RegionHealth {
   failed(region: RegionId, now: EpochMillis): void {
     const known = this.#of(region);
     known.troubledAt = now;
+    // A slow region that stops answering is lost like any other.
+    if (known.pause?.because === "slow") known.pause = { ...known.pause, because: "lost" };
     this.#avoid(known, "lost", now);
+  }
+
+  /** Probes a lost region if that is due. The result is for `waitUntil`, and undefined if no probe was sent. */
+  probe(
+    region: RegionId,
+    now: EpochMillis,
+    isAlive: (region: RegionId) => Promise<boolean>,
+  ): Promise<void> | undefined {
+    const pause = this.#regions.get(region)?.pause;
+    if (pause === undefined || !isProbeDue(pause, now)) return undefined;
+    pause.probedAt = now;
+    // A failure in the meantime begins another pause, which this answer does not end.
+    return isAlive(region).then((hasAnswered) => {
+      if (hasAnswered) pause.hasAnsweredProbe = true;
+    });
   }
 
   /** Whether a response that spent so long on the way is many times slower than the region's usual ones. */
@@ -109,14 +132,14 @@ export class RegionHealth {
   /** The regions to ask last at `now`. */
   unhealthy(now: EpochMillis): ReadonlySet<RegionId> {
     const regions = new Set<RegionId>();
-    for (const [region, { pause }] of this.#regions) if (isPaused(pause, now)) regions.add(region);
+    for (const [region, { pause }] of this.#regions) if (isAvoided(pause, now)) regions.add(region);
     return regions;
   }
 
   /** Since when and why a region is avoided; undefined if it is not. */
   avoided(region: RegionId, now: EpochMillis): Pick<Pause, "since" | "because"> | undefined {
     const pause = this.#regions.get(region)?.pause;
-    return isPaused(pause, now) ? pause : undefined;
+    return isAvoided(pause, now) ? pause : undefined;
   }
 
   #avoid(known: HealthRecord, because: AvoidedBecause, now: EpochMillis): void {
@@ -143,8 +166,17 @@ function nextPause(last: Pick<Pause, "count" | "since" | "because">, now: EpochM
 }
 
 /** If the clock was set back, the pause ends instead of becoming longer. */
-const isPaused = (pause: Pause | undefined, now: EpochMillis): pause is Pause =>
+const isPaused = (pause: Pause | undefined, now: EpochMillis): boolean =>
   pause !== undefined && pause.from <= now && now < pause.until;
+
+const awaitsProbe = (pause: Pause | undefined): boolean => pause?.because === "lost" && !pause.hasAnsweredProbe;
+
+const isAvoided = (pause: Pause | undefined, now: EpochMillis): boolean => isPaused(pause, now) || awaitsProbe(pause);
+
+function isProbeDue(pause: Pause, now: EpochMillis): boolean {
+  if (!awaitsProbe(pause) || isPaused(pause, now)) return false;
+  return pause.probedAt === undefined || Math.abs(now - pause.probedAt) >= PROBE_INTERVAL_MILLIS;
+}
 
 const isSlow = (onTheWay: Millis, { fastest = onTheWay }: HealthRecord): boolean =>
   onTheWay > Math.max(EDGE_LIMITS.slowFromMillis, SLOW_TIMES * fastest);

@@ -49,8 +49,6 @@ export interface EdgePorts extends VersionPorts, CrowdPorts, ReportPorts, JoinPo
   settle(admitted: Admitted, fields: Fields): Promise<SettledRequest | RefusedRequest>;
   /** The request's context limits the time until the response's header. */
   askShard(to: ShardId, request: TierRequest, call: ShardCall): Promise<CallResult<UpstreamAnswer>>;
-  /** Whether a shard answers a probe in time. */
-  isAlive(to: ShardId): Promise<boolean>;
   /** Undefined if there is no response in time. */
   renewLease(to: ShardId, request: EdgeLeaseRequest): Promise<EdgeLeaseResponse | undefined>;
   /** Sends a request straight to the route's origin, and counts it in a region. */

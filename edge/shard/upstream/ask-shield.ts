@@ -76,6 +76,8 @@ export class ShieldAsker {
     if (request.context.tier === "shield") return this.#askOrigin(request, route);
     const allowed = request.context.residency ?? route.residency;
     const inOrder = shieldsByHealth(region, ours, config, this.#health.unhealthy(now()), allowed);
+    for (const shield of inOrder)
+      void this.#health.probe(shield, now(), () => this.#ports.isAlive(this.#ownerIn(shield, request)));
     // mutant: unshielded-through-shields
     const isUnshielded = !request.context.passes && this.#ports.isUnshielded?.(request.keyed.url) === true;
     if (isUnshielded && inOrder.includes(region)) return this.#askOrigin(request, route);

@@ -56,8 +56,9 @@ class Edge {
       const unshielded = isListed ? { mark: { hub: `${region}.abcd`, count: 1 }, isInForce: true } : undefined;
       return { v: 1, failure, drained: this.drained, unshielded };
     },
+    isAlive: async ({ region }) => !this.lost.includes(region),
     waitUntil: (work) => {
-      this.#rest = work;
+      this.#rest = Promise.all([this.#rest, work]);
     },
   };
 
@@ -95,7 +96,7 @@ class Edge {
     const answer = { kind: "answer", ...content, requestAt: this.now, responseAt: this.now, timings: {} } as const;
     const { admitted, method, fields: sent } = this.#serving(path);
     const askShard = async () => ({ kind: "answer", answer }) as const;
-    const ports = edgePorts(admitted.config, this.#home, { ...this.#ports, askShard });
+    const ports = edgePorts(admitted.config, this.#home, { ...this.#ports, askShard, isAlive: async () => true });
     const reply = await serveAt(this.#edge, ports, { method, url: admitted.url, fields: sent });
     return this.#ended(reply.kind === "answer" ? reply.answer.facts?.cacheStatus : undefined);
   }
@@ -234,14 +235,31 @@ describe("a lost region", () => {
     },
   );
 
-  test("is not waited for again, but still owed each change, until it answers after its pause", async () => {
+  test("is not waited for again, but still owed each change, until it answers a probe after its pause", async () => {
     const edge = new Edge();
     edge.lost = ["enam"];
     await edge.post("/a");
     edge.lost = [];
     expect([await edge.post("/b"), edge.sent]).toEqual(["invalidation-delayed", "wnam apac apac(purge for enam) | oc"]);
     edge.now = addMillis(edge.now, millis(EDGE_LIMITS.regionAvoidedMillis));
-    expect([await edge.post("/c"), edge.sent]).toEqual([undefined, "apac(first) | enam wnam apac(back) oc"]);
+    expect([await edge.post("/c"), edge.sent]).toEqual(["invalidation-delayed", "wnam apac apac(purge for enam) | oc"]);
+    expect([await edge.post("/d"), edge.sent]).toEqual([undefined, "apac(first) | enam wnam apac(back) oc"]);
+  });
+
+  test("delays no further write while it stays lost, and gets the second write after its return", async () => {
+    const edge = new Edge();
+    const postLater = () => {
+      edge.now = addMillis(edge.now, millis(20_000));
+      return edge.post("/a");
+    };
+    edge.lost = ["enam"];
+    await postLater();
+    for (let write = 0; write < 30; write++) {
+      await postLater();
+      expect(edge.sent).toBe("wnam apac apac(purge for enam) | oc");
+    }
+    edge.lost = [];
+    expect([await postLater(), await postLater()]).toEqual(["invalidation-delayed", undefined]);
   });
 
   test("that would only take over next delays no response, and is owed a purge", async () => {

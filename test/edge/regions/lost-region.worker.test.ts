@@ -108,14 +108,16 @@ test.each([
     await isolate.serve(60);
     const delayed = isolate.delayed();
     expect(Math.max(0, ...delayed.map(({ took }) => took))).toBeLessThanOrEqual(case_.longest + 2 * USUAL);
-    // Afterwards one client tries the region after each pause of 5, 10 and 20 seconds.
-    expect(isolate.delayed(5_000 + case_.noticedFor + 2 * EVERY).length).toBeLessThanOrEqual(3);
+    // Afterwards one client tries a slow region after each pause of 5, 10 and 20 seconds, and none tries a lost one.
+    expect(isolate.delayed(5_000 + case_.noticedFor + 2 * EVERY).length).toBeLessThanOrEqual(
+      case_.weur === "slow" ? 3 : 0,
+    );
     expect(isolate.clients.length).toBeGreaterThan((65 * 1_000 - 2_000) / EVERY);
     expect(isolate.clients.filter(({ region }) => region === undefined)).toEqual([]);
   },
 );
 
-test("a region that is back has all its clients again within the longest pause, without probes meanwhile", async () => {
+test("a region that is back has all its clients again within a second, and an idle isolate sends no probes", async () => {
   const isolate = new BusyIsolate();
   isolate.weur = "silent";
   await isolate.serve(60);
@@ -126,7 +128,7 @@ test("a region that is back has all its clients again within the longest pause, 
   await isolate.time.run(isolate.time.now + 3_600_000);
   expect(isolate.messages).toBe(messages);
   const back = isolate.time.now;
-  await isolate.serve(31);
-  const last = isolate.clients.filter(({ sentAt }) => sentAt >= back + 30_000);
+  await isolate.serve(2);
+  const last = isolate.clients.filter(({ sentAt }) => sentAt >= back + 1_000);
   expect(new Set(last.map(({ region }) => region))).toEqual(new Set(["weur"]));
 });

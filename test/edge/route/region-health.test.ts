@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { addMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import {
+  PROBE_INTERVAL_MILLIS,
   REGION_AVOIDED_MAX_MILLIS,
   RegionHealth,
   SLOW_TIMES,
@@ -22,24 +23,53 @@ const heard = (offset: number, onTheWay?: number) => ({
   onTheWay: onTheWay === undefined ? undefined : millis(onTheWay),
 });
 
+/** Whether weur gets a probe at `offset`. */
+async function probe(health: RegionHealth, offset: number, isAlive = true): Promise<boolean> {
+  const sent = health.probe("weur", at(offset), async () => isAlive);
+  await sent;
+  return sent !== undefined;
+}
+
 describe("a failed region", () => {
-  test("is avoided for the first pause and no longer", () => {
+  test("is avoided until it answers a probe, which it gets after the first pause", async () => {
     const health = new RegionHealth();
+    expect(await probe(health, 0)).toBe(false);
     health.failed("weur", START);
-    expect([...health.unhealthy(START)]).toEqual(["weur"]);
-    expect([...health.unhealthy(at(FIRST - 1))]).toEqual(["weur"]);
-    expect([...health.unhealthy(at(FIRST))]).toEqual([]);
+    expect(await probe(health, FIRST - 1)).toBe(false);
+    expect(await probe(health, FIRST, false)).toBe(true);
+    expect(health.avoided("weur", at(3_600_000))).toMatchObject({ since: START, because: "lost" });
+    expect(await probe(health, 3_600_000)).toBe(true);
+    expect([...health.unhealthy(at(3_600_000))]).toEqual([]);
   });
 
-  test("failed once if concurrent requests fail", () => {
+  test("gets one probe in each interval, however many requests arrive and however long it is lost", async () => {
+    const health = new RegionHealth();
+    health.failed("weur", START);
+    let probes = 0;
+    for (let now = FIRST; now < FIRST + 20 * PROBE_INTERVAL_MILLIS; now += 100)
+      if (await probe(health, now, false)) probes += 1;
+    expect(probes).toBe(20);
+  });
+
+  test("stays avoided if a request fails while the probe is on its way", async () => {
+    const health = new RegionHealth();
+    health.failed("weur", START);
+    const sent = probe(health, FIRST);
+    health.failed("weur", at(FIRST));
+    await sent;
+    expect([...health.unhealthy(at(3_600_000))]).toEqual(["weur"]);
+  });
+
+  test("failed once if concurrent requests fail", async () => {
     const health = new RegionHealth();
     for (let request = 0; request < 500; request++) health.failed("weur", at(request % FIRST));
-    expect(health.unhealthy(at(FIRST)).size).toBe(0);
+    expect(await probe(health, FIRST)).toBe(true);
   });
 
-  test("is tried by one request after each pause, and the others avoid it until that one is answered", () => {
+  test("is tried by one request after its probe, and the others avoid it until that one is answered", async () => {
     const health = new RegionHealth();
     health.failed("weur", START);
+    await probe(health, FIRST);
     expect(health.unhealthy(at(FIRST)).size).toBe(0);
     health.asked("weur", at(FIRST));
     expect([...health.unhealthy(at(FIRST))]).toEqual(["weur"]);
@@ -47,14 +77,14 @@ describe("a failed region", () => {
     expect(health.unhealthy(at(FIRST + 20)).size).toBe(0);
   });
 
-  test("is avoided for twice as long after each further failure, up to the longest pause", () => {
+  test("that answers only probes is avoided for twice as long each time, up to the longest pause", async () => {
     const health = new RegionHealth();
     health.failed("weur", START);
     let now = 0;
     const pauses: number[] = [];
     for (let failure = 0; failure < 8; failure++) {
       let pause = 0;
-      while (health.unhealthy(at(now + pause)).size > 0) pause += FIRST;
+      while (!(await probe(health, now + pause))) pause += FIRST;
       pauses.push(pause);
       now += pause;
       health.asked("weur", at(now));
@@ -65,9 +95,11 @@ describe("a failed region", () => {
     expect(health.avoided("weur", at(now + 1_000))).toMatchObject({ since: START, because: "lost" });
   });
 
-  test("is not avoided for longer if the clock was set back", () => {
+  test("is not avoided for longer if the clock was set back", async () => {
     const health = new RegionHealth();
     health.failed("weur", START);
+    await probe(health, FIRST, false);
+    await probe(health, -3_600_000);
     expect(health.unhealthy(at(-3_600_000)).size).toBe(0);
   });
 });
@@ -121,6 +153,18 @@ describe("a slow region", () => {
     expect(health.unhealthy(at(1_100)).size).toBe(0);
   });
 
+  test("gets no probe, unless it is lost too", async () => {
+    const health = new RegionHealth();
+    health.answered("weur", heard(0, 20));
+    const avoidedAt = 2_000 + VERY_SLOW_FOR_MILLIS;
+    for (const now of [2_000, avoidedAt]) health.answered("weur", heard(now, 1_500));
+    expect(await probe(health, avoidedAt + FIRST)).toBe(false);
+    health.asked("weur", at(avoidedAt + FIRST));
+    health.failed("weur", at(avoidedAt + FIRST + 2_000));
+    expect([...health.unhealthy(at(3_600_000))]).toEqual(["weur"]);
+    expect(await probe(health, 3_600_000)).toBe(true);
+  });
+
   test("is avoided further if the request that tries it is answered slowly, and trusted again if not", () => {
     const health = new RegionHealth();
     health.answered("weur", heard(0, 20));
@@ -137,11 +181,12 @@ describe("a slow region", () => {
   });
 });
 
-test("regions are judged separately", () => {
+test("regions are judged separately", async () => {
   const health = new RegionHealth();
   health.failed("weur", START);
   health.failed("oc", at(FIRST / 2));
   health.answered("apac", heard(FIRST / 2, 10));
   expect([...health.unhealthy(at(FIRST / 2))].sort()).toEqual(["oc", "weur"]);
+  await probe(health, FIRST);
   expect([...health.unhealthy(at(FIRST))]).toEqual(["oc"]);
 });

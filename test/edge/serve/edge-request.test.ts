@@ -1,6 +1,7 @@
 // The arrows of the edge's state machine that lead past the regions or back to its start. The simulator covers the others.
 
 import { expect, test } from "vitest";
+import { addMillis, millis } from "../../../config/runtime/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import { edgePorts, serveAt } from "../../fixtures/edge-ports.ts";
@@ -80,4 +81,23 @@ test.each([
   const answer = { status: 403, fields, body: { kind: "none" }, facts, requestAt: 0, responseAt: 0 };
   const { asked } = await declined({}, { askShard: async () => ({ kind: "answer", answer }) });
   expect(asked.origin).toHaveLength(requests);
+});
+
+test.each(["GET", "POST"])("a %s probes a lost region, and does not wait for the answer", async (method) => {
+  const { config, now } = new ShardWorld({ ...CONFIG, regions: { weur: {}, enam: {} } });
+  const edge = new EdgeIsolate(() => addMillis(now, millis(60_000)));
+  edge.regions.health.failed("weur", now);
+  const probe = Promise.withResolvers<boolean>();
+  const background: Promise<unknown>[] = [];
+  const ports = edgePorts(config, "weur", {
+    isAlive: async ({ region }) => region !== "weur" || probe.promise,
+    askShard: async () => ({ kind: "other-release" }),
+    askOrigin: async () => NO_ORIGIN,
+    waitUntil: (work) => void background.push(work),
+  });
+  await serveAt(edge, ports, { method, url: "http://site.test/a", fields: new Fields() });
+  expect([...edge.regions.health.unhealthy(edge.now())]).toEqual(["weur"]);
+  probe.resolve(true);
+  await Promise.all(background);
+  expect([...edge.regions.health.unhealthy(edge.now())]).toEqual([]);
 });

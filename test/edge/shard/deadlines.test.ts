@@ -94,3 +94,32 @@ test("a second shield gets the time that the first one has left", async () => {
   await asker.ask({ ...request, context: { ...request.context, ...waiting(10_000) } });
   expect(budgets).toEqual([10_000, 8_000, 6_000]);
 });
+
+test("only the first fetch waits for a lost shield, and the second one after its return uses it again", async () => {
+  const checked = validate({ ...CONFIG, regions: { enam: {}, apac: {} } });
+  if (checked.kind === "invalid") throw new Error("the test's configuration is invalid");
+  const world = new ShardWorld();
+  void world.send("/a");
+  const { request } = await world.only();
+  let now = 0;
+  let isBack = false;
+  const askedAt: number[] = [];
+  const asker = new ShieldAsker({
+    config: checked.config,
+    region: "apac",
+    now: () => epochMillis(now),
+    newsSince: () => ({ v: 1, vector: {}, purges: [] }) as never,
+    isAlive: async () => isBack,
+    request: async () => {
+      askedAt.push(now);
+      return { kind: "lost" };
+    },
+    apply: async () => "applied",
+    origin: async () => ({ kind: "failure", status: 502, code: "test", detail: "", proxyError: "" }),
+  });
+  for (; now <= 620_000; now += 20_000) {
+    isBack = now >= 600_000;
+    await asker.ask(request);
+  }
+  expect(askedAt).toEqual([0, 620_000]);
+});
