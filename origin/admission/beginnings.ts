@@ -1,7 +1,6 @@
 // Uploads that have no slot at the origin yet: the beginning of each is read first, so that a slow client delays no
 // other. The number of concurrent reads is limited, also per client. This file does not read bodies itself.
-// **Decided:** an upload that fails or is too slow before it has a slot is the client's fault (408, RFC 9110 section
-// 15.5.9).
+// **Decided:** an upload that fails or is too slow before it has a slot is the client's fault (408, RFC 9110 section 15.5.9).
 
 import { LIMITS } from "../../config/limits.ts";
 import { millis } from "../../config/runtime/units.ts";
@@ -9,10 +8,7 @@ import type { OriginError } from "../failure.ts";
 import type { OriginPorts, OriginRequest } from "../ports.ts";
 import { Slots } from "./slots.ts";
 
-/**
- * Uploads whose beginnings one origin client reads at once, in total and per client: more than a browser has
- * connections.
- */
+/** Uploads whose beginnings are read at once, in total and per client: more than a browser has connections. */
 export const UPLOAD_HEADS = 64;
 export const UPLOAD_HEADS_OF_CLIENT = 16;
 

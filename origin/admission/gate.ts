@@ -3,10 +3,8 @@
 // waiter, so that no request starves. A full queue refuses the lowest rank. Requests with a common property (client,
 // page, upload) are limited to a share of the slots and of the queue, so that one slow page, one client or many uploads
 // leave slots for all others. A share may also have a condition, such as room under a ceiling.
-// It does not look at requests, keeps no timer and reads no clock: `step` takes an event
-// and the time, and returns which requests are admitted and refused. Invariants: the limit and the shares are never
-// exceeded; a request waits only while all slots, or one of its shares, are taken; every arrival is admitted, refused
-// or cancelled, once.
+// It does not look at requests, keeps no timer and reads no clock. Invariants: the limit and the shares are never exceeded; a
+// request waits only while all slots, or one of its shares, are taken; every arrival is admitted, refused or cancelled, once.
 
 import { addMillis, type EpochMillis, epochMillis, type Millis } from "../../config/runtime/units.ts";
 
@@ -22,13 +20,14 @@ export interface GateLimits {
 /** After this many slots the longest waiter gets one, regardless of rank. */
 const SLOTS_BY_RANK = 3;
 
-/** A property that several requests share, and how much of the gate they may use together. `most` is at least 1. */
+/** A property that several requests share, and how much of the gate they may use together: at least one slot, by default all. */
 export interface Share {
   readonly name: string;
+  readonly owner?: string | undefined;
   /** Slots at once, of `maxConcurrent`. */
-  readonly most: number;
+  readonly most?: number;
   /** The length of the queue. */
-  readonly mostWaiting: number;
+  readonly mostWaiting?: number;
   /** A further condition for a slot. A `recheck` event admits waiters after it has changed. */
   readonly hasRoom?: () => boolean;
 }
@@ -111,6 +110,11 @@ export class Gate {
     return this.#turnsHeld.of(share);
   }
 
+  /** Number of slots with a share that `matches`. */
+  heldWhere(matches: (share: Share) => boolean): number {
+    return [...this.#running.values()].filter((shares) => shares.some(matches)).length;
+  }
+
   /** Number of waiters with a share. */
   queued(share: Share): number {
     return this.#waitingByShare.of(share);
@@ -159,7 +163,8 @@ export class Gate {
     const hasSlot = this.#running.size < this.#limits.maxConcurrent;
     if (hasSlot && shares.every((share) => this.#hasRoom(share))) return [this.#admit(id, shares)];
     const refused: GateEffect = { kind: "refuse", id, reason: "queue-full" };
-    if (shares.some((share) => this.#waitingByShare.of(share) >= share.mostWaiting)) return [refused];
+    if (shares.some((share) => this.#waitingByShare.of(share) >= (share.mostWaiting ?? Number.POSITIVE_INFINITY)))
+      return [refused];
     const effects: GateEffect[] = [];
     if (this.#waiting.size >= this.#limits.maxQueued) {
       let lowest = { id, rank: Number.POSITIVE_INFINITY };
@@ -171,8 +176,7 @@ export class Gate {
       this.#forget(lowest.id);
       effects.push({ kind: "refuse", id: lowest.id, reason: "queue-full" });
     }
-    // Even if the clock was set back, a later arrival must not time out first: the first in the queue is always due
-    // next.
+    // Even if the clock was set back, a later arrival must not time out first: the first in the queue is always due next.
     const deadline = addMillis(now, this.#limits.queueTimeout);
     this.#latestDeadline = epochMillis(Math.max(deadline, this.#waiting.size === 0 ? 0 : this.#latestDeadline));
     this.#waiting.set(id, { id, until: this.#latestDeadline, rank, shares });
@@ -189,7 +193,7 @@ export class Gate {
   }
 
   #hasRoom(share: Share): boolean {
-    return this.#turnsHeld.of(share) < share.most && (share.hasRoom?.() ?? true);
+    return this.#turnsHeld.of(share) < (share.most ?? Number.POSITIVE_INFINITY) && (share.hasRoom?.() ?? true);
   }
 
   /** The waiter that gets the slot that has become free, if one may have it. */

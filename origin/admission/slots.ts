@@ -19,43 +19,23 @@ export interface Place {
   readonly withdraw: () => void;
 }
 
-export class Slots {
-  readonly #gate: Gate;
+export class Slots extends Gate {
   readonly #ports: Pick<OriginPorts<never, never>, "now" | "after" | "count">;
   readonly #waiters = new Map<number, (decided: SlotOutcome["kind"]) => void>();
   #lastId = 0;
   #cancelWake: (() => void) | undefined;
 
   constructor(limits: GateLimits, ports: Pick<OriginPorts<never, never>, "now" | "after" | "count">) {
-    this.#gate = new Gate(limits);
+    super(limits);
     this.#ports = ports;
-  }
-
-  get running(): number {
-    return this.#gate.running;
-  }
-
-  get waiting(): number {
-    return this.#gate.waiting;
-  }
-
-  held(share: Share): number {
-    return this.#gate.held(share);
-  }
-
-  queued(share: Share): number {
-    return this.#gate.queued(share);
   }
 
   /** Admits the waiters whose shares have room by now. */
   recheck(): void {
-    this.#step({ kind: "recheck" });
+    this.#apply({ kind: "recheck" });
   }
 
-  /**
-   * Waits for a slot, within all of the request's shares; a higher `rank` waits less. An admitted request must call
-   * `leave` once.
-   */
+  /** Waits for a slot, within all of the request's shares; a higher `rank` waits less. Call the slot's `leave` once. */
   take(signal: CancelSignal | undefined, rank: Rank = 0, shares: readonly Share[] = []): Promise<SlotOutcome> {
     return this.queue(signal, rank, shares).outcome;
   }
@@ -65,20 +45,19 @@ export class Slots {
     const id = ++this.#lastId;
     const { promise: outcome, resolve } = Promise.withResolvers<SlotOutcome>();
     const withdraw = (): void => {
-      // The gate decides first: if this waiter has timed out as well, the gate reports that, and the next line finds
-      // no waiter.
-      this.#step({ kind: "cancel", id });
+      // The gate decides first: if this waiter has also timed out, the gate reports that, and the next line finds none.
+      this.#apply({ kind: "cancel", id });
       this.#waiters.get(id)?.("cancelled");
     };
     this.#waiters.set(id, (decided) => {
       this.#waiters.delete(id);
       signal?.removeEventListener("abort", withdraw);
-      const leave = () => this.#step({ kind: "leave", id });
-      const release = (shares: readonly Share[]): void => this.#step({ kind: "release", id, shares });
+      const leave = () => this.#apply({ kind: "leave", id });
+      const release = (shares: readonly Share[]): void => this.#apply({ kind: "release", id, shares });
       resolve(decided === "admitted" ? { kind: decided, leave, release } : { kind: decided });
     });
     if (signal?.aborted) withdraw();
-    else this.#step({ kind: "arrive", id, rank, shares });
+    else this.#apply({ kind: "arrive", id, rank, shares });
     const isWaiting = this.#waiters.has(id);
     if (isWaiting) {
       this.#ports.count("queued");
@@ -87,19 +66,17 @@ export class Slots {
     return { outcome, isWaiting, withdraw };
   }
 
-  #step(event: GateEvent): void {
-    for (const effect of this.#gate.step(event, this.#ports.now())) {
+  #apply(event: GateEvent): void {
+    for (const effect of this.step(event, this.#ports.now())) {
       const waiter = this.#waiters.get(effect.id);
       if (waiter === undefined) throw new Error("the gate decided about a request that is not waiting");
       waiter(effect.kind === "admit" ? "admitted" : effect.reason);
     }
     this.#cancelWake?.();
-    const { wakeAt } = this.#gate;
-    if (wakeAt === undefined) {
-      this.#cancelWake = undefined;
-      return;
-    }
+    this.#cancelWake = undefined;
+    const { wakeAt } = this;
+    if (wakeAt === undefined) return;
     const delay = millis(Math.max(0, between(this.#ports.now(), wakeAt)));
-    this.#cancelWake = this.#ports.after(delay, () => this.#step({ kind: "tick" }));
+    this.#cancelWake = this.#ports.after(delay, () => this.#apply({ kind: "tick" }));
   }
 }

@@ -39,10 +39,21 @@ test.each([2, 3])("%i origins that hang together leave a connection to another o
   const { world, connections } = setUp();
   const take = (name) => connections.take({ to: name, host: name, urgency: () => ({ priority: "high" }) });
   for (let index = 0; index < 30; index += 1) void take(`hanging-${index % count}`);
-  let outcome;
+  let outcome = "waiting";
   void take("well").then(({ kind }) => (outcome = kind));
   await world.settle();
   expect(outcome).toBe("admitted");
+});
+
+test("a host's quick origin does not open the reserve to its hanging one", async () => {
+  const { world, connections } = setUp();
+  const take = (to, host) => connections.take({ to, host, urgency: () => ({ priority: "high" }) });
+  (await take("files", "other")).leave();
+  let open = 0;
+  for (let index = 0; index < 10; index += 1) void take("hanging", "www").then(() => (open += 1));
+  (await take("files", "www")).leave();
+  await world.settle();
+  expect(open).toBe(3);
 });
 
 test("a request gives up when its patience ends, unless it has become more urgent", async () => {

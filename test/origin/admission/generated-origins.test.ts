@@ -42,6 +42,10 @@ test.each([
   for (const seed of [1, 2, 3, 4]) expect(await holdsFor(seed), `seed ${seed}`).toBe(true);
 });
 
+test.each([1000, 1011])("a less busy slow host takes no places from quick ones, with the seed %i", async (seed) => {
+  expect(await sparesNeighbours(generateNeighbours(seed, "healthy"))).toBe(true);
+});
+
 const rush = (wants) => ({ wants, millis: 500, rate: 25, calm: { rate: 1 } });
 
 test.each([

@@ -11,6 +11,8 @@ import { VirtualTime } from "../../sim/scheduler.ts";
 const [CHANGE_AT, END_AT] = [60_000, 150_000];
 const [LEAVES_MILLIS, BUYER_LEAVES_MILLIS, CHECKOUT_MILLIS] = [30_000, 15_000, 300];
 const SETTINGS = originSchema.parse({ url: "http://shop.example" });
+/** An ordinary site has two names, and one request in so many is for the second. */
+const APEX_EVERY = 20;
 const KINDS = ["page", "data", "data", "crawl", "file"];
 
 const sum = (all, of) => all.reduce((total, one) => total + of(one), 0);
@@ -112,10 +114,12 @@ export async function play(origin) {
   const gates = Array.from({ length: 4 }, () => new Admission(SETTINGS, clock));
   const work = serverOf(time, origin);
   const [waits, checkouts] = [[], []];
+  let asked = 0;
 
   async function ask(endpoint, path, gate, factor) {
-    const { wants, millis, bodyMillis, takesNoWorker, site = "site", hosts } = endpoint;
-    const clientHost = `${site}-${hosts ? Math.floor(hosts ** chance.number()) : 1}.example`;
+    const { wants, millis, bodyMillis, takesNoWorker, site, hosts } = endpoint;
+    const ownName = ++asked % APEX_EVERY === 0 ? "apex" : "www";
+    const clientHost = `${hosts ? `site-${Math.floor(hosts ** chance.number())}` : (site ?? ownName)}.example`;
     const [at, gone] = [time.now, new AbortController()];
     const stay = time.at(LEAVES_MILLIS, () => gone.abort("left"));
     const turn = await gate.enter({ path, clientHost, wants, signal: gone.signal });
