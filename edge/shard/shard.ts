@@ -228,7 +228,7 @@ export class ShardCore {
   }
 
   /** Learns from a request that this shard has not answered. Only a key's owner takes `cacheable`, since a fill may follow. */
-  async learn({ request, kind, outline }: SharingReport): Promise<void> {
+  async learn({ request, kind, outline, isAtShield }: SharingReport): Promise<void> {
     const { config, knowledge, predictor, others, now } = this.#ports;
     const arrivedAt = now();
     const route = routeOfRequest(config, request.context);
@@ -237,8 +237,10 @@ export class ShardCore {
     if (leaseState.kind === "behind" || trustOf(leaseState, route, "shard", now()) === "refuse") return;
     const shardRequest = shardRequestOf(config, { request, route, leaseState, arrivedAt });
     if (kind === "long-poll") predictor.expectLongPolls(shardRequest, outline, presentOf(this.#ports));
-    else if (others?.ring.otherOwner(shardRequest.key) === undefined)
+    else if (others?.ring.otherOwner(shardRequest.key) === undefined) {
       this.#flights.observer.ofReport(shardRequest, outline);
+      if (isAtShield) this.#flights.fillFromShield(shardRequest, outline);
+    }
   }
 
   /** Adds over how many other shards an edge should spread the requests for this key. */

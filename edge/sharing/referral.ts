@@ -1,6 +1,7 @@
 // A *referral* is a shard's reply that a request is private, and that the edge should forward it to the origin itself.
 // The shard never sees that response, so the edge reports a cacheable one. Otherwise a draft that was private once
-// would stay uncached after it is published.
+// would stay uncached after it is published. It also reports what the shield has answered after a handover, so that
+// the region gets that response too (shard/fetch/handover.ts).
 
 import { LIMITS } from "../../config/limits.ts";
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
@@ -16,6 +17,22 @@ import type { Finding } from "../tier/wire.ts";
 import { outlineOf } from "./outline.ts";
 import { shareabilityOf } from "./suitability.ts";
 import { visitorOf } from "./visitor.ts";
+
+/** A request that the shard of `region` has not answered itself. */
+export interface ReferredRequest extends Pick<Finding, "isAtShield"> {
+  readonly serving: AdmittedRequest;
+  readonly region: RegionId;
+}
+
+/** What to report to `home`, which has handed the request over. Undefined unless a fill would be a hit at the shield. */
+export function referredToShield(
+  serving: AdmittedRequest,
+  home: RegionId,
+  { isOwn, answer, region }: Content & { readonly region: RegionId },
+): ReferredRequest | undefined {
+  const isStored = !isOwn && answer.facts?.answered.outcome !== "stale";
+  return isStored && region !== home ? { serving, region: home, isAtShield: true } : undefined;
+}
 
 /** The request as it is forwarded after a referral. */
 export function referred(serving: AdmittedRequest, privateBy: string): AdmittedRequest {
@@ -43,7 +60,7 @@ export function findingOf(
 
 /** Sends a finding to the owner of the request's key in the region that referred it. */
 export function reportCacheable(
-  { serving, region }: { readonly serving: AdmittedRequest; readonly region: RegionId },
+  { serving, region, isAtShield }: ReferredRequest,
   finding: Finding,
   rings: KnownRings,
   ports: { reportSharing(to: ShardId, report: SharingReport): Promise<void> },
@@ -52,7 +69,8 @@ export function reportCacheable(
   const ring = rings.of(admitted.config, region);
   const context = contextOf({ ...serving, sharing: {} }, ring.version, millis(LIMITS.requestBudgetMillis));
   const shard = ring.owner(keyOfAdmitted(admitted, fields).key);
-  return ports.reportSharing({ region, shard }, { ...finding, request: { method, fields, content, context } });
+  const request = { method, fields, content, context };
+  return ports.reportSharing({ region, shard }, { ...finding, isAtShield, request });
 }
 
 /** Whether a shard's reply shows that the request is private; undefined if it shows nothing, as an error does. */

@@ -1,5 +1,5 @@
 // What a cold large file costs its client in round trips, with the deployed script on virtual
-// time. The client is in Amsterdam, and the shield in Virginia.
+// time. The client is in Amsterdam, and the shield in Virginia. And what a new page's many files cost a client in Sydney.
 
 import { beforeAll, expect, test } from "vitest";
 import { MiB } from "../../config/runtime/units.ts";
@@ -93,4 +93,63 @@ test("a player, which may want only the beginning, is spared the window of segme
   const costOf = async (fields: Record<string, string>) =>
     (await (await siteWith(20 * MiB, "in the shield"))({ fields }, leave)).toShield;
   expect(await costOf({ range: "bytes=0-" })).toBeLessThanOrEqual((await costOf({})) - SEGMENTS_AHEAD);
+});
+
+/** Opens a page's `count` images at once, and counts who has asked the origin. */
+async function galleryWith(count: number, cacheControl: string) {
+  const [time, usage, chances] = [new VirtualTime(), new Usage(), new Chances(1)];
+  const asked = { origin: 0, byEdges: 0 };
+  const origin = (): Response => {
+    asked.origin += 1;
+    return new Response("image", {
+      headers: { "cache-control": cacheControl, "content-type": "image/png", etag: '"1"' },
+    });
+  };
+  const routes = [{ name: "all", origin: "site", sameForAll: true }];
+  const config = { ...CONFIG, regions: { enam: {}, oc: {} }, routes };
+  const platform = new Platform({ time, usage, start, chances, config, origin });
+  const fetch: typeof globalThis.fetch = (url, init) => {
+    asked.byEdges += 1;
+    return platform.fetching(FREE)(url, init);
+  };
+  const fields = { ...navigationFields(0), accept: "image/*", "sec-fetch-dest": "image", "sec-fetch-mode": "no-cors" };
+  const view = async (colo: string, page = "gallery", files = count) => {
+    const edge = { colo, script: start({ time, chance: chances.of(colo), fetch, timers: FREE }) };
+    const startedAt = time.now;
+    Object.assign(asked, { origin: 0, byEdges: 0 });
+    const loading = Array.from({ length: files }, async (_, index) => {
+      const response = await platform.serve(edge, `${page}/${index}.png`, { fields });
+      expect(await response.text()).toBe("image");
+      return { took: time.now - startedAt, status: response.headers.get("cache-status") };
+    });
+    await time.run(time.now + 15_000);
+    const loaded = await Promise.all(loading);
+    return { ...asked, took: Math.max(...loaded.map(({ took }) => took)) };
+  };
+  for (const colo of ["IAD", "SYD", "SYD"]) await view(colo, "start", 1);
+  return view;
+}
+
+const TO_SYDNEY = roundTrip(REGIONS.oc.place, REGIONS.enam.place);
+
+test("files that the shield has take one trip there, however many they are, and the region has them afterwards", async () => {
+  const view = await galleryWith(14, "max-age=86400");
+  for (let visit = 0; visit < 8; visit += 1) await view("IAD");
+  const first = await view("SYD");
+  expect(first.origin).toBe(0);
+  expect(first.took).toBeLessThan(1.5 * TO_SYDNEY);
+  const second = await view("MEL");
+  expect(second.origin).toBe(0);
+  expect(second.took).toBeLessThan(TO_SYDNEY / 2);
+});
+
+test("a far visitor's new files wait at the shield while its queue moves, and reach the origin once each", async () => {
+  const view = await galleryWith(14, "max-age=86400");
+  expect(await view("SYD")).toMatchObject({ origin: 14, byEdges: 0 });
+});
+
+test("a region does not fetch private files that it has handed over", async () => {
+  const view = await galleryWith(14, "private");
+  await view("SYD");
+  expect((await view("SYD")).origin).toBe(14);
 });

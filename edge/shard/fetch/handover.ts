@@ -8,12 +8,21 @@
 // | a fill for one visitor, a comparison, a refresh       | normal   | a moment                  |
 // | a fill for several visitors, or of a large file       | high     | longer with each visitor  |
 //
+// A page has dozens of files, and the slowest decides. So a file's wait depends on what its handover would cost:
+//
+// | the file lacks a connection | its handover costs                       | so it                                      |
+// |-----------------------------|------------------------------------------|--------------------------------------------|
+// | to the shield               | little, as the edge asks the shield      | leaves at once, and the region fills later |
+// | to the origin               | the way back, and a new connection there | waits that long, while the queue moves     |
+//
 // A fetch that no edge can take over, as on a route with `residency`, waits for as long as its request lasts.
 
 import { hash32 } from "../../../config/runtime/hash.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { dataCentre } from "../../../config/runtime/world/data-centres.ts";
+import { roundTrip } from "../../../config/runtime/world/distance.ts";
+import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { LentSlot, Urgency } from "../../../origin/ports.ts";
 import { NO_BODY } from "../../body/source.ts";
 import { Fields } from "../../http/fields.ts";
@@ -21,6 +30,7 @@ import { EDGE_LIMITS } from "../../limits.ts";
 import { NO_FREE_CONNECTION } from "../../tier/failures.ts";
 import type { UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
 import type { HandoverOffer, RequestContext, ResponseOutline } from "../../tier/wire.ts";
+import { wantedBy } from "../../upstream/demand.ts";
 
 /** How long a fetch for one visitor waits: enough for a fast origin to free a connection, and little for a slow one. */
 const LONE_PATIENCE_MILLIS = 200;
@@ -31,6 +41,12 @@ const CROWD_PATIENCE_MILLIS = 8_000;
 const RECENT_MILLIS = 10_000;
 /** Enough keys for that time at 200 handovers a second. */
 const RECENT_KEYS = 2_048;
+/** A handover to the origin takes at least this many round trips to the edge: back to it, and from there to the origin. */
+const HANDOVER_ROUND_TRIPS = 2;
+/** The share of that time which a file risks on a queue that does not move. */
+const STALLED_SHARE = 1 / 6;
+/** A shard with this many flights does not fetch what it has handed over. They take a far shield about a second. */
+export const MAX_FLIGHTS_TO_CATCH_UP = 16;
 
 /** `own`: for one visitor. `for-later`: may also give later visitors hits, as a comparison. `spare`: spare-fills.ts. */
 export type FetchPurpose = "own" | "for-later" | "fill" | "spare";
@@ -81,6 +97,53 @@ export function urgencyWith(
     if (more === 0 || own.patience === undefined) return own;
     return urgencyOf("fill", (own.visitors ?? 0) + more, { takesSlot: own.lendsSlot === true });
   };
+}
+
+/** Whether a visitor waits for this file, and the visitor's edge would take it over. */
+const isVisitorsFile = (request: UpstreamRequest): boolean =>
+  request.urgency?.().lendsSlot === true && wantedBy(request) === "file";
+
+/** The urgency for a connection to the shield. A lone visitor's file does not wait, if the region can fill it later. */
+export function urgencyToShield(request: UpstreamRequest): UpstreamRequest["urgency"] {
+  const { urgency, context, method, fields } = request;
+  const isWholeSharedFill = context.fill !== undefined && method === "GET" && !fields.has("range");
+  if (urgency === undefined || !isWholeSharedFill || !isVisitorsFile(request)) return urgency;
+  return () => {
+    const own = urgency();
+    return own.visitors === 1 ? { ...own, patience: millis(0) } : own;
+  };
+}
+
+/** The queue for a shard's connections to origins, as far as its answers show how that moves. */
+export class OriginQueue {
+  readonly #region: RegionId;
+  readonly #now: () => EpochMillis;
+  #movedAt = 0;
+
+  constructor(region: RegionId, now: () => EpochMillis) {
+    this.#region = region;
+    this.#now = now;
+  }
+
+  /** An origin has answered, which frees a connection. */
+  moved(): void {
+    this.#movedAt = this.#now();
+  }
+
+  /** The urgency of a request that joins the queue now. No request waits less than by `urgencyOf`. */
+  urgencyOf(request: UpstreamRequest): UpstreamRequest["urgency"] {
+    const { urgency, context } = request;
+    const edge = dataCentre(context.colo ?? "");
+    if (urgency === undefined || edge === undefined || !isVisitorsFile(request)) return urgency;
+    const cost = HANDOVER_ROUND_TRIPS * roundTrip(edge.place, REGIONS[this.#region].place);
+    const joinedAt = this.#now();
+    return () => {
+      const own = urgency();
+      const movingFor = Math.max(0, this.#movedAt - joinedAt);
+      const worthwhile = Math.ceil(Math.min(cost, movingFor + STALLED_SHARE * cost));
+      return { ...own, patience: millis(Math.max(own.patience ?? 0, worthwhile)) };
+    };
+  }
 }
 
 /** The response header that the edge reports after a handover. If it reports none, waiting requests look up again. */

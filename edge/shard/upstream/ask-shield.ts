@@ -27,6 +27,7 @@ import {
 import type { HandoverOffer, RequestContext } from "../../tier/wire.ts";
 import { rankOf } from "../../upstream/demand.ts";
 import { mayBePrivate, type Patience, wasTooSlow } from "../../upstream/only-once.ts";
+import { OriginQueue, urgencyToShield } from "../fetch/handover.ts";
 import { withBudget } from "../request/shard-request.ts";
 
 /** Regions that one fill tries. The last is its own, which then contacts the origin itself. */
@@ -59,12 +60,14 @@ export class ShieldAsker {
   readonly #ports: ShieldPorts;
   readonly #health: RegionHealth;
   readonly #rings: KnownRings;
+  readonly #queue: OriginQueue;
 
   /** `health` and `rings` may belong to the isolate, for all its callers of regions. */
   constructor(ports: ShieldPorts, health = new RegionHealth(), rings = new KnownRings()) {
     this.#ports = ports;
     this.#health = health;
     this.#rings = rings;
+    this.#queue = new OriginQueue(ports.region, ports.now);
   }
 
   /** See `Upstream`. Throws for a route or origin that is not configured, which no admitted request has. */
@@ -105,7 +108,8 @@ export class ShieldAsker {
     const { config, region, shard, origin } = this.#ports;
     // mutant: repeats-forwarded, with false
     if (request.context.isRepeat && mayBePrivate(request)) return FAILURES.heldBack;
-    const result = await origin(request, route);
+    const result = await origin({ ...request, urgency: this.#queue.urgencyOf(request) }, route);
+    if (result.kind === "answer") this.#queue.moved();
     if (result.kind === "answer" || !lacksConnection(result)) return result;
     const { slot } = result;
     const replica = config.origins[route.origin]?.replicas?.find((name) => name === slot?.origin);
@@ -119,7 +123,8 @@ export class ShieldAsker {
   async #connect(to: ShardId, request: UpstreamRequest): Promise<CallResult<UpstreamResult>> {
     const { connections, now } = this.#ports;
     if (connections === undefined) return this.#askShield(to, request);
-    const { signal, context, urgency } = request;
+    const { signal, context } = request;
+    const urgency = urgencyToShield(request);
     const until = now() + context.budgetMillis;
     const { host } = context.client;
     const connection = await connections.take({ to: "shields", host, rank: rankOf(request), urgency, signal });
