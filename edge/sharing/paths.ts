@@ -37,7 +37,10 @@ export function guessFrom(
   // A crawler with a browser's headers and cookies looks like a member (gated.ts). As a scout, it waits at the gate.
   if (path.isHtml && hasOwnCookie && fields.get("sec-fetch-site") !== "same-origin") return NOTHING_KNOWN;
   const { reason, at, isHtml } = path;
-  return { ...NOTHING_KNOWN, markers: [{ reason, at, isHtml, group: GUESTS, weight: "success", isConfirmed: true }] };
+  return {
+    ...NOTHING_KNOWN,
+    markers: [{ reason, at, isHtml, group: GUESTS, weight: "success", isConfirmed: true, dueAt: at }],
+  };
 }
 
 /** What is known of a path after an observation at one of its URLs. `before`: what was known of that URL. */
