@@ -46,6 +46,10 @@ test.each([1000, 1011])("a less busy slow host takes no places from quick ones, 
   expect(await sparesNeighbours(generateNeighbours(seed, "healthy"))).toBe(true);
 });
 
+test.each([9000, 9009])("a burst at quiet hosts passes a busy one's queue, with the seed %i", async (seed) => {
+  expect(await sparesNeighbours(generateNeighbours(seed, "pool"))).toBe(true);
+});
+
 const rush = (wants) => ({ wants, millis: 500, rate: 25, calm: { rate: 1 } });
 
 test.each([
