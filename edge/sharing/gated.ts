@@ -3,7 +3,7 @@
 // a slot. But a crawler of /search would overload the origin that way, and it may look like any guest.
 // It differs from a crowd in that it rarely repeats a URL. So the guests of a popular URL skip the gate. They cannot share
 // a request, and would all queue for the slots of that URL's one shard, however idle the origin is.
-// Nobody skips it for a 404, which may become a costly page while a crowd reloads it.
+// Only credentials skip it at a 404, which may become a costly page while a crowd reloads it.
 // A client with a login cookie counts as a member, whatever its name: its pages reach no shard (request/cookies.ts).
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -15,10 +15,9 @@ import type { VisitorFacts } from "./visitor.ts";
 
 /** Whether a private request with these fields is for a missing page, a crawler's, or a guest's for a page that is not popular. */
 export function needsGate(known: Known, visitor: VisitorFacts, fields: Fields, arrivedAt: EpochMillis): boolean {
-  if (visitor.wants === "events") return false;
+  if (visitor.wants === "events" || visitor.unkeyed === "credentials") return false;
   const markers = markersFor(known.markers, visitor);
   if (markers.length > 0 && markers.every(({ isMissing }) => isMissing)) return true;
-  if (visitor.unkeyed === "credentials") return false;
   // PHP labels its answers to polls and beacons as HTML too. Only browsers send a destination.
   if (fields.has("sec-fetch-dest") && fields.get("sec-fetch-mode") !== "navigate") return false;
   if (deviceOf(fields) === "bot") return true;
