@@ -1,0 +1,72 @@
+// How long a fetch waits for a connection before its edge takes it over. The shield is in Virginia.
+
+import { expect, test } from "vitest";
+import { epochMillis } from "../../../../config/runtime/units.ts";
+import { Fields } from "../../../../edge/http/fields.ts";
+import { type FetchPurpose, OriginQueue, urgencyOf, urgencyToShield } from "../../../../edge/shard/fetch/handover.ts";
+import type { UpstreamRequest } from "../../../../edge/tier/tier.ts";
+
+interface Asked {
+  readonly purpose?: FetchPurpose;
+  readonly visitors?: number;
+  readonly takesSlot?: boolean;
+  readonly method?: string;
+  readonly fields?: Record<string, string>;
+  readonly context?: object;
+}
+
+/** By default, a lone visitor's shared fill of an image, from Sydney. */
+function requestOf({ purpose = "fill", visitors = 1, takesSlot = true, method = "GET", fields, context }: Asked) {
+  return {
+    method,
+    fields: Fields.from(Object.entries({ "user-agent": "Mozilla/5.0", ...fields })),
+    context: { url: "https://site.test/a.png", colo: "SYD", fill: { cookies: [] }, ...context },
+    urgency: () => urgencyOf(purpose, visitors, { takesSlot }),
+  } as UpstreamRequest;
+}
+
+const PAGE = { fields: { "sec-fetch-mode": "navigate" }, context: { url: "https://site.test/news" } };
+
+test.each<[string, Asked, number]>([
+  ["a lone visitor's file", {}, 0],
+  ["a file for two visitors", { visitors: 2 }, 800],
+  ["a page", PAGE, 200],
+  ["a range", { fields: { range: "bytes=0-9" } }, 200],
+  ["a HEAD", { method: "HEAD" }, 200],
+  ["a fill with credentials", { context: { fill: undefined } }, 200],
+  ["a refresh", { visitors: 0, takesSlot: false }, 200],
+])("the wait for a connection to the shield: %s", (_, asked, patience) => {
+  expect(urgencyToShield(requestOf(asked))?.().patience).toBe(patience);
+});
+
+/** A scout's patience at the shield, if the origin's last answer has come `movedAfter` milliseconds after it. */
+function patienceOf(asked: Asked, movedAfter: number): number | undefined {
+  let now = 1_000;
+  const queue = new OriginQueue("enam", () => epochMillis(now));
+  const urgency = queue.urgencyOf(requestOf({ purpose: "own", ...asked }));
+  now += movedAfter;
+  queue.moved();
+  return urgency?.().patience;
+}
+
+test("a far visitor's file waits briefly on a stalled queue, and at most two round trips on one that moves", () => {
+  const [stalled = 0, moving, endless] = [0, 100, 60_000].map((movedAfter) => patienceOf({}, movedAfter));
+  expect(stalled).toBeGreaterThan(50);
+  expect(stalled).toBeLessThan(100);
+  expect(moving).toBe(stalled + 100);
+  expect(endless).toBeGreaterThan(450);
+  expect(endless).toBeLessThan(500);
+});
+
+test("a near visitor's file hardly waits, but a fill keeps its usual patience", () => {
+  expect(patienceOf({ context: { colo: "IAD" } }, 60_000)).toBeLessThan(20);
+  expect(patienceOf({ context: { colo: "IAD" }, purpose: "fill" }, 60_000)).toBe(200);
+});
+
+test.each<[string, Asked]>([
+  ["a page", PAGE],
+  ["a file from an edge of an earlier release", { context: { colo: undefined } }],
+  ["a file from an unknown data centre", { context: { colo: "???" } }],
+])("the scout for %s leaves the shield at once", (_, asked) => {
+  expect(patienceOf(asked, 100)).toBe(0);
+});
