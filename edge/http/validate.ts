@@ -5,7 +5,7 @@
 
 import { unmarked } from "../../config/runtime/marked-tag.ts";
 import { parseCacheControl, UNLIMITED_WINDOW } from "./cache-control.ts";
-import { originTag } from "./compression.ts";
+import { originTag, plainFacts } from "./compression.ts";
 import { equalsStrongly, equalsWeakly, tagsIn } from "./entity-tag.ts";
 import { Fields } from "./fields.ts";
 import { withoutHopByHop, withoutInternal } from "./forwardable.ts";
@@ -80,7 +80,8 @@ export function evaluateConditions(
   const ifMatch = request.get("if-match");
   if (ifMatch !== undefined) {
     // A range needs the same bytes. A whole response only needs the same version, in any coding.
-    const current = request.has("range") ? tag : unmarked(originTag(stored.fields) ?? "");
+    const isForPart = request.has("range") && plainFacts(stored.fields)?.coding === undefined;
+    const current = isForPart ? tag : unmarked(originTag(stored.fields) ?? "");
     if (!matches(ifMatch, current, equalsStrongly)) return "precondition-failed";
   } else {
     const ifUnmodifiedSince = parseHttpDate(request.get("if-unmodified-since"));

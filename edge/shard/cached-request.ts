@@ -52,6 +52,7 @@ import { FAILURES } from "../tier/failures.ts";
 import type { TierResponse, UpstreamAnswer, UpstreamFailure } from "../tier/tier.ts";
 import type { Clearance, Handover } from "../tier/wire.ts";
 import { withDemand } from "../upstream/demand.ts";
+import { underConditions } from "./answer/conditions.ts";
 import { type CopyPorts, confirmation, grantCopy, recallIfReplaced } from "./answer/copy-grant.ts";
 import type { Releaser } from "./answer/releaser.ts";
 import { withShare } from "./answer/share-grant.ts";
@@ -620,7 +621,8 @@ export class CachedRequest {
     if (context.tier === "shield" && known?.fills.kind === "refused")
       answer = { ...answer, facts: { ...answer.facts, refused: known.fills.reason } };
     const { failedFor, learned } = phase.round;
-    if (!isForFollowers(result, { isSharedFill: isSharedFill(flight), failedFor })) return done(answer);
+    if (!isForFollowers(result, { isSharedFill: isSharedFill(flight), failedFor }))
+      return done(underConditions(this.#request, answer, result, flight.isWhole ? "whole" : "fill"));
     if (mayBeLimitOfFills(this.#known, this.#request, result)) return done(answer);
     const vary = [...new Set([...(result.madeFor?.vary ?? []), ...learned])].sort();
     return this.#shared(phase.round, answer, undefined, vary);

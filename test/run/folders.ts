@@ -134,6 +134,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/sharing/": [
     ...scenarios("differential one-cdn sharing"),
     "platform/coders",
+    "cost/conditions",
     "cost/popular-pages",
     "cost/slow-requests",
     ...sites("express wordpress"),

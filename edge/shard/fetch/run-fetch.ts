@@ -7,6 +7,7 @@ import { coversAll } from "../../../control-plane/purge/vector.ts";
 import { discard } from "../../body/source.ts";
 import { hasExplicitLifetime } from "../../http/freshness.ts";
 import { decideStore, isListedError } from "../../http/store.ts";
+import { conditionsForOrigin } from "../../http/unstored-conditions.ts";
 import { answersFor, conditionsOf, mergeNotModified, withoutOwnFields } from "../../http/validate.ts";
 import { GUEST_COOKIES_FIELD, withoutGuestCookies } from "../../sharing/guest-cookies.ts";
 import { isUnvetted } from "../../sharing/recipient.ts";
@@ -35,6 +36,7 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
   const keyed = isOwn && !fetch.visitor.isFill ? { ...fetch, forwardPath: wholeTarget(request) } : fetch;
   const confirm = isOwn ? undefined : fetch.confirm;
   const fields = withoutOwnFields(request.fields);
+  if (fetch.own === "whole") for (const [name, value] of conditionsForOrigin(request.fields)) fields.set(name, value);
   if (fetch.part !== undefined) fields.set("range", fetch.part.range);
   if (fetch.part?.ifRange !== undefined) fields.set("if-range", fetch.part.ifRange);
   if (confirm !== undefined) for (const [name, value] of conditionsOf(confirm.response) ?? []) fields.set(name, value);

@@ -1,0 +1,40 @@
+// Applies a client's conditions to a response that its shard forwards without storing it (http/unstored-conditions.ts).
+// A shield applies none: the conditions that it gets are those of the shard below, which needs the body to learn from it.
+
+import { type Body, discard, NO_BODY } from "../../body/source.ts";
+import { Fields } from "../../http/fields.ts";
+import { evaluateUnstored } from "../../http/unstored-conditions.ts";
+import { notModifiedFields } from "../../http/validate.ts";
+import { EDGE_LIMITS } from "../../limits.ts";
+import type { TierResponse } from "../../tier/tier.ts";
+import type { Unkept } from "../fetch/flight.ts";
+import type { ShardRequest } from "../request/shard-request.ts";
+
+/** The 304 or 412 in place of `answer`, or else `answer`. A 304 keeps its `Set-Cookie`. */
+export function underConditions(
+  { whole }: ShardRequest,
+  answer: TierResponse,
+  { content }: Unkept,
+  sent: "whole" | "fill",
+): TierResponse {
+  const verdict = whole.context.tier === "shard" ? evaluateUnstored(whole.fields, answer, sent) : "proceed";
+  if (verdict === "proceed") return answer;
+  if (content === undefined) discard(answer.body);
+  else void drain(answer.body);
+  const bodiless = { body: NO_BODY, facts: { ...answer.facts, personal: true } } as const;
+  if (verdict === "precondition-failed") return { ...bodiless, status: 412, fields: new Fields() };
+  return { ...bodiless, status: 304, fields: notModifiedFields(answer.fields) };
+}
+
+/** Reads a body for the sake of its digest, which a comparison needs. Never rejects. */
+async function drain(body: Body): Promise<void> {
+  if (body.kind !== "stream") return;
+  const source = body.open();
+  for (let left: number = EDGE_LIMITS.entryBytes; left >= 0; ) {
+    // A broken body has no digest, which its comparison notices.
+    const chunk = await source.read().catch(() => undefined);
+    if (chunk === undefined) return;
+    left -= chunk.byteLength;
+  }
+  source.cancel();
+}

@@ -1,0 +1,106 @@
+// Ranges and conditions work as they do without a CDN, on every way of a request. The deployed script, on virtual time.
+
+import { gzipSync } from "node:zlib";
+import { describe, expect, test } from "vitest";
+import { scriptOf } from "./isolate.node.ts";
+import { SlowSite } from "./slow-site.node.ts";
+
+const script = await scriptOf();
+const TABLE = Array.from({ length: 2_000 }, (_, row) => `${row},tea\n`).join("");
+const [BEFORE, MODIFIED] = ["Sat, 01 Jan 2000 00:00:00 GMT", "Mon, 01 Jan 2001 00:00:00 GMT"];
+
+/** An origin with one file. It evaluates conditions, and its 304 is bare. */
+async function siteWith(headers, { compresses = false } = {}) {
+  const site = await SlowSite.start(script, { pageAt: () => ({}) });
+  const statuses = [];
+  function answer(request) {
+    const asked = Object.fromEntries(request.headers);
+    if (asked["if-match"] === '"old"' || asked["if-unmodified-since"] === BEFORE)
+      return new Response(null, { status: 412 });
+    if (asked["if-none-match"] ? asked["if-none-match"] === '"t"' : asked["if-modified-since"] === MODIFIED)
+      return new Response(null, { status: 304 });
+    const isCoded = compresses && /gzip/.test(asked["accept-encoding"]);
+    const body = isCoded ? gzipSync(TABLE) : Buffer.from(TABLE);
+    const part = asked.range && body.subarray(100, 200);
+    const own = {
+      ...{ "content-type": "text/csv", etag: '"t"', "last-modified": MODIFIED, "accept-ranges": "bytes", ...headers },
+      ...(compresses && { vary: "Accept-Encoding" }),
+      ...(isCoded && { "content-encoding": "gzip" }),
+      ...(part && { "content-range": `bytes 100-199/${body.length}` }),
+      "content-length": `${(part ?? body).length}`,
+    };
+    return new Response(part ?? body, { status: part ? 206 : 200, headers: own });
+  }
+  site.platform.parts.origin = (request) => {
+    const response = answer(request);
+    statuses.push(response.status);
+    return response;
+  };
+  async function get(fields, from = "AMS") {
+    const sent = { "user-agent": "python-requests/2.32", "cf-connecting-ip": "198.51.100.7", ...fields };
+    const response = await site.until(site.platform.serve(site.edge(from, 0), "a.csv", { fields: sent }));
+    const text = await site.until(response.text());
+    await site.pass(2_000);
+    return { status: response.status, text, headers: Object.fromEntries(response.headers) };
+  }
+  return { get, statuses };
+}
+
+const PUBLIC = { "cache-control": "max-age=600" };
+const GZIP = { "accept-encoding": "gzip, deflate" };
+const RANGE = { range: "bytes=100-199" };
+
+describe("a range from a client that accepts gzip", () => {
+  test("gets plain bytes of what Meridian compresses, which the origin sends once more", async () => {
+    const { get, statuses } = await siteWith(PUBLIC);
+    for (let turn = 0; turn < 3; turn++) await get(GZIP);
+    for (const more of [{}, { "if-match": '"t"' }, { "if-range": '"t"' }])
+      expect(await get({ ...GZIP, ...RANGE, ...more })).toMatchObject({ status: 206, text: TABLE.slice(100, 200) });
+    expect((await get({ ...GZIP, ...RANGE, "if-match": '"old"' })).status).toBe(412);
+    for (const fields of [GZIP, { ...GZIP, ...RANGE, "if-range": '"old"' }])
+      expect(await get(fields)).toMatchObject({ status: 200, headers: { "content-encoding": "gzip" } });
+    expect(statuses).toEqual([200, 200, 206]);
+  });
+
+  test("stays a range of the origin's own gzip", async () => {
+    const { get } = await siteWith(PUBLIC, { compresses: true });
+    for (let turn = 0; turn < 4; turn++)
+      expect(await get({ ...GZIP, ...RANGE })).toMatchObject({ status: 206, headers: { "content-encoding": "gzip" } });
+  });
+});
+
+describe.each(["private", "max-age=600"])("a file with %s", (cacheControl) => {
+  test.each([
+    [{ "if-none-match": '"t"' }, 304],
+    [{ "if-none-match": '"old"', "if-modified-since": MODIFIED }, 200],
+    [{ "if-modified-since": MODIFIED }, 304],
+    [{ "if-modified-since": MODIFIED, accept: "text/html" }, 304],
+    [{ "if-modified-since": BEFORE }, 200],
+    [{ "if-match": '"old"', ...RANGE }, 412],
+    [{ "if-match": '"t"', ...RANGE }, 206],
+    [{ "if-unmodified-since": BEFORE, ...RANGE }, 412],
+  ])("answers %j with %i, from its first request on", async (fields, status) => {
+    const { get } = await siteWith({ "cache-control": cacheControl });
+    for (const from of ["AMS", "AMS", "IAD", "AMS"]) expect((await get(fields, from)).status).toBe(status);
+  });
+});
+
+test.each([
+  { "if-none-match": '"t"' },
+  { "if-modified-since": MODIFIED },
+  { "if-none-match": '"t"', cookie: "notice=1" },
+])("returning visitors of a public file, with %j, cost two origin requests", async (fields) => {
+  const { get, statuses } = await siteWith(PUBLIC);
+  for (let turn = 0; turn < 6; turn++) expect((await get(fields)).status).toBe(304);
+  expect(statuses).toEqual([200, 200]);
+});
+
+test("a 304 keeps the response's Set-Cookie", async () => {
+  const { get } = await siteWith({ "cache-control": "private", "set-cookie": "id=renewed" });
+  expect(await get({ "if-none-match": '"t"' })).toMatchObject({ status: 304, headers: { "set-cookie": "id=renewed" } });
+});
+
+test("a date of the response's own second does not make it a 304", async () => {
+  const { get } = await siteWith({ "cache-control": "private", date: MODIFIED });
+  expect((await get({ "if-modified-since": MODIFIED })).status).toBe(200);
+});
