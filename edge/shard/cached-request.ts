@@ -621,8 +621,9 @@ export class CachedRequest {
     if (context.tier === "shield" && known?.fills.kind === "refused")
       answer = { ...answer, facts: { ...answer.facts, refused: known.fills.reason } };
     const { failedFor, learned } = phase.round;
+    const sent = phase.flightKind === "scout" || phase.flightKind === "own-request" ? "whole" : "fill";
     if (!isForFollowers(result, { isSharedFill: isSharedFill(flight), failedFor }))
-      return done(underConditions(this.#request, answer, result, flight.isWhole ? "whole" : "fill"));
+      return done(underConditions(this.#request, answer, result, sent));
     if (mayBeLimitOfFills(this.#known, this.#request, result)) return done(answer);
     const vary = [...new Set([...(result.madeFor?.vary ?? []), ...learned])].sort();
     return this.#shared(phase.round, answer, undefined, vary);

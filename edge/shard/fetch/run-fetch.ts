@@ -36,7 +36,9 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
   const keyed = isOwn && !fetch.visitor.isFill ? { ...fetch, forwardPath: wholeTarget(request) } : fetch;
   const confirm = isOwn ? undefined : fetch.confirm;
   const fields = withoutOwnFields(request.fields);
-  if (fetch.own === "whole") for (const [name, value] of conditionsForOrigin(request.fields)) fields.set(name, value);
+  // A fill's conditions are those of the tier below, and not a client's.
+  if (fetch.own === "whole" && !fetch.visitor.isFill)
+    for (const [name, value] of conditionsForOrigin(request.fields)) fields.set(name, value);
   if (fetch.part !== undefined) fields.set("range", fetch.part.range);
   if (fetch.part?.ifRange !== undefined) fields.set("if-range", fetch.part.ifRange);
   if (confirm !== undefined) for (const [name, value] of conditionsOf(confirm.response) ?? []) fields.set(name, value);
