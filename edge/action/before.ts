@@ -251,11 +251,12 @@ async function checkSigned(
   if (secret === undefined) {
     return refuse(403, "signature-key-unknown", "The signature's key is none of this site's.", said);
   }
-  for (const text of checked.texts) {
+  for (const text of [...checked.texts, ...checked.originals.keys()]) {
     const verdict = await verify(secret, text, checked.signature);
     if (verdict === "right") {
-      const written = admitted.written && withoutSignature(admitted.written);
-      return { kind: "on", admitted: { ...admitted, url: taken.url, written }, fields: taken.fields, said };
+      const original = checked.originals.get(text);
+      const written = original === undefined ? admitted.written && withoutSignature(admitted.written) : undefined;
+      return { kind: "on", admitted: { ...admitted, url: original ?? taken.url, written }, fields: taken.fields, said };
     }
     if (verdict === "no-key") {
       const detail = "The secret that this URL's signature is checked with is not set.";

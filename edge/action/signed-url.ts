@@ -4,8 +4,9 @@
 // a valid signature may cover, and the platform's HMAC compares in constant time. Anything not understood is refused.
 
 import { signedFolders } from "../../config/legacy/signed-folder.ts";
-import { normaliseUrl, spellPart, targetOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { normaliseUrl, spellPart, targetOfUrl, withTarget } from "../../config/runtime/spelling/normal-url.ts";
 import {
+  type Grant,
   KEY_ID,
   SIGNABLE_PREFIX,
   SIGNATURE_COOKIE,
@@ -18,6 +19,7 @@ import { clientNetwork } from "../../config/runtime/world/ip-network.ts";
 import type { Fields } from "../http/fields.ts";
 import { takeCookie } from "../http/take-cookie.ts";
 import { isBelow } from "../route/folded-path.ts";
+import { folderNamedBy, targetsBeforeRebuilding, unescaped } from "./rebuilt-query.ts";
 
 export type SignatureCode =
   | "signature-missing"
@@ -31,8 +33,15 @@ export type SignatureCode =
 
 export type Checked =
   | { readonly kind: "refused"; readonly code: SignatureCode; readonly detail: string }
-  /** Valid if `signature` is the HMAC of one of `texts` under the key. */
-  | { readonly kind: "verify"; readonly keyId: string; readonly texts: readonly string[]; readonly signature: string };
+  | {
+      /** Valid if `signature` is the HMAC of one of `texts` under the key. */
+      readonly kind: "verify";
+      readonly keyId: string;
+      readonly texts: readonly string[];
+      readonly signature: string;
+      /** Also valid for these texts, of the URL before a query builder rewrote it. The request continues with that URL. */
+      readonly originals: ReadonlyMap<string, string>;
+    };
 
 const OWN: ReadonlySet<string> = new Set(Object.values(SIGNATURE_PARAMETERS));
 
@@ -54,8 +63,19 @@ export function takeSignature(
   const rest = query.filter((part) => !isOwn(part));
   const bare = inQuery.length === 0 ? url : url.slice(0, start) + (rest.length === 0 ? "" : `?${rest.join("&")}`);
   const { value: cookie, fields: without } = takeCookie(fields, SIGNATURE_COOKIE);
-  const parameters = inQuery.length > 0 ? inQuery : (cookie ?? "").split("&").filter((part) => part !== "");
+  const parameters =
+    inQuery.length > 0
+      ? inQuery
+      : cookieContent(cookie ?? "")
+          .split("&")
+          .filter((part) => part !== "");
   return { url: bare, fields: without, parameters };
+}
+
+/** Express and PHP escape a cookie's whole value, which hides every "=". Python's frameworks quote it. */
+function cookieContent(value: string): string {
+  const unquoted = value.replace(/^"(.*)"$/, "$1");
+  return unquoted.includes("=") ? unquoted : unescaped(unquoted);
 }
 
 const isOwn = (part: string): boolean =>
@@ -93,7 +113,7 @@ export function checkSignature(
     // 256 bits leave two bits of the last character unused. Other values there would be alternative spellings of one
     // signature.
     /^[\w-]{42}[AEIMQUYcgkosw048]$/.test(signature) &&
-    (prefix === undefined || SIGNABLE_PREFIX.test(prefix)) &&
+    (prefix === undefined || SIGNABLE_PREFIX.test(prefix.replace(/%2f/gi, "/"))) &&
     (bound === undefined || bound === "1");
   if (!isWhole) return refused("signature-malformed", "The parameters of the signature are not complete and correct.");
   if (request.now >= Number(expires) * 1000)
@@ -102,26 +122,42 @@ export function checkSignature(
     return refused("signature-address-unknown", "The signature is bound to an address, and the client's is not known.");
   }
   const target = targetOfUrl(request.url);
-  if (prefix !== undefined && !isSignedFor(target, spellPart(prefix))) {
-    return refused("signature-elsewhere", `The signature is for URLs below ${prefix}.`);
-  }
-  const scopes =
-    prefix === undefined
-      ? spellingsOf(target, targetOfUrl(request.sentUrl ?? request.url)).map(
-          (signed) => ({ kind: "url", target: signed }) as const,
-        )
-      : signedFolders(prefix).map((signed) => ({ kind: "prefix", prefix: signed }) as const);
   const grant = {
     expires: Number(expires),
     network: bound === undefined ? undefined : clientNetwork(request.address as string),
   };
-  return {
-    kind: "verify",
-    keyId,
-    texts: [...request.hosts].flatMap((host) => scopes.map((scope) => signedUrlText({ ...grant, scope, host }))),
-    signature,
-  };
+  const textsOf = (scope: Grant["scope"]): string[] =>
+    [...request.hosts].map((host) => signedUrlText({ ...grant, scope, host }));
+  const originals = new Map<string, string>();
+  if (prefix !== undefined) {
+    const texts = foldersOf(target, prefix).flatMap((folder) => textsOf({ kind: "prefix", prefix: folder }));
+    if (texts.length === 0) return refused("signature-elsewhere", `The signature is for URLs below ${prefix}.`);
+    return { kind: "verify", keyId, texts, signature, originals };
+  }
+  const spellings = spellingsOf(target, targetOfUrl(request.sentUrl ?? request.url));
+  for (const original of targetsBeforeRebuilding(target)) {
+    const signed = [original, signedTarget(original)].filter((spelling) => !spellings.includes(spelling));
+    for (const text of signed.flatMap((spelling) => textsOf({ kind: "url", target: spelling }))) {
+      originals.set(text, withTarget(request.url, original));
+    }
+  }
+  const texts = spellings.flatMap((spelling) => textsOf({ kind: "url", target: spelling }));
+  return { kind: "verify", keyId, texts, signature, originals };
 }
+
+/**
+ * The spellings in which a site may have signed the folder that `prefix` names: as sent, or as the path has it. A
+ * spelling counts only if the path is inside that very folder, so a signature never opens another one.
+ */
+function foldersOf(target: string, prefix: string): string[] {
+  const path = target.split("?", 1)[0] ?? "";
+  const named = folderNamedBy(prefix, path);
+  const inPath = named === undefined ? [] : [named, unescaped(named, /%5[BD]/g), unescaped(named, NON_ASCII)];
+  const spellings = new Set([prefix, ...inPath].flatMap(signedFolders));
+  return [...spellings].filter((folder) => SIGNABLE_PREFIX.test(folder) && isSignedFor(path, spellPart(folder)));
+}
+
+const NON_ASCII = /(?:%[89A-F][\dA-F])+/g;
 
 /**
  * The spellings in which a site may have signed a normalised target: the documented one, with unescaped brackets, as
@@ -130,7 +166,7 @@ export function checkSignature(
  */
 function spellingsOf(target: string, sent: string): string[] {
   const withApostrophes = sent.replace(/\?.*/, (query) => query.replaceAll("%27", "'"));
-  const written = [sent, withApostrophes].flatMap((text) => [text, text.replace(/(?:%[89A-F][\dA-F])+/g, decoded)]);
+  const written = [sent, withApostrophes].flatMap((text) => [text, unescaped(text, NON_ASCII)]);
   const isSame = (text: string): boolean => {
     const normal = normaliseUrl(`http://host${text}`);
     return normal.kind === "url" && targetOfUrl(normal.url) === target;
@@ -138,16 +174,11 @@ function spellingsOf(target: string, sent: string): string[] {
   return [...new Set([signedTarget(target), target, ...written.filter((text) => text !== target && isSame(text))])];
 }
 
-/** A run of percent escapes as UTF-8. Invalid bytes become U+FFFD. */
-const decoded = (escapes: string): string =>
-  new TextDecoder().decode(Uint8Array.from(escapes.slice(1).split("%"), (digits) => Number.parseInt(digits, 16)));
-
 /**
  * Whether a path is inside the folder. Folders are signed with plain slashes, so an escaped one after the prefix does
  * not count.
  */
-function isSignedFor(target: string, prefix: string): boolean {
-  const path = target.split("?", 1)[0] ?? "";
+function isSignedFor(path: string, prefix: string): boolean {
   return isBelow(path, prefix) && !/%2f|%5c/i.test(path.slice(prefix.length));
 }
 

@@ -1,6 +1,7 @@
 // The fixed order of a route's actions on a request and on a response, and the parts that each action does not change.
 
 import { createHmac } from "node:crypto";
+import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { normaliseUrl, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
 import { signatureParameters, signedUrlText } from "../../../config/runtime/spelling/signed-url.ts";
@@ -251,6 +252,141 @@ describe("on a request", () => {
   ])("%s: %j is %s", async (_, how, expected) => {
     const { outcome } = await world({ signed: ALL.signed })({ path: signed("/a", how), host: "alias.example" });
     expect(outcome).toBe(expected);
+  });
+});
+
+describe("a signed link after a query builder", () => {
+  const send = world({ signed: ALL.signed });
+  const forFolder = (prefix: string): string => {
+    const grant = { host: "h.example", scope: { kind: "prefix", prefix } as const, expires: 2_000 };
+    return signatureParameters(
+      grant,
+      "k1",
+      createHmac("sha256", "one").update(signedUrlText(grant)).digest("base64url"),
+    );
+  };
+  const parsed = (query: string) => [...new URLSearchParams(query)];
+  const escaped = (pairs: string[][]) => pairs.map((pair) => pair.map(encodeURIComponent).join("=")).join("&");
+  const BUILDERS: readonly ((query: string) => string)[] = [
+    (query) => query,
+    (query) => `${new URLSearchParams(query)}`,
+    (query) => `${new URLSearchParams([["CMCD", 'ot=m,sid="a b"'], ...parsed(query)])}`,
+    (query) => escaped(parsed(query)),
+    (query) => escaped(parsed(query)).replace(/%[\dA-F]{2}/g, (one) => one.toLowerCase()),
+    (query) => `${new URLSearchParams(query)}`.replaceAll("%2F", "/").replaceAll("-", "%2D"),
+  ];
+  const inQuery = (change: (query: string) => string) => (path: string, query: string) => ({
+    path: `${path}?${change(query)}`,
+  });
+  const inCookie =
+    (change: (value: string) => string) =>
+    (path: string, query: string): Visit => ({
+      path,
+      fields: [["cookie", `meridian-signature=${change(query)}`]],
+    });
+  const ways = fc.constantFrom<(path: string, query: string) => Visit>(
+    ...BUILDERS.map(inQuery),
+    inQuery((query) => escaped(parsed(query).toReversed())),
+    inQuery((query) => escaped(query.split("&").map((part) => part.split(/=(.*)/, 2)))),
+    inCookie(encodeURIComponent),
+    inCookie((value) => `"${value}"`),
+  );
+  const pieces = [
+    "a",
+    "A",
+    "+",
+    "%20",
+    "%2B",
+    "%25",
+    "%2520",
+    "%2F",
+    "/a",
+    "%C3%A9",
+    "%FF",
+    "'",
+    "=",
+    "(",
+    "%7C",
+    "%26",
+  ];
+  const folders = fc.array(fc.constantFrom(...pieces), { maxLength: 3 }).map((name) => `/paid/x${name.join("")}/`);
+  const SEEDED = { seed: 1, numRuns: 300 };
+
+  test("opens its folder", async () => {
+    const property = fc.asyncProperty(folders, ways, async (folder, way) => {
+      expect((await send(way(`${folder}hd/0.ts`, forFolder(folder)))).outcome).toBe("on");
+    });
+    await fc.assert(property, SEEDED);
+  });
+
+  test("opens no other folder, however similar, and whichever folder it names", async () => {
+    const property = fc.asyncProperty(folders, ways, async (folder, way) => {
+      const others = [
+        "/paid/",
+        `${folder.slice(0, -1)}a/`,
+        `${folder}..%2F`,
+        folder.replace("+", "%20"),
+        folder.replace("+", "%2B"),
+        folder.replace(/%20|%2B/, "+"),
+        folder.replace("%2F", "/"),
+        folder.replace("%25", "%"),
+        folder.replace("%FF", "%FE"),
+        folder.replace("/a", "%2Fa"),
+      ];
+      for (const other of others.filter((one) => one !== folder)) {
+        for (const named of [folder, other]) {
+          const query = forFolder(folder).replace(folder, named);
+          expect((await send(way(`${other}0.ts`, query))).outcome).toMatch(/^403/);
+        }
+      }
+    });
+    await fc.assert(property, { ...SEEDED, numRuns: 100 });
+  });
+
+  test.each(["/paid/é/", "/paid/[1]/", "/paid/a|b/"])("opens %s if that was signed unescaped", async (folder) => {
+    for (const build of BUILDERS) {
+      expect((await send(inQuery(build)(`${folder}0.ts`, forFolder(folder)))).outcome).toBe("on");
+    }
+  });
+
+  test.each([
+    "",
+    "?n=a%20b",
+    "?n=a+b",
+    "?to=/a:b,c&t=YQ==",
+    "?n=a%20(1)%2Fb",
+    "?download&n=1%2B1",
+    "?f[]=/a",
+    "?n=a+%281%29%2Fb",
+  ])("reaches the origin as it was signed: /a%s", async (query) => {
+    for (const build of BUILDERS) {
+      const { before } = await send(inQuery(build)("/a", `${signed(`/a${query}`).split("?")[1]}`));
+      expect(before).toMatchObject({ kind: "on", admitted: { url: `https://h.example/a${query}` } });
+      if (before.kind !== "on") continue;
+      expect(normaliseUrl(`https://h.example${before.admitted.written ?? `/a${query}`}`)).toMatchObject({
+        url: before.admitted.url,
+      });
+    }
+  });
+
+  test.each([
+    [2000, "on"],
+    [2100, "403 signature-wrong"],
+  ])("with a value of %i characters is %s", async (length, outcome) => {
+    const path = signed(`/a?n=/${"a".repeat(length)}`);
+    expect((await send({ path })).outcome).toBe("on");
+    expect((await send({ path: path.replace("n=/", "n=%2F") })).outcome).toBe(outcome);
+  });
+
+  test.each([
+    ["n=1%2B1", "n=1+1"],
+    ["n=1+1", "n=1%2B1"],
+    ["n=1&m=2", "n=1%26m=2"],
+    ["n=1&m=2", "m=2&n=1"],
+    ["n=1", "n%3D1"],
+    ["n=1", "n=1&m=2"],
+  ])("for ?%s does not open ?%s", async (query, other) => {
+    expect((await send({ path: signed(`/a?${query}`).replace(query, other) })).outcome).toBe("403 signature-wrong");
   });
 });
 
