@@ -6,7 +6,6 @@
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import { isWeak } from "../http/entity-tag.ts";
 import { readContentRange } from "../http/range.ts";
 import { decideStore } from "../http/store.ts";
 import { policyOf } from "../http/terms.ts";
@@ -108,7 +107,7 @@ export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: Route
 /** Whether a response is too large for one entry, and has no tag by which segments could be joined. */
 export function lacksStrongTag({ fields }: Miss): boolean {
   const bytes = readContentRange(fields["content-range"])?.total ?? Number(fields["content-length"]);
-  return bytes > EDGE_LIMITS.entryBytes && (fields.etag === undefined || isWeak(fields.etag));
+  return bytes > EDGE_LIMITS.entryBytes && !fields.etag?.startsWith('"');
 }
 
 /** The members of `CAMPAIGN_PARAMETERS` that a URL has. */

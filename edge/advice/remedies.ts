@@ -287,7 +287,7 @@ const STRONG_TAG: OriginRemedy = {
   mend: (one) => withFields(one, { etag: '"strong"' }),
   finding: () => `the file is larger than ${EDGE_LIMITS.entryBytes / MiB} MiB, and has no strong ETag`,
   step: () => ({
-    text: "Let the origin send a strong ETag: one without W/, which changes whenever the file does.",
+    text: 'Let the origin send a strong ETag: one in quotes and without W/, which changes whenever the file does. For Express, Go and Azure, see "Sending a strong ETag" in docs/reference/caching.md.',
     lines: [],
   }),
 };

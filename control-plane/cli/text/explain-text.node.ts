@@ -132,7 +132,7 @@ function wayOf(explanation: ApiExplanation, now: number, { colours }: Terminal):
 
 const NOT_ON_DISK: Readonly<Record<MemoryOnly, string>> = {
   large:
-    "it is too large for the disk in one piece. Segments need a strong ETag, a Content-Length, and no compression on the way",
+    'it is too large for the disk in one piece. Segments need a strong ETag, a Content-Length, and no compression on the way. See "Sending a strong ETag" in docs/reference/caching.md',
   part: "it is only a range of the file",
   groups: "it has Cache-Groups",
   "short-lived": "it must be revalidated within a minute",

@@ -195,6 +195,7 @@ describe("a lifetime", () => {
     [{ "content-length": `${8 * MiB}`, etag: 'W/"1"' }, false],
     [{ "content-length": `${8 * MiB + 1}`, etag: 'W/"1"' }, true],
     [{ "content-length": `${8 * MiB + 1}`, etag: '"1"' }, false],
+    [{ "content-length": `${8 * MiB + 1}`, etag: "0x8D4BCC2E4835CD0" }, true],
     [{ status: 206, "content-range": `bytes 0-9/${9 * MiB}` }, true],
   ])("for a file with %j needs a strong ETag: %s", (fields, isNeeded) => {
     const [advice] = probed({
@@ -206,6 +207,7 @@ describe("a lifetime", () => {
       },
     });
     expect(printed([advice]).includes("send a strong ETag")).toBe(isNeeded);
+    expect(printed([advice]).includes("Express")).toBe(isNeeded);
   });
 
   test("from the origin names all its paths", () => {
