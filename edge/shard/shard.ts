@@ -238,8 +238,8 @@ export class ShardCore {
     const shardRequest = shardRequestOf(config, { request, route, leaseState, arrivedAt });
     if (kind === "long-poll") predictor.expectLongPolls(shardRequest, outline, presentOf(this.#ports));
     else if (others?.ring.otherOwner(shardRequest.key) === undefined) {
-      this.#flights.observer.ofReport(shardRequest, outline);
       if (isAtShield) this.#flights.fillFromShield(shardRequest, outline);
+      else this.#flights.observer.ofReport(shardRequest, outline);
     }
   }
 

@@ -47,6 +47,9 @@ const HANDOVER_ROUND_TRIPS = 2;
 const STALLED_SHARE = 1 / 6;
 /** A shard with this many flights does not fetch what it has handed over. They take a far shield about a second. */
 export const MAX_FLIGHTS_TO_CATCH_UP = 16;
+/** A shard fetches this many of those files in a burst, and then one in each interval. */
+const CATCH_UP_BURST = 64;
+const CATCH_UP_INTERVAL_MILLIS = 30_000;
 
 /** `own`: for one visitor. `for-later`: may also give later visitors hits, as a comparison. `spare`: spare-fills.ts. */
 export type FetchPurpose = "own" | "for-later" | "fill" | "spare";
@@ -177,5 +180,21 @@ export class RecentHandovers {
   has(key: string, now: EpochMillis): boolean {
     const at = this.#times.get(hash32(key));
     return at !== undefined && now - at < RECENT_MILLIS;
+  }
+}
+
+/**
+ * Limits the fills that follow handovers. A busy shard hands over many files that nobody requests again, and storing
+ * them all would add a fifth to the bill. Its popular files are stored anyway, through `RecentHandovers`.
+ */
+export class CatchUpAllowance {
+  #fullAt = 0;
+
+  /** Whether a fill may begin, which then counts. */
+  take(now: EpochMillis): boolean {
+    const fullAt = Math.max(this.#fullAt, now) + CATCH_UP_INTERVAL_MILLIS;
+    if (fullAt - now > CATCH_UP_BURST * CATCH_UP_INTERVAL_MILLIS) return false;
+    this.#fullAt = fullAt;
+    return true;
   }
 }

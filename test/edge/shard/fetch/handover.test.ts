@@ -3,7 +3,13 @@
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import { Fields } from "../../../../edge/http/fields.ts";
-import { type FetchPurpose, OriginQueue, urgencyOf, urgencyToShield } from "../../../../edge/shard/fetch/handover.ts";
+import {
+  CatchUpAllowance,
+  type FetchPurpose,
+  OriginQueue,
+  urgencyOf,
+  urgencyToShield,
+} from "../../../../edge/shard/fetch/handover.ts";
 import type { UpstreamRequest } from "../../../../edge/tier/tier.ts";
 
 interface Asked {
@@ -69,4 +75,10 @@ test.each<[string, Asked]>([
   ["a file from an unknown data centre", { context: { colo: "???" } }],
 ])("the scout for %s leaves the shield at once", (_, asked) => {
   expect(patienceOf(asked, 100)).toBe(0);
+});
+
+test("a shard fetches 64 files after their handovers, and then two a minute", () => {
+  const allowance = new CatchUpAllowance();
+  const takenAt = (now: number) => Array.from({ length: 100 }).filter(() => allowance.take(epochMillis(now))).length;
+  expect([0, 29_999, 60_000, 86_400_000].map(takenAt)).toEqual([64, 0, 2, 64]);
 });
