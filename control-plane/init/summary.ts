@@ -54,7 +54,7 @@ export function summaryOf(survey: SiteSurvey, advice: Advice): readonly string[]
   const inUse = routesInUse(advice);
   const groups = Map.groupBy(good, (one) => treatmentOf(one, survey, inUse));
   return [
-    row("Site", `${url}: ${names.join(", ") || "no program recognized"}${preset}`),
+    row("Site", `${url}: ${names.join(", ") || "no framework detected"}${preset}`),
     row("Host", hostText(origin)),
     ...(seen.some(isThroughCloudflare)
       ? [row("Zone", "Cloudflare answers for the server, and may change its responses")]
