@@ -51,9 +51,16 @@ const isSuccess = (status: number): boolean => status >= 200 && status < 300;
 export const canBeConfirmed = ({ status, fields }: Validated): boolean =>
   isSuccess(status) && ((fields.get("etag") ?? "") !== "" || parseHttpDate(fields.get("last-modified")) !== undefined);
 
+/** Whether a response has no tag, and was sent in the second of its last change (RFC 9110 section 8.8.2.2). */
+function mayChangeUnnoticed(fields: Fields): boolean {
+  if ((fields.get("etag") ?? "") !== "") return false;
+  const lastModified = parseHttpDate(fields.get("last-modified"));
+  return lastModified !== undefined && lastModified === parseHttpDate(fields.get("date"));
+}
+
 /** The conditions with which the next tier can answer 304 (RFC 9111 section 4.3.1); undefined if there are none. */
 export function conditionsOf(stored: Validated): Fields | undefined {
-  if (!canBeConfirmed(stored)) return undefined;
+  if (!canBeConfirmed(stored) || mayChangeUnnoticed(stored.fields)) return undefined;
   // Nuxt's 304 lacks this directive, and would end it for good. No client waits for such a refresh.
   if (parseCacheControl(stored.fields.get("cache-control")).staleWhileRevalidate === UNLIMITED_WINDOW) return undefined;
   const conditions = new Fields();
@@ -141,6 +148,8 @@ export function headSays(stored: Validated, head: Validated): "same" | "changed"
   const [length, storedLength] = [head.fields.get("content-length"), stored.fields.get("content-length")];
   const sameCoding = head.fields.get("content-encoding") === stored.fields.get("content-encoding");
   if (sameCoding && length !== undefined && storedLength !== undefined && length !== storedLength) return "changed";
+  // The HEAD's later Date would make the stored date look reliable.
+  if (mayChangeUnnoticed(stored.fields)) return "nothing";
   return tag !== undefined || date !== undefined ? "same" : "nothing";
 }
 

@@ -6,7 +6,7 @@ import { HEAD_FILL_BYTES } from "../../../../edge/shard/fetch/head-as-get.ts";
 import { ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
 
 const LARGE = "x".repeat(HEAD_FILL_BYTES + 1);
-const DATE = "Thu, 01 Jan 2026 00:00:00 GMT";
+const DATE = "Wed, 31 Dec 2025 00:00:00 GMT";
 const FRESH = { "cache-control": "max-age=60", etag: '"a"' };
 
 /** A world with a stored response that is now stale, or still fresh. */
@@ -39,7 +39,7 @@ async function isHit(world: ShardWorld): Promise<boolean> {
 describe("a HEAD with the stored validators", () => {
   test.each([
     ["a tag", { etag: '"a"' }],
-    ["a date", { "last-modified": "Thu, 01 Jan 2026 00:00:00 GMT" }],
+    ["a date", { "last-modified": DATE }],
   ])("makes the stored GET fresh by %s, with its fields", async (_name, validator) => {
     const world = await worldWith({ "cache-control": "max-age=60", ...validator });
     await head(world, 200, { "cache-control": "max-age=60", ...validator, "x-new": "1" });
@@ -137,4 +137,13 @@ test.each([
     length,
     "none",
   ]);
+});
+
+test("a date from the response's own second confirms nothing, to a HEAD or to a GET", async () => {
+  const second = "Thu, 01 Jan 2026 00:00:00 GMT";
+  const fields = { "cache-control": "max-age=60", "last-modified": second };
+  const world = await worldWith({ ...fields, date: second });
+  await head(world, 200, fields);
+  void world.send("/a");
+  expect((await world.only()).request.fields.has("if-modified-since")).toBe(false);
 });
