@@ -15,6 +15,7 @@ import type { Entry } from "../../store/entry.ts";
 import type { TierRequest, UpstreamAnswer } from "../../tier/tier.ts";
 import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import { staysCurrent } from "../shelf/row.ts";
+import { answerByConditions, hidesCondition } from "./beyond-the-end.ts";
 import { digested, disagreementOf, onceComparable } from "./compared-bodies.ts";
 import { fromDroppedFile, isDropped, wouldEvictFile } from "./dropped-file.ts";
 import { type FetchResult, SUPERSEDED } from "./flight.ts";
@@ -44,8 +45,16 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
   if (confirm !== undefined) for (const [name, value] of conditionsOf(confirm.response) ?? []) fields.set(name, value);
   const stored = confirm?.response.fields;
   const context = request.context.tier === "shard" ? { ...request.context, ...TAKES_OVERTAKEN } : request.context;
-  const result = await ports.upstream({ ...request, context, keyed, fields, vector, selecting, isOwn, stored });
+  const asked = { ...request, context, keyed, fields, vector, selecting, isOwn, stored };
+  const result = await ports.upstream(asked);
   if (result.kind === "failure") return { kind: "failed", failure: result };
+  const conditional = hidesCondition(fetch, result) ? await answerByConditions(ports, fetch, asked) : undefined;
+  if (conditional !== undefined) {
+    discard(result.body);
+    ports.finished(fetch.flight);
+    const seen = conditional.facts?.seen ?? vector;
+    return { kind: "unkept", answer: conditional, seen, shared: false, reason: "status" };
+  }
   const fromStore = isDropped(ports, fetch, result) ? await fromDroppedFile(ports, fetch, result) : undefined;
   if (fromStore !== undefined) return fromStore;
   const { facts } = result;

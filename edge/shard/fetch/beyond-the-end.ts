@@ -1,0 +1,36 @@
+// Conditions come before a range (RFC 9110 section 13.2.2). But a 416 has no validators, so a shard cannot evaluate
+// the conditions that it has kept from the origin. It then asks for the first byte, whose response has them.
+// A client that resumes a finished download gets its 304 or 412 this way.
+
+import { discard, NO_BODY } from "../../body/source.ts";
+import { Fields } from "../../http/fields.ts";
+import { conditionsForOrigin, evaluateUnstored } from "../../http/unstored-conditions.ts";
+import { notModifiedFields } from "../../http/validate.ts";
+import type { UpstreamAnswer, UpstreamRequest } from "../../tier/tier.ts";
+import type { Fetch, FetchPorts } from "./keep.ts";
+
+const CONDITIONS = ["if-match", "if-unmodified-since", "if-none-match", "if-modified-since"];
+
+/** Whether a fetch has got a 416, and its client has a condition that the origin has not seen. */
+export function hidesCondition({ whole, own, part }: Fetch, { status }: UpstreamAnswer): boolean {
+  if (status !== 416 || part === undefined || whole.context.tier !== "shard") return false;
+  const seen = own === "whole" ? conditionsForOrigin(whole.fields) : new Fields();
+  return CONDITIONS.some((name) => whole.fields.has(name) && !seen.has(name));
+}
+
+/** The 304 or 412 that replaces the 416 to `sent`; undefined if the 416 stands. */
+export async function answerByConditions(
+  { upstream }: Pick<FetchPorts, "upstream">,
+  { whole, own }: Fetch,
+  sent: UpstreamRequest,
+): Promise<UpstreamAnswer | undefined> {
+  const fields = sent.fields.only((name) => !CONDITIONS.includes(name) && name !== "if-range");
+  fields.set("range", "bytes=0-0");
+  const first = await upstream({ ...sent, fields, stored: undefined });
+  if (first.kind === "failure") return undefined;
+  discard(first.body);
+  const verdict = evaluateUnstored(whole.fields, first, own === "whole" ? "whole" : "fill");
+  if (verdict === "proceed") return undefined;
+  if (verdict === "precondition-failed") return { ...first, status: 412, fields: new Fields(), body: NO_BODY };
+  return { ...first, status: 304, fields: notModifiedFields(first.fields), body: NO_BODY };
+}

@@ -1,0 +1,19 @@
+// A client's conditions come before its unsatisfiable range, also if nothing is stored.
+
+import { expect, test } from "vitest";
+import { ShardWorld } from "../../../fixtures/shard-world.ts";
+
+test.each([
+  [{ "if-none-match": '"a"' }, 304],
+  [{ "if-none-match": '"old"' }, 416],
+  [{ "if-modified-since": "Wed, 31 Dec 2025 00:00:00 GMT" }, 304],
+])("a range beyond the end with %o gets %i", async (condition, status) => {
+  const world = new ShardWorld();
+  const answer = world.send("/a", { range: "bytes=9000000-", ...condition });
+  (await world.only()).answer(416, { "content-range": "bytes */3" }, "");
+  const first = await world.only();
+  expect(first.request.fields.get("range")).toBe("bytes=0-0");
+  const validators = { etag: '"a"', "last-modified": "Tue, 30 Dec 2025 00:00:00 GMT" };
+  first.answer(206, { "cache-control": "max-age=60", "content-range": "bytes 0-0/3", ...validators }, "t");
+  expect(await answer).toMatchObject({ status });
+});
