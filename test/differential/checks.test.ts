@@ -11,6 +11,7 @@ import { Origin } from "./origin.ts";
 import { originsOf, play, type Run, seedsFrom } from "./play.ts";
 import { API_CYCLE, apiSiteOf } from "./sites/apis.ts";
 import { APP_CYCLE, appSiteOf } from "./sites/apps.ts";
+import { DOWNLOAD_CYCLE, downloadSiteOf } from "./sites/downloads.ts";
 import { ROBOT_CYCLE, robotSiteOf } from "./sites/robots.ts";
 import { withoutCampaign } from "./sites/routes.ts";
 import { scriptOf } from "./sites/script.ts";
@@ -346,4 +347,24 @@ describe("APIs", () => {
   ])("a cache that %s gives wrong answers", async (_, policy, kinds) => {
     expect(kindsOf((await runsOf(policy)).filter(isWrong))).toEqual(kinds);
   });
+});
+
+describe("downloads", () => {
+  const failuresOf = async (policy: Policy) =>
+    failuresIn(await runsAt(seedsFrom(101, DOWNLOAD_CYCLE).map(downloadSiteOf), policy), "none");
+
+  test("without a cache, all answers are right", async () => {
+    expect(await failuresOf(forwarding)).toEqual([]);
+  });
+
+  test.each(["range", "if-match", "if-none-match", "if-modified-since", "if-unmodified-since", "if-range"])(
+    "a cache that ignores %s gives wrong answers",
+    async (name) => {
+      const ignoring: Policy = (request, origin) => {
+        const { [name]: _ignored, ...fields } = request.fields;
+        return origin.answer({ ...request, fields });
+      };
+      expect(await failuresOf(ignoring)).not.toEqual([]);
+    },
+  );
 });

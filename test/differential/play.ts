@@ -4,6 +4,7 @@ import type { Request, Response } from "./messages.ts";
 import { type Arrival, Origin } from "./origin.ts";
 import { apiScriptOf } from "./sites/apis.ts";
 import { appScriptOf } from "./sites/apps.ts";
+import { downloadScriptOf } from "./sites/downloads.ts";
 import { robotScriptOf } from "./sites/robots.ts";
 import { type Step, scriptOf, type Visit } from "./sites/script.ts";
 import type { Site } from "./sites/site.ts";
@@ -65,6 +66,7 @@ export async function play(origins: ReadonlyMap<number, Origin>, cache: Cache): 
 }
 
 function stepsAt(site: Site): Step[] {
+  if (site.isDownload) return downloadScriptOf(site);
   if (site.api !== undefined) return apiScriptOf(site, site.api);
   if (site.app !== undefined) return appScriptOf(site, site.app);
   return site.robot === undefined ? scriptOf(site) : robotScriptOf(site, site.robot);

@@ -1,11 +1,11 @@
-// npm run differential -- [--sites N] [--robots N] [--apps N] [--apis N] [--same N] [--seed S] [--only CACHE]: plays generated sites through
+// npm run differential -- [--sites N] [--robots N] [--apps N] [--apis N] [--same N] [--downloads N] [--seed S] [--only CACHE]: plays generated sites through
 // nginx, Varnish and Meridian, and prints a table. Robots, apps and APIs try only one cache: Meridian, or that of `--only`.
 // It describes the sites at which that cache has failed, and then exits with 1.
 // Visitors connect from 127.0.0.11 to 127.0.0.18, which macOS needs as aliases. A seed determines the requests, but not
 // the order in which a crowd arrives. Whole downloads of large objects and `Vary: User-Agent` are not generated.
 // `--sites 1 --seed 75 --only meridian` plays one site, and `--sites 0 --robots 32` only crawlers, monitors and ranges.
 // `--sites 0 --apps 24` plays only sites with the configuration from `init --cache-pages`.
-// `--same` counts sites on a route with `sameForAll`.
+// `--same` counts sites on a route with `sameForAll`, and `--downloads` sites whose visitors send ranges and conditions.
 
 import { randomInt } from "node:crypto";
 import { parseArgs } from "node:util";
@@ -17,6 +17,7 @@ import { tableOf } from "./checks/table.ts";
 import { type Run, seedsFrom } from "./play.ts";
 import { apiSiteOf } from "./sites/apis.ts";
 import { APP_CYCLE, appSiteOf } from "./sites/apps.ts";
+import { downloadSiteOf } from "./sites/downloads.ts";
 import { robotSiteOf } from "./sites/robots.ts";
 import { siteOf, vouchedSiteOf } from "./sites/site.ts";
 
@@ -28,16 +29,27 @@ const APPS_AT_ONCE = 2 * APP_CYCLE;
 
 function refuse(reason: string): never {
   console.error(
-    `${reason}\nusage: npm run differential -- [--sites N] [--robots N] [--apps N] [--apis N] [--same N] [--seed S] [--only nginx|varnish|meridian]`,
+    `${reason}\nusage: npm run differential -- [--sites N] [--robots N] [--apps N] [--apis N] [--same N] [--downloads N] [--seed S] [--only nginx|varnish|meridian]`,
   );
   process.exit(2);
 }
 
-function optionsOf(): Partial<Record<"sites" | "robots" | "apps" | "apis" | "same" | "seed" | "only", string>> {
+function optionsOf(): Partial<
+  Record<"sites" | "robots" | "apps" | "apis" | "same" | "downloads" | "seed" | "only", string>
+> {
   const text = { type: "string" } as const;
   try {
     return parseArgs({
-      options: { sites: text, robots: text, apps: text, apis: text, same: text, seed: text, only: text },
+      options: {
+        sites: text,
+        robots: text,
+        apps: text,
+        apis: text,
+        same: text,
+        downloads: text,
+        seed: text,
+        only: text,
+      },
     }).values;
   } catch (error) {
     return refuse((error as Error).message);
@@ -55,13 +67,15 @@ const robots = integerOf("robots", options.robots ?? `${Math.floor(sites / 10)}`
 const apps = integerOf("apps", options.apps ?? `${Math.floor(sites / 20)}`, 0, MOST_SITES);
 const apis = integerOf("apis", options.apis ?? `${Math.floor(sites / 10)}`, 0, MOST_SITES);
 const same = integerOf("same", options.same ?? `${Math.floor(sites / 10)}`, 0, MOST_SITES);
-if (sites + robots + apps + apis + same === 0) refuse("--sites 0 needs --robots, --apps, --apis or --same");
+const downloads = integerOf("downloads", options.downloads ?? `${Math.floor(sites / 10)}`, 0, MOST_SITES);
+if (sites + robots + apps + apis + same + downloads === 0)
+  refuse("--sites 0 needs --robots, --apps, --apis, --same or --downloads");
 const seed = integerOf("seed", options.seed ?? `${randomInt(2 ** 30)}`, 0, 2 ** 31);
 const only = options.only?.toLowerCase();
 const chosen = Object.entries(CACHES).filter(([name]) => only === undefined || name.toLowerCase() === only);
 if (chosen.length === 0) refuse(`--only does not know "${options.only}"`);
 
-console.log(`seeds ${seed} to ${seed + Math.max(sites, robots, apps, apis, same) - 1}`);
+console.log(`seeds ${seed} to ${seed + Math.max(sites, robots, apps, apis, same, downloads) - 1}`);
 const runsByCache = new Map<string, readonly Run[]>();
 for (const [name, start] of sites === 0 ? [] : chosen) {
   const beganAt = performance.now();
@@ -81,6 +95,7 @@ for (let done = 0; done < apps; done += APPS_AT_ONCE) {
 }
 if (apis > 0) runs.push(...(await tryCache(startJudged, seedsFrom(seed, apis).map(apiSiteOf))));
 if (same > 0) runs.push(...(await tryCache(startJudged, seedsFrom(seed, same).map(vouchedSiteOf))));
+if (downloads > 0) runs.push(...(await tryCache(startJudged, seedsFrom(seed, downloads).map(downloadSiteOf))));
 const failures = failuresIn(runs, judged.toLowerCase());
 const verdict = `${judged} failed at ${failures.length} of ${runs.length} sites, by its answers or by the origin's load.`;
 console.log(["", ...failures, ...(sites === 0 ? [] : [tableOf(runsByCache)]), verdict].join("\n\n").trimStart());

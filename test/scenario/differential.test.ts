@@ -7,6 +7,7 @@ import { failuresIn } from "../differential/checks/failures.ts";
 import { seedsFrom } from "../differential/play.ts";
 import { API_CYCLE, apiSiteOf } from "../differential/sites/apis.ts";
 import { APP_CYCLE, appSiteOf } from "../differential/sites/apps.ts";
+import { DOWNLOAD_CYCLE, downloadSiteOf } from "../differential/sites/downloads.ts";
 import { ROBOT_CYCLE, robotSiteOf } from "../differential/sites/robots.ts";
 import { siteOf, vouchedSiteOf } from "../differential/sites/site.ts";
 
@@ -19,7 +20,10 @@ const KEPT_SEEDS = [221, 250];
 test.for([
   ["visitors", [...seedsFrom(1, 80), ...KEPT_SEEDS].map(siteOf).concat(seedsFrom(81, 20).map(vouchedSiteOf))],
   ["robots", seedsFrom(1, ROBOT_CYCLE).map(robotSiteOf)],
-  ["API clients", seedsFrom(1, API_CYCLE).map(apiSiteOf)],
+  [
+    "API clients and downloads",
+    [...seedsFrom(1, API_CYCLE).map(apiSiteOf), ...seedsFrom(101, DOWNLOAD_CYCLE).map(downloadSiteOf)],
+  ],
   ["after init --cache-pages, guests", seedsFrom(1, APP_CYCLE).map(appSiteOf)],
 ] as const)(
   "%s of generated sites get the origin's answers, at the promised cost",

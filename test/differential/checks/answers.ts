@@ -1,11 +1,13 @@
 // Compares an answer with what the origin sends for that very request. A cache may ignore a condition or a range (RFC
-// 9110 sections 13.1 and 14.2), so the whole response is right as well. A page with a lifetime may be repeated, so any
-// nonce is right. Nothing here depends on how a cache works. limits.ts has the exceptions.
+// 9110 sections 13.1 and 14.2), so the whole response is right as well, except at sites of downloads. A page with
+// a lifetime may be repeated, so any nonce is right. Nothing here depends on how a cache works.
+// limits.ts has the exceptions.
 
 import { isPrivate, type Request, type Response } from "../messages.ts";
 import type { Exchange, Run } from "../play.ts";
 import { ECHO, withoutNonce } from "../sites/respond.ts";
-import { serve } from "../sites/serve.ts";
+import { negotiate, serve } from "../sites/serve.ts";
+import type { Site } from "../sites/site.ts";
 import { anonymousResponse, rightResponse } from "./expected.ts";
 import { type Limit, limitFor } from "./limits.ts";
 
@@ -27,6 +29,7 @@ const COMPARED_FIELDS = ["location", "content-range", "access-control-allow-orig
 export function differenceIn(run: Run, exchange: Exchange): Difference | undefined {
   const { request, answer } = exchange;
   const right = rightResponse(run.site, exchange);
+  if (run.site.isDownload) return differenceInDownload(run.site, exchange, right);
   const detail = mismatch(request, answer, right);
   if (detail !== undefined) {
     const isAnonymous = mismatch(request, answer, anonymousResponse(run.site, exchange)) === undefined;
@@ -47,16 +50,34 @@ export function differenceIn(run: Run, exchange: Exchange): Difference | undefin
   return undefined;
 }
 
+/**
+ * A download must get the origin's own answer, with two choices. If the origin compresses, a cache may hold either
+ * representation. If the origin sends no length, a cache may ignore a range, because `Content-Range` needs one.
+ */
+function differenceInDownload(site: Site, { request, answer }: Exchange, whole: Response): Difference | undefined {
+  const { range: _range, ...unranged } = request.fields;
+  const rights = [serve(request, negotiate(site, request, whole)), serve(request, whole)];
+  if (site.framing === "chunks") rights.push(serve({ ...request, fields: unranged }, whole));
+  const details = rights.map((right) => firstDifference(answer, right));
+  const [detail] = details;
+  return detail === undefined || details.includes(undefined) ? undefined : { kind: "wrong", detail };
+}
+
 /** The first aspect in which an answer is not this response. */
 function mismatch(request: Request, answer: Response, whole: Response): string | undefined {
   const right = serve(answer.status === 200 ? { ...request, fields: {} } : request, whole);
+  return firstDifference(answer, right);
+}
+
+function firstDifference(answer: Response, right: Response): string | undefined {
   const [seen, expected] = [aspectsOf(answer), aspectsOf(right)];
   const aspect = Object.keys(expected).find((name) => seen[name] !== expected[name]);
   return aspect && `${aspect} is ${excerpt(seen[aspect])}, not ${excerpt(expected[aspect])}`;
 }
 
 function aspectsOf({ status, fields, body }: Response): Record<string, string | undefined> {
-  if (status === 304) return { status: "304" };
+  if (status === 304 || status === 412) return { status: `${status}` };
+  if (status === 416) return { status: "416", "content-range": fields["content-range"] };
   return {
     status: `${status}`,
     "media type": fields["content-type"]?.split(";")[0],

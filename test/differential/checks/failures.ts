@@ -25,7 +25,8 @@ function describe(run: Run, cacheName: string): string {
   ].join("\n");
 }
 
-function optionsFor({ api, app, robot, route }: Site): string {
+function optionsFor({ api, app, robot, route, isDownload }: Site): string {
+  if (isDownload) return "--sites 0 --downloads 1";
   if (route === "same-for-all") return "--sites 0 --same 1";
   if (api !== undefined) return "--sites 0 --apis 1";
   if (app !== undefined) return "--sites 0 --apps 1";
@@ -50,8 +51,9 @@ function summaryOf({ seed: _seed, host: _host, input, resource, ...rest }: Site)
 
 function linesOf(run: Run, exchange: Exchange): string[] {
   const { step, period, edition, visitor, request, answer } = exchange;
+  const isCoding = (name: string): boolean => run.site.isDownload === true && name === "accept-encoding";
   const special = Object.entries(request.fields)
-    .filter(([name]) => name in visitor.trait.fields || /^(?:if-|range$|cookie$)/.test(name))
+    .filter(([name]) => name in visitor.trait.fields || /^(?:if-|range$|cookie$)/.test(name) || isCoding(name))
     .map(([name, value]) => ` [${name}: ${value.replace(/^_ga=.*?_fbp=[^;]*/, "(analytics)").slice(0, 110)}]`);
   const who = `visitor ${visitor.number} (${visitor.client}, ${visitor.address}, ${visitor.country})`;
   const result = `${answer.status} ${answer.status === 0 ? answer.body : (answer.fields["cache-status"] ?? "")}`;

@@ -24,6 +24,7 @@ const REPLACEABLE = ["accept-encoding", "range", "if-none-match", "if-modified-s
 
 /** Each way in which the origin's load was not as promised. */
 export function loadFaultsOf(run: Run): string[] {
+  if (run.site.isDownload) return [];
   if (run.site.route === "same-for-all") return sameForAllFaultsOf(run);
   if (run.site.api !== undefined) return apiFaultsOf(run, run.site.api);
   if (run.site.app !== undefined) return appFaultsOf(run);

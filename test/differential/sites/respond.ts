@@ -63,6 +63,7 @@ export function respond(site: Site, request: Request, memory: Memory): Response 
     ...(status === 200 && validatorOf(site, content, memory)),
     // A file server sends a date beside its tag.
     ...(site.robot === "ranges" && site.validator !== "none" && dateOf(memory.edition)),
+    ...(site.isDownload && site.validator === "strong" && dateOf(memory.edition)),
     ...extraOf(site, request),
     ...reading.fields,
   };

@@ -21,6 +21,7 @@ export function negotiate({ codings, weakensTags }: Site, request: Request, whol
 
 /** The response with its `Content-Length`, which a server that sends chunks omits. */
 export function serve(request: Request, whole: Response): Response {
+  if (whole.status === 200 && isRefused(request, whole)) return { status: 412, fields: {}, body: "" };
   if (whole.status === 200 && isUnchanged(request, whole)) {
     const { "content-type": _type, "content-encoding": _coding, ...fields } = whole.fields;
     return { status: 304, fields, body: "" };
@@ -35,21 +36,30 @@ export function serve(request: Request, whole: Response): Response {
 
 const opaque = (tag: string): string => tag.trim().replace(/^W\//, "");
 
+/** Whether a read's precondition fails. An API judges its writes by itself. */
+function isRefused({ method, fields: asked }: Request, { fields }: Response): boolean {
+  if (method !== "GET" && method !== "HEAD") return false;
+  const tags = asked["if-match"]?.split(/\s*,\s*/);
+  if (tags !== undefined) return !tags.some((tag) => tag === "*" || (tag === fields.etag && !tag.startsWith("W/")));
+  return Date.parse(fields["last-modified"] ?? "") > Date.parse(asked["if-unmodified-since"] ?? "");
+}
+
 function isUnchanged({ fields: asked }: Request, { fields }: Response): boolean {
   const tags = asked["if-none-match"]?.split(",").map(opaque);
+  if (tags?.includes("*")) return true;
   if (tags !== undefined) return fields.etag !== undefined && tags.includes(opaque(fields.etag));
   return Date.parse(fields["last-modified"] ?? "") <= Date.parse(asked["if-modified-since"] ?? "");
 }
 
 /** The response to a single range, unless `If-Range` names another version. */
 function partOf({ method, fields: asked }: Request, { fields, body }: Response): Response | undefined {
-  const [, from, to] = /^bytes=(\d+)-(\d*)$/.exec(asked.range ?? "") ?? [];
+  const [, from, to] = /^bytes=(\d*)-(\d*)$/.exec(asked.range ?? "") ?? [];
   if (method !== "GET" || from === undefined) return undefined;
   const version = asked["if-range"];
   const strong = [fields.etag, fields["last-modified"]].filter((validator) => !validator?.startsWith("W/"));
   if (version !== undefined && !strong.includes(version)) return undefined;
-  const first = Number(from);
-  const last = Math.min(to === "" ? body.length : Number(to), body.length - 1);
+  const first = from === "" ? Math.max(0, body.length - Number(to)) : Number(from);
+  const last = Math.min(from === "" || to === "" ? body.length : Number(to), body.length - 1);
   if (first > last) return { status: 416, fields: { "content-range": `bytes */${body.length}` }, body: "" };
   return {
     status: 206,

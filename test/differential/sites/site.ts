@@ -37,6 +37,8 @@ export interface Site {
   /** An app's endpoints replace the one resource (apps.ts). */
   readonly app?: App;
   readonly api?: Api;
+  /** Its visitors send ranges and conditions, which a cache must honour (downloads.ts). */
+  readonly isDownload?: true;
   readonly route: RouteKind | "same-for-all";
   readonly story: Story;
   /** Whether its content changes before the purge or the expiry. */
