@@ -127,7 +127,10 @@ export const UNCACHED_CAUSES: CauseTexts = {
     advice: "Let all servers make the ETag from the content, or give their files the same modification time.",
   },
   "too-many-tags": { text: "the response has too many tags", advice: "Send at most 1,000 tags." },
-  method: { text: "not a GET, so its response is not cached" },
+  method: {
+    text: "the request was a HEAD, or had another method whose response is not cached",
+    advice: "curl -I sends HEAD, which may not fill the cache. Check with GET: curl -si URL",
+  },
   "must-understand": { text: "the origin allows caching only what the cache understands (must-understand)" },
   status: { text: "responses with this status are not cached" },
   "origin-error": {

@@ -5,6 +5,7 @@
 import { createInterface } from "node:readline";
 import pc from "picocolors";
 import { isAttended } from "../input/attended.ts";
+import { withDocumentPaths } from "../package/locations.node.ts";
 import { EXIT, type ExitCode } from "./exit-codes.ts";
 import { type Colours, forTerminal, ownColours } from "./text/colours.node.ts";
 import { columnsOf, wrap } from "./text/wrap.node.ts";
@@ -34,9 +35,13 @@ export interface Terminal {
   readonly onInterrupt: (callback: () => void) => void;
 }
 
-/** Writes text without foreign control characters, wrapped if the stream is a terminal. */
+/**
+ * Writes text without foreign control characters, wrapped if the stream is a terminal. Except in JSON, paths of the
+ * manual are made to lead to it. Callers that wrap text themselves do that first, because a path may get longer.
+ */
 export function write(stream: NodeJS.WriteStream, text: string): void {
-  stream.write(wrap(forTerminal(text), columnsOf(stream)));
+  const located = process.argv.includes("--json") ? text : withDocumentPaths(text);
+  stream.write(wrap(forTerminal(located), columnsOf(stream)));
 }
 
 /** The terminal of this process. */

@@ -7,7 +7,7 @@ import type { DiagnosedNode, Diagnosis } from "../api/observe/diagnosis.ts";
 import { expiringIn, expiryTexts, type HealthFacts, originalsTexts } from "../api/observe/findings.ts";
 import type { TopsAnswer } from "../api/observe/top.ts";
 import { type CommandFailure, describeFailure } from "../operations/failure.ts";
-import { type CheckResult, ok, problem, warning } from "./check-result.ts";
+import { type CheckResult, ok, problem, skipped, warning } from "./check-result.ts";
 
 export interface CdnFacts {
   readonly diagnosis: Diagnosis;
@@ -20,7 +20,7 @@ type AnsweringNode = DiagnosedNode & Required<Pick<DiagnosedNode, "facts" | "rou
 /** The result without a diagnosis. `named`: whether the user or a run's record names a control API. */
 export function checkReach(failure: CommandFailure, named: boolean): CheckResult {
   if (!named && failure.kind === "unreachable") {
-    return ok("CDN", "none runs on this machine; to check a deployment, give its control API: --api URL");
+    return skipped("CDN", "none runs on this machine; to check a deployment, give its control API: --api URL");
   }
   const [detail = "", ...advice] = describeFailure(failure);
   return problem("CDN", detail, advice.join(" "));
@@ -58,7 +58,10 @@ export function checkOwnCode(
 ): CheckResult[] {
   if (running === undefined ? !project.hasOwnWorker : running.length === 0) return [];
   return [
-    ok("own code", "meridian.worker.ts is not checked. Differences between the site and its origin may come from it"),
+    skipped(
+      "own code",
+      "meridian.worker.ts is not checked. Differences between the site and its origin may come from it",
+    ),
     ...(running ?? []).map((handler) => ok("own code", `${handler} ${OWN_CODE[handler]}`)),
   ];
 }
@@ -117,7 +120,7 @@ function checkRegion(region: string, all: readonly DiagnosedNode[]): CheckResult
 /** Two regions in the same data centre store the same responses twice. */
 function checkPlaces(nodes: readonly AnsweringNode[]): CheckResult {
   const hubs = nodes.filter(({ kind, facts }) => kind === "hub" && facts.colo !== undefined);
-  if (hubs.length === 0) return ok("places", "unknown: the platform did not say where the nodes run");
+  if (hubs.length === 0) return skipped("places", "unknown: the platform did not say where the nodes run");
   const shared = tally(hubs.map(({ facts }) => facts.colo ?? "")).filter(([, count]) => count > 1);
   if (shared.length === 0) return ok("places", "every region runs in a data centre of its own");
   const list = shared.map(([colo]) => {

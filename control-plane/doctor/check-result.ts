@@ -11,9 +11,12 @@ export interface CheckResult {
   readonly detail: string;
   /** Advice for the user. Only `ok` has none. */
   readonly advice?: string;
+  /** The check did not run, or had nothing to judge. Its severity is `ok`, because scripts know only three. */
+  readonly skipped?: true;
 }
 
 export const ok = (check: string, detail: string): CheckResult => ({ severity: "ok", check, detail });
+export const skipped = (check: string, detail: string): CheckResult => ({ ...ok(check, detail), skipped: true });
 export const warning = (check: string, detail: string, advice: string): CheckResult => ({
   severity: "warning",
   check,

@@ -7,7 +7,7 @@ import { lossText, lostFields } from "../../config/runtime/lost-fields.ts";
 import { signOfCache } from "../../config/runtime/sign-of-cache.ts";
 import type { ConnectionFault } from "../site/connection-faults.ts";
 import { isThroughCloudflare, ZONE_SIGNS, type ZoneSign } from "../site/zone-signs.ts";
-import { type CheckResult, ok, problem, warning } from "./check-result.ts";
+import { type CheckResult, ok, problem, skipped, warning } from "./check-result.ts";
 
 export interface OriginFacts {
   readonly name: string;
@@ -98,7 +98,7 @@ export function checkOrigin({ name, url, answers }: OriginFacts): CheckResult {
     return problem(check, `${url} cannot be reached: ${answers.fault}`, adviceForFault(answers));
   }
   if (answers.fields.some((fields) => "meridian-request-id" in fields))
-    return ok(check, `${url} leads to Meridian from this machine, so only the deployment can ask the server`);
+    return skipped(check, `${url} leads to Meridian from this machine, so only the deployment can ask the server`);
   const sign = answers.fields
     .map((fields) => signOfCache({ get: (field) => fields[field] }))
     .find((found) => found !== undefined);

@@ -77,10 +77,10 @@ export const CONFIG_NAME: string = shown(PROJECT.configuration);
 /** Like `packageFile`, by a path that stays valid after an upgrade. */
 export const installedFile = (path: string): string => join(installedAt ?? PACKAGE, path);
 
-/** A message in which the paths of Meridian's documents lead to them from the project's folder. */
+/** A message in which the paths of Meridian's documents lead to them from the project's folder. Other paths stay. */
 export const withDocumentPaths = (text: string): string =>
   text.replaceAll(/(?<=[\s(])(?:config|control-plane|docs|edge|origin)\/[\w/-]+\.(?:md|json)\b/g, (path) =>
-    shown(installedFile(path)),
+    existsSync(packageFile(path)) ? shown(installedFile(path)) : path,
   );
 
 /** Creates `.meridian/`, which tells git to ignore it: it holds secrets, and the project's own rules are the user's. */

@@ -8,6 +8,7 @@ import { epochMillis, millis } from "../../config/runtime/units.ts";
 import { countryPlace } from "../../config/runtime/world/country-places.ts";
 import { MeridianClient } from "../client/client.web.ts";
 import type { Receipt } from "../client/messages.ts";
+import { withDocumentPaths } from "../package/locations.node.ts";
 import { CookieJar } from "../site/cookie-jar.ts";
 import {
   checkEnv,
@@ -355,7 +356,7 @@ class RunningCdn<Env> implements Cdn<Env> {
         const why = `${url} is not cached (status ${response.status}, ${reason}): ${explainCause(reason).text}.`;
         const remedy = generalRemedyOf(reason);
         const advice = adviceLines(await this.#adviceOn(request, response, reason));
-        throw new Error([remedy === undefined ? why : `${why} ${remedy}`, ...advice].join("\n"));
+        throw new Error(withDocumentPaths([remedy === undefined ? why : `${why} ${remedy}`, ...advice].join("\n")));
       }
       await response.arrayBuffer();
       await this.#settle();

@@ -9,7 +9,6 @@ import { inline, writtenMembers, writtenRoute } from "../../config/schema/writte
 
 /** A longer setting that does not change is named instead of copied. */
 const COPIED_CHARACTERS = 600;
-const LINE_CHARACTERS = 240;
 
 /** The step that changes a route. Undefined if the configuration would refuse it, as with a list that is too long. */
 export function changeSteps(route: Route, changed: Route): AdviceStep[] | undefined {
@@ -23,8 +22,7 @@ export function additionSteps(route: Route, added: Route): AdviceStep[] | undefi
   const named = (Object.keys(own) as (keyof Route)[]).filter(
     (name) => added[name] === route[name] && (JSON.stringify(own[name])?.length ?? 0) > COPIED_CHARACTERS,
   );
-  const written = writtenRoute(added, named);
-  const lines = written && onOneLine(written);
+  const lines = writtenRoute(added, named);
   const fillIn = {
     text: `In place of UNCHANGED, write the ${named.join(" and ")} of the route ${route.name}.`,
     lines: [],
@@ -32,14 +30,6 @@ export function additionSteps(route: Route, added: Route): AdviceStep[] | undefi
   return (
     lines && [{ text: `Add this route before the route ${route.name}:`, lines }, ...(named.length > 0 ? [fillIn] : [])]
   );
-}
-
-/** A route's lines as one, if it is short enough to be read at a glance. */
-function onOneLine(lines: string[]): string[] {
-  const line = lines
-    .map((one, at) => (/^\s*[}\]]/.test(lines[at + 1] ?? "") ? one.slice(0, -1) : one).trim())
-    .join(" ");
-  return line.length <= LINE_CHARACTERS ? [line] : lines;
 }
 
 /** The line for cookies that only the owner can vouch for. They are comments, so that pasting it ignores none of them. */

@@ -121,7 +121,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     const [hits, requests] = [sumOf("hits"), sumOf("requests")];
     expect(hits).toBeGreaterThan(300);
     expect(await summary.innerText()).toContain(
-      `The cache answered ${hits} of ${requests} requests (${percent(hits, requests)}), and ${originRequests} went to your origin.`,
+      ` ${hits} of ${requests} requests (${percent(hits, requests)}) were edge or region hits; hits at the shield count as misses. Your origin got ${originRequests},`,
     );
     expect(await summary.innerText()).toMatch(
       /Since .*, pages took .* m?s from the cache, and .* m?s from your origin\./,
@@ -266,7 +266,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     const { json } = await cdn.api("/v1/tokens", { name: "client", scopes: ["read"], hosts: ["client.example"] });
     await page.goto(`${cdn.cluster.control}/#token=${(json as { secret: string }).secret}`);
     const summary = page.getByRole("region", { name: "client.example" });
-    await summary.getByText(`the cache answered 0 of ${visits} requests. Errors: 0.`).waitFor();
+    await summary.getByText(`, 0 of ${visits} requests were edge or region hits. Errors: 0.`).waitFor();
     await page.getByText("No known problems with your site").waitFor();
     expect(await names()).toEqual(["/about"]);
     expect(await page.locator(".figures, .countries, .map").count()).toBe(0);

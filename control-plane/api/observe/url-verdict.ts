@@ -81,6 +81,8 @@ function verdictForClient(explanation: ApiExplanation, formatSeconds: (seconds: 
     const gets = next.text.charAt(0).toLowerCase() + next.text.slice(1);
     return { tone: "warn", sentence: `No hit at the moment. The next request in ${region} gets ${gets}` };
   }
+  if (recentCause === "method")
+    return { ...notCached(recentCause), sentence: "Not cached yet: its recent requests were not GETs." };
   if (isLasting(recentCause)) return notCached(recentCause);
   if (live.some(({ state }) => state === "silent"))
     return { tone: "warn", sentence: "Not cached in the regions that answer." };

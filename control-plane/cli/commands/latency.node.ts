@@ -82,7 +82,7 @@ Examples:
   npx meridian latency --url https://cdn.example --probes globalping --places JP,DE,BR --samples 10
   npx meridian latency --every 10m                                      record a trend for npx meridian latency history
 
-The local run emulates each probe's place, and leaves probes out of its statistics.
+The local run emulates each probe's place, and leaves probes out of its statistics, except for the origin's requests.
 A deployment counts them as traffic and routes them by IP address, so without --probes all come from this machine.
 "cold" probes add the query parameter meridian-probe, and may leave cache entries behind.
 "warm" probes repeat a cached URL, like the later requests of a page view.

@@ -59,7 +59,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .description("invalidate cached responses in every region")
     .enablePositionalOptions()
     .argument("[urls...]", "URLs as clients use them; //host/path is for both schemes, /path is for the local run")
-    .option("--url <url...>", "the same")
+    .option("--url <url...>", "URLs to purge")
     .option("--prefix <url...>", "all URLs at and below this one")
     .option("--tag <tag...>", "all responses that the origin tagged with it, as in Surrogate-Key: product-7")
     .option("--host <host...>", "all URLs of a host; *.example.com for its subdomains")

@@ -17,13 +17,14 @@ export interface ActivityLine {
 }
 
 /** `hit`, or why the response is none, by `Cache-Status`. As in the hit ratio, a shield's hit is a region's miss. */
-function outcomeOf({ cacheStatus, code }: Extract<Activity, { kind: "request" }>): string {
+function outcomeOf({ cacheStatus, code, status }: Extract<Activity, { kind: "request" }>): string {
   const member = cacheStatus?.split(", ").at(-1) ?? "";
   if (/;(?:hit|collapsed)\b/.test(member)) return "hit";
   if (/\bmeridian-shield;hit\b/.test(cacheStatus ?? "")) return "miss (shield hit)";
   const [, forwarded] = /;fwd=([\w-]+)/.exec(member) ?? [];
   const [, detail] = /;detail="?([\w-]+)/.exec(member) ?? [];
   if (forwarded === undefined) return detail ?? code ?? "answered by Meridian";
+  if (detail === "status") return status >= 500 ? "miss (origin error)" : `miss (status ${status})`;
   const isFirst = forwarded === "uri-miss" && (detail ?? "scout") === "scout";
   return `miss (${isFirst ? "first visit" : (detail ?? forwarded)})`;
 }

@@ -1,6 +1,7 @@
 // The section "What to do" of a command's output: the advisor's advice, and the remedies that are the same on every site.
 
 import { type Advice, adviceLines, type WithheldAdvice, withheldLine } from "../../../config/runtime/advice.ts";
+import { withDocumentPaths } from "../../package/locations.node.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { withOwnColoursOnly } from "./colours.node.ts";
 import { verbatim, wrap } from "./wrap.node.ts";
@@ -15,7 +16,9 @@ export function whatToDo(
   const lines = [...tried, ...(tried.length > 0 && remedies.length > 0 ? [""] : []), ...remedies];
   // The section's indent comes after wrapping, or prose would be taken for code.
   const indented = (line: string): string =>
-    verbatim(wrap(withOwnColoursOnly(line), columns && columns - 2).replace(/^/gm, "  "), { columns });
+    verbatim(wrap(withOwnColoursOnly(withDocumentPaths(line)), columns && columns - 2).replace(/^/gm, "  "), {
+      columns,
+    });
   return lines.length === 0 ? [] : ["", "What to do:", ...lines.map((line) => line && indented(line))];
 }
 

@@ -1,8 +1,9 @@
 // Formats the results of `meridian doctor`: how many problems there are, a row for each with what to do, the warnings,
-// and then the names of the checks that are in order.
+// the skipped checks, and then the names of those that passed.
 
 import { formatPlural } from "../../../config/runtime/wording.ts";
 import type { CheckResult, CheckSeverity } from "../../doctor/check-result.ts";
+import { withDocumentPaths } from "../../package/locations.node.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { drawTable } from "./table.node.ts";
 
@@ -14,18 +15,39 @@ export function doctorText(
 ): string {
   const { colours } = terminal;
   const having = (severity: CheckSeverity): CheckResult[] => results.filter((result) => result.severity === severity);
-  const [problems, warnings, inOrder] = [having("problem"), having("warning"), having("ok")];
-  const counts = `${formatPlural(problems.length, "problem")}, ${formatPlural(warnings.length, "warning")}.`;
+  const [problems, warnings] = [having("problem"), having("warning")];
+  const skipped = having("ok").filter((result) => result.skipped);
+  const passed = having("ok").filter((result) => !result.skipped);
   const tone = { ok: colours.green, warning: colours.yellow, problem: colours.red } as const;
-  const shown = [...problems, ...warnings, ...inOrder.filter(({ advice }) => verbose || advice !== undefined)];
-  const rows = shown.flatMap(({ severity, check, detail, advice }) => [
-    [tone[severity](severity), check, detail],
-    ...(advice?.split("\n") ?? []).map((line, index) => ["", "", colours.dim(`${index === 0 ? "->" : "  "} ${line}`)]),
+  const shown = [
+    ...problems,
+    ...warnings,
+    ...skipped,
+    ...passed.filter(({ advice }) => verbose || advice !== undefined),
+  ];
+  const rows = shown.flatMap((result) => [
+    [
+      result.skipped ? "skipped" : tone[result.severity](result.severity),
+      result.check,
+      withDocumentPaths(result.detail),
+    ],
+    ...(result.advice?.split("\n") ?? []).map((line, index) => [
+      "",
+      "",
+      colours.dim(`${index === 0 ? "->" : "  "} ${withDocumentPaths(line)}`),
+    ]),
   ]);
-  const names = new Set(inOrder.filter((result) => !shown.includes(result)).map(({ check }) => check));
+  // A check may have several results, and has passed only if all of them say so.
+  const names = new Set(passed.map(({ check }) => check));
+  for (const { check } of shown) names.delete(check);
   return [
-    colours.bold(problems.length + warnings.length === 0 ? "All checks passed." : counts),
+    colours.bold(headline(problems.length, warnings.length, skipped.length)),
     ...(rows.length > 0 ? [drawTable(["RESULT", "CHECK", "DETAILS"], rows, terminal)] : []),
     ...(names.size > 0 ? [`Passed: ${[...names].join(", ")}.\n--verbose shows what these checks found.`] : []),
   ].join("\n\n");
+}
+
+function headline(problems: number, warnings: number, skipped: number): string {
+  if (problems + warnings > 0) return `${formatPlural(problems, "problem")}, ${formatPlural(warnings, "warning")}.`;
+  return skipped > 0 ? `No problems found, ${formatPlural(skipped, "check")} skipped.` : "All checks passed.";
 }

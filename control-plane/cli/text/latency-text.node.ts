@@ -25,6 +25,9 @@ export function latencyText(report: LatencyReport, terminal: Terminal): string {
     terminal,
   );
   const lines = [`${colours.bold(report.url)}  time to first byte in milliseconds`, "", table, ""];
+  if (report.clients === "placed") {
+    lines.push("All probes ran on this machine. A local run emulates the distances, unless it has --no-delay.");
+  }
   const verdict = verdictOf(report);
   if (verdict !== undefined && completeness(report.places) !== "none") lines.push(verdict);
   const [first, rest] = [middleOf(report, "first"), middleOf(report, "warm")];

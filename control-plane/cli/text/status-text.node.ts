@@ -193,7 +193,8 @@ function totalText(total: z.output<typeof statsSchema>["total"]): string {
     originFailovers > 0 && ` For ${formatCount(originFailovers)}, another origin answered.`,
   ];
   const saved = `${formatCount(requests)} requests in total, ${formatShare(hitShareOf(total))} of them edge or region hits`;
-  return `${saved}; the origin answered ${formatCount(originRequests)}.${faults.filter(Boolean).join("")}${contentText(total)}${errorsText(total)}`;
+  const fetched = `The origin answered ${formatCount(originRequests)}, including any prefetches, revalidations and latency probes`;
+  return `${saved}. ${fetched}.${faults.filter(Boolean).join("")}${contentText(total)}${errorsText(total)}`;
 }
 
 /** The errors that visitors got, in a line of its own; none without any. Releases up to 0.15.0 count no 4xx. */
@@ -203,16 +204,16 @@ function errorsText({ requests, errorRatio, clientErrors = 0 }: z.output<typeof 
 
 /** Errors of both classes, whether an origin or Meridian has sent them. */
 export const errorCountsText = (clientErrors: number, errors: number): string =>
-  `Errors that visitors got: ${formatCount(clientErrors)} with 4xx, ${formatCount(Math.round(errors))} with 5xx.`;
+  `Errors: 4xx ${formatCount(clientErrors)}, 5xx ${formatCount(Math.round(errors))}.`;
 
 /** The hits of pages and of files, in a line of its own. Releases up to 0.10.0 do not tell them apart. */
 function contentText({ pages, files }: z.output<typeof statsSchema>["total"]): string {
-  const parts = Object.entries({ pages, files }).flatMap(([name, counts]) =>
+  const parts = Object.entries({ Page: pages, File: files }).flatMap(([name, counts]) =>
     counts?.requests
-      ? `${formatShare(counts.hits / counts.requests)} of ${formatCount(counts.requests)} for ${name}`
+      ? `${name} hit ratio: ${formatShare(counts.hits / counts.requests)} (${formatCount(counts.hits)} of ${formatCount(counts.requests)}).`
       : [],
   );
-  return parts.length === 0 ? "" : `\nHit ratio: ${parts.join(", and ")}.`;
+  return parts.length === 0 ? "" : `\n${parts.join(" ")}`;
 }
 
 /** Where hits were answered; no line without any. */

@@ -9,6 +9,7 @@ import {
   type WithheldAdvice,
   withheldLine,
 } from "../../../config/runtime/advice.ts";
+import { prose } from "./prose.browser.tsx";
 
 /** A list with an item for each piece of advice. */
 export function adviceList(all: readonly Advice[]): JSX.Element {
@@ -16,15 +17,15 @@ export function adviceList(all: readonly Advice[]): JSX.Element {
     <ul class="advice-list">
       {all.map((advice) => (
         <li key={adviceHeading(advice)}>
-          <strong>{adviceHeading(advice)}</strong>
+          <strong>{prose(adviceHeading(advice))}</strong>
           {advice.steps.map(({ text, lines }) => (
             <Fragment key={text}>
-              <p>{text}</p>
+              <p>{prose(text)}</p>
               {lines.length > 0 && <code class="setting">{lines.join("\n")}</code>}
             </Fragment>
           ))}
           {adviceTerms(advice).map((text) => (
-            <p key={text}>{text}</p>
+            <p key={text}>{prose(text)}</p>
           ))}
         </li>
       ))}
@@ -36,7 +37,7 @@ export function adviceList(all: readonly Advice[]): JSX.Element {
 export const withheldList = (all: readonly WithheldAdvice[]): JSX.Element => (
   <ul class="advice-list">
     {all.map((one) => (
-      <li key={one.reason}>{withheldLine(one)}</li>
+      <li key={one.reason}>{prose(withheldLine(one))}</li>
     ))}
   </ul>
 );

@@ -2,6 +2,15 @@
 
 import type { ComponentChild } from "preact";
 
-/** The text with its commands as `code` elements. */
+/** A command between backticks, or the path of a page of the manual. */
+const CODE = /(`[^`]*`|(?<=[\s(])docs\/(?:guide|reference)\/[\w-]+\.md(?:#[\w-]+)?)/;
+
+/** The text with its commands and the manual's paths as `code` elements. */
 export const prose = (text: string): readonly ComponentChild[] =>
-  text.split("`").map((part, index) => (index % 2 === 1 ? <code key={part}>{part}</code> : part));
+  text.split(CODE).map((part, index) => (index % 2 === 1 ? code(part) : part));
+
+/** A browser cannot know where the package is, so a path is that of a project which has installed it. */
+function code(part: string): ComponentChild {
+  if (part.startsWith("`")) return <code key={part}>{part.slice(1, -1)}</code>;
+  return <code key={part} title={`In a clone: ${part}`}>{`node_modules/meridian/${part}`}</code>;
+}

@@ -2,7 +2,7 @@
 // needs a valid one.
 
 import type { CdnFacts } from "../../doctor/cdn-checks.ts";
-import { type CheckResult, ok, problem, warning } from "../../doctor/check-result.ts";
+import { type CheckResult, ok, problem, skipped, warning } from "../../doctor/check-result.ts";
 import type { ConfigurationFacts } from "../../doctor/configuration-facts.ts";
 import { checkDeployment, remedyText } from "./deploy-checks.ts";
 import { missingPlaces } from "./missing-place.ts";
@@ -27,7 +27,7 @@ export function checkConfiguration(facts: ConfigurationFacts, runsOn: CdnFacts["
     const places = missingPlaces(config, settings).map((missing) =>
       warning("place", `${missing.path} ${missing.detail}`, remedyText(missing).join("\n")),
     );
-    return [...valid, ...places, ok("deployment", "not checked; npx meridian deploy --dry-run does that")];
+    return [...valid, ...places, skipped("deployment", "not checked; npx meridian deploy --dry-run does that")];
   }
   const findings = [...checkDeployment(config, settings), ...checkPlatform(settings, config)];
   // The other checks of a deployment come after this one.

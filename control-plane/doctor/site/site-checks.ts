@@ -17,7 +17,7 @@ import {
   type SeenResponse,
 } from "../../site/response.ts";
 import { isChallenged, ZONE_SIGNS } from "../../site/zone-signs.ts";
-import { type CheckResult, ok, problem, warning } from "../check-result.ts";
+import { type CheckResult, ok, problem, skipped, warning } from "../check-result.ts";
 import { adviceForFault } from "../origin-checks.ts";
 import { contentPatterns, differencesOf, isComparable } from "./differences.ts";
 import { hitAdvice, type KnownSite } from "./hit-advice.ts";
@@ -198,7 +198,9 @@ function gapsOf(observed: ObservedUrl): CheckResult[] {
   if (plan.notDirect !== undefined) {
     const { reason, advice } = plan.notDirect;
     return [
-      advice === undefined ? ok("site", `not compared: ${reason}`) : warning("site", `not compared: ${reason}`, advice),
+      advice === undefined
+        ? skipped("site", `not compared: ${reason}`)
+        : warning("site", `not compared: ${reason}`, advice),
     ];
   }
   if (!isComparable(observed)) {
@@ -211,7 +213,9 @@ function gapsOf(observed: ObservedUrl): CheckResult[] {
     ];
   }
   if (!contentPatterns(observed).includes(undefined)) return [];
-  return [ok("site content", "only the headers were compared: the content is large, or changes at the origin itself")];
+  return [
+    skipped("site content", "only the headers were compared: the content is large, or changes at the origin itself"),
+  ];
 }
 
 const lastTarget = ({ through, url }: ObservedUrl): URL | undefined => redirectTarget(through[0].at(-1), url);

@@ -13,7 +13,7 @@ const HAS_REMEDY: Record<PrivateReason | "scout" | "other-cache", boolean> = {
   "fill-differs": true,
   "fill-fails": true,
   "form-token": true,
-  method: false,
+  method: true,
   "must-understand": false,
   "never-usable": true,
   "no-freshness": true,

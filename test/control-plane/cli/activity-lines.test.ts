@@ -65,3 +65,11 @@ test.each([
 ])("whether the runtime's line %j is of own code", (message, isOwn) => {
   expect(isOwnLog({ level: "info", message })).toBe(isOwn);
 });
+
+test.each([
+  [503, "miss (origin error)"],
+  [403, "miss (status 403)"],
+])("a %i that is not cached for its status is a %s", (status, outcome) => {
+  const [{ text }] = new ActivityLines().add(request("meridian-shard;fwd=uri-miss;detail=status", status));
+  expect(text).toContain(outcome);
+});

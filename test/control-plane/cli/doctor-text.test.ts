@@ -4,6 +4,7 @@ import { stripVTControlCharacters } from "node:util";
 import { expect, test } from "vitest";
 import { processTerminal } from "../../../control-plane/cli/terminal.node.ts";
 import { doctorText } from "../../../control-plane/cli/text/doctor-text.node.ts";
+import { type CheckResult, ok, skipped } from "../../../control-plane/doctor/check-result.ts";
 
 const RESULTS = [
   { severity: "ok", check: "clock", detail: "0 of 18 stand still" },
@@ -12,7 +13,7 @@ const RESULTS = [
   { severity: "problem", check: "origin", detail: "it does not answer", advice: "Start it" },
 ] as const;
 
-const text = (results: readonly (typeof RESULTS)[number][], verbose = false) =>
+const text = (results: readonly CheckResult[], verbose = false) =>
   stripVTControlCharacters(doctorText(results, { verbose }, processTerminal()));
 
 test("problems come first, then warnings, and what is in order takes one line", () => {
@@ -25,4 +26,16 @@ test("problems come first, then warnings, and what is in order takes one line", 
 
 test("--verbose shows every check's finding, after the problems", () => {
   expect(text(RESULTS, true)).toMatch(/does not answer.*no page.*stand still.*enough$/s);
+});
+
+test("a check that did not run has a row, and is not among those that passed", () => {
+  const result = skipped("deployment", "not checked");
+  expect(text([RESULTS[0], result])).toMatch(
+    /^No problems found, 1 check skipped\..*skipped +deployment +not checked.*Passed: clock\./s,
+  );
+  expect(result).toMatchObject({ severity: "ok", skipped: true });
+});
+
+test("a check with a warning has not passed, whatever else it found", () => {
+  expect(text([...RESULTS, ok("site", "compared 2 URLs")])).toContain("Passed: clock, memory.");
 });

@@ -50,6 +50,11 @@ describe("meridian status", () => {
     expect(run.out).toContain("weur.k3f9x2.17");
   });
 
+  it("says that the origin's count includes requests that no visitor sent", async () => {
+    const { out } = await runCommand(registerStatus, ["status", "--api", await api.start(healthy)]);
+    expect(out).toMatch(/The origin answered [\d,]+, including any prefetches, revalidations and latency probes/);
+  });
+
   it("names an origin that is down", async () => {
     const run = await runCommand(registerStatus, ["status", "--api", await api.start(healthy)]);
     expect(run.out).toContain("The origin shop is down: its latest requests from enam failed.");

@@ -35,7 +35,7 @@ function savings(traffic: SiteTraffic, state: PageState): JSX.Element {
   if (traffic.limited) {
     return (
       <>
-        <p>{`${since}, the cache answered ${formatCount(hits)} of ${formatCount(requests)} requests. Errors: ${formatCount(errors + clientErrors)}.`}</p>
+        <p>{`${since}, ${formatCount(hits)} of ${formatCount(requests)} requests were edge or region hits. Errors: ${formatCount(errors + clientErrors)}.`}</p>
         <p class="note">These are the sums of the URLs below. Rarely requested URLs may be missing.</p>
       </>
     );
@@ -45,7 +45,8 @@ function savings(traffic: SiteTraffic, state: PageState): JSX.Element {
     <>
       <p>{`${since}, ${speedOf(traffic)}`}</p>
       <p class="note">
-        {`Times are averages until the first byte, without the visitor's network. The cache answered ${formatCount(hits)} of ${formatCount(requests)} requests (${formatHits(traffic.total)}), and ${formatCount(originRequests)} went to your origin. `}
+        {`Times are averages until the first byte, without the visitor's network. ${formatCount(hits)} of ${formatCount(requests)} requests (${formatHits(traffic.total)}) were edge or region hits; hits at the shield count as misses. `}
+        {`Your origin got ${formatCount(originRequests)}, including any prefetches, revalidations and latency probes. `}
         File hit ratio: <strong>{formatHits(files)}</strong>. Page hit ratio: <strong>{formatHits(pages)}</strong>.{" "}
         {pages.hits < pages.requests / 2 && <a href="#caching">Why so few?</a>}
       </p>

@@ -115,9 +115,7 @@ it("fits one screen, begins with what fails, and leaves the rest to --verbose", 
   const hour = { ...EXAMPLES.traffic, total: { ...EXAMPLES.traffic.total, errors: 1, clientErrors: 306 } };
   const address = await api.start((_, count) => ({ status: 200, body: count === 1 ? tops : hour }));
   const { out } = await runCommand(register, ["top", "--api", address]);
-  expect(out).toMatch(
-    /^Errors that visitors got: 306 with 4xx, 1 with 5xx\.\n.*\n +1 +500 +https:\/\/shop\.example\/search\?/,
-  );
+  expect(out).toMatch(/^Errors: 4xx 306, 5xx 1\.\n.*\n +1 +500 +https:\/\/shop\.example\/search\?/);
   expect(out).toMatch(/--verbose shows \d more pieces of advice/);
   expect(out).not.toMatch(/(?:long-){9}|memoryMiB|ROUTE/);
   expect(out.split("\n").length).toBeLessThanOrEqual(24);

@@ -25,3 +25,10 @@ test("a saved run without first requests is compared by the series that it has",
   const { changes, lost } = compareRuns(run({ warm: timed }), run({ warm: timed, first: timed }), [50]);
   expect([changes.map(({ kind }) => kind), lost]).toEqual([["warm"], []]);
 });
+
+test.each([
+  ["placed", true],
+  ["here", false],
+] as const)("a report of %s clients says that distances are emulated: %s", (clients, isSaid) => {
+  expect(latencyText({ ...report, clients }, processTerminal()).includes("emulates the distances")).toBe(isSaid);
+});
