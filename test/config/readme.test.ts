@@ -21,6 +21,17 @@ describe("each route for a common site", () => {
   });
 });
 
+describe("the README", () => {
+  const readme = readFileSync(`${ROOT}README.md`, "utf8");
+
+  test("shows a valid configuration", () => {
+    const [, text] = /^export default defineConfig(\(.*?^\}\));$/ms.exec(readme) ?? [];
+    expect(validate(JSON.parse(JSON.stringify(runInNewContext(`${text}`))))).toMatchObject({ kind: "valid" });
+  });
+
+  test("has at most 1,000 words", () => expect(readme.trim().split(/\s+/).length).toBeLessThanOrEqual(1000));
+});
+
 describe("documents name", () => {
   const documents = readTree(".md");
   const named = (pattern: RegExp): Set<string> =>
@@ -51,7 +62,7 @@ describe("documents name", () => {
     const known = new Set(
       commands.flatMap(({ text }) => [...text.matchAll(/command\("([a-z-]+)/gi)].map(([, name = ""]) => name)),
     );
-    const names = [...named(/npx meridian ([a-z][\w-]*)/g)];
+    const names = [...named(/npx (?:--no-install )?meridian ([a-z][\w-]*)/g)];
     expect(names.length).toBeGreaterThan(5);
     expect(names.filter((name) => !known.has(name))).toEqual([]);
   });
