@@ -25,6 +25,7 @@ export const OWN_TTL = { "cache-control": "no-cache", "meridian-cdn-cache-contro
 export const TAGS = { "surrogate-key": "product-7 category-2" } as const;
 
 const PAGE = { "content-type": "text/html", "cache-control": "public, max-age=0" };
+const SCRIPT = { "content-type": "text/javascript", "cache-control": "public, max-age=0", etag: '"4f2a"' };
 /** What Vercel and Netlify send with a file that has been in their own cache for a day. */
 const HOSTED = { "cache-control": "public, max-age=0, must-revalidate", age: "86400", etag: '"4f2a"' };
 
@@ -33,7 +34,7 @@ function siteAnswer({ method, url = "", headers }: IncomingMessage): Answer {
   const [path = ""] = url.split("?");
   if (method === "POST") return [303, { location: "/" }, ""];
   if (path.startsWith("/api/")) return [200, { "content-type": "application/json" }, '{"id":7}'];
-  if (path.startsWith("/assets/")) return [200, { "content-type": "text/javascript" }, "start();"];
+  if (path.startsWith("/assets/")) return [200, SCRIPT, "start();"];
   switch (path) {
     case "/":
       return [200, PAGE, '<a href="/blog/tea">Tea</a> <a href="/offers">Offers</a>'];
