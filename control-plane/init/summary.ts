@@ -107,7 +107,7 @@ export function hintsOn({ seen, door, isApi }: SiteSurvey, advice: Advice, { cac
       isPurgedByItself(seen, advice.names) || routes.some(({ invalidation }) => invalidation === "site");
     if (seen.some(({ path }) => HASHED_NAME.test(path)))
       return [
-        "Pages name one build's files. After each deployment, run:  npx meridian purge --everything --keep-immutable",
+        "Pages name one build's files. After each deployment, run:  npx --no-install meridian purge --everything --keep-immutable",
       ];
     return isRenewed ? [] : ["Nothing purges the pages. To show a change at once:  npx meridian purge --everything"];
   }

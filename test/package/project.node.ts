@@ -42,7 +42,8 @@ const env = {
 };
 
 /** A command line that starts Meridian as npx would. npx itself takes a second, and install.test.ts covers it. */
-export const withoutNpx = (line: string): string => line.replaceAll("npx meridian", "node_modules/.bin/meridian");
+export const withoutNpx = (line: string): string =>
+  line.replaceAll(/npx (?:--no-install )?meridian/g, "node_modules/.bin/meridian");
 
 /** A new folder for packages and projects. The caller removes it. */
 export const makeScratch = (): string => realpathSync(mkdtempSync(join(tmpdir(), "meridian-install-")));

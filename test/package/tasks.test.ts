@@ -39,7 +39,7 @@ interface Example {
 
 const CONFIG = "meridian.config.ts";
 const NEEDS_ACCOUNT_OR_TERMINAL =
-  /^(?:npm install |npm ci$|export |curl -si https:|(?:\w+=\S+ )*npx meridian (?:up|deploy|undeploy|wrangler|status|doctor)\b)/;
+  /^(?:npm install |npm ci$|export |curl -si https:|(?:\w+=\S+ )*npx (?:--no-install )?meridian (?:up|deploy|undeploy|wrangler|status|doctor)\b)/;
 /** A whole workflow needs an account, unlike a single step. */
 const isWorkflow = ({ text }: Block): boolean => text.startsWith("# .github/workflows/");
 const isCheck = (block: Block): boolean => /^(?:console|yaml)$/.test(block.language) && !isWorkflow(block);
@@ -138,7 +138,9 @@ test("the player sends a link's signature once with each request in its folder, 
 
 test("every command of a block or a sentence exists, with its options", async () => {
   const program = await buildProgram();
-  const lines = pages.flatMap(({ text }) => [...text.matchAll(/npx meridian (?!wrangler)([^`\n]+)/g)]);
+  const lines = pages.flatMap(({ text }) => [
+    ...text.matchAll(/npx (?:--no-install )?meridian (?!wrangler)([^`\n]+)/g),
+  ]);
   const unknown = lines.flatMap(([line, rest = ""]) => {
     const words = rest.split(" ");
     const below = (parent: Command, word: string) => parent.commands.find((one) => one.name() === word) ?? parent;

@@ -46,6 +46,14 @@ describe("the package's pages", () => {
     expect(unshipped([{ path, text }])).toHaveLength(count);
   });
 
+  test("have no workflow in which npx could fetch a stranger's package", () => {
+    const examples = readTree(".md").flatMap(({ text }) => text.match(/^ *```ya?ml\n.*?^ *```/gms) ?? []);
+    const workflows = [...examples, ...readTree(".yml").map(({ text }) => text)];
+    const commands = workflows.flatMap((text) => text.match(/\bnpx .*/g) ?? []);
+    expect(commands).not.toEqual([]);
+    expect(commands.filter((command) => /\bnpx (?!--no-install )/.test(command))).toEqual([]);
+  });
+
   test("never tell a user to run wrangler without Meridian, which could act on the site's own Worker", () => {
     const bare = /npx wrangler\b|(?<!meridian )\bwrangler (?:rollback|secret|deploy|delete)\b/;
     const pages = readTree(".md", ".yaml").filter(({ path }) => !path.startsWith("test/"));

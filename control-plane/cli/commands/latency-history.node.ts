@@ -31,7 +31,7 @@ export function registerHistory(latency: Command, terminal: Terminal): void {
       "after",
       `
 Every run of meridian latency is added to the history, in .meridian/latency.jsonl. To measure regularly, use --every, or cron:
-  */10 * * * *  cd /path/to/meridian && npx meridian latency --url https://cdn.example --json > /dev/null
+  */10 * * * *  cd /path/to/meridian && npx --no-install meridian latency --url https://cdn.example --json > /dev/null
 
 The latest run is marked as slower if it is slower than all earlier runs. That needs at least 19 of them.
 Exit codes: 0 done, 1 there is no history, 2 bad usage, 3 some of its lines cannot be read.`,

@@ -141,7 +141,7 @@ describe("the first answer", () => {
     expect(secondsOf("/css/start", { "content-type": "application/json" })).toBe(0);
     expect(secondsOf("/css/captcha.png", { "content-type": "image/png" })).toBe(0);
     expect(secondsOf("/css/theme.css", { ...zero, etag: 'W/"rendered"' })).toBe(0);
-    expect(err).toMatch(/After each deployment, run: +npx meridian purge --everything --keep-immutable/);
+    expect(err).toMatch(/After each deployment, run: +npx --no-install meridian purge --everything --keep-immutable/);
     expect(JSON.stringify((await init(express, "")).routes)).not.toMatch(/(?:edge|asset)Seconds/);
   });
 
