@@ -15,11 +15,10 @@ async function round(world: TwoTiers, name: string, values: readonly (string | u
 }
 
 describe("after a purge, a dropped Vary", () => {
-  async function afterDrop(name: string, values: readonly (string | undefined)[], between?: (world: TwoTiers) => void) {
+  async function afterDrop(name: string, values: readonly (string | undefined)[]) {
     let vary: Said["fields"] = { vary: name };
     const world = new TwoTiers({}, () => ({ fields: { ...PUBLIC, "access-control-allow-origin": "*", ...vary } }));
     for (const _ of [1, 2]) await round(world, name, [undefined, ...values]);
-    between?.(world);
     vary = {};
     world.purge({ kind: "everything" });
     await round(world, name, values);
@@ -38,7 +37,7 @@ describe("after a purge, a dropped Vary", () => {
   });
 
   test("does not come back from the disk", async () => {
-    const world = await afterDrop("accept-language", LANGUAGES, (before) => before.restartShield());
+    const world = await afterDrop("accept-language", LANGUAGES);
     world.restartShield();
     world.moveToColdRegion();
     await round(world, "accept-language", LANGUAGES);
@@ -66,6 +65,9 @@ describe("a Vary that the origin sends only sometimes survives a purge", () => {
       }
       world.purge({ kind: "everything" });
     }
+    // The variant without CORS stays while another one is fetched.
+    await round(world, "origin", [first, first, SITES[0]]);
+    expect((await round(world, "origin", [first]))[0]?.cache).toContain("meridian-shard;hit");
   });
 
   test("at a page that redirects one language", async () => {
