@@ -53,81 +53,87 @@ export function summaryOf(survey: SiteSurvey, advice: Advice): readonly string[]
   const good = seen.filter((one) => one.status === 200);
   const inUse = routesInUse(advice);
   const groups = Map.groupBy(good, (one) => treatmentOf(one, survey, inUse));
+  const showsFiles = groups.has(BY_SOURCE.heuristic) || groups.has(BY_SOURCE.route);
+  // "Not cached: /downloads/" is only about the folder's page.
+  const hidesCachedFiles = groups.has(BY_SOURCE.silent) && !showsFiles;
+  const variantHeaders = last?.variantHeaders ?? [];
+  const variesByDevice = last?.key?.device || variantHeaders.includes("User-Agent");
   return [
     row("Site", `${url}: ${names.join(", ") || "no framework detected"}${preset}`),
     row("Host", hostText(origin)),
-    ...(seen.some(isThroughCloudflare)
-      ? [row("Zone", "Cloudflare answers for the server, and may change its responses")]
-      : []),
+    ...rowIf(seen.some(isThroughCloudflare), "Zone", "Cloudflare answers for the server, and may change its responses"),
     ...[...groups].map(([treatment, group]) => treatmentRow(treatment, group)),
-    // "Not cached: /downloads/" is only about the folder's page.
-    ...(groups.has(BY_SOURCE.silent) && !groups.has(BY_SOURCE.heuristic) && !groups.has(BY_SOURCE.route)
-      ? [row("Files", "those with Last-Modified are cached even without a TTL, for a tenth of their age at most")]
-      : []),
-    ...(last?.variantHeaders?.includes("Accept-Language")
-      ? [row("Languages", "each language of a page is cached apart")]
-      : []),
-    ...(last?.key?.device || last?.variantHeaders?.includes("User-Agent")
-      ? [row("Telephones", "they get other pages, which are cached apart")]
-      : []),
-    ...(hasOnlyFiles ? [row("Cookies", "unknown ones are ignored, because the site serves only files")] : []),
-    ...(advice.removesNoIndex ? [row("Search", "the host's X-Robots-Tag: noindex is removed")] : []),
-    ...editorsRows(inUse),
+    ...rowIf(
+      hidesCachedFiles,
+      "Files",
+      "those with Last-Modified are cached even without a TTL, for a tenth of their age at most",
+    ),
+    ...rowIf(variantHeaders.includes("Accept-Language"), "Languages", "each language of a page is cached apart"),
+    ...rowIf(variesByDevice, "Telephones", "they get other pages, which are cached apart"),
+    ...rowIf(hasOnlyFiles, "Cookies", "unknown ones are ignored, because the site serves only files"),
+    ...rowIf(advice.removesNoIndex, "Search", "the host's X-Robots-Tag: noindex is removed"),
+    ...rows("Editors", editorsNotes(inUse)),
   ];
 }
 
-function editorsRows(routes: readonly Route[]): string[] {
+function editorsNotes(routes: readonly Route[]): string[] {
   const saving = routes.filter(({ invalidation }) => invalidation === "site");
-  const offices = saving.flatMap(({ mode, match: { paths = [], when } }) => (mode === "bypass" && !when ? paths : []));
-  const named = offices.filter((path) => !path.endsWith("*")).join(", ");
-  const texts = [
-    named !== "" && `nothing at ${named} is cached, and a save there purges the pages`,
-    saving.some(({ mode }) => mode === "cache") &&
-      "a member's write purges the pages, but that of a guest without cookies only its own URL",
-    saving.some(({ name }) => name === "wp-admin") &&
-      "scheduled posts purge only with the plugin: docs/reference/recipes.md#wordpress",
-  ];
-  return texts
-    .filter((text) => text !== false)
-    .map((text, index) => (index === 0 ? row("Editors", text) : " ".repeat(LABEL_WIDTH) + text));
+  const offices = saving.filter(({ mode, match }) => mode === "bypass" && match.when === undefined);
+  const paths = offices.flatMap(({ match }) => match.paths ?? []).filter((path) => !path.endsWith("*"));
+  const notes: string[] = [];
+  if (paths.length > 0) notes.push(`nothing at ${paths.join(", ")} is cached, and a save there purges the pages`);
+  if (saving.some(({ mode }) => mode === "cache"))
+    notes.push("a member's write purges the pages, but that of a guest without cookies only its own URL");
+  if (saving.some(({ name }) => name === "wp-admin"))
+    notes.push("scheduled posts purge only with the plugin: docs/reference/recipes.md#wordpress");
+  return notes;
 }
 
 /** What the owner should know about the answers, given or not. */
 export function hintsOn({ seen, door, isApi }: SiteSurvey, advice: Advice, { cachePages }: Answers): readonly string[] {
   if (seen.some((one) => viteBaseOf(one) !== undefined)) {
-    return [
-      cachePages
-        ? "This is a development server, and a cached page hides your changes. Serve a build instead."
-        : "A development server is not cached, so hot reload works. To see hits, serve a build.",
-    ];
+    if (cachePages)
+      return ["This is a development server, and a cached page hides your changes. Serve a build instead."];
+    return ["A development server is not cached, so hot reload works. To see hits, serve a build."];
   }
-  const routes = routesInUse(advice);
-  if (cachePages) {
-    const isRenewed =
-      isPurgedByItself(seen, advice.names) || routes.some(({ invalidation }) => invalidation === "site");
-    if (seen.some(({ path }) => HASHED_NAME.test(path)))
-      return [
-        "Pages name one build's files. After each deployment, run:  npx --no-install meridian purge --everything --keep-immutable",
-      ];
-    return isRenewed ? [] : ["Nothing purges the pages. To show a change at once:  npx meridian purge --everything"];
-  }
+  if (cachePages) return purgingHints(seen, advice);
   if (isApi) return ["This address answers with JSON. To cache an API, see docs/reference/recipes.md#an-api"];
-  const wouldGain = (one: Seen): boolean => {
-    const route = routeOf(routes, `http://${door}${one.path}`) as Route;
-    const ttl = { ...route.ttl, pageSeconds: seconds(1) };
-    return lifetimeOn(route, one).freshFor === 0 && lifetimeOn({ ...route, ttl }, one).source === "page";
-  };
-  return cachePages === undefined && seen.some(wouldGain)
-    ? ["To let guests share pages for five minutes, run this again with:  --cache-pages --editors /admin --force"]
-    : [];
+  const hasDeclined = cachePages === false;
+  if (hasDeclined) return [];
+  const routes = routesInUse(advice);
+  const wouldGain = (one: Seen): boolean =>
+    gainsFromPageTtl(routeOf(routes, `http://${door}${one.path}`) as Route, one);
+  if (!seen.some(wouldGain)) return [];
+  return ["To let guests share pages for five minutes, run this again with:  --cache-pages --editors /admin --force"];
+}
+
+/** How cached pages are renewed, unless that happens by itself. */
+function purgingHints(seen: readonly Seen[], advice: Advice): readonly string[] {
+  if (seen.some(({ path }) => HASHED_NAME.test(path)))
+    return [
+      "Pages name one build's files. After each deployment, run:  npx --no-install meridian purge --everything --keep-immutable",
+    ];
+  if (isPurgedByItself(seen, advice.names)) return [];
+  if (routesInUse(advice).some(({ invalidation }) => invalidation === "site")) return [];
+  return ["Nothing purges the pages. To show a change at once:  npx meridian purge --everything"];
+}
+
+function gainsFromPageTtl(route: Route, one: Seen): boolean {
+  if (lifetimeOn(route, one).freshFor !== 0) return false;
+  const ttl = { ...route.ttl, pageSeconds: seconds(1) };
+  return lifetimeOn({ ...route, ttl }, one).source === "page";
 }
 
 /** The lines about the origin's place. */
-export const placeSummary = (choice: PlaceChoice): readonly string[] =>
-  placeNotes(choice).map((note, index) => (index === 0 ? row("Place", note) : " ".repeat(LABEL_WIDTH) + note));
+export const placeSummary = (choice: PlaceChoice): readonly string[] => rows("Place", placeNotes(choice));
 
 const LABEL_WIDTH = 12;
 const row = (label: string, text: string): string => `${`${label}:`.padEnd(LABEL_WIDTH)}${text}`;
+const rowIf = (applies: boolean | undefined, label: string, text: string): string[] =>
+  applies ? [row(label, text)] : [];
+/** Only the first has the label. */
+const rows = (label: string, texts: readonly string[]): string[] =>
+  texts.map((text, index) => (index === 0 ? row(label, text) : " ".repeat(LABEL_WIDTH) + text));
 
 function hostText({ url, host }: Advice["origin"]): string {
   if (host === "client") return "the site gets the name that the visitor used";
@@ -157,30 +163,39 @@ function treatmentOf(one: Seen, survey: SiteSurvey, routes: readonly Route[]): T
   // The last route matches everything.
   const route = routeOf(routes, first.url) as Route;
   if (route.mode === "bypass") return "Not cached: their route bypasses the cache";
+  const hidesTtl = one.zoneSigns?.includes("browser-ttl") && ownSeconds(one) === undefined;
+  if (hidesTtl) return "Unknown: Cloudflare hides the server's TTL";
+  if (lifetimeOn(route, one).source === "page") {
+    if (hasFormToken(htmlOf(one), route)) return "Not cached: a form has a token";
+    if (!one.isWhole) return "Unknown: only the beginning was read";
+  }
   const cause = missCauseOf(first, one, route);
-  if (one.zoneSigns?.includes("browser-ttl") && ownSeconds(one) === undefined)
-    return "Unknown: Cloudflare hides the server's TTL";
-  const { source, isUsedUp } = lifetimeOn(route, one);
-  if (source === "page" && hasFormToken(htmlOf(one), route)) return "Not cached: a form has a token";
-  if (source === "page" && !one.isWhole) return "Unknown: only the beginning was read";
-  if (cause === undefined && source === "origin" && isFromZoneCache(one))
-    return "Cached: for as long as the site says, but Cloudflare may have raised that";
-  if (cause === undefined)
-    return isUsedUp
-      ? "Rechecked: the site is asked each time whether they have changed, because their Age exceeds their TTL"
-      : BY_SOURCE[source];
+  if (cause === undefined) return treatmentOfHit(one, route);
   if (isPrivate(one)) return "Not cached: the site forbids it";
-  if (
-    cause === "set-cookie" &&
-    one.returning?.response.body === one.body &&
-    missCauseOf(next, one, route) === undefined
-  )
+  if (cause === "set-cookie" && isHitOnReturn(next, one, route))
     return "Not cached: for new visitors, who get a cookie; returning ones get hits";
-  if (!["stale", "no-freshness", "never-usable"].includes(cause)) return `Not cached: ${explainCause(cause).text}`;
-  const seconds = ownSeconds(one);
+  const lacksTtl = ["stale", "no-freshness", "never-usable"].includes(cause);
+  return lacksTtl ? treatmentWithoutTtl(one, route) : `Not cached: ${explainCause(cause).text}`;
+}
+
+function treatmentOfHit(one: Seen, route: Route): Treatment {
+  const { source, isUsedUp } = lifetimeOn(route, one);
+  if (source === "origin" && isFromZoneCache(one))
+    return "Cached: for as long as the site says, but Cloudflare may have raised that";
+  if (isUsedUp)
+    return "Rechecked: the site is asked each time whether they have changed, because their Age exceeds their TTL";
+  return BY_SOURCE[source];
+}
+
+const isHitOnReturn = (next: Probe, one: Seen, route: Route): boolean =>
+  one.returning?.response.body === one.body && missCauseOf(next, one, route) === undefined;
+
+function treatmentWithoutTtl(one: Seen, route: Route): Treatment {
+  const ttl = ownSeconds(one);
   // The guess for a new file is still zero, but grows with its age.
-  if (seconds === undefined) return BY_SOURCE[source === "heuristic" ? source : "silent"];
-  return `Rechecked: the site is asked each time whether they have changed${seconds > 0 ? ", because it never purges" : ""}`;
+  if (ttl === undefined) return lifetimeOn(route, one).source === "heuristic" ? BY_SOURCE.heuristic : BY_SOURCE.silent;
+  const reason = ttl > 0 ? ", because it never purges" : "";
+  return `Rechecked: the site is asked each time whether they have changed${reason}`;
 }
 
 const BROWSER = Object.fromEntries(NAVIGATION_LINES.map((line) => line.split(": ") as [string, string]));

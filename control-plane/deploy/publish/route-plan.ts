@@ -34,24 +34,43 @@ export function planRoutes(
   settings: PlatformSettings,
   controlHost: string | undefined,
 ): RoutePlan {
-  const reaches = (routes: readonly PublicRoute[], host: string): boolean =>
-    routes.some((route) => coversHost(route, host) && pathPattern(route) === "/*");
-  const isNew = (route: PublicRoute): boolean =>
-    !hosts.attachments.some((one) => isSame(one, route)) &&
-    !reaches(attachedTo(hosts, settings), hostPattern(route)) &&
-    (live.code !== "meridian" || !hosts.gaps.some(({ kind, where }) => kind === route.kind && where === "anywhere"));
   const listed = publicRoutes(settings);
-  const held = siteRoutes(listed, controlHost).filter(isNew);
-  const kept = [...listed.filter((route) => !held.includes(route)), ...leftOver(hosts, settings)];
+  const held = siteRoutes(listed, controlHost).filter((route) => isKnownToBeNew(route, hosts, live, settings));
+  const unlisted = leftOver(hosts, settings);
+  const more = unlisted.map(asWritten);
+  const kept = [...listed.filter((route) => !held.includes(route)), ...unlisted];
   // A control host under a site's wildcard gets a route of its own, until the wildcard is there.
   const lacksControl = controlHost !== undefined && reaches(held, controlHost) && !reaches(kept, controlHost);
-  const more: WrittenRoute[] = [
-    ...leftOver(hosts, settings).map(({ pattern, kind }) =>
-      kind === "domain" ? { pattern, custom_domain: true } : pattern,
-    ),
-    ...(lacksControl ? [`${controlHost}/*`] : []),
-  ];
-  const written = settings.routes ?? (settings.route === undefined ? [] : [settings.route]);
+  if (lacksControl) more.push(`${controlHost}/*`);
+  const written = writtenRoutes(settings);
   const first = written.filter((_, index) => !held.includes(listed[index] as PublicRoute));
   return { held, first: [...first, ...more], all: [...written, ...more] };
+}
+
+function isKnownToBeNew(
+  route: PublicRoute,
+  hosts: AccountHosts,
+  live: Pick<LiveWorker, "code">,
+  settings: PlatformSettings,
+): boolean {
+  const isAttached = hosts.attachments.some((attachment) => isSame(attachment, route));
+  if (isAttached) return false;
+  const isHostServed = reaches(attachedTo(hosts, settings), hostPattern(route));
+  if (isHostServed) return false;
+  // A Meridian that is live may have routes that the account does not show.
+  const isListIncomplete = hosts.gaps.some((gap) => gap.kind === route.kind && gap.where === "anywhere");
+  return !(live.code === "meridian" && isListIncomplete);
+}
+
+/** Whether one of the routes takes every path of a host. */
+const reaches = (routes: readonly PublicRoute[], host: string): boolean =>
+  routes.some((route) => coversHost(route, host) && pathPattern(route) === "/*");
+
+const asWritten = ({ pattern, kind }: PublicRoute): WrittenRoute =>
+  kind === "domain" ? { pattern, custom_domain: true } : pattern;
+
+/** The file's routes, under either of wrangler's two keys. */
+function writtenRoutes({ routes, route }: PlatformSettings): readonly WrittenRoute[] {
+  if (routes !== undefined) return routes;
+  return route === undefined ? [] : [route];
 }

@@ -28,25 +28,35 @@ export function routePairs(applied: readonly Route[], deployed: readonly Route[]
   if (selections(applied) === selections(deployed))
     return deployed.map((route, index) => ({ applied: applied[index], deployed: route }));
   const classes = requestClasses([...applied, ...deployed]);
-  const partners = new Map(deployed.map((route) => [route, new Set(classes ? [] : [...applied, undefined])]));
-  for (const set of classes ?? []) {
-    const [ours, theirs] = [candidates(applied, set), candidates(deployed, set >> BigInt(applied.length))];
-    for (const [index, route] of theirs.entries()) {
+  if (classes === undefined)
+    return deployed.flatMap((route) => [...applied, undefined].map((other) => ({ applied: other, deployed: route })));
+  const partners = new Map(deployed.map((route) => [route, new Set<Route | undefined>()]));
+  for (const set of classes) {
+    const ofVersion = candidates(applied, set);
+    const ofDeployment = candidates(deployed, set >> BigInt(applied.length));
+    for (const route of ofDeployment) {
       const found = route && partners.get(route);
       if (found === undefined) continue;
-      for (const [place, other] of ours.entries()) {
+      for (const other of ofVersion) {
         if (found.has(other)) continue;
-        const isTaken = (ahead: Route | undefined): boolean =>
-          [route, other].some((one) => implies(one?.match.when, ahead?.match.when));
-        if (!theirs.slice(0, index).some(isTaken) && !ours.slice(0, place).some(isTaken)) found.add(other);
+        const ahead = [...before(route, ofDeployment), ...before(other, ofVersion)];
+        if (!ahead.some((earlier) => takesAllOf(earlier, [route, other]))) found.add(other);
       }
     }
   }
   return [...partners].flatMap(([route, found]) => [...found].map((other) => ({ applied: other, deployed: route })));
 }
 
+type Candidate = Route | undefined;
+
+const before = (route: Candidate, all: readonly Candidate[]): Candidate[] => all.slice(0, all.indexOf(route));
+
+/** Whether an `earlier` route takes every request that meets the conditions of a pair, so that none reaches it. */
+const takesAllOf = (earlier: Candidate, pair: readonly Candidate[]): boolean =>
+  pair.some((route) => implies(route?.match.when, earlier?.match.when));
+
 /** The routes of a set up to the first without conditions. If all have conditions, undefined follows them. */
-function candidates(routes: readonly Route[], set: RouteSet): (Route | undefined)[] {
+function candidates(routes: readonly Route[], set: RouteSet): Candidate[] {
   const bits = set.toString(2);
   const matching = routes.filter((_, index) => bits[bits.length - 1 - index] === "1");
   const certain = matching.findIndex(({ match }) => match.when === undefined);
@@ -55,21 +65,29 @@ function candidates(routes: readonly Route[], set: RouteSet): (Route | undefined
 
 /** Whether every request that meets `narrow` is known to meet `wide`. */
 function implies(narrow: Conditions = {}, wide: Conditions = {}): boolean {
-  const within = (some: readonly string[] | undefined, all: readonly string[] | undefined): boolean =>
-    all === undefined || (some?.every((one) => all.includes(one)) ?? false);
-  const eachWithin = (part: "fields" | "cookies"): boolean =>
-    Object.entries(wide[part] ?? {}).every(([name, all]) =>
-      Object.entries(narrow[part] ?? {}).some(([own, some]) => own === name && within(some, all)),
-    );
-  const [part, whole] = [narrow.share, wide.share];
-  return (
-    within(narrow.countries, wide.countries) &&
-    within(narrow.devices, wide.devices) &&
-    eachWithin("fields") &&
-    eachWithin("cookies") &&
-    (whole === undefined ||
-      (part?.test === whole.test && part.cookie === whole.cookie && part.from >= whole.from && part.to <= whole.to))
-  );
+  if (!isWithin(narrow.countries, wide.countries)) return false;
+  if (!isWithin(narrow.devices, wide.devices)) return false;
+  if (!areWithin(narrow.fields, wide.fields)) return false;
+  if (!areWithin(narrow.cookies, wide.cookies)) return false;
+  return isPartOf(narrow.share, wide.share);
+}
+
+type Values = readonly string[] | undefined;
+
+/** An absent list admits every value. */
+function isWithin(some: Values, all: Values): boolean {
+  if (all === undefined) return true;
+  return some?.every((one) => all.includes(one)) ?? false;
+}
+
+/** The same for each header or cookie that `wide` names. */
+const areWithin = (narrow: Conditions["fields"] = {}, wide: Conditions["fields"] = {}): boolean =>
+  Object.entries(wide).every(([name, all]) => Object.hasOwn(narrow, name) && isWithin(narrow[name], all));
+
+function isPartOf(part: Conditions["share"], whole: Conditions["share"]): boolean {
+  if (whole === undefined) return true;
+  if (part?.test !== whole.test || part.cookie !== whole.cookie) return false;
+  return whole.from <= part.from && part.to <= whole.to;
 }
 
 /** The classes by path, host and method; undefined if there are too many. */
@@ -82,7 +100,8 @@ function requestClasses(routes: readonly Route[]): RouteSet[] | undefined {
   const readings = paths.map((list) => list?.map((pattern) => pattern.split("*").map(fold).join("*")));
   const [written, folded] = [classesOf(paths, "/"), classesOf(readings, "/")];
   const both = (one: RouteSet, other: RouteSet): RouteSet => one & other;
-  const byUrl = combine(written && folded && [...written, ...folded], classesOf(hosts, ""), both);
+  if (written === undefined || folded === undefined) return undefined;
+  const byUrl = combine([...written, ...folded], classesOf(hosts, ""), both);
   return combine(byUrl, classesOf(methods, ""), both);
 }
 
@@ -100,7 +119,9 @@ function classesOf(patterns: Patterns, start: string): RouteSet[] | undefined {
   const beginnings = [`${start}*`, ...listed.filter((pattern) => pattern.endsWith("*"))].map(matching);
   const endings = ["*", ...listed.filter((pattern) => pattern.startsWith("*"))].map(matching);
   const open = combine(beginnings, endings, (one, other) => one | other);
-  return open && [...open, ...listed.filter((pattern) => !pattern.includes("*")).map(matching)];
+  if (open === undefined) return undefined;
+  const exact = listed.filter((pattern) => !pattern.includes("*")).map(matching);
+  return [...open, ...exact];
 }
 
 /** All patterns that match a text, or that cover a pattern. The `*` of an ending stands for at least one character. */
