@@ -11,10 +11,11 @@ import { kindOf } from "./kinds.ts";
 import { runInLanes } from "./lanes.node.ts";
 import { quickTestsFor, slowTestsFor } from "./selection.ts";
 
-const USAGE = `Usage: npm run test:changed -- [--slow | --watch] [--since COMMIT] [--list]
+const USAGE = `Usage: npm run test:changed -- [--slow | --watch | --format] [--since COMMIT] [--list]
 
   --slow          run all of npm test, and the scenarios and proofs for the changed folders
   --watch         check each file when it is saved, until Ctrl-C
+  --format        only format and lint the changed files, as npm run format does
   --since COMMIT  test what has changed since this commit (default: the upstream branch, or else main)
   --list          print the selected tests, and run nothing`;
 
@@ -35,11 +36,12 @@ function refuse(problem: string): never {
   process.exit(2);
 }
 
-function readOptions(): { since?: string; slow?: boolean; watch?: boolean; list?: boolean; help?: boolean } {
+function readOptions(): { since?: string } & Partial<Record<"slow" | "watch" | "format" | "list" | "help", boolean>> {
   const flag = { type: "boolean" } as const;
   try {
-    return parseArgs({ options: { since: { type: "string" }, slow: flag, watch: flag, list: flag, help: flag } })
-      .values;
+    return parseArgs({
+      options: { since: { type: "string" }, slow: flag, watch: flag, format: flag, list: flag, help: flag },
+    }).values;
   } catch (error) {
     return refuse((error as Error).message);
   }
@@ -56,15 +58,20 @@ function changedSince(since: string): string[] {
 const succeeds = (command: string, ...words: readonly string[]): boolean =>
   spawnSync(command, words, { cwd: ROOT, stdio: "inherit" }).status === 0;
 
+/** Whether those of the files that still exist have the right style. */
+function checkStyle(changed: readonly string[], ...flags: readonly string[]): boolean {
+  const present = changed.filter((path) => existsSync(ROOT + path));
+  const style = ["check", "--diagnostic-level=warn", "--no-errors-on-unmatched", "--files-ignore-unknown=true"];
+  return present.length === 0 || succeeds("biome", ...style, ...flags, ...present);
+}
+
 /** Runs every check, also after one has failed, and returns whether all have passed. */
 function checkQuickly(changed: readonly string[]): boolean {
-  const present = changed.filter((path) => existsSync(ROOT + path));
   const tests = quickTestsFor(changed, readTree(".ts"));
-  const style = ["check", "--diagnostic-level=warn", "--no-errors-on-unmatched", "--files-ignore-unknown=true"];
   const vitest = ["run", "--config", "test/vitest.config.ts", "--reporter", "minimal"];
   return ![
     succeeds("npm", "run", "-s", "types"),
-    present.length === 0 || succeeds("biome", ...style, ...present),
+    checkStyle(changed),
     succeeds("vitest", ...vitest, ...tests.map((path) => ROOT + path)),
   ].includes(false);
 }
@@ -105,6 +112,7 @@ if (options.watch && (options.slow || options.list)) refuse("--watch cannot be c
 
 if (options.help) console.log(USAGE);
 else if (options.watch) checkOnSave();
+else if (options.format) process.exitCode = checkStyle(changedSince(since), "--write") ? 0 : 1;
 else {
   const changed = changedSince(since);
   const tests = (options.slow ? slowTestsFor : quickTestsFor)(changed, readTree(".ts"));

@@ -22,6 +22,7 @@ import { checkSignature, takeSignature } from "../../../edge/action/signed-url.t
 import { Fields } from "../../../edge/http/fields.ts";
 import { FakeApi, problemReply } from "../../control-plane/cli/fake-api.ts";
 import { runCommand } from "../../control-plane/cli/run-command.ts";
+import { recordedReleases } from "../recorded.node.ts";
 import { type OpenApi, surfaceOf } from "./checkout.node.ts";
 import type { ReleaseRecord } from "./record.node.ts";
 import { differences, type JsonSchema, losses, schemaSurface } from "./surface.ts";
@@ -35,10 +36,12 @@ test("the public surface is the one that is recorded for the version in package.
   const record = `npm run surface -- ${version} && npm run format`;
   expect(existsSync(file), `${version} has no record. Run: ${record}`).toBe(true);
   const { surface } = JSON.parse(readFileSync(file, "utf8")) as ReleaseRecord;
-  const advice = `The public surface differs from the record of ${version}.
-If ${version} is released, leave its record alone, and raise the version (.github/CONTRIBUTING.md).
-If not, run: rm test/releases/surface/${version}.json && ${record}
-`;
+  // Only a release has a record of its messages.
+  const isReleased = recordedReleases().some(({ release }) => release === version);
+  const remedy = isReleased
+    ? "which is released. Leave its record alone, and raise the version (.github/CONTRIBUTING.md)."
+    : `which is not released yet. Run: rm test/releases/surface/${version}.json && ${record}`;
+  const advice = `The public surface differs from the record of ${version}, ${remedy}\n`;
   expect(differences(surface, present), advice).toEqual([]);
 });
 
