@@ -32,7 +32,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/api/refill/": ["platform/refill", "sites/deployments"],
   "control-plane/api/rollout/": scenarios("rollout region-shards"),
   "control-plane/chaos/": scenarios("local/chaos"),
-  "control-plane/cli/": scenarios("local/up local/closed-output local/tokens one-cdn top-cookies"),
+  "control-plane/cli/": scenarios("local/up local/closed-output local/tokens one-cdn printed top-cookies"),
   "control-plane/client/": ["scenario/client-package", ...sites("api next wordpress-plugin")],
   "control-plane/cost/": ["cost/current", "cost/quiet-site"],
   "control-plane/dashboard/": DASHBOARD,

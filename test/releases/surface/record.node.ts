@@ -1,14 +1,9 @@
 // `npm run surface -- NAME [CHECKOUT]` records a release in this folder: its public surface, and samples of what it
 // answers and prints. It runs the release with one region, from the port in PORT on. A record is never replaced.
 
-import { execFile, spawn } from "node:child_process";
-import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { createInterface } from "node:readline";
-import { promisify } from "node:util";
+import { type ReleaseRun, SIGNING_SECRET, withRun } from "../release-run.node.ts";
 import { type OpenApi, surfaceOf } from "./checkout.node.ts";
 import type { Surface } from "./surface.ts";
 
@@ -28,17 +23,12 @@ if (name === undefined || existsSync(file)) {
   process.exit(2);
 }
 
-const port = Number(process.env.PORT ?? 18_787);
-const [site, api, originUrl] = [port, port - 1, port + 50].map((one) => `http://127.0.0.1:${one}`);
-const secret = "a-key-for-recorded-signatures-only";
-const cwd = mkdtempSync(join(tmpdir(), "meridian-surface-"));
-const options = { cwd, env: { ...process.env, MERIDIAN_API: api, MERIDIAN_TOKEN: undefined, URL_KEY: secret } };
-const main = resolve(checkout, "control-plane/cli/main.node.ts");
-
-const print = async (line: string): Promise<string> =>
-  (await promisify(execFile)(process.execPath, [main, ...line.split(" "), "--json"], options)).stdout.trim();
-
-async function ask(target: string, body?: object, base = api): Promise<[request: string, answer: string]> {
+async function askAt(
+  cwd: string,
+  base: string,
+  target: string,
+  body?: object,
+): Promise<[request: string, answer: string]> {
   const method = body === undefined ? "GET" : "POST";
   const token = readFileSync(join(cwd, ".meridian/token"), "utf8").trim();
   const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
@@ -49,7 +39,8 @@ async function ask(target: string, body?: object, base = api): Promise<[request:
   return [`${method} ${target.split("?")[0]}`, JSON.stringify(await response.json(), shorten)];
 }
 
-async function record(): Promise<ReleaseRecord> {
+async function record({ cwd, site, api, print }: ReleaseRun): Promise<ReleaseRecord> {
+  const ask = (target: string, body?: object, base = api) => askAt(cwd, base, target, body);
   const latency = await print("latency --places DE --samples 3");
   const urls: string[] = [];
   for (const target of ["/größe%20[1]|^.pdf?f[]=a|b&g={'}", "/a.pdf?", "/[1]|/a.ts --prefix"]) {
@@ -61,25 +52,8 @@ async function record(): Promise<ReleaseRecord> {
   const answers = Object.fromEntries(await Promise.all([purge, ...others, ask("/regions", undefined, admin)]));
   const [, description] = await ask("/v1/openapi.json");
   const surface = await surfaceOf(resolve(checkout), JSON.parse(description) as OpenApi);
-  return { surface, answers, latency, signed: { secret, urls } };
+  return { surface, answers, latency, signed: { secret: SIGNING_SECRET, urls } };
 }
 
-const origin = createServer((_request, response) => response.setHeader("cache-control", "max-age=60").end("a page"));
-origin.listen(port + 50, "127.0.0.1");
-const config = { origins: { a: { url: originUrl } }, regions: { weur: {} }, routes: [{ name: "all", origin: "a" }] };
-writeFileSync(join(cwd, "site.mjs"), `export default ${JSON.stringify(config)}`);
-const flags = ["--config", "site.mjs", "--state", join(cwd, ".meridian"), "--port", `${port}`, "--no-delay", "--json"];
-const run = spawn(process.execPath, [main, "up", ...flags], { ...options, stdio: ["ignore", "pipe", "inherit"] });
-const ended = once(run, "exit");
-try {
-  for await (const line of createInterface(run.stdout)) {
-    console.error(line);
-    if (line.includes('"kind":"ready"')) break;
-  }
-  writeFileSync(file, `${JSON.stringify(await record(), null, 2)}\n`);
-} finally {
-  run.kill();
-  await ended;
-  origin.close();
-  rmSync(cwd, { recursive: true });
-}
+const recorded = await withRun(checkout, Number(process.env.PORT ?? 18_787), record);
+writeFileSync(file, `${JSON.stringify(recorded, null, 2)}\n`);
