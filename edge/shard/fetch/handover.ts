@@ -48,7 +48,7 @@ const STALLED_SHARE = 1 / 6;
 /** A shard with this many flights does not fetch what it has handed over. They take a far shield about a second. */
 export const MAX_FLIGHTS_TO_CATCH_UP = 16;
 /** A shard fetches this many of those files in a burst, and then one in each interval. */
-const CATCH_UP_BURST = 64;
+const CATCH_UP_BURST = 16;
 const CATCH_UP_INTERVAL_MILLIS = 30_000;
 
 /** `own`: for one visitor. `for-later`: may also give later visitors hits, as a comparison. `spare`: spare-fills.ts. */
