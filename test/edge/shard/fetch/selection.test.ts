@@ -393,9 +393,9 @@ describe("for any requests", () => {
         const alone = new TwoTiers(route, origin);
         const possible = [await alone.get("/a", mine), await alone.get("/a", mine)].map((each) => each.text);
         if (got.cache.includes("meridian-shard;hit")) stored += 1;
-        if (got.isOwn) expect(world.seen.slice(asked).map((seen) => origin(seen).body)).toContain(got.text);
-        else if (got.status !== 304)
-          expect([...possible, ...alone.seen.map((seen) => origin(seen).body)]).toContain(got.text);
+        if (got.status === 304) expect(got.text).toBe("");
+        else if (got.isOwn) expect(world.seen.slice(asked).map((seen) => origin(seen).body)).toContain(got.text);
+        else expect([...possible, ...alone.seen.map((seen) => origin(seen).body)]).toContain(got.text);
       }),
       { numRuns: 400, seed: 1 },
     );
