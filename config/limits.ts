@@ -7,7 +7,7 @@ import { KiB, MiB } from "./runtime/units.ts";
 export const LIMITS = {
   // --- the memory of an isolate (memory-budget.ts)
   /** The budget: with less, the largest response would not fit. The most is 82 % of what the platform allows. */
-  memoryMiB: { least: 48, default: 96, most: 100 },
+  memoryMiB: { least: 48, default: 96, max: 100 },
   /**
    * The shares that do not depend on it. With smaller ones, more would be invalidated than was purged, and rates would
    * be forgotten. An empty shard takes 7 KB, and a region has at most 256.
@@ -75,7 +75,7 @@ export const LIMITS = {
    * How long an edge may answer from its copies without asking a shard. The most is `cutOffServeMillis`, for which
    * receipts wait anyway if a region is lost: so no purge takes longer than it can without this setting.
    */
-  edgeLeaseSeconds: { least: 1, most: 60 },
+  edgeLeaseSeconds: { least: 1, max: 60 },
   /** The most that the clocks of a data centre's machines are assumed to differ. Their isolates share long leases. */
   dataCentreSkewMillis: 5_000,
 

@@ -71,11 +71,11 @@ export function watchBody(reader: BytesReader, watch: Watch): WatchedBody {
   };
 
   const body: OriginBody = {
-    async read(most = ORIGIN_READ_BYTES) {
+    async read(max = ORIGIN_READ_BYTES) {
       endPause();
       if (failure !== undefined) throw failure;
       const since = Date.now();
-      const result = await within(readChunk(most), watch);
+      const result = await within(readChunk(max), watch);
       if (result.kind === "failed") giveUp(result.reason);
       // A body that was cancelled during the read must not seem complete.
       if (failure !== undefined) throw failure;

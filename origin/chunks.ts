@@ -16,15 +16,15 @@ interface BufferReader {
 }
 
 /** Returns the next chunk, of at most so many bytes, or undefined at the end. */
-export type ReadChunk = (most: number) => Promise<Uint8Array | undefined>;
+export type ReadChunk = (max: number) => Promise<Uint8Array | undefined>;
 
 /** The chunks of a body. `length` is its announced length in bytes, or infinity. */
 export function chunksOf(reader: BufferReader, length: number): ReadChunk {
   let left = length;
   let expected = Number.POSITIVE_INFINITY;
-  return async (most) => {
+  return async (max) => {
     // The read that finds the end needs a buffer too, and it must not be empty.
-    const size = Math.min(most, expected, left < 0 ? most : Math.max(1, left));
+    const size = Math.min(max, expected, left < 0 ? max : Math.max(1, left));
     const { done, value } = await reader.read(new Uint8Array(size));
     if (done || value === undefined) return undefined;
     left -= value.byteLength;

@@ -81,14 +81,14 @@ export function countTransition(tally: Tally, origin: string, metric: OriginMetr
   tally.count("meridian_origin_breaker_transitions_total", { origin, to });
 }
 
-/** Records the current state of one shard's breaker and concurrency limit. `most` is the origin's `maxConcurrent`. */
+/** Records the current state of one shard's breaker and concurrency limit. `max` is the origin's `maxConcurrent`. */
 export function showOrigin(
   tally: Tally,
   origin: string,
   shard: number,
-  { breaker, limit, most }: Pick<OriginState, "breaker" | "limit"> & { readonly most: number },
+  { breaker, limit, max }: Pick<OriginState, "breaker" | "limit"> & { readonly max: number },
 ): void {
   const labels = { origin, shard: `${shard}` };
   tally.set("meridian_origin_breaker_state", labels, BREAKER_STATES.indexOf(breaker));
-  tally.set("meridian_origin_concurrency_ratio", labels, limit / most);
+  tally.set("meridian_origin_concurrency_ratio", labels, limit / max);
 }

@@ -111,8 +111,8 @@ export interface OriginRequest<Body> {
 
 /** The body of a response. `read` returns the next chunk, or undefined at the end; it rejects if the body fails. */
 export interface OriginBody {
-  /** `most`: the size of the largest chunk, in bytes. */
-  read(most?: number): Promise<Uint8Array | undefined>;
+  /** `max`: the size of the largest chunk, in bytes. */
+  read(max?: number): Promise<Uint8Array | undefined>;
   /** Aborts the exchange. */
   cancel(): void;
 }

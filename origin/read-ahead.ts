@@ -23,22 +23,22 @@ export interface ReadAhead {
 }
 
 /**
- * Reads until the body ends, fails, exceeds `most` bytes or outlasts `patience`. It holds at most `most` bytes and one
+ * Reads until the body ends, fails, exceeds `max` bytes or outlasts `patience`. It holds at most `max` bytes and one
  * chunk. `read` is told how many bytes have arrived. Never rejects.
  */
-export async function readAhead(read: (size: number) => Read, most: number, patience?: Patience): Promise<ReadAhead> {
+export async function readAhead(read: (size: number) => Read, max: number, patience?: Patience): Promise<ReadAhead> {
   let buffer: Uint8Array = new Uint8Array();
   let size = 0;
   let last: Read | undefined;
   let isLate = false;
   const gather = async (): Promise<ReadAhead["stoppedBy"]> => {
-    while (size <= most) {
+    while (size <= max) {
       last = read(size);
       const chunk = await last;
       if (isLate) return "time";
       if (chunk === undefined) return "end";
       last = undefined;
-      buffer = size === 0 ? chunk : appended(buffer, size, chunk, most);
+      buffer = size === 0 ? chunk : appended(buffer, size, chunk, max);
       size += chunk.byteLength;
     }
     return "size";
@@ -58,9 +58,9 @@ export async function readAhead(read: (size: number) => Read, most: number, pati
 }
 
 /** `buffer` with `chunk` after its first `size` bytes. A full buffer is replaced by a larger one. */
-function appended(buffer: Uint8Array, size: number, chunk: Uint8Array, most: number): Uint8Array {
+function appended(buffer: Uint8Array, size: number, chunk: Uint8Array, max: number): Uint8Array {
   const needed = size + chunk.byteLength;
-  const target = needed <= buffer.byteLength ? buffer : new Uint8Array(Math.max(needed, Math.min(2 * needed, most)));
+  const target = needed <= buffer.byteLength ? buffer : new Uint8Array(Math.max(needed, Math.min(2 * needed, max)));
   if (target !== buffer) target.set(buffer.subarray(0, size));
   target.set(chunk, size);
   return target;

@@ -104,11 +104,11 @@ export function gatherUpload(source: ReadableStream<Uint8Array>): Gathering<Read
 /** `readAhead` for a client's stream. `rejoined` returns the stream from its first byte, without empty chunks. */
 export async function readUploadAhead(
   reader: ReadableStreamDefaultReader<Uint8Array>,
-  most: number,
+  max: number,
   patience?: Patience,
 ): Promise<Omit<ReadAhead, "taken"> & { rejoined(): ReadableStream<Uint8Array> }> {
   const read = async (): Promise<Uint8Array | undefined> => (await reader.read()).value;
-  const { taken, ...ahead } = await readAhead(read, most, patience);
+  const { taken, ...ahead } = await readAhead(read, max, patience);
   const pull = async (controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> => {
     let chunk: Uint8Array | undefined;
     do chunk = await (taken.shift() ?? read());

@@ -29,15 +29,15 @@ type NodeCall<Answer> = (depth: number) => Promise<Answer>;
 
 /** The calls of one object. */
 export class CallDepth {
-  readonly #most: number;
+  readonly #max: number;
   readonly #ports: DepthPorts;
   /** Of the object's newest request or alarm. */
   #depth = FIRST_DEPTH;
   #held: { readonly calls: (() => void)[]; until: number; readonly cancelTimer: () => void } | undefined;
 
-  /** `most`: the depth of the deepest call that is sent without waiting. */
-  constructor(most: number, ports: DepthPorts) {
-    this.#most = most;
+  /** `max`: the depth of the deepest call that is sent without waiting. */
+  constructor(max: number, ports: DepthPorts) {
+    this.#max = max;
     this.#ports = ports;
   }
 
@@ -68,7 +68,7 @@ export class CallDepth {
   }
 
   #whenShallow<Answer>(call: NodeCall<Answer>): Promise<Answer> {
-    return this.#depth < this.#most ? call(this.#depth + 1) : this.#hold(call, this.#most - 1);
+    return this.#depth < this.#max ? call(this.#depth + 1) : this.#hold(call, this.#max - 1);
   }
 
   /** Holds a call until a request arrives that is at most as deep as `until`. */

@@ -20,10 +20,10 @@ export abstract class NodeObject extends DurableObject<Environment> {
   readonly #calls: CallDepth;
   readonly #alarm: SharedAlarm;
 
-  /** `mostDepth`: the depth of the deepest call that the object sends without waiting. */
-  constructor(ctx: DurableObjectState, env: Environment, mostDepth: number) {
+  /** `maxDepth`: the depth of the deepest call that the object sends without waiting. */
+  constructor(ctx: DurableObjectState, env: Environment, maxDepth: number) {
     const timers = timersOfObject();
-    const calls = new CallDepth(mostDepth, { after: timers.after, wake: () => this.#alarm.borrow() });
+    const calls = new CallDepth(maxDepth, { after: timers.after, wake: () => this.#alarm.borrow() });
     const send: CallDepth["send"] = (call, body) => calls.send(call, body).finally(() => timers.caughtUp());
     super(ctx, withCalls(env, { send }));
     this.after = timers.after;

@@ -42,11 +42,11 @@ export function sharesOf(memoryMiB: number): MemoryShares {
 
 /** Why a budget cannot be used, completing "memoryMiB ..."; undefined if it can. */
 export function whyNoBudget(memoryMiB: number): string | undefined {
-  const { least, most } = LIMITS.memoryMiB;
+  const { least, max } = LIMITS.memoryMiB;
   if (memoryMiB < least) {
     return `must be ${least} or more: 32 are for purges, copies at the edge, rates and shards, and the largest response has to fit into the rest`;
   }
-  if (memoryMiB > most)
-    return `must be ${most} or less: the platform resets an isolate beyond 128 MB, code and garbage included`;
+  if (memoryMiB > max)
+    return `must be ${max} or less: the platform resets an isolate beyond 128 MB, code and garbage included`;
   return undefined;
 }

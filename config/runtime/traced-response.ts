@@ -26,18 +26,18 @@ export interface TracedResponse {
 
 /** The last responses, in bounded memory. Each kind has its own list, so a frequent kind does not displace a rare one. */
 export class RecentResponses {
-  readonly #lists: readonly { readonly most: number; readonly responses: TracedResponse[] }[];
+  readonly #lists: readonly { readonly max: number; readonly responses: TracedResponse[] }[];
   readonly #kindOf: (response: TracedResponse) => number;
 
-  /** `most`: the limit of each kind. `kindOf` returns an index into that. */
-  private constructor(most: readonly number[], kindOf: (response: TracedResponse) => number) {
-    this.#lists = most.map((most) => ({ most, responses: [] }));
+  /** `max`: the limit of each kind. `kindOf` returns an index into that. */
+  private constructor(max: readonly number[], kindOf: (response: TracedResponse) => number) {
+    this.#lists = max.map((max) => ({ max, responses: [] }));
     this.#kindOf = kindOf;
   }
 
-  /** For edges' responses: `most` server errors, client errors and others. A flood of refusals spares a rare 502. */
-  static byStatus(most: number): RecentResponses {
-    return new RecentResponses([most, most, most], ({ status }) => (status >= 500 ? 0 : status >= 400 ? 1 : 2));
+  /** For edges' responses: `max` server errors, client errors and others. A flood of refusals spares a rare 502. */
+  static byStatus(max: number): RecentResponses {
+    return new RecentResponses([max, max, max], ({ status }) => (status >= 500 ? 0 : status >= 400 ? 1 : 2));
   }
 
   /** For shards' responses. Hits are far more frequent than the others, and say less. */
@@ -47,13 +47,13 @@ export class RecentResponses {
 
   add(response: TracedResponse): void {
     const list = this.#lists[this.#kindOf(response)];
-    if (list !== undefined && list.responses.push(response) > list.most) list.responses.shift();
+    if (list !== undefined && list.responses.push(response) > list.max) list.responses.shift();
   }
 
-  /** Removes and returns up to `most` of them, in the order of their kinds. */
-  take(most: number): TracedResponse[] {
+  /** Removes and returns up to `max` of them, in the order of their kinds. */
+  take(max: number): TracedResponse[] {
     const taken: TracedResponse[] = [];
-    for (const { responses } of this.#lists) taken.push(...responses.splice(0, most - taken.length));
+    for (const { responses } of this.#lists) taken.push(...responses.splice(0, max - taken.length));
     return taken;
   }
 

@@ -11,8 +11,8 @@ interface Leasing {
 
 /** A route's long lease; undefined if it has the usual one. */
 export function longLeaseOf({ edgeLeaseSeconds = 0 }: Leasing): Millis | undefined {
-  const { least, most } = LIMITS.edgeLeaseSeconds;
-  return edgeLeaseSeconds > least ? millis(Math.min(edgeLeaseSeconds, most) * 1_000) : undefined;
+  const { least, max } = LIMITS.edgeLeaseSeconds;
+  return edgeLeaseSeconds > least ? millis(Math.min(edgeLeaseSeconds, max) * 1_000) : undefined;
 }
 
 /**
@@ -22,5 +22,5 @@ export function longLeaseOf({ edgeLeaseSeconds = 0 }: Leasing): Millis | undefin
 export function permittedLeaseOf(routes: readonly Leasing[]): Millis | undefined {
   const longest = Math.max(0, ...routes.map((route) => longLeaseOf(route) ?? 0));
   if (longest === 0) return undefined;
-  return millis(Math.min(longest + LIMITS.dataCentreSkewMillis, LIMITS.edgeLeaseSeconds.most * 1_000));
+  return millis(Math.min(longest + LIMITS.dataCentreSkewMillis, LIMITS.edgeLeaseSeconds.max * 1_000));
 }

@@ -72,8 +72,8 @@ const parameters = z.array(
   z.string().regex(/^[^*]+\*?$/, 'a parameter\'s name, or a prefix of names that ends in "*"'),
 );
 /** Names of request fields by which responses differ. */
-export const selectingFields = (most: number, whyNot = whyReserved) =>
-  z.array(fieldNameUnless(whyNot)).max(most).superRefine(distinctFields).default([]);
+export const selectingFields = (max: number, whyNot = whyReserved) =>
+  z.array(fieldNameUnless(whyNot)).max(max).superRefine(distinctFields).default([]);
 
 /** The cache key's parts, and so the parts of a request that the origin receives. */
 export const keySchema = z.strictObject({

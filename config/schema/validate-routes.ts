@@ -64,7 +64,7 @@ function checkRegionsOfRoute({ residency, prefer, websocket }: Route, config: Co
   }
 }
 
-const MOST_VARIANT_HEADERS = 16;
+const MAX_VARIANT_HEADERS = 16;
 
 function checkCookiesAndVariants(route: Route, report: Report): void {
   for (const [index, cookie] of route.bypassCookies.entries()) {
@@ -72,8 +72,8 @@ function checkCookiesAndVariants(route: Route, report: Report): void {
     const detail = "must not match a cookie of key.cookies: requests with it would never be served from the cache";
     report(detail, "bypassCookies", index);
   }
-  if (withFramework(route).variantHeaders.length > MOST_VARIANT_HEADERS) {
-    report(`must have at most ${MOST_VARIANT_HEADERS} names, including those of the framework`, "variantHeaders");
+  if (withFramework(route).variantHeaders.length > MAX_VARIANT_HEADERS) {
+    report(`must have at most ${MAX_VARIANT_HEADERS} names, including those of the framework`, "variantHeaders");
   }
 }
 

@@ -10,7 +10,7 @@ import { parseHostScope } from "../purge/scope.ts";
 import { webhookFault } from "./webhook.ts";
 
 /** Tokens in the secret API_TOKENS, and hosts of one: each request is compared with all of them. */
-export const MOST_API_TOKENS = 256;
+export const MAX_API_TOKENS = 256;
 const TOKEN_HOSTS = 256;
 
 /** A stored token: `sha256` is the lower-case hex digest of its text. */
@@ -55,8 +55,8 @@ export function parseTokens(json: string): ParsedTokens {
   // A secret that was piped from a file may begin with a byte order mark.
   const list = parseJson(json.trim());
   if (list === undefined) return invalid("API_TOKENS is not JSON");
-  if (!Array.isArray(list) || list.length > MOST_API_TOKENS) {
-    return invalid(`API_TOKENS is not a list of at most ${MOST_API_TOKENS} tokens`);
+  if (!Array.isArray(list) || list.length > MAX_API_TOKENS) {
+    return invalid(`API_TOKENS is not a list of at most ${MAX_API_TOKENS} tokens`);
   }
   const names = new Set<string>();
   for (const [index, record] of list.entries()) {

@@ -16,8 +16,8 @@ export const API_BODY_BYTES = 1 * MiB;
 const API_DRAINED_BYTES = 16 * MiB;
 
 /** The body's text. Problems: unsupported-media-type, body-too-large, malformed-body. */
-export async function readBody(request: Request, most: number = API_BODY_BYTES): Promise<Result<string>> {
-  return isJson(request) ? readText(request, most) : NOT_JSON;
+export async function readBody(request: Request, max: number = API_BODY_BYTES): Promise<Result<string>> {
+  return isJson(request) ? readText(request, max) : NOT_JSON;
 }
 
 /** The same for an optional body: an empty one needs no media type, and its text is empty. */
@@ -41,9 +41,9 @@ const isNoOtherCharset = (parameter: string): boolean => {
   return name.trim() !== "charset" || /^"?utf-?8"?$/.test(value.trim());
 };
 
-async function readText(request: Request, most: number): Promise<Result<string>> {
-  const tooLarge = problem("body-too-large", `a body may have at most ${most} bytes`);
-  if (Number(request.headers.get("content-length") ?? 0) > most) return refusedFor(tooLarge);
+async function readText(request: Request, max: number): Promise<Result<string>> {
+  const tooLarge = problem("body-too-large", `a body may have at most ${max} bytes`);
+  if (Number(request.headers.get("content-length") ?? 0) > max) return refusedFor(tooLarge);
   const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: false });
   let read = 0;
   let text = "";
@@ -51,7 +51,7 @@ async function readText(request: Request, most: number): Promise<Result<string>>
     const reader = request.body?.getReader();
     for (let part = await reader?.read(); part !== undefined && !part.done; part = await reader?.read()) {
       read += part.value.byteLength;
-      if (read > most) {
+      if (read > max) {
         if (reader !== undefined) await drain(reader, API_DRAINED_BYTES - read);
         return refusedFor(tooLarge);
       }
@@ -69,8 +69,8 @@ async function readText(request: Request, most: number): Promise<Result<string>>
  * Drains the body: closing while the client still sends would reset the connection and lose the response
  * (RFC 9112 section 9.6). Beyond a limit it closes anyway.
  */
-async function drain(reader: ReadableStreamDefaultReader<Uint8Array>, most: number): Promise<void> {
-  let left = most;
+async function drain(reader: ReadableStreamDefaultReader<Uint8Array>, max: number): Promise<void> {
+  let left = max;
   for (let part = await reader.read(); !part.done && left > 0; part = await reader.read())
     left -= part.value.byteLength;
   await reader.cancel();
@@ -85,9 +85,9 @@ export async function discardBody({ body }: Request): Promise<void> {
 export async function readAs<Schema extends z.ZodType>(
   schema: Schema,
   request: Request,
-  most?: number,
+  max?: number,
 ): Promise<Result<z.output<Schema>>> {
-  const text = await readBody(request, most);
+  const text = await readBody(request, max);
   if (text.kind === "problem") return text;
   const json = readJson(text.value);
   if (json.kind === "problem") return json;

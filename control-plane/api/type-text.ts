@@ -68,9 +68,9 @@ function commentOf(schema: JsonSchema, indent: string): string {
 /** A value's bounds and default, in words. Zod gives every integer the bounds of exact numbers, which say nothing. */
 export function factsOf(schema: JsonSchema): string {
   const { minimum, maximum, maxItems, maxLength, default: otherwise } = schema;
-  const most = maximum === Number.MAX_SAFE_INTEGER ? undefined : maximum;
+  const max = maximum === Number.MAX_SAFE_INTEGER ? undefined : maximum;
   return [
-    most === undefined ? "" : `${minimum ?? ""} to ${most}`,
+    max === undefined ? "" : `${minimum ?? ""} to ${max}`,
     maxItems === undefined ? "" : `At most ${maxItems} items`,
     maxLength === undefined ? "" : `At most ${maxLength} characters`,
     otherwise === undefined ? "" : `Default: ${JSON.stringify(otherwise)}`,

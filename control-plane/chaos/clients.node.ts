@@ -12,7 +12,7 @@ import { type ChaosSample, type Received, receivedOf } from "./timeline.ts";
 /** How long a client waits for a response before it gives up. */
 const PATIENCE_MILLIS = 15_000;
 /** Connections of all clients together: enough for a rate of 50 a second while nothing is answered. */
-const MOST_CONNECTIONS = 1_000;
+const MAX_CONNECTIONS = 1_000;
 /** What a client reads of a response at most. */
 const BODY_BYTES = 4 * MiB;
 
@@ -42,7 +42,7 @@ export class SteadyClients {
     this.#options = options;
     const timeout = PATIENCE_MILLIS;
     this.#pool = new Pool(options.origin, {
-      connections: MOST_CONNECTIONS,
+      connections: MAX_CONNECTIONS,
       headersTimeout: timeout,
       bodyTimeout: timeout,
     });

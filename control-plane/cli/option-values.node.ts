@@ -2,13 +2,13 @@
 
 import { InvalidArgumentError } from "commander";
 
-/** A reader for whole numbers from `least` to `most`. */
+/** A reader for whole numbers from `least` to `max`. */
 export const wholeNumber =
-  (least: number, most: number) =>
+  (least: number, max: number) =>
   (text: string): number => {
     const value = Number(text);
-    if (text.trim() === "" || !Number.isInteger(value) || value < least || value > most) {
-      throw new InvalidArgumentError(`Must be a whole number from ${least} to ${most}.`);
+    if (text.trim() === "" || !Number.isInteger(value) || value < least || value > max) {
+      throw new InvalidArgumentError(`Must be a whole number from ${least} to ${max}.`);
     }
     return value;
   };
@@ -23,12 +23,12 @@ function written(millis: number): string {
 
 /** A reader for lengths of time (`30s`, `10m`, `1h`, `90d`) in milliseconds, within bounds in milliseconds. */
 export const interval =
-  ({ least, most }: { readonly least: number; readonly most: number }) =>
+  ({ least, max }: { readonly least: number; readonly max: number }) =>
   (text: string): number => {
     const [, amount, unit = ""] = /^(\d{1,6})([smhd])$/.exec(text) ?? [];
     const value = Number(amount) * (UNITS[unit] ?? Number.NaN);
-    if (!(value >= least && value <= most)) {
-      throw new InvalidArgumentError(`Must be a time from ${written(least)} to ${written(most)}, such as 10m.`);
+    if (!(value >= least && value <= max)) {
+      throw new InvalidArgumentError(`Must be a time from ${written(least)} to ${written(max)}, such as 10m.`);
     }
     return value;
   };

@@ -6,7 +6,7 @@ import { type Millis, millis } from "../../config/runtime/units.ts";
 import { MONTH_SECONDS, type Traffic } from "./bill.ts";
 
 /** The greatest number of shards of a region that the configuration accepts. */
-export const MOST_SHARDS = 256;
+export const MAX_SHARDS = 256;
 
 /** The shards of a region without `shards`. No forecast advises fewer, because averages hide bursts of slow requests. */
 export const DEFAULT_SHARDS = 4;
@@ -29,7 +29,7 @@ const PEAK = 3;
  */
 const SHARD_PER_SECOND = 100;
 
-const wholeShards = (shards: number): number => Math.min(MOST_SHARDS, Math.max(1, Math.ceil(shards)));
+const wholeShards = (shards: number): number => Math.min(MAX_SHARDS, Math.max(1, Math.ceil(shards)));
 
 /** The fewest shards for `perSecond` requests. */
 export const shardsFor = (perSecond: number): number => wholeShards(perSecond / SHARD_PER_SECOND);

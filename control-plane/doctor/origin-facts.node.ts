@@ -45,7 +45,7 @@ async function askOrigin({ url, host = "client", s3 }: Origin): Promise<OriginFa
     probed.set(path, response);
   }
   await crawl(new URL(site.origin), {
-    mostUrls: 1 + ORIGIN_PAGES,
+    maxUrls: 1 + ORIGIN_PAGES,
     linksOf: "every-page",
     choose: (links) => someOfEachKind(links, { pages: ORIGIN_PAGES, files: 0, feeds: 0 }),
     async visit(step) {

@@ -200,10 +200,8 @@ export class Hub extends NodeObject {
     const answer = await this.#core.list(page);
     // A hundred purges may have half a million scopes. A scrape of the metrics needs none, and a sample of responses
     // few.
-    const most = { all: Number.POSITIVE_INFINITY, few: HUB_LIMITS.fewScopes, none: 0 }[scopes];
-    const purges = answer.purges.map((receipt) =>
-      receipt.scopes.length > most ? { ...receipt, scopes: [] } : receipt,
-    );
+    const max = { all: Number.POSITIVE_INFINITY, few: HUB_LIMITS.fewScopes, none: 0 }[scopes];
+    const purges = answer.purges.map((receipt) => (receipt.scopes.length > max ? { ...receipt, scopes: [] } : receipt));
     return Response.json({ ...answer, purges });
   }
 

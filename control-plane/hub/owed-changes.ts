@@ -32,7 +32,7 @@ const WIDENED_PURGE_MILLIS = 60_000;
 const HELD_SLOWDOWN = 60;
 /** The pause between queries to such a hub: after a recent change, and at most. */
 export const AWAY_PROBE_MILLIS = 2_000;
-const AWAY_PROBE_MOST_MILLIS = 30_000;
+const AWAY_PROBE_MAX_MILLIS = 30_000;
 
 interface Queue {
   readonly scopes: readonly Scope[];
@@ -181,7 +181,7 @@ export class OwedChanges {
     if (repeatAt !== undefined)
       peers.wakeBy(repeatAt > now ? repeatAt : addMillis(now, millis(1000 / OWED_PER_SECOND)));
     if (prompt.scopes.length === 0 && away.length === 0) return;
-    const probe = Math.min(AWAY_PROBE_MOST_MILLIS, Math.max(AWAY_PROBE_MILLIS, (now - changedAt) / 10));
+    const probe = Math.min(AWAY_PROBE_MAX_MILLIS, Math.max(AWAY_PROBE_MILLIS, (now - changedAt) / 10));
     const isPrompt = prompt.scopes.length > 0 && peers.joining.isDone;
     peers.wakeBy(addMillis(now, millis(Math.ceil(isPrompt ? 1000 / OWED_PER_SECOND : probe))));
   }

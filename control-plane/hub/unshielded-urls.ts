@@ -16,7 +16,7 @@ import type { HeldLease, LeaseHolders } from "./receipts/lease-holders.ts";
 import { retentionOf } from "./region-ring.ts";
 
 /** A URL is usually listed for less than a second. While the list is full, a POST waits for the shields. */
-export const MOST_UNSHIELDED = 256;
+export const MAX_UNSHIELDED = 256;
 /** A shield may store a response this long after its fetch began. */
 const LONGEST_FETCH_MILLIS = 3_600_000;
 
@@ -64,7 +64,7 @@ export class UnshieldedUrls {
     // A hub that has just started does not know who has its predecessor's leases.
     // mutant: unshielded-after-a-restart, with true
     const knowsHolders = this.#holders.areLeasesOver();
-    if (!knowsHolders || others.length + scopes.length > MOST_UNSHIELDED) return { v: 1, isInForce: false };
+    if (!knowsHolders || others.length + scopes.length > MAX_UNSHIELDED) return { v: 1, isInForce: false };
     const mark = { hub: this.#hub(), count: this.#list.count + 1 };
     this.#save([...others, ...scopes.map((scope) => ({ scope, count: mark.count, at }))]);
     // mutant: unshielded-untold, with true

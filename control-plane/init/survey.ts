@@ -99,7 +99,7 @@ async function followLinks(tryTo: Try, page: Seen, pageUrl: URL): Promise<{ link
   const linked: Seen[] = [];
   let feed: Seen | undefined;
   await crawl(pageUrl, {
-    mostUrls: LOOKED_AT_URLS,
+    maxUrls: LOOKED_AT_URLS,
     linksOf: "first-page",
     choose: (links) => someOfEachKind(links, { pages: LOOKED_AT_PAGES, files: LOOKED_AT, feeds: 1 }),
     async visit({ url, destination }) {

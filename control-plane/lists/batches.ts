@@ -24,13 +24,13 @@ export interface ScopeFields {
 
 /** One batch if a single purge can take all scopes. */
 export function batchesOf(scopes: readonly Listed[]): (readonly Listed[])[] {
-  const most = scopes.length <= LIMITS.purgeScopes ? LIMITS.purgeScopes : BATCH_SCOPES;
+  const max = scopes.length <= LIMITS.purgeScopes ? LIMITS.purgeScopes : BATCH_SCOPES;
   const batches: Listed[][] = [[]];
   let characters = 0;
   for (const scope of scopes) {
     const size = JSON.stringify(scope.value).length + 1;
     characters += size;
-    if ((batches.at(-1) as Listed[]).length === most || characters > BATCH_CHARACTERS) {
+    if ((batches.at(-1) as Listed[]).length === max || characters > BATCH_CHARACTERS) {
       batches.push([]);
       characters = size;
     }

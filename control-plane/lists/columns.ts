@@ -64,7 +64,7 @@ export function ownColumns(names: readonly string[], rows: Rows): number[] {
   const nameOf = (column: number): string => names[column]?.trim() ?? "";
   const named = columns.filter(([column]) => NAME_OF_URLS.test(nameOf(column)));
   const scores = named.length > 0 ? named.map(([one]) => -nameOf(one).length) : columns.map(([, all]) => all.length);
-  const best = scores.reduce((most, score) => Math.max(most, score), -Infinity);
+  const best = scores.reduce((max, score) => Math.max(max, score), -Infinity);
   return (named.length > 0 ? named : columns).filter((_, index) => scores[index] === best).map(([column]) => column);
 }
 

@@ -163,8 +163,8 @@ export class ListScopes {
       if (this.#keep(scope) && index === 0 && !isFurther) this.#items += 1;
     }
     if (!this.isFull) return undefined;
-    const most = `${LIST_LIMITS.listItems} items, or ${LIST_SCOPES} in all its columns`;
-    return `a list may have at most ${most}; split it, or purge a prefix or a tag`;
+    const max = `${LIST_LIMITS.listItems} items, or ${LIST_SCOPES} in all its columns`;
+    return `a list may have at most ${max}; split it, or purge a prefix or a tag`;
   }
 
   /** Whether the scope is new, or more surely meant than where it stood before. */

@@ -24,8 +24,8 @@ export async function askLauncher(
   method: "GET" | "POST",
   path: string,
 ): Promise<LauncherAnswer> {
-  const most = method === "GET" ? LAUNCHER_MILLIS : LOCAL_LIMITS.regionStartMillis;
-  const init = { method, headers: { Authorization: `Bearer ${token}` }, signal: AbortSignal.timeout(most) };
+  const max = method === "GET" ? LAUNCHER_MILLIS : LOCAL_LIMITS.regionStartMillis;
+  const init = { method, headers: { Authorization: `Bearer ${token}` }, signal: AbortSignal.timeout(max) };
   const answer = await fetch(`${admin}${path}`, init).catch(() => undefined);
   if (answer === undefined) throw new Error(`the launcher at ${admin} does not answer: start it with npx meridian up`);
   const body = upgradeLauncherAnswer(await answer.json()) as LauncherAnswer & { readonly detail?: string };

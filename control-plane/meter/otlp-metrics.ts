@@ -49,8 +49,8 @@ interface MetricPoint {
   readonly point: object;
 }
 
-/** The bodies of requests to a collector (`ExportMetricsServiceRequest`), each with at most `most` series. */
-export function metricRequests(exported: ExportedMetrics, most: number = EXPORTED_POINTS): string[] {
+/** The bodies of requests to a collector (`ExportMetricsServiceRequest`), each with at most `max` series. */
+export function metricRequests(exported: ExportedMetrics, max: number = EXPORTED_POINTS): string[] {
   const points = pointsOf(exported);
   const { deployment, region, since } = exported;
   const resource = {
@@ -60,8 +60,8 @@ export function metricRequests(exported: ExportedMetrics, most: number = EXPORTE
       "deployment.environment.name": deployment,
     }),
   };
-  return Array.from({ length: Math.ceil(points.length / most) }, (_, index) => {
-    const metrics = metricsOf(points.slice(index * most, (index + 1) * most));
+  return Array.from({ length: Math.ceil(points.length / max) }, (_, index) => {
+    const metrics = metricsOf(points.slice(index * max, (index + 1) * max));
     return JSON.stringify({
       resourceMetrics: [{ resource, scopeMetrics: [{ scope: { name: "meridian" }, metrics }] }],
     });

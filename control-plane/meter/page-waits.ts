@@ -79,7 +79,7 @@ export function slowOriginsOf(waits: readonly PageWaits[], now: EpochMillis): Sl
   return [...Map.groupBy(waits, ({ origin }) => origin)].flatMap(([origin, regions]) => {
     const spans = regions.flatMap((region) => lastMinuteOf(region, now)).map(({ times }) => times);
     const times = spans.reduce<Distribution | undefined>(addDistributions, undefined);
-    const { usual } = regions.reduce((most, one) => (one.usual.pages > most.usual.pages ? one : most));
+    const { usual } = regions.reduce((max, one) => (one.usual.pages > max.usual.pages ? one : max));
     if (times === undefined || countOf(times) < LEAST_PAGES || !isSlow(times, usual)) return [];
     return { origin, pageMillis: Math.round(meanOf(times)), usualPageMillis: Math.round(usual.meanMillis) };
   });

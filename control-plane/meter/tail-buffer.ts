@@ -25,7 +25,7 @@ export const TAIL_LINES = 1_024;
 export const TAIL_LINES_PER_SECOND = 400;
 export const TAIL_REPORTS_PER_SECOND = 200;
 /** Listeners that a meter remembers: many more than a team has. */
-const MOST_LISTENERS = 64;
+const MAX_LISTENERS = 64;
 /**
  * Characters of the listeners' filters that edges apply. Each response of a shard carries them in its header. If they
  * are longer, edges report requests of all kinds, and only the meter applies the filters.
@@ -58,7 +58,7 @@ export class TailBuffer {
   read({ listener, filter, after }: TailRequest, now: EpochMillis): TailAnswer {
     for (const [name, { at }] of this.#listeners) if (now - at > LISTENER_MILLIS) this.#listeners.delete(name);
     if (!this.#listeners.has(listener)) this.#toldAt = undefined;
-    setLatest(this.#listeners, listener, { filter, at: now }, MOST_LISTENERS);
+    setLatest(this.#listeners, listener, { filter, at: now }, MAX_LISTENERS);
     const next = { meter: this.#name, lines: this.#arrived, omitted: this.#omitted };
     if (after === undefined) return { v: 1, lines: [], omitted: 0, next };
     const before = after.meter === this.#name ? after : { lines: 0, omitted: 0 };

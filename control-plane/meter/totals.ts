@@ -29,17 +29,17 @@ export const emptyTotals = (): Totals => ({ counters: {}, distributions: {}, gau
 
 /**
  * Adds `deltas` to `totals`, in place. It drops and counts series of an unknown name or kind (a newer script may push
- * to an older meter), values that are not finite, and series beyond `most`.
+ * to an older meter), values that are not finite, and series beyond `max`.
  */
-export function addTo(totals: Totals, deltas: Measurements, most: number = METER_SERIES): void {
+export function addTo(totals: Totals, deltas: Measurements, max: number = METER_SERIES): void {
   let series = seriesIn(totals);
   let dropped = 0;
   // Keys are foreign input, so inherited properties must not match.
   const admits = (map: object, key: SeriesKey, kind: "counter" | "histogram" | "gauge"): boolean => {
     if (Object.hasOwn(map, key)) return true;
     const name = parseSeriesKey(key)?.name;
-    if (name === undefined || metricOf(name).kind !== kind || series >= most) return false;
-    if (kind === "histogram" && Object.keys(map).length >= most * HISTOGRAM_SHARE) return false;
+    if (name === undefined || metricOf(name).kind !== kind || series >= max) return false;
+    if (kind === "histogram" && Object.keys(map).length >= max * HISTOGRAM_SHARE) return false;
     series += 1;
     return true;
   };

@@ -42,26 +42,26 @@ export const scopeHashesOf = ({ url, tags, prefixes, hosts }: PurgeTarget): numb
 /** Keeps the recent purges of a growing purge set. Each purge is hashed once. */
 export class RecentPurgesWriter {
   readonly #canonicalUrls: (url: string) => readonly string[];
-  readonly #most: number;
+  readonly #max: number;
   /** By the hash of a scope, the least recently purged first. */
   readonly #dots = new Map<number, Vector>();
   #floor = EMPTY_VECTOR;
   #recent: RecentPurges = { vector: EMPTY_VECTOR, floor: EMPTY_VECTOR, dots: {} };
 
-  /** `canonicalUrls`: as for a `PurgeSet`. `most`: how many scopes it lists. */
-  constructor(canonicalUrls: (url: string) => readonly string[], most: number = RECENT_SCOPES) {
+  /** `canonicalUrls`: as for a `PurgeSet`. `max`: how many scopes it lists. */
+  constructor(canonicalUrls: (url: string) => readonly string[], max: number = RECENT_SCOPES) {
     this.#canonicalUrls = canonicalUrls;
-    this.#most = most;
+    this.#max = max;
   }
 
   of(purges: PurgeSet): RecentPurges {
     if (coversAll(this.#recent.vector, purges.vector)) return this.#recent;
     const { records, vector } = purges.newsSince(this.#recent.vector);
     const latestLast = records.toSorted((one, other) => (one.at ?? 0) - (other.at ?? 0));
-    for (const record of latestLast.slice(0, -this.#most)) this.#unlist(dotsOf(record));
-    for (const record of latestLast.slice(-this.#most)) this.#list(record);
+    for (const record of latestLast.slice(0, -this.#max)) this.#unlist(dotsOf(record));
+    for (const record of latestLast.slice(-this.#max)) this.#list(record);
     for (const [oldest, dots] of this.#dots) {
-      if (this.#dots.size <= this.#most) break;
+      if (this.#dots.size <= this.#max) break;
       this.#dots.delete(oldest);
       this.#unlist(dots);
     }

@@ -74,8 +74,8 @@ export class Room {
 
   get #hasTooManyTags(): boolean {
     const { records, bytes } = this.#tags;
-    const most = { records: this.#limits.records * TAGS_AT_MOST, bytes: this.#limits.bytes * TAGS_AT_MOST };
-    return records > 1 && (records > most.records || bytes > most.bytes);
+    const max = { records: this.#limits.records * TAGS_AT_MOST, bytes: this.#limits.bytes * TAGS_AT_MOST };
+    return records > 1 && (records > max.records || bytes > max.bytes);
   }
 
   /** The number of records to remove. */

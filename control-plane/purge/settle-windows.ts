@@ -25,12 +25,12 @@ export class SettleWindows {
   readonly #windows = new Map<string, Window[]>();
   #count = 0;
   #latest = epochMillis(0);
-  readonly #most: number;
+  readonly #max: number;
   readonly #folded: (into: FoldedInto) => void;
 
-  /** `most`: the largest number of windows. `folded` is called when windows are replaced by a wider one. */
-  constructor(most: number = PURGE_LIMITS.settleWindows, folded: (into: FoldedInto) => void = () => undefined) {
-    this.#most = most;
+  /** `max`: the largest number of windows. `folded` is called when windows are replaced by a wider one. */
+  constructor(max: number = PURGE_LIMITS.settleWindows, folded: (into: FoldedInto) => void = () => undefined) {
+    this.#max = max;
     this.#folded = folded;
   }
 
@@ -40,8 +40,8 @@ export class SettleWindows {
     const until = epochMillis(now + settle.seconds * 1000);
     this.#latest = epochMillis(Math.max(this.#latest, until));
     for (const probe of probes) this.#add(`${kind} ${probe}`, { until, minVersion: settle.minVersion });
-    if (this.#count > this.#most) this.#sweep(now);
-    if (this.#count > this.#most) this.#fold(now);
+    if (this.#count > this.#max) this.#sweep(now);
+    if (this.#count > this.#max) this.#fold(now);
   }
 
   /**
@@ -76,9 +76,9 @@ export class SettleWindows {
 
   /** Replaces windows by ones over the hosts that cover them, until a quarter of the limit is free. */
   #fold(now: EpochMillis): void {
-    while (this.#count > this.#most) {
+    while (this.#count > this.#max) {
       const keys = [...this.#windows.keys()];
-      const folds = planFolds(keys.map(scopeOf), this.#count - (this.#most * 3) / 4);
+      const folds = planFolds(keys.map(scopeOf), this.#count - (this.#max * 3) / 4);
       for (const { host, members } of folds) {
         this.#folded(foldedInto(host));
         this.#replace(
@@ -92,16 +92,16 @@ export class SettleWindows {
 
   #foldIntoEverything(keys: readonly string[], now: EpochMillis): void {
     this.#folded("everything");
-    const most = epochMillis(now + PURGE_LIMITS.settleEverythingSeconds * 1000);
+    const max = epochMillis(now + PURGE_LIMITS.settleEverythingSeconds * 1000);
     const tags = keys.filter((key) => key.startsWith("tag "));
-    this.#replace(tags.length * 4 > keys.length ? tags : keys, "everything ", most);
+    this.#replace(tags.length * 4 > keys.length ? tags : keys, "everything ", max);
   }
 
   /**
-   * Replaces all windows under these keys by one, which closes when the last of them would, but at `most` at the
+   * Replaces all windows under these keys by one, which closes when the last of them would, but at `max` at the
    * latest.
    */
-  #replace(keys: readonly string[], by: string, most = this.#latest): void {
+  #replace(keys: readonly string[], by: string, max = this.#latest): void {
     let until = epochMillis(0);
     for (const key of keys) {
       const windows = this.#windows.get(key) ?? [];
@@ -109,7 +109,7 @@ export class SettleWindows {
       this.#windows.delete(key);
       this.#count -= windows.length;
     }
-    this.#add(by, { until: epochMillis(Math.min(until, most)) });
+    this.#add(by, { until: epochMillis(Math.min(until, max)) });
   }
 
   /** Removes windows that no fetch in flight can match any more. */

@@ -67,8 +67,8 @@ export function newSettles(before: Settles | undefined, now: Settles | undefined
  * more harm.
  */
 export function shortened(settles: Settles): Settles {
-  const most = seconds(PURGE_LIMITS.settleEverythingSeconds);
-  const short = (settle: Settle): Settle => (settle.seconds <= most ? settle : { ...settle, seconds: most });
+  const max = seconds(PURGE_LIMITS.settleEverythingSeconds);
+  const short = (settle: Settle): Settle => (settle.seconds <= max ? settle : { ...settle, seconds: max });
   return Object.fromEntries(Object.entries(settles).map(([hub, list]) => [hub, list.map(short)]));
 }
 

@@ -8,7 +8,7 @@ import { PURGE_METHODS } from "./purge-forms.ts";
 import { type ReadHead, readHead } from "./request-head.ts";
 
 /** Open connections. Each may hold one request's head. */
-const MOST_CONNECTIONS = 1_024;
+const MAX_CONNECTIONS = 1_024;
 /** How long a silent connection stays open. */
 const IDLE_MILLIS = 60_000;
 
@@ -45,9 +45,9 @@ export async function listen(at: ListenAddress, handle: Handler, onError: (error
     sockets.add(socket.on("close", () => sockets.delete(socket)));
     serve(socket, handle);
   });
-  server.maxConnections = MOST_CONNECTIONS;
+  server.maxConnections = MAX_CONNECTIONS;
   await once(server.listen(at), "listening");
-  server.on("error", onError).on("drop", () => onError(new Error(`more than ${MOST_CONNECTIONS} connections`)));
+  server.on("error", onError).on("drop", () => onError(new Error(`more than ${MAX_CONNECTIONS} connections`)));
   const { address: host, port } = server.address() as AddressInfo;
   const close = (): void => {
     server.close();

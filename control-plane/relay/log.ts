@@ -22,7 +22,7 @@ export type RelayEvent = { readonly text: string } & (
 
 export type RelayLog = (event: RelayEvent) => void;
 
-const cut = (text: string, most: number): string => (text.length > most ? `${text.slice(0, most)}...` : text);
+const cut = (text: string, max: number): string => (text.length > max ? `${text.slice(0, max)}...` : text);
 
 /** A part of a request, short enough to leave room for the rest of a line. */
 export const quoted = (text: string): string => cut(text, QUOTED_CHARACTERS);

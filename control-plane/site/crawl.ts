@@ -14,7 +14,7 @@ export type CrawlOutcome = { readonly response: SeenResponse; readonly hosts: re
 /** What differs between the commands. */
 export interface Crawler {
   /** The most URLs to visit, with the targets of redirects. */
-  readonly mostUrls: number;
+  readonly maxUrls: number;
   readonly linksOf: "first-page" | "every-page";
   visit(step: CrawlStep): Promise<CrawlOutcome>;
   /** Which of a page's harmless links to follow. */
@@ -28,7 +28,7 @@ export async function crawl(start: URL, crawler: Crawler): Promise<void> {
   let wantsLinks = true;
   for (const { url: named, destination, isRedirect } of steps) {
     const path = pathAndQuery(named);
-    if (visited.size >= crawler.mostUrls) return;
+    if (visited.size >= crawler.maxUrls) return;
     if (visited.has(path) || (actions.has(path) && !isRedirect)) continue;
     visited.add(path);
     const url = new URL(start.origin + path);

@@ -18,7 +18,7 @@ import type { Cluster } from "../local/cluster.node.ts";
 const QUIET_MILLIS = 10_000;
 const RETRY_MILLIS = 10;
 /** All advances of a run together: a hundred years. Milliseconds that are taken for seconds soon exceed that. */
-const MOST_SECONDS = 100 * 365 * 86_400;
+const MAX_SECONDS = 100 * 365 * 86_400;
 
 /**
  * Resolves once `seconds` have passed in every region, which must run edge/local/patient.worker.ts. Rejects, and changes
@@ -31,7 +31,7 @@ export async function advance(cluster: Cluster, seconds: number): Promise<void> 
   const advanced = (): number => Number(bindings[0]?.[ADVANCED_BINDING] ?? 0);
   if (typeof seconds !== "number" || !(seconds >= 0))
     throw new Error(`advance takes a number of seconds that is not negative, such as 3600, not ${inspect(seconds)}.`);
-  if (advanced() / 1_000 + seconds > MOST_SECONDS)
+  if (advanced() / 1_000 + seconds > MAX_SECONDS)
     throw new Error(`advance(${seconds}) would put the CDN more than 100 years ahead. It takes seconds.`);
   const quietUntil = performance.now() + QUIET_MILLIS;
   // The first round changes no clock. It waits for fills in all regions, and prepares each for peers that are ahead.

@@ -46,8 +46,8 @@ import { additionSteps, asComments, changeSteps, confirmationStep, freeName, nam
 import { RECIPE_PAGE } from "./withheld.ts";
 
 /** The most pieces of advice at a time, and the most cookies that each asks about. */
-const MOST_ADVICE = 8;
-const MOST_COOKIES = 24;
+const MAX_ADVICE = 8;
+const MAX_COOKIES = 24;
 /** A change at the origin or a check is advised only for this share of all requests, unless its URL is asked about. */
 const LEAST_SHARE = 0.02;
 /** Advice without a gain is dropped after this many misses. With fewer, a repeated request may be still to come. */
@@ -87,7 +87,7 @@ export function advise(evidence: Evidence, about?: string): Advice[] {
     (about === undefined && evidence.hitUrls.some((url) => !namesFile(url)));
   const all = [...(cachesPages ? editorsAdvice(evidence, names) : []), ...wanted.map((one) => adviceOf(one, evidence))];
   all.sort((a, b) => Number(b.steps.includes(SHOP_RECIPE)) - Number(a.steps.includes(SHOP_RECIPE)));
-  return [...urgent, ...all].slice(0, MOST_ADVICE);
+  return [...urgent, ...all].slice(0, MAX_ADVICE);
 }
 
 function adviceOf({ misses, requests, cachesPages: _, ...texts }: DraftAdvice, evidence: Evidence): Advice {
@@ -190,7 +190,7 @@ function routeSteps(group: RemediedMisses, changed: Route, surroundings: Surroun
   if (exceptions === undefined || steps === undefined) return undefined;
   // If the lifetime comes from the origin, the route only guards it, and must never be left out.
   const isComment = isToConfirm(group, evidence) && !remedies.some(isAtOrigin);
-  const confirmation = cookies.length > 0 ? [confirmationStep(target, cookies.slice(0, MOST_COOKIES))] : [];
+  const confirmation = cookies.length > 0 ? [confirmationStep(target, cookies.slice(0, MAX_COOKIES))] : [];
   return [...exceptions, ...(isComment ? asComments(steps) : steps), ...confirmation];
 }
 

@@ -25,7 +25,7 @@ import { namesNoSave, type Save } from "./saves.ts";
 
 const WRITE_METHODS = ["POST", "PUT", "PATCH", "DELETE"];
 /** The most hosts that advice names. */
-const MOST_HOSTS = 16;
+const MAX_HOSTS = 16;
 
 /** The part of the observed routes and traffic (evidence.ts) that this advice needs. */
 interface Evidence {
@@ -102,7 +102,7 @@ function pageHostsOf(route: Route, evidence: Evidence): string[] {
   const missed = guestsMisses(evidence).flatMap(({ miss }) => (isRendered(miss) ? miss.url : []));
   const all = [...new Set([...missed, ...evidence.hitUrls.filter((url) => !namesFile(url))].flatMap(hostOf))].sort();
   const own = all.filter(anyOf(route.match.hosts));
-  return (own.length > 0 ? own : all).slice(0, MOST_HOSTS);
+  return (own.length > 0 ? own : all).slice(0, MAX_HOSTS);
 }
 
 /** Returns advice for each route on which editors save without a purge. `names` has the route names in use. */

@@ -24,7 +24,7 @@ import { visitorOf } from "../sharing/visitor.ts";
 /** A longer value of a query parameter is replaced by its hash. */
 const PARAMETER_CHARACTERS = 24;
 /** Names in each list of a miss. */
-const MOST_NAMES = 24;
+const MAX_NAMES = 24;
 
 /** Headers whose values differ between responses that are cached alike. */
 const DATED_FIELDS = [
@@ -100,7 +100,7 @@ const printed = (text: string): string => text.replace(/[^ -~]/g, "?");
 /** Names beyond the limit become one "?". No setting can list that, so no advice promises hits for them. */
 function namesOf(names: readonly string[]): string[] {
   const distinct = [...new Set(names.map(printed))].sort();
-  return distinct.length <= MOST_NAMES ? distinct : [...distinct.slice(0, MOST_NAMES), "?"];
+  return distinct.length <= MAX_NAMES ? distinct : [...distinct.slice(0, MAX_NAMES), "?"];
 }
 
 const shortUrl = (url: string, route: Route): string =>

@@ -139,10 +139,10 @@ function asMostNeed(all: RemediedMisses): RemediedMisses {
   const atOrigin = ({ remedies }: RemediedMiss): Remedy[] => remedies.filter(isAtOrigin);
   const requestsOf = (alike: RemediedMisses): number => alike.reduce((sum, { one }) => sum + one.requests, 0);
   const kinds = Map.groupBy(ofPath, (member) => `${atOrigin(member).map((remedy) => REMEDIES.indexOf(remedy))}`);
-  const [most = [], ...others] = [...kinds.values()].sort((a, b) => requestsOf(b) - requestsOf(a));
-  const needed = most.slice(0, 1).flatMap(atOrigin);
-  if (needed.length === 0) return most;
-  return [most, ...others].flat().map(({ one, remedies }) => ({
+  const [max = [], ...others] = [...kinds.values()].sort((a, b) => requestsOf(b) - requestsOf(a));
+  const needed = max.slice(0, 1).flatMap(atOrigin);
+  if (needed.length === 0) return max;
+  return [max, ...others].flat().map(({ one, remedies }) => ({
     one,
     remedies: [...needed, ...remedies.filter((remedy) => !isAtOrigin(remedy) && suitsOrigin(remedy))],
   }));

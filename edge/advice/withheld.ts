@@ -6,7 +6,7 @@ import { forecastOf, type Unshared } from "./forecast.ts";
 
 /** Below this share of all requests, a reason is not worth the owner's time. */
 const LEAST_SHARE = 0.02;
-const MOST_PATHS = 20;
+const MAX_PATHS = 20;
 
 /** Where the manual has a hook that gives pages a lifetime, and drops only the cookies that it names. */
 export const RECIPE_PAGE = "docs/reference/own-code.md#cache-a-program-that-you-cannot-edit";
@@ -33,7 +33,7 @@ export function withheldAdvice(evidence: Evidence): WithheldAdvice[] {
       );
       const paths = [...new Set(alike.map(({ path }) => path))];
       if (reason === undefined || share < LEAST_SHARE) return [];
-      return [{ reason, text: REASONS[reason], paths: paths.slice(0, MOST_PATHS), pathCount: paths.length, share }];
+      return [{ reason, text: REASONS[reason], paths: paths.slice(0, MAX_PATHS), pathCount: paths.length, share }];
     })
     .sort((a, b) => b.share - a.share);
 }

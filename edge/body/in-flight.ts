@@ -8,15 +8,15 @@ import type { CancelSignal } from "../../origin/ports.ts";
 import { flightMemory } from "./flight-memory.ts";
 
 export class InFlight<Key, Work extends object> {
-  readonly #most: number;
+  readonly #max: number;
   readonly #mayJoin: (work: Work) => boolean;
   readonly #byKey = new Map<Key, Work>();
   /** All work under way, with the keys it was listed under, even where newer work has replaced it. */
   readonly #keysOf = new Map<Work, Key[]>();
 
-  /** At most `most` pieces of work at once. `mayJoin` is called for a piece of work before a request joins it. */
-  constructor(most: number, mayJoin: (work: Work) => boolean) {
-    this.#most = most;
+  /** At most `max` pieces of work at once. `mayJoin` is called for a piece of work before a request joins it. */
+  constructor(max: number, mayJoin: (work: Work) => boolean) {
+    this.#max = max;
     this.#mayJoin = mayJoin;
   }
 
@@ -26,7 +26,7 @@ export class InFlight<Key, Work extends object> {
 
   /** Whether no more work may begin: there is too much of it, or no memory for it in the isolate. */
   get isFull(): boolean {
-    return this.#keysOf.size >= this.#most || flightMemory.isFull;
+    return this.#keysOf.size >= this.#max || flightMemory.isFull;
   }
 
   has(work: Work): boolean {

@@ -41,7 +41,7 @@ interface Reserved {
 }
 
 export class MemoryPool {
-  readonly #most: number;
+  readonly #max: number;
   readonly #lasts: Millis;
   readonly #hold: Hold;
   /** By the time of their last use. */
@@ -50,9 +50,9 @@ export class MemoryPool {
   #size = 0;
   #lastId = 0;
 
-  /** At most `most` bytes; a reservation expires `lasts` after its last use. `hold` counts them in the isolate's budget. */
-  constructor(most: number, lasts: Millis, hold: Hold) {
-    this.#most = most;
+  /** At most `max` bytes; a reservation expires `lasts` after its last use. `hold` counts them in the isolate's budget. */
+  constructor(max: number, lasts: Millis, hold: Hold) {
+    this.#max = max;
     this.#lasts = lasts;
     this.#hold = hold;
   }
@@ -63,7 +63,7 @@ export class MemoryPool {
       if (Math.abs(now - usedAt) < this.#lasts) break;
       this.#end(id);
     }
-    return this.#holders.has(bytes) || this.#size + bytes.byteLength <= this.#most;
+    return this.#holders.has(bytes) || this.#size + bytes.byteLength <= this.#max;
   }
 
   /** Keeps `value`, which refers to `bytes`. Call `hasRoom` first. */
@@ -165,8 +165,8 @@ export function collecting(
 ): ByteSource {
   let filled = 0;
   return {
-    async read(most) {
-      const piece = await source.read(most).catch((cause) => {
+    async read(max) {
+      const piece = await source.read(max).catch((cause) => {
         reservation.end();
         throw cause;
       });

@@ -4,8 +4,8 @@ import type { ByteRange } from "../http/range.ts";
 
 /** The bytes of a body. `read` returns the next chunk, or undefined at the end; it rejects if the body fails. */
 export interface ByteSource {
-  /** `most`: the largest chunk to read from another process. A caller that raises it must count that memory. */
-  read(most?: number): Promise<Uint8Array | undefined>;
+  /** `max`: the largest chunk to read from another process. A caller that raises it must count that memory. */
+  read(max?: number): Promise<Uint8Array | undefined>;
   cancel(): void;
 }
 

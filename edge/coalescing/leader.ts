@@ -120,16 +120,16 @@ export class Leader {
     if (share === undefined || facts === undefined || body.kind !== "stream") return reply;
     // A body that is still arriving at the shard gets one try. After that, only a stored one is worth the wait.
     if (crowd.isStreaming ? !isStored(answer) : crowd.waitingList.followers === 0) return reply;
-    const most = body.length ?? SHARED_BODY_BYTES;
-    const size = { byteLength: most };
-    crowd.isStreaming = most > SHARED_BODY_BYTES || !bodyMemory.hasRoom(size, now());
+    const max = body.length ?? SHARED_BODY_BYTES;
+    const size = { byteLength: max };
+    crowd.isStreaming = max > SHARED_BODY_BYTES || !bodyMemory.hasRoom(size, now());
     if (crowd.isStreaming) return reply;
     const holder = { now, waitUntil: this.#ports.waitUntil };
     const reading = bodyMemory.reserveFor(size, undefined, holder);
     const usual = isStored(answer) ? STORED_BODY_MILLIS : ARRIVING_BODY_MILLIS;
     // The leader's own client must get the response while its lease lasts.
     const leaseLeft = releasableUntil({ answer: { ...answer, facts } }) - now();
-    const whole = await gathered(body, most, millis(Math.max(0, Math.min(usual, leaseLeft / 2))), this.#ports.after);
+    const whole = await gathered(body, max, millis(Math.max(0, Math.min(usual, leaseLeft / 2))), this.#ports.after);
     reading.end();
     this.#reservation?.end();
     this.#reservation = whole.kind === "bytes" ? bodyMemory.reserveFor(whole.bytes, undefined, holder) : undefined;

@@ -58,7 +58,7 @@ export function loopOf(cdnLoop: string | undefined): number {
 // The rule also applies to TRACE, which is never forwarded.
 
 /** The greatest value that is forwarded; the RFC lets each recipient choose one. */
-const MOST_FORWARDS = 2 ** 31 - 1;
+const MAX_FORWARDS = 2 ** 31 - 1;
 
 /** The request's fields for the next hop, or "final-recipient" if the request must not be forwarded. */
 export function countForward(method: string, fields: Fields): Fields | "final-recipient" {
@@ -66,7 +66,7 @@ export function countForward(method: string, fields: Fields): Fields | "final-re
   if (value === undefined || !/^\d+$/.test(value)) return fields;
   if (Number(value) === 0) return "final-recipient";
   const next = Fields.from(fields);
-  next.set("max-forwards", `${Math.min(Number(value) - 1, MOST_FORWARDS)}`);
+  next.set("max-forwards", `${Math.min(Number(value) - 1, MAX_FORWARDS)}`);
   return next;
 }
 

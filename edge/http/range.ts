@@ -9,7 +9,7 @@ import type { Fields } from "./fields.ts";
 import { parseHttpDate } from "./http-date.ts";
 
 /** Ranges of one request; zsync sends 20. A field with more is ignored: hundreds of small parts are a known attack. */
-export const MOST_RANGES = 32;
+export const MAX_RANGES = 32;
 /** Ranges closer than this are sent as one: a part has about as much overhead (RFC 9110 section 15.3.7.2). */
 const RANGE_GAP_BYTES = 80;
 
@@ -63,7 +63,7 @@ export function selectRange(
 
 /**
  * The members of a `Range` field in bytes; undefined if the field must be ignored: another unit, an invalid set, or
- * more members than `MOST_RANGES` (RFC 9110 sections 14.1.1, 14.2).
+ * more members than `MAX_RANGES` (RFC 9110 sections 14.1.1, 14.2).
  */
 export function rangeSpecs(rangeHeader: string): readonly RangeSpec[] | undefined {
   const set = /^bytes=(.*)$/i.exec(rangeHeader)?.[1];
@@ -73,7 +73,7 @@ export function rangeSpecs(rangeHeader: string): readonly RangeSpec[] | undefine
     .split(",")
     .map((member) => member.replace(/^[ \t]+|[ \t]+$/g, ""))
     .filter((member) => member !== "");
-  if (members.length === 0 || members.length > MOST_RANGES) return undefined;
+  if (members.length === 0 || members.length > MAX_RANGES) return undefined;
   const specs: RangeSpec[] = [];
   for (const member of members) {
     const range = /^(\d*)-(\d*)$/.exec(member);

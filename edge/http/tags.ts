@@ -9,13 +9,13 @@ import { OWN_TARGETED_FIELD } from "./targeted.ts";
  * Tags of one response, as many as other CDNs accept. A response with more is not stored, because a purge by a
  * dropped tag would miss it.
  */
-export const MOST_TAGS = 1_000;
+export const MAX_TAGS = 1_000;
 
-/** A response's tags as they are written, without duplicates; at most `MOST_TAGS`. */
-export const tagsOf = (fields: Fields): string[] => tagsIn(fields).slice(0, MOST_TAGS);
+/** A response's tags as they are written, without duplicates; at most `MAX_TAGS`. */
+export const tagsOf = (fields: Fields): string[] => tagsIn(fields).slice(0, MAX_TAGS);
 
 /** Whether a response has more tags than the limit, and so must not be stored. */
-export const hasTooManyTags = (fields: Fields): boolean => tagsIn(fields).length > MOST_TAGS;
+export const hasTooManyTags = (fields: Fields): boolean => tagsIn(fields).length > MAX_TAGS;
 
 /**
  * Moves the tags in a route's `tagHeader` to `Edge-Cache-Tag`. Every tier reads that field without knowing the route, and

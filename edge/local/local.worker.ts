@@ -14,7 +14,7 @@ import { answerOwnRequest, isOwnRequest } from "../serve/own-requests.worker.ts"
 import { serve } from "../serve/serve.worker.ts";
 import { purgedUrls, warm } from "../serve/warm.worker.ts";
 import { allowance } from "../shard/isolate.worker.ts";
-import { MOST_EARLY_FILLS } from "../sharing/fill-allowance.ts";
+import { MAX_EARLY_FILLS } from "../sharing/fill-allowance.ts";
 import { addressReader, databaseFor } from "./addresses.worker.ts";
 import { edgeFor } from "./data-centres.worker.ts";
 import { setClock } from "./local-clock.worker.ts";
@@ -26,7 +26,7 @@ import { takeReload } from "./reload.worker.ts";
 export { Internal } from "../worker.ts";
 export { LocalHub as Hub, LocalMeter as Meter, LocalShard as Shard } from "./local-clock.worker.ts";
 
-allowance.add(MOST_EARLY_FILLS);
+allowance.add(MAX_EARLY_FILLS);
 
 export class Control extends WorkerEntrypoint<Environment> {
   override async fetch(request: Request): Promise<Response> {

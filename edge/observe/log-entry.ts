@@ -29,7 +29,7 @@ function timeOf(at: EpochMillis): string {
 }
 
 /** Longer texts of clients would fill the log. */
-const MOST = 512;
+const MAX = 512;
 
 const READERS: Readonly<Record<LogField, (record: RequestRecord, region: RegionId) => string | number | undefined>> = {
   time: ({ line }) => timeOf(line.at),
@@ -48,7 +48,7 @@ const READERS: Readonly<Record<LogField, (record: RequestRecord, region: RegionI
   country: ({ line }) => line.country,
   cache: ({ response }) => response.cacheStatus,
   bytes: ({ response }) => response.bytes,
-  userAgent: ({ request }) => request.received.fields.get("user-agent")?.slice(0, MOST),
+  userAgent: ({ request }) => request.received.fields.get("user-agent")?.slice(0, MAX),
   // A page with a signed URL is the referrer of all its pictures.
-  referer: ({ request }) => withoutSignature(request.received.fields.get("referer") ?? "").slice(0, MOST) || undefined,
+  referer: ({ request }) => withoutSignature(request.received.fields.get("referer") ?? "").slice(0, MAX) || undefined,
 };

@@ -88,8 +88,8 @@ export class PageReader {
       return chunk;
     };
     return {
-      read: (most) =>
-        source.read(most).then(take, (cause) => {
+      read: (max) =>
+        source.read(max).then(take, (cause) => {
           this.#open.delete(source);
           throw cause;
         }),

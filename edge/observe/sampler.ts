@@ -78,15 +78,15 @@ export class LineSample {
   #lines: TailLine[] = [];
   #requests = 0;
 
-  /** Adds a request to a sample of at most `most`. */
-  add(line: TailLine, most: number): void {
+  /** Adds a request to a sample of at most `max`. */
+  add(line: TailLine, max: number): void {
     this.#requests += 1;
-    if (this.#lines.length < most) {
+    if (this.#lines.length < max) {
       this.#lines.push(line);
       return;
     }
     const position = Math.floor(drawOf(line.requestId) * this.#requests);
-    if (position < most) this.#lines[position] = line;
+    if (position < max) this.#lines[position] = line;
   }
 
   /** Adds requests that cannot be shown any more. */

@@ -12,7 +12,7 @@ import { dropValidators, withMadeBody } from "./made-body.worker.ts";
 import { asWhole, CONDITIONS, keepOriginal, originalOf, RANGE, wholeFields } from "./whole.worker.ts";
 
 /** Calls of `next` in one run. They share one slot at the gate, so a loop by mistake must end. */
-const MOST_CALLS = 50;
+const MAX_CALLS = 50;
 
 /** The hook's result. Rejects with the origin's failure, or with `HookFailed`. */
 export async function throughHook(hook: Hook, attempt: HookedAttempt): Promise<Response> {
@@ -80,7 +80,7 @@ class HookRun {
     if (!(request instanceof Request)) throw new TypeError("next takes a Request, such as new Request(url, request)");
     if (request.bodyUsed || request.body?.locked) throw new TypeError("the request's body is used: read a clone");
     this.#calls += 1;
-    if (this.#calls > MOST_CALLS) throw new RangeError(`next may be called ${MOST_CALLS} times for one request`);
+    if (this.#calls > MAX_CALLS) throw new RangeError(`next may be called ${MAX_CALLS} times for one request`);
     const response = await this.#attempt.send(request).catch((failure: unknown) => {
       // A timeout that the hook has set is no evidence against the origin.
       if (!request.signal.aborted) this.#failures.set(failure, undefined);

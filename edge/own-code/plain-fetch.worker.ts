@@ -3,7 +3,7 @@
 // same handler without end. Calls for other hosts, and for Cloudflare's own features, stay as they are.
 
 /** The Fetch Standard's limit. */
-const MOST_REDIRECTS = 20;
+const MAX_REDIRECTS = 20;
 const REDIRECTS = [301, 302, 303, 307, 308];
 
 type Fetch = (input: RequestInfo | URL, init?: RequestInit) => Promise<Response>;
@@ -23,7 +23,7 @@ export function withOwnSite(native: Fetch, siteNow: () => Site | undefined): Fet
     const next = request.redirect === "follow" ? redirected(request, response, request.body && init?.body) : undefined;
     if (next === undefined) return response;
     await response.body?.cancel();
-    if (redirects === MOST_REDIRECTS) throw new TypeError(`Too many redirects: ${request.url}`);
+    if (redirects === MAX_REDIRECTS) throw new TypeError(`Too many redirects: ${request.url}`);
     return isFor(site, next) ? send(site, next, redirects + 1, init) : native(next);
   };
   return (input, init) => {

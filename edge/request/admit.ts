@@ -33,7 +33,7 @@ import { withoutWriterCookie } from "./writer-cookie.ts";
 /** A request's field lines: more than browsers and common origins accept, and less than our tiers can forward. */
 export const REQUEST_FIELD_BYTES = 64 * KiB;
 /** How often a request may have passed through CDNs, Meridian included; more is a loop (RFC 8586). */
-const MOST_CDN_LOOPS = 2;
+const MAX_CDN_LOOPS = 2;
 
 /**
  * Whether a cache takes part in a request, which admission decides. The words are Varnish's. `lookup`: the route's
@@ -172,7 +172,7 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
     // An origin that supports TRACE returns the request, including the secret by which the origin recognises Meridian.
     return refused(405, "method-not-here", `${arrival.method} is not passed on.`);
   }
-  if (loopOf(fields.get("cdn-loop")) >= MOST_CDN_LOOPS) {
+  if (loopOf(fields.get("cdn-loop")) >= MAX_CDN_LOOPS) {
     const detail =
       "This request has passed through Meridian before (CDN-Loop): an origin's url or host leads back to it.";
     return refused(508, "loop", detail, "proxy_loop_detected");

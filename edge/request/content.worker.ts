@@ -33,14 +33,14 @@ export type ReadContent =
   | { readonly kind: "content-too-large" | "content-too-slow" | "contents-full"; readonly body: ReadableStream };
 
 /**
- * Reads the request's content if it has at most `most` bytes and arrives within `patience`. It holds no more than that
+ * Reads the request's content if it has at most `max` bytes and arrives within `patience`. It holds no more than that
  * and one chunk.
  */
-export async function wholeContentOf({ body, headers }: Request, most: number, patience: Millis): Promise<ReadContent> {
+export async function wholeContentOf({ body, headers }: Request, max: number, patience: Millis): Promise<ReadContent> {
   const length = headers.get("content-length");
   if (body === null || length === "0") return { kind: "whole", bytes: new Uint8Array() };
-  if (Number(length) > most) return { kind: "content-too-large", body };
-  const ahead = await readUploadAhead(body.getReader(), Number(length ?? most), { waitFor: patience, after });
+  if (Number(length) > max) return { kind: "content-too-large", body };
+  const ahead = await readUploadAhead(body.getReader(), Number(length ?? max), { waitFor: patience, after });
   if (ahead.stoppedBy === "end") return { kind: "whole", bytes: ahead.bytes };
   return { kind: ahead.stoppedBy === "size" ? "content-too-large" : "content-too-slow", body: ahead.rejoined() };
 }

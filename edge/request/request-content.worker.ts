@@ -79,14 +79,14 @@ export class RequestContent {
   }
 
   async #begin(): Promise<ReadContent> {
-    const most = KEYED_CONTENT_BYTES;
+    const max = KEYED_CONTENT_BYTES;
     const { body, headers } = this.#request;
-    const size = Number(headers.get("content-length") ?? most);
-    if (body !== null && size <= most) {
+    const size = Number(headers.get("content-length") ?? max);
+    if (body !== null && size <= max) {
       this.#memory = memory.reserve(size, now());
       if (this.#memory === undefined) return { kind: "contents-full", body };
     }
-    const read = await wholeContentOf(this.#request, most, millis(KEYED_CONTENT_MILLIS));
+    const read = await wholeContentOf(this.#request, max, millis(KEYED_CONTENT_MILLIS));
     if (read.kind === "whole") this.#memory?.shrink(read.bytes.byteLength);
     return read;
   }

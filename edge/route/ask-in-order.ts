@@ -4,7 +4,7 @@
 //    (region-health.ts).
 // 2. A request that must not arrive twice goes only to a region that has just answered a probe, and is never sent
 //    again.
-// 3. **Decided**: if living regions abort a request `MOST_ABORTS` times, it is not sent again. The request
+// 3. **Decided**: if living regions abort a request `MAX_ABORTS` times, it is not sent again. The request
 //    itself may be the cause, and each region contacts the origin again.
 // 4. **Decided**: an overloaded region ends the request, and no other region is asked. The others have other keys
 //    stored, so they would pass the load on to the shield and to the origin, and one overloaded region could overload
@@ -22,7 +22,7 @@ import type { RegionHealth } from "./region-health.ts";
  * restarted. If it is aborted twice, the request or the origin's response is the likely cause, and each attempt
  * reaches the origin.
  */
-const MOST_ABORTS = 2;
+const MAX_ABORTS = 2;
 
 /** The answer of one of the regions, or why there is none. */
 export type InOrder<Answer> =
@@ -126,7 +126,7 @@ export class RegionOrder {
       case "refused":
         if (this.once) return { kind: "lost-on-the-way" };
         this.#brokenOff += reply.sent ?? 1;
-        return this.#brokenOff >= MOST_ABORTS ? { kind: "broke-off" } : undefined;
+        return this.#brokenOff >= MAX_ABORTS ? { kind: "broke-off" } : undefined;
     }
   }
 }

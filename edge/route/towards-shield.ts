@@ -23,8 +23,8 @@ export function towardsShield(
   const cost = (trip: Trip): number => 2 * trip.roundTrip + onward(trip.region);
   const ordered: Trip[] = [];
   for (let [nearest] = left; nearest !== undefined; [nearest] = left) {
-    const most = nearest.roundTrip + ALMOST_AS_NEAR_MILLIS;
-    const best = left.reduce((best, trip) => (trip.roundTrip <= most && cost(trip) < cost(best) ? trip : best));
+    const max = nearest.roundTrip + ALMOST_AS_NEAR_MILLIS;
+    const best = left.reduce((best, trip) => (trip.roundTrip <= max && cost(trip) < cost(best) ? trip : best));
     ordered.push(...left.splice(left.indexOf(best), 1));
   }
   return ordered;

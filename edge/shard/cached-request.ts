@@ -7,15 +7,15 @@
 //
 // A failure or a stale response goes from any phase to `done`. These arrows lead back:
 //
-//     wait ────> look    other visitors' comparisons have ended, or the first fill has         `MOST_WAITS` (decide.ts)
+//     wait ────> look    other visitors' comparisons have ended, or the first fill has         `MAX_WAITS` (decide.ts)
 //     lease ───> look    a stored response had to wait for a pending lease                     once
-//     header ──> look    the flight got no connection                                          `MOST.unsentFills`
+//     header ──> look    the flight got no connection                                          `MAX.unsentFills`
 //     header ──> look    another token's request is slow, so this one is sent too              once
-//     result ──> look    a scout or a fill has shown more about the URL                        `MOST_WAITS`
-//     result ──> look    a purge has overtaken the fetch, or it brought another variant        `MOST.attempts`
+//     result ──> look    a scout or a fill has shown more about the URL                        `MAX_WAITS`
+//     result ──> look    a purge has overtaken the fetch, or it brought another variant        `MAX.attempts`
 //     result ──> look    the request needs its own fetch, or a second fill after an error      the client's time
 //     result ──> look    the flight was held back for its leader (upstream/only-once.ts)       the client's time
-//     result ──> fetch   the response does not suit this visitor (or to `wait`)                `MOST_WAITS`
+//     result ──> fetch   the response does not suit this visitor (or to `wait`)                `MAX_WAITS`
 //
 // This file only carries out decisions. Who may share a response is decided in sharing/decide.ts at each lookup, and in
 // sharing/after-fetch.ts at `result`. request/miss-plan.ts chooses a miss's flight. judge.ts checks purges and leases, again after every wait.
@@ -86,7 +86,7 @@ export const STALE_AFTER_MILLIS = 10_000;
 /** How long a request with credentials waits for another client's own response, which is most likely private. */
 const OTHERS_AWAITED_MILLIS = 5_000;
 /** How often a request may take each way back. */
-const MOST = {
+const MAX = {
   /** Responses that could not be used. Then the request fails. */
   attempts: SHARD_LIMITS.fetchAttempts,
   /** Fills that got no connection. Then the visitor's own request is forwarded. */
@@ -167,7 +167,7 @@ export interface CacheParts {
   readonly releaser: Releaser;
 }
 
-const NO_ROUNDS: Rounds = { learned: [], attemptsLeft: MOST.attempts, unsentFills: 0, overtaken: 0 };
+const NO_ROUNDS: Rounds = { learned: [], attemptsLeft: MAX.attempts, unsentFills: 0, overtaken: 0 };
 const OTHER_VARIANT: Found = { kind: "miss", reason: "vary-miss" };
 const look = (rounds: Rounds, needs?: FlightKind): Phase => ({ at: "look", rounds, needs });
 const done = (answer: TierResponse): Done => ({ at: "done", answer });
@@ -452,7 +452,7 @@ export class CachedRequest {
     const isLentAbove = handover.slot !== undefined && lentHere === undefined;
     if (flight.isWhole) return isLentAbove ? look(round, "own-request") : this.#lookAfter("scout", round);
     const unsentFills = round.unsentFills + 1;
-    const goesAlone = unsentFills >= MOST.unsentFills && !this.#request.visitor.isFill;
+    const goesAlone = unsentFills >= MAX.unsentFills && !this.#request.visitor.isFill;
     return look({ ...round, unsentFills }, goesAlone ? "own-request" : needs);
   }
 

@@ -20,10 +20,10 @@ export const AGREEING_AFTER_DIFFERENCE = 10;
 /** How long a name or a value stays cleared, and a value stays known to differ. */
 export const CLEARED_MILLIS = 3_600_000;
 /** Suspect names per page, as many other names, and values per name. Browsers have up to 180 cookies, few unknown. */
-const MOST_NAMES = 48;
-const MOST_VALUES = 16;
+const MAX_NAMES = 48;
+const MAX_VALUES = 16;
 /** The most hashes in one clearance, which travels in a header. */
-const MOST_TOKENS = 80;
+const MAX_TOKENS = 80;
 
 /** A trait with a hash in place of its value, which may be a secret. */
 export interface HashedTrait {
@@ -84,7 +84,7 @@ export const agreed = (before: Comparisons, traits: readonly HashedTrait[], now:
   changed(before, traits, now, (known, { name, token, proof }) => {
     const value: Value = proof === "name" || name === CROSS_ORIGIN.name ? [token, now] : [token, now, true];
     const run = goesByName(proof) && !known.run.includes(token) ? [...known.run, token] : known.run;
-    const agreed = [value, ...without(known.agreed, token, now)].slice(0, MOST_VALUES);
+    const agreed = [value, ...without(known.agreed, token, now)].slice(0, MAX_VALUES);
     const differed = known.differed && without(known.differed, token, now);
     if (run.length < neededFor(known)) return { ...known, run, agreed, differed, differences: known.differences && 0 };
     // The cleared name covers all other values.
@@ -111,7 +111,7 @@ export function differed(
     const { name, token } = trait;
     const differences = (known.differences ?? 0) + 1;
     if (isExplained && byValue(trait)) return { ...known, run: [], differences, clearedAt: undefined };
-    const differed = [[token, now] as const, ...without(known.differed ?? [], token, now)].slice(0, MOST_VALUES);
+    const differed = [[token, now] as const, ...without(known.differed ?? [], token, now)].slice(0, MAX_VALUES);
     return { name, run: [], agreed: without(known.agreed, token, now), differed, differences };
   });
 }
@@ -138,7 +138,7 @@ export function clearanceOf(comparisons: Comparisons, now: EpochMillis, traits?:
     const isCleared = isRecent(clearedAt, now) && own?.length !== 0 && !differed.some(concerns);
     return [...(isCleared ? [nameToken(name)] : []), ...agreed.filter(concerns).map(([token]) => token)];
   });
-  return { at: now, sampledAt, tokens: tokens.slice(0, MOST_TOKENS).sort().join(" ") };
+  return { at: now, sampledAt, tokens: tokens.slice(0, MAX_TOKENS).sort().join(" ") };
 }
 
 export function unclearedTrait(comparisons: Comparisons, trait: Trait, now: EpochMillis): UnclearedTrait {
@@ -190,7 +190,7 @@ function changed(
   change: (known: Name, trait: HashedTrait) => Name,
 ): Comparisons {
   const news = new Map<string, Name>();
-  for (const trait of traits.slice(0, MOST_NAMES)) {
+  for (const trait of traits.slice(0, MAX_NAMES)) {
     const first = news.get(trait.name);
     news.set(trait.name, change(first ?? nameIn(before, trait.name), first ? { ...trait, proof: "value" } : trait));
   }
@@ -199,5 +199,5 @@ function changed(
   // on evict no harmless name. Among the others, names that several visitors have cleared stay longest.
   const rank = (known: Name): number => (isRecent(known.clearedAt, now) ? 0 : 1);
   const others = names.filter((known) => !isSuspect(known)).sort((one, other) => rank(one) - rank(other));
-  return { ...before, names: [...others.slice(0, MOST_NAMES), ...names.filter(isSuspect).slice(0, MOST_NAMES)] };
+  return { ...before, names: [...others.slice(0, MAX_NAMES), ...names.filter(isSuspect).slice(0, MAX_NAMES)] };
 }

@@ -26,8 +26,8 @@ export function digestOf(begin: BeginDigest, fields: Fields, bytes: Uint8Array):
 
 /** The same source, which also writes its chunks to a digester. */
 export const digesting = (source: ByteSource, digester: Digester): ByteSource => ({
-  async read(most) {
-    const chunk = await source.read(most);
+  async read(max) {
+    const chunk = await source.read(max);
     if (chunk !== undefined) digester.write(chunk);
     return chunk;
   },

@@ -37,7 +37,7 @@ export type Wait = "scout" | "fill" | "comparison";
  * How often a request waits for each before it is forwarded by itself. Three scouts: a robot that the origin refuses, a
  * visitor, and another visitor if the fill differed. A fill or a round of comparisons may be repeated once.
  */
-const MOST_WAITS: Readonly<Record<Wait, number>> = { scout: 3, fill: 2, comparison: 2 };
+const MAX_WAITS: Readonly<Record<Wait, number>> = { scout: 3, fill: 2, comparison: 2 };
 
 export interface Visit {
   readonly visitor: VisitorFacts;
@@ -122,7 +122,7 @@ export function uncleared(known: Known, visitor: VisitorFacts, response: Head, n
 }
 
 export const mayWaitFor = (waits: readonly Wait[], wait: Wait): boolean =>
-  waits.filter((earlier) => earlier === wait).length < MOST_WAITS[wait];
+  waits.filter((earlier) => earlier === wait).length < MAX_WAITS[wait];
 
 /** Whether a fill is likely to be shareable. After a private response, a scout has to show that first. */
 function isFillExpected({ fills, markers }: Known, { visitor, waits }: Visit): boolean {
@@ -163,7 +163,7 @@ function comparisonFor(known: Known, visit: Visit, shared: Head, now: EpochMilli
   // A cookie that keeps changing the page is unlikely to be cleared, so each difference removes one allowed wait.
   const waited = waits.filter((wait) => wait === "comparison").length;
   const cause = traits.some(({ hasDiffered }) => hasDiffered) ? differsBy(visitor) : "compared";
-  return { kind: "compare", traits, mayWait: waited + differences < MOST_WAITS.comparison, cause };
+  return { kind: "compare", traits, mayWait: waited + differences < MAX_WAITS.comparison, cause };
 }
 
 /** Why a visitor's own cacheable response is not the shared one. */

@@ -22,7 +22,7 @@ import type { RequestContext } from "../tier/wire.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
 /** Limits of the cookie names that travel with a shared fill. A name beyond them cannot be a guest cookie. */
-const MOST_COOKIE_NAMES = 96;
+const MAX_COOKIE_NAMES = 96;
 const COOKIE_NAME_CHARACTERS = 96;
 
 /** Lists the cookies that were removed from a response. As a header, the list reaches every tier and the disk. */
@@ -46,7 +46,7 @@ export const missesCookies = ({ cookies }: Pick<VisitorFacts, "cookies">, names:
 /** What a shared fill tells the next tier about its visitor: the names of its cookies, without their values. */
 export function fillFor({ cookies }: VisitorFacts): RequestContext["fill"] {
   const names = cookies.filter((name) => name.length <= COOKIE_NAME_CHARACTERS && isToken(name));
-  return { cookies: names.slice(0, MOST_COOKIE_NAMES) };
+  return { cookies: names.slice(0, MAX_COOKIE_NAMES) };
 }
 
 /** Removes Set-Cookie from a fill's response, if the fill's visitor already has every cookie that it sets. */

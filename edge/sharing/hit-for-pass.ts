@@ -25,7 +25,7 @@ export const PRIVATE_IDLE_MILLIS = 120_000;
 /** The longest pause between the requests of a popular URL. A crawler takes longer to come back to one. */
 export const POPULAR_MILLIS = 5_000;
 /** Visitor groups per URL. A forgotten group costs one more scout. */
-const MOST_MARKERS = 16;
+const MAX_MARKERS = 16;
 
 export const GUESTS = "guests";
 
@@ -98,7 +98,7 @@ export function marked(markers: Markers, visitor: VisitorFacts, response: Privat
   const others = markers.filter((marker) => marker.group !== group);
   const isConfirmed = earlier !== undefined;
   const dueAt = epochMillis(now + Math.min(2 * (now - response.askedAt), POPULAR_MILLIS));
-  return [{ ...response, group, isConfirmed, at: now, dueAt, askedAt }, ...others].slice(0, MOST_MARKERS);
+  return [{ ...response, group, isConfirmed, at: now, dueAt, askedAt }, ...others].slice(0, MAX_MARKERS);
 }
 
 /** Renews the markers that have sent a visitor to the origin. The edge reports if the response was cacheable. */

@@ -41,7 +41,7 @@ import { isCookie } from "./traits.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
 /** The most visitors' responses that wait to be compared with a fill. So many clear a trait after a difference. */
-const MOST_SAMPLES = 10;
+const MAX_SAMPLES = 10;
 /** How long fills pause after a second 429 without `Retry-After`. Most rate limits count by the minute. */
 const LIMITED_MILLIS = 60_000;
 
@@ -258,7 +258,7 @@ function afterContent(before: Known, sample: Sample, now: EpochMillis): Known {
 function withSample(known: Known, sample: Sample, now: EpochMillis): Known {
   const all = [...known.samples, sample];
   const [oldest = sample, ...samples] = all;
-  if (all.length <= MOST_SAMPLES) return { ...known, samples: all };
+  if (all.length <= MAX_SAMPLES) return { ...known, samples: all };
   if (compareContent(oldest.outline, sample.outline) === "same") return { ...known, samples };
   return { ...known, samples, comparisons: differed(known.comparisons, oldest.traits, oldest.sentAt, now) };
 }

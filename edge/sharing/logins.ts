@@ -21,11 +21,11 @@ import { type Cookie, cookieSetBy, cookiesOf, isNoLogin, roleOf } from "../reque
 import type { RequestContext } from "../tier/wire.ts";
 
 /** Names and values that an isolate remembers, as hashes, and for how long after it last saw the evidence. */
-const MOST_NAMES = 256;
-const MOST_VALUES = 4_096;
+const MAX_NAMES = 256;
+const MAX_VALUES = 4_096;
 const LOGIN_KNOWN_MILLIS = 86_400_000;
 /** The cookies that are read of one request or response. */
-const MOST_COOKIES = 32;
+const MAX_COOKIES = 32;
 /** A value is common once so many addresses have sent it, or were given it. One phone may have a few in a day. */
 export const COMMON_VALUE_CLIENTS = 8;
 
@@ -60,9 +60,9 @@ export class KnownLogins {
     now: EpochMillis,
   ): void {
     const isForm = !isSafe(request.method);
-    const lines = response?.fields.all("set-cookie").slice(0, MOST_COOKIES) ?? [];
+    const lines = response?.fields.all("set-cookie").slice(0, MAX_COOKIES) ?? [];
     if (!isForm && lines.length === 0) return;
-    const sent = unknownIn(site, request.fields).slice(0, MOST_COOKIES);
+    const sent = unknownIn(site, request.fields).slice(0, MAX_COOKIES);
     for (const cookie of isForm ? sent : []) {
       // With "ignore", the owner has decided about all cookies but logins.
       if (site.route.unknownCookies !== "ignore" || this.#isLogin(site, cookie, now)) this.#void(site, cookie, now);
@@ -103,14 +103,14 @@ export class KnownLogins {
   #raise(site: Site, cookie: Cookie, standing: Standing, now: EpochMillis): void {
     const earlier = this.#standingOf(site, cookie, now);
     if (earlier !== undefined && STANDINGS.indexOf(earlier) > STANDINGS.indexOf(standing)) return;
-    setLatest(this.#names, nameId(site, cookie), { standing, at: now }, MOST_NAMES);
+    setLatest(this.#names, nameId(site, cookie), { standing, at: now }, MAX_NAMES);
   }
 
   #void(site: Site, cookie: Cookie, now: EpochMillis): void {
     const id = valueId(site, cookie);
     const earlier = recent(this.#values.get(id), now)?.clients ?? [];
     const clients = [...new Set([...earlier, hash32(site.client.address ?? "")])].slice(0, COMMON_VALUE_CLIENTS);
-    setLatest(this.#values, id, { clients, at: now }, MOST_VALUES);
+    setLatest(this.#values, id, { clients, at: now }, MAX_VALUES);
   }
 }
 

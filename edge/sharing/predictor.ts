@@ -29,7 +29,7 @@ export const PREDICTOR_BYTES = 4 * MiB;
 /** A URL of which nothing was observed for this long is new again. */
 const KNOWN_MILLIS = 86_400_000;
 /** Variants of one key, as many as the store keeps. */
-const MOST_VARIANTS = 32;
+const MAX_VARIANTS = 32;
 /** The overhead of one item, including its place in the LRU. */
 const ITEM_BYTES = 400;
 
@@ -196,7 +196,7 @@ export class Predictor {
   }
 
   #write(id: string, { vary, selecting, records }: Item, variant: number, kept: Kept<unknown>): void {
-    setLatest(records, variant, JSON.stringify(kept), MOST_VARIANTS);
+    setLatest(records, variant, JSON.stringify(kept), MAX_VARIANTS);
     const texts = [...records.values(), ...vary, ...selecting];
     const size = texts.reduce((sum, text) => sum + sizeOf(text), ITEM_BYTES + sizeOf(id));
     this.#items.set(ownCopy(id), { vary, selecting, records }, { size });

@@ -9,7 +9,7 @@ import { visitorGroupOf } from "./hit-for-pass.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
 /** The exceptions that an isolate remembers, as hashes. */
-const MOST_EXCEPTIONS = 4_096;
+const MAX_EXCEPTIONS = 4_096;
 
 type Sharing = "private" | "shared";
 
@@ -25,7 +25,7 @@ export class PrivateRequests {
 
   /** Notes what a shard's reply for a cache key was. */
   learn(key: string, visitor: VisitorFacts, sharing: Sharing): void {
-    if (sharing !== usualFor(visitor)) setLatest(this.#exceptions, nameOf(key, visitor), sharing, MOST_EXCEPTIONS);
+    if (sharing !== usualFor(visitor)) setLatest(this.#exceptions, nameOf(key, visitor), sharing, MAX_EXCEPTIONS);
     else if (this.#exceptions.size > 0) this.#exceptions.delete(nameOf(key, visitor));
   }
 

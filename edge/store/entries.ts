@@ -19,7 +19,7 @@ import { type Valued, Worth } from "./worth.ts";
  */
 export const ENTRY_HEAD_BYTES = 256 * KiB;
 /** Variants of one key; the oldest goes first. */
-export const MOST_VARIANTS = 32;
+export const MAX_VARIANTS = 32;
 
 /** What one shard has stored. */
 interface ShardEntries {
@@ -128,7 +128,7 @@ export class EntryStore<Of extends Entry = Entry> {
     }
     this.#worth.add(held);
     this.#items.set(held, held, { size });
-    if (bucket.variants.size <= MOST_VARIANTS) return;
+    if (bucket.variants.size <= MAX_VARIANTS) return;
     for (const oldest of bucket.variants.values()) {
       this.#items.delete(oldest);
       return;

@@ -195,7 +195,7 @@ function sourceOf(stream: ReadableStream<Uint8Array>, length: number | undefined
 function sourceFrom(reader: BytesReader, length: number | undefined): ByteSource {
   const readChunk = chunksOf(reader, length ?? Number.POSITIVE_INFINITY);
   return {
-    read: (most = flightMemory.readBytes) => readChunk(most),
+    read: (max = flightMemory.readBytes) => readChunk(max),
     // See above.
     cancel: () => void reader.cancel().catch(() => undefined),
   };

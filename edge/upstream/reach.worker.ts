@@ -94,8 +94,8 @@ function watch(
 ): () => void {
   let left = budgetMillis;
   let isStopped = false;
-  const wait = (most: number, then: () => void): (() => void) => {
-    const delay = millis(Math.min(most, left));
+  const wait = (max: number, then: () => void): (() => void) => {
+    const delay = millis(Math.min(max, left));
     left -= delay;
     return after(delay, then);
   };

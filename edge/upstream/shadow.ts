@@ -12,7 +12,7 @@ import type { Tier } from "../tier/wire.ts";
  * Shadow requests under way in one shard. The platform lets an object wait for six answers at once, so more of them to
  * a slow origin would take the slots of clients' requests.
  */
-const MOST_SHADOWS = 1;
+const MAX_SHADOWS = 1;
 
 /** Whether a request is among the percentage that is copied. Equal ids have equal results. */
 export const isShadowed = ({ percent }: NonNullable<Origin["shadow"]>, requestId: string): boolean =>
@@ -20,7 +20,7 @@ export const isShadowed = ({ percent }: NonNullable<Origin["shadow"]>, requestId
 
 /** Whether the shadow's origin takes another request at once. What would have to wait is dropped. */
 export const hasRoomFor = ({ running, limit }: Pick<OriginState, "running" | "limit">, tier: Tier): boolean =>
-  running < (tier === "edge" ? limit : Math.min(limit, MOST_SHADOWS));
+  running < (tier === "edge" ? limit : Math.min(limit, MAX_SHADOWS));
 
 /** Makes the choice independent of other uses of the id. */
 const SEED = 0x73686477;

@@ -14,7 +14,7 @@ const KEPT_MILLIS = millis(365 * 86_400_000);
 const FIRST_PAUSE_MILLIS = 10_000;
 const PAUSE_MILLIS = 60_000;
 /** The hosts whose last write an isolate remembers. One that is forgotten costs a write. */
-const MOST_HOSTS = 1_024;
+const MAX_HOSTS = 1_024;
 /** Leaves room for the head. */
 const CONTENT_BYTES = STORE_RECORD_BYTES - 4 * KiB;
 
@@ -52,7 +52,7 @@ export class RecordWriter {
     const last = this.#written.get(host);
     if (last?.version === version && confirmedAt < last.dueAt) return undefined;
     const pause = last?.version === version ? PAUSE_MILLIS : FIRST_PAUSE_MILLIS;
-    setLatest(this.#written, host, { version, dueAt: confirmedAt + pause }, MOST_HOSTS);
+    setLatest(this.#written, host, { version, dueAt: confirmedAt + pause }, MAX_HOSTS);
     return put(store, record);
   }
 }

@@ -5,7 +5,7 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 
 /** The fewest and the most answers that are kept. */
-const KEPT_ANSWERS = { least: 12, most: 512 } as const;
+const KEPT_ANSWERS = { least: 12, max: 512 } as const;
 /** The shortest time that they cover: one pause must not look like a slow origin. */
 const LEAST_SPAN_MILLIS = 1_000;
 
@@ -24,8 +24,8 @@ export class Answers {
     const kept = this.#kept;
     kept.push(answer);
     const old = kept.findIndex(({ at }) => answer.at - at <= this.#span);
-    kept.splice(0, Math.max(kept.length - KEPT_ANSWERS.most, Math.min(old, kept.length - KEPT_ANSWERS.least)));
-    this.slowest = kept.reduce((most, { took }) => Math.max(most, took), 0);
+    kept.splice(0, Math.max(kept.length - KEPT_ANSWERS.max, Math.min(old, kept.length - KEPT_ANSWERS.least)));
+    this.slowest = kept.reduce((max, { took }) => Math.max(max, took), 0);
   }
 
   /** When the latest one came; 0 without any. */
@@ -46,7 +46,7 @@ export class Answers {
   /** The mean number of requests at the origin, by Little's law, if each stays there for the time that `stayOf` gives. */
   loadAt(now: EpochMillis, stayOf: (took: number) => number): number {
     const [oldest] = this.#kept;
-    const isFull = oldest !== undefined && this.#kept.length === KEPT_ANSWERS.most;
+    const isFull = oldest !== undefined && this.#kept.length === KEPT_ANSWERS.max;
     const span = isFull ? Math.max(1, Math.min(this.#span, now - oldest.at)) : this.#span;
     return this.#kept.reduce((sum, { at, took }) => sum + (now - at <= span ? stayOf(took) : 0), 0) / span;
   }

@@ -29,7 +29,7 @@ export class Beginnings<Body> {
   async begin(request: OriginRequest<Body>): Promise<Begun<Body>> {
     const { body, signal, client } = request;
     if (body === undefined || body === null) return { kind: "begun", request };
-    const shares = client === undefined ? [] : [{ name: client, most: UPLOAD_HEADS_OF_CLIENT, mostWaiting: 0 }];
+    const shares = client === undefined ? [] : [{ name: client, max: UPLOAD_HEADS_OF_CLIENT, maxWaiting: 0 }];
     const slot = await this.#slots.take(signal, 0, shares);
     if (slot.kind === "cancelled") return { kind: "failed", error: "cancelled" };
     if (slot.kind !== "admitted") return { kind: "failed", error: "uploads-full" };

@@ -29,7 +29,7 @@ const TRIAL_EVERY_MILLIS = { open: 10_000, helps: 30_000, useless: 300_000 } as 
 /** How long the gate's queue must have lasted for a trial, and for all other shards to be taking part. */
 const QUEUED_MILLIS = { forTrial: 3_000, forAll: 10_000 } as const;
 /** A trial sends a quarter of the earlier requests, and at most so many. */
-const TRIAL_MOST = 4;
+const TRIAL_MAX = 4;
 
 /** A request whose header is awaited. `release` frees its place, if it turns out not to wait for a worker. */
 interface Sent {
@@ -82,7 +82,7 @@ export class Ceiling {
     this.#advanceTrial(now, running);
     // mutant: hanging-pages-count, with 0
     const probe = now - this.#sentAt >= SILENCE_MILLIS ? this.#pending.size + this.#probes(now) : 0;
-    return Math.max(probe, this.#trial?.run.most ?? this.#byAnswers(now));
+    return Math.max(probe, this.#trial?.run.max ?? this.#byAnswers(now));
   }
 
   /** Records that a request is sent. */
@@ -181,12 +181,12 @@ export class Ceiling {
     const isJoint = queuedFor >= QUEUED_MILLIS.forAll;
     // Slots that downloads hold, and a ceiling that is still growing, explain a queue without an overload.
     const { size } = this.#pending;
-    const isBusy = size > Math.max(TRIAL_MOST, running / 2) && this.#byAnswers(now) > size + FEW;
+    const isBusy = size > Math.max(TRIAL_MAX, running / 2) && this.#byAnswers(now) > size + FEW;
     const isLate = this.isBehind(now) && (this.#verdict === "helps" || this.#answers.slowest > this.#lateAbove);
     const isDue = isLate ? queuedFor >= QUEUED_MILLIS.forTrial : isJoint && isBusy;
     if (!isDue) return undefined;
-    const most = Math.max(FEW, Math.min(TRIAL_MOST, size >> 2));
-    return { run: new Trial(this.#pending, { most, before: this.#answers.slowest }), isJoint };
+    const max = Math.max(FEW, Math.min(TRIAL_MAX, size >> 2));
+    return { run: new Trial(this.#pending, { max, before: this.#answers.slowest }), isJoint };
   }
 
   #endTrial({ run: { slowest, before }, isJoint }: Running, now: EpochMillis): void {

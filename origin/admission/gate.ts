@@ -25,9 +25,9 @@ export interface Share {
   readonly name: string;
   readonly owner?: string | undefined;
   /** Slots at once, of `maxConcurrent`. */
-  readonly most?: number;
+  readonly max?: number;
   /** The length of the queue. */
-  readonly mostWaiting?: number;
+  readonly maxWaiting?: number;
   /** A further condition for a slot. A `recheck` event admits waiters after it has changed. */
   readonly hasRoom?: () => boolean;
 }
@@ -163,7 +163,7 @@ export class Gate {
     const hasSlot = this.#running.size < this.#limits.maxConcurrent;
     if (hasSlot && shares.every((share) => this.#hasRoom(share))) return [this.#admit(id, shares)];
     const refused: GateEffect = { kind: "refuse", id, reason: "queue-full" };
-    if (shares.some((share) => this.#waitingByShare.of(share) >= (share.mostWaiting ?? Number.POSITIVE_INFINITY)))
+    if (shares.some((share) => this.#waitingByShare.of(share) >= (share.maxWaiting ?? Number.POSITIVE_INFINITY)))
       return [refused];
     const effects: GateEffect[] = [];
     if (this.#waiting.size >= this.#limits.maxQueued) {
@@ -193,7 +193,7 @@ export class Gate {
   }
 
   #hasRoom(share: Share): boolean {
-    return this.#turnsHeld.of(share) < (share.most ?? Number.POSITIVE_INFINITY) && (share.hasRoom?.() ?? true);
+    return this.#turnsHeld.of(share) < (share.max ?? Number.POSITIVE_INFINITY) && (share.hasRoom?.() ?? true);
   }
 
   /** The waiter that gets the slot that has become free, if one may have it. */

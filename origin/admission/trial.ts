@@ -13,7 +13,7 @@ const LINGER_MILLIS = 500;
 /** One trial. `Sent` identifies a request at the origin. */
 export class Trial<Sent> {
   /** The most requests at a time. */
-  readonly most: number;
+  readonly max: number;
   /** The slowest answer before the trial, and the slowest that it has timed, in milliseconds. */
   readonly before: number;
   slowest = 0;
@@ -21,14 +21,14 @@ export class Trial<Sent> {
   readonly #timed = new Set<Sent>();
   #timesUntil = Number.POSITIVE_INFINITY;
 
-  constructor(earlier: Iterable<Sent>, { most, before }: { readonly most: number; readonly before: number }) {
+  constructor(earlier: Iterable<Sent>, { max, before }: { readonly max: number; readonly before: number }) {
     this.#earlier = new Set(earlier);
-    this.most = most;
+    this.max = max;
     this.before = before;
   }
 
   sent(request: Sent, now: EpochMillis): void {
-    if (this.#earlier.size >= this.most || now >= this.#timesUntil) return;
+    if (this.#earlier.size >= this.max || now >= this.#timesUntil) return;
     this.#timesUntil = Math.min(this.#timesUntil, now + Math.min(TIMED_MILLIS, this.before));
     this.#timed.add(request);
   }

@@ -2,7 +2,7 @@
 // paths; beyond it new paths are counted together, and the log says so.
 
 /** Request targets that are counted separately. */
-const MOST_TARGETS = 10_000;
+const MAX_TARGETS = 10_000;
 
 export interface Counted {
   readonly path: string;
@@ -15,7 +15,7 @@ export class RequestLog {
   readonly #counts = new Map<string, Map<string, number>>();
 
   count(target: string, method: string): void {
-    const key = this.#counts.has(target) || this.#counts.size < MOST_TARGETS ? target : "(other paths)";
+    const key = this.#counts.has(target) || this.#counts.size < MAX_TARGETS ? target : "(other paths)";
     const methods = this.#counts.get(key) ?? new Map<string, number>();
     methods.set(method, (methods.get(method) ?? 0) + 1);
     this.#counts.set(key, methods);

@@ -9,9 +9,9 @@ import { breakOff, mirror, sendEvents, sendLargeFile, sendSlowly } from "./strea
 import { echoWebSocket } from "./websocket.node.ts";
 
 /** The largest form that is read. */
-const MOST_FORM_BYTES = 64 * 1024;
+const MAX_FORM_BYTES = 64 * 1024;
 /** How much of a longer one is read before the connection is closed. */
-const MOST_DROPPED_BYTES = 64 << 20;
+const MAX_DROPPED_BYTES = 64 << 20;
 const NOT_FOUND: Reply = {
   status: 404,
   fields: [
@@ -87,10 +87,10 @@ async function readForm(request: IncomingMessage): Promise<string | undefined> {
   let size = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     size += chunk.byteLength;
-    if (size > MOST_DROPPED_BYTES) return undefined;
-    if (size <= MOST_FORM_BYTES) chunks.push(chunk);
+    if (size > MAX_DROPPED_BYTES) return undefined;
+    if (size <= MAX_FORM_BYTES) chunks.push(chunk);
   }
-  if (size > MOST_FORM_BYTES) return undefined;
+  if (size > MAX_FORM_BYTES) return undefined;
   return Buffer.concat(chunks).toString("utf8");
 }
 

@@ -11,20 +11,20 @@ import { plainPage } from "./pages.ts";
 import { readRange } from "./reply.ts";
 
 /** The maximum size of the large file; larger requests get this one. */
-const MOST_MIB = 1024;
-const MOST_SLOW_MILLIS = 60_000;
-const MOST_EVENTS = 3600;
+const MAX_MIB = 1024;
+const MAX_SLOW_MILLIS = 60_000;
+const MAX_EVENTS = 3600;
 const PIECE = 64 * 1024;
 
-/** A number from the query, limited to `most`; `otherwise` if it is absent or invalid. */
-function numberOf(url: URL, name: string, otherwise: number, most: number): number {
+/** A number from the query, limited to `max`; `otherwise` if it is absent or invalid. */
+function numberOf(url: URL, name: string, otherwise: number, max: number): number {
   const value = Number(url.searchParams.get(name) ?? otherwise);
-  return Number.isFinite(value) ? Math.min(most, Math.max(0, value)) : otherwise;
+  return Number.isFinite(value) ? Math.min(max, Math.max(0, value)) : otherwise;
 }
 
 /** `/files/large.bin?mib=`: deterministic bytes, whole or one part (RFC 9110 section 14). */
 export async function sendLargeFile(url: URL, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const mib = Math.max(1, Math.floor(numberOf(url, "mib", 50, MOST_MIB)));
+  const mib = Math.max(1, Math.floor(numberOf(url, "mib", 50, MAX_MIB)));
   const length = mib * MiB;
   const etag = `"large-${mib}"`;
   const fields = {
@@ -65,7 +65,7 @@ async function sendBytes(response: ServerResponse, first: number, last: number):
 
 /** `/slow?ms=`: an ordinary page, late. */
 export async function sendSlowly(url: URL, response: ServerResponse): Promise<void> {
-  const delay = numberOf(url, "ms", 2000, MOST_SLOW_MILLIS);
+  const delay = numberOf(url, "ms", 2000, MAX_SLOW_MILLIS);
   await sleep(delay);
   response.writeHead(200, { "Content-Type": "text/html; charset=utf-8", "Cache-Control": "public, max-age=60" });
   response.end(plainPage("Good things take time", `This answer took ${delay} ms, as asked.`));
@@ -73,7 +73,7 @@ export async function sendSlowly(url: URL, response: ServerResponse): Promise<vo
 
 /** `/stream?events=&ms=`: server-sent events, numbered. */
 export async function sendEvents(url: URL, response: ServerResponse): Promise<void> {
-  const [count, pause] = [numberOf(url, "events", 10, MOST_EVENTS), numberOf(url, "ms", 1000, MOST_SLOW_MILLIS)];
+  const [count, pause] = [numberOf(url, "events", 10, MAX_EVENTS), numberOf(url, "ms", 1000, MAX_SLOW_MILLIS)];
   response.writeHead(200, { "Content-Type": "text/event-stream", "Cache-Control": "no-store" });
   response.flushHeaders();
   for (let number = 1; number <= count && !response.destroyed; number++) {

@@ -7,9 +7,9 @@ import type { Duplex } from "node:stream";
 import { WebSocketServer } from "ws";
 
 /** A longer message closes the connection. */
-const MOST_BYTES = 1 << 20;
+const MAX_BYTES = 1 << 20;
 
-const server = new WebSocketServer({ noServer: true, maxPayload: MOST_BYTES, handleProtocols: () => false });
+const server = new WebSocketServer({ noServer: true, maxPayload: MAX_BYTES, handleProtocols: () => false });
 
 /** Answers the handshake and echoes until either side closes. */
 export function echoWebSocket(request: IncomingMessage, socket: Duplex, head: Buffer): void {

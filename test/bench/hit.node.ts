@@ -156,7 +156,7 @@ const wanted = ALL_KINDS.filter(
   ({ name, by }) => new RegExp(values.only).test(name) && (by === undefined || NGINX !== undefined),
 );
 const KINDS = ALL_KINDS.filter((kind) => kind === WORKER || wanted.some((one) => one === kind || one.floor === kind));
-const bounded = (text: string, most: number): number => Math.min(most, Math.max(1, Math.trunc(Number(text)) || 1));
+const bounded = (text: string, max: number): number => Math.min(max, Math.max(1, Math.trunc(Number(text)) || 1));
 const settings = {
   rounds: bounded(values.rounds, 100),
   millis: bounded(values.millis, 10_000),

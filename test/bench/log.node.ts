@@ -7,7 +7,7 @@ import { KiB } from "../../config/runtime/units.ts";
 import { type AccessLog, readAccessLog } from "./log/access-log.node.ts";
 import type { Verdict } from "./log/deployment.node.ts";
 import { per100, reportLoad } from "./log/load-report.node.ts";
-import { MOST_BODY_BYTES } from "./log/logged-site.ts";
+import { MAX_BODY_BYTES } from "./log/logged-site.ts";
 import { HELP, type Options, optionsOf } from "./log/options.node.ts";
 import { reportWaits } from "./log/wait-report.node.ts";
 
@@ -24,8 +24,8 @@ function describe({ requests, skipped, unordered, isCut }: AccessLog): void {
     console.log(`Skipped lines, ${reason}: ${lines} (the first is line ${firstLine})`);
   }
   if (unordered > 0) console.log(`Lines out of order, sorted by time: ${unordered}`);
-  const large = requests.filter(({ bytes }) => bytes > MOST_BODY_BYTES).length;
-  if (large > 0) console.log(`Bodies cut at ${MOST_BODY_BYTES / KiB} KiB: ${large}`);
+  const large = requests.filter(({ bytes }) => bytes > MAX_BODY_BYTES).length;
+  if (large > 0) console.log(`Bodies cut at ${MAX_BODY_BYTES / KiB} KiB: ${large}`);
   const last = requests.at(-1) ?? refuse("The file has no request to replay.");
   const urls = [...Map.groupBy(requests, ({ target }) => target).values()];
   const once = per100(urls.filter(({ length }) => length === 1).length, urls.length);

@@ -9,8 +9,8 @@ export const READ_MILLIS = 5;
 /** Until a record that was put can be read. */
 const WRITE_MILLIS = 20;
 
-/** A store that keeps each record for `mostKeptFor` milliseconds at most, by default for an hour. */
-export function emulatedStore(time: Scheduler, mostKeptFor: number = SITE.keptMillis): DataCentreStore {
+/** A store that keeps each record for `maxKeptFor` milliseconds at most, by default for an hour. */
+export function emulatedStore(time: Scheduler, maxKeptFor: number = SITE.keptMillis): DataCentreStore {
   const records = new Map<string, { readonly record: StoreRecord; readonly from: number; readonly until: number }>();
   return {
     async get(name) {
@@ -23,7 +23,7 @@ export function emulatedStore(time: Scheduler, mostKeptFor: number = SITE.keptMi
       records.set(name, {
         record,
         from: time.now + WRITE_MILLIS,
-        until: time.now + Math.min(keptFor, mostKeptFor),
+        until: time.now + Math.min(keptFor, maxKeptFor),
       });
       return true;
     },

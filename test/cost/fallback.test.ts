@@ -120,10 +120,10 @@ test.each([
   [2, "slow"],
   [12, "slow"],
   [12, "slower"],
-])("an origin with a maxConcurrent of %i gets that many %s requests at once, and no more", async (most, section) => {
-  const site = await siteWith({ origin: { maxConcurrent: most } });
+])("an origin with a maxConcurrent of %i gets that many %s requests at once, and no more", async (max, section) => {
+  const site = await siteWith({ origin: { maxConcurrent: max } });
   const visits = await site.until(many(45, (index) => site.visit(`/${section}/${index}`, anywhere(index))));
-  expect([statuses(visits), site.mostAtOnce]).toEqual([[200], most]);
+  expect([statuses(visits), site.mostAtOnce]).toEqual([[200], max]);
 });
 
 test("an origin whose breaker is open gets nothing from edges either", async () => {

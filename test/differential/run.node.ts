@@ -23,7 +23,7 @@ import { siteOf, vouchedSiteOf } from "./sites/site.ts";
 
 const CACHES = { nginx: startNginx, Varnish: startVarnish, Meridian: startMeridian };
 /** A run keeps all its answers in memory. */
-const MOST_SITES = 5000;
+const MAX_SITES = 5000;
 /** Each app adds an origin and routes to the configuration, whose size is limited. */
 const APPS_AT_ONCE = 2 * APP_CYCLE;
 
@@ -56,18 +56,18 @@ function optionsOf(): Partial<
   }
 }
 
-function integerOf(option: string, text: string, least: number, most: number): number {
-  const isValid = /^\d+$/.test(text) && Number(text) >= least && Number(text) <= most;
-  return isValid ? Number(text) : refuse(`--${option} takes an integer from ${least} to ${most}`);
+function integerOf(option: string, text: string, least: number, max: number): number {
+  const isValid = /^\d+$/.test(text) && Number(text) >= least && Number(text) <= max;
+  return isValid ? Number(text) : refuse(`--${option} takes an integer from ${least} to ${max}`);
 }
 
 const options = optionsOf();
-const sites = integerOf("sites", options.sites ?? "400", 0, MOST_SITES);
-const robots = integerOf("robots", options.robots ?? `${Math.floor(sites / 10)}`, 0, MOST_SITES);
-const apps = integerOf("apps", options.apps ?? `${Math.floor(sites / 20)}`, 0, MOST_SITES);
-const apis = integerOf("apis", options.apis ?? `${Math.floor(sites / 10)}`, 0, MOST_SITES);
-const same = integerOf("same", options.same ?? `${Math.floor(sites / 10)}`, 0, MOST_SITES);
-const downloads = integerOf("downloads", options.downloads ?? `${Math.floor(sites / 10)}`, 0, MOST_SITES);
+const sites = integerOf("sites", options.sites ?? "400", 0, MAX_SITES);
+const robots = integerOf("robots", options.robots ?? `${Math.floor(sites / 10)}`, 0, MAX_SITES);
+const apps = integerOf("apps", options.apps ?? `${Math.floor(sites / 20)}`, 0, MAX_SITES);
+const apis = integerOf("apis", options.apis ?? `${Math.floor(sites / 10)}`, 0, MAX_SITES);
+const same = integerOf("same", options.same ?? `${Math.floor(sites / 10)}`, 0, MAX_SITES);
+const downloads = integerOf("downloads", options.downloads ?? `${Math.floor(sites / 10)}`, 0, MAX_SITES);
 if (sites + robots + apps + apis + same + downloads === 0)
   refuse("--sites 0 needs --robots, --apps, --apis, --same or --downloads");
 const seed = integerOf("seed", options.seed ?? `${randomInt(2 ** 30)}`, 0, 2 ** 31);

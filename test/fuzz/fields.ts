@@ -14,8 +14,8 @@ import { parseHttpDate } from "../../edge/http/http-date.ts";
 import { INVALIDATED_GROUPS, invalidatedGroups, invalidatedUrls } from "../../edge/http/invalidate.ts";
 import { membersOf } from "../../edge/http/list.ts";
 import { multipartOf } from "../../edge/http/multipart.ts";
-import { MOST_RANGES, rangeSpecs, readContentRange, selectRange } from "../../edge/http/range.ts";
-import { MOST_TAGS, tagsOf } from "../../edge/http/tags.ts";
+import { MAX_RANGES, rangeSpecs, readContentRange, selectRange } from "../../edge/http/range.ts";
+import { MAX_TAGS, tagsOf } from "../../edge/http/tags.ts";
 import { selectDirectives } from "../../edge/http/targeted.ts";
 import { answersFor, conditionsOf, evaluateConditions, headSays, mergeNotModified } from "../../edge/http/validate.ts";
 import { normaliseSelecting, variantKey, varyOf } from "../../edge/http/vary.ts";
@@ -145,7 +145,7 @@ export const FIELDS: readonly Target[] = [
 
   target("tags", fieldsOf(textOf("a", ",", " ", "product-7", '"', "t".repeat(1025), "é", "(", ")")), (fields) => {
     const found = tagsOf(fields);
-    must(found.length <= MOST_TAGS && new Set(found).size === found.length, "has tags twice or many:", found.length);
+    must(found.length <= MAX_TAGS && new Set(found).size === found.length, "has tags twice or many:", found.length);
     must(
       found.every((tag) => tag.length > 0 && tag.length <= LIMITS.tagCharacters),
       "has a strange tag",
@@ -184,7 +184,7 @@ export const FIELDS: readonly Target[] = [
       const stored = { status: 200, fields: Fields.from([["etag", '"a"']]) };
       const selected = selectRange(range, ifRange === "" ? undefined : ifRange, stored, length);
       const parts = selected.kind === "part" ? [selected] : selected.kind === "parts" ? selected.parts : [];
-      must(parts.length <= MOST_RANGES, "has many parts:", parts.length);
+      must(parts.length <= MAX_RANGES, "has many parts:", parts.length);
       must(
         parts.every(({ first, last }) => first >= 0 && first <= last && last < length),
         "lies outside:",

@@ -17,12 +17,12 @@ import { ACCESS_GRANTS } from "../../config/schema/control-access.ts";
 import { MOST_ROUTES } from "../../config/schema/schema.ts";
 import { ERROR_PAGES_CHARACTERS } from "../../config/schema/validate-actions.ts";
 import { SETTINGS_BYTES } from "../../config/version/size.ts";
-import { MOST_API_TOKENS } from "../../control-plane/access/access.ts";
+import { MAX_API_TOKENS } from "../../control-plane/access/access.ts";
 import {
   CREATED_TOKEN_LIMITS,
   TOKEN_OVERLAP_SECONDS,
   TOKEN_SECONDS_LEAST,
-  TOKEN_SECONDS_MOST,
+  TOKEN_SECONDS_MAX,
 } from "../../control-plane/api/access/access-routes.ts";
 import { API_PURGES_PER_REQUEST, API_REQUEST_BURST } from "../../control-plane/api/access/admission.worker.ts";
 import {
@@ -36,12 +36,12 @@ import { SHOWN_TOPS } from "../../control-plane/api/observe/top.ts";
 import { PREFETCH_MILLIS, PREFETCH_VISITS } from "../../control-plane/api/prefetch/prefetch.ts";
 import { PREFETCH_REDIRECTS } from "../../control-plane/api/prefetch/site-urls.ts";
 import { SITEMAP_BYTES } from "../../control-plane/api/prefetch/sitemap-text.worker.ts";
-import { INDEX_DEPTH, MOST_SITEMAPS } from "../../control-plane/api/prefetch/sitemap-urls.ts";
+import { INDEX_DEPTH, MAX_SITEMAPS } from "../../control-plane/api/prefetch/sitemap-urls.ts";
 import { IDEMPOTENCY_KEY_CHARACTERS, REASON_CHARACTERS } from "../../control-plane/api/purges/purge-body.ts";
 import { REFILL_VARIANTS } from "../../control-plane/api/refill/choice.ts";
 import { API_SETTINGS_BODY_BYTES } from "../../control-plane/api/rollout/rollout.worker.ts";
 import { CREATED_TOKEN_CHARACTERS } from "../../control-plane/api/tokens.worker.ts";
-import { FAULT_SECONDS, MOST_PER_SECOND } from "../../control-plane/cli/commands/chaos.node.ts";
+import { FAULT_SECONDS, MAX_PER_SECOND } from "../../control-plane/cli/commands/chaos.node.ts";
 import { LATENCY_PER_SECOND } from "../../control-plane/cli/commands/latency.node.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import { AUDIT_ENTRIES } from "../../control-plane/hub/log/log.worker.ts";
@@ -69,8 +69,8 @@ import { UNSHIELD_RATE } from "../../edge/changes/unshielding.ts";
 import { FOLLOWER_BYTES } from "../../edge/coalescing/crowds.ts";
 import { COMPRESS_TO_BYTES } from "../../edge/http/compression.ts";
 import { INVALIDATED_GROUPS } from "../../edge/http/invalidate.ts";
-import { MOST_RANGES } from "../../edge/http/range.ts";
-import { MOST_TAGS } from "../../edge/http/tags.ts";
+import { MAX_RANGES } from "../../edge/http/range.ts";
+import { MAX_TAGS } from "../../edge/http/tags.ts";
 import { IMAGE_LIMITS } from "../../edge/images/limits.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
 import { EXPORT_CHARACTERS } from "../../edge/observe/exporter.worker.ts";
@@ -79,9 +79,9 @@ import { REQUEST_FIELD_BYTES } from "../../edge/request/admit.ts";
 import { KEYED_CONTENT_BYTES, KEYED_CONTENT_MILLIS } from "../../edge/request/request-content.worker.ts";
 import { DETECTED_FIELDS } from "../../edge/request/withheld.ts";
 import { WHOLE_BYTES } from "../../edge/segments/segments.ts";
-import { MOST_FOLLOWERS } from "../../edge/shard/fetch/flights.ts";
+import { MAX_FOLLOWERS } from "../../edge/shard/fetch/flights.ts";
 import { SHELF_LIFE_MILLIS, SHELF_WRITE_BURST, SHELF_WRITES_PER_SECOND } from "../../edge/shard/shelf/shelf.ts";
-import { MOST_VARIANTS } from "../../edge/store/entries.ts";
+import { MAX_VARIANTS } from "../../edge/store/entries.ts";
 import { ORIGIN_READER_GONE_MILLIS } from "../../origin/body.worker.ts";
 import { ORIGIN_HEADER_BYTES } from "../../origin/failure.ts";
 import { EVENT_STREAM_IDLE_MILLIS } from "../../origin/fetch.worker.ts";
@@ -152,7 +152,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       characters(EDGE_LIMITS.selectingCharacters),
       "The request bypasses the cache.",
     ],
-    ["Ranges in `Range`", count(MOST_RANGES), "The header is ignored."],
+    ["Ranges in `Range`", count(MAX_RANGES), "The header is ignored."],
     [
       "Pause of a client that does not read the body",
       `${duration(ORIGIN_READER_GONE_MILLIS)}; ${duration(STALLED_READER_MILLIS)} if it holds up other clients`,
@@ -191,8 +191,8 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       `${size(EDGE_LIMITS.compressFromBytes)} to ${size(COMPRESS_TO_BYTES)}`,
       "It is served as the origin sent it.",
     ],
-    ["Tags of a response", count(MOST_TAGS), "The response is not cached, because a purge could miss it."],
-    ["Variants of a cache key", count(MOST_VARIANTS), "The oldest is evicted."],
+    ["Tags of a response", count(MAX_TAGS), "The response is not cached, because a purge could miss it."],
+    ["Variants of a cache key", count(MAX_VARIANTS), "The oldest is evicted."],
     [
       "Headers that `detectVary` adds for a URL",
       count(DETECTED_FIELDS),
@@ -228,7 +228,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       count(ORIGIN_LIMITS.hosts),
       "The least recently used one starts anew.",
     ],
-    ["Requests that wait for one origin request", count(MOST_FOLLOWERS), "503"],
+    ["Requests that wait for one origin request", count(MAX_FOLLOWERS), "503"],
     [
       "Clients whose `rateLimit` an isolate tracks",
       count(EDGE_LIMITS.rateLimitClients),
@@ -292,7 +292,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ["URLs, with those of sitemaps", count(LIST_LIMITS.listItems), "The rest of the sitemaps is counted and omitted."],
     [
       "URLs and sitemaps in one call of the API",
-      `${count(LIMITS.prefetchUrls)} and ${count(MOST_SITEMAPS)}`,
+      `${count(LIMITS.prefetchUrls)} and ${count(MAX_SITEMAPS)}`,
       "A longer list is refused. The answer lists the rest of the sitemaps.",
     ],
     [
@@ -327,13 +327,13 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ],
     [
       "Tokens in the secret `API_TOKENS`",
-      count(MOST_API_TOKENS),
+      count(MAX_API_TOKENS),
       "The secret is invalid. Cloudflare takes only 5 KB for a secret, which is about 45 tokens.",
     ],
     ["Valid tokens from `meridian token create`", count(HUB_LIMITS.tokens), "No token is created."],
     [
       "Lifetime of such a token",
-      `${seconds(TOKEN_SECONDS_LEAST)} to ${seconds(TOKEN_SECONDS_MOST)}`,
+      `${seconds(TOKEN_SECONDS_LEAST)} to ${seconds(TOKEN_SECONDS_MAX)}`,
       "No token is created.",
     ],
     [
@@ -389,7 +389,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ],
     [
       "Canary of a version in one region",
-      `${seconds(ROLLOUT_LIMITS.trialSeconds.least)} to ${seconds(ROLLOUT_LIMITS.trialSeconds.most)}`,
+      `${seconds(ROLLOUT_LIMITS.trialSeconds.least)} to ${seconds(ROLLOUT_LIMITS.trialSeconds.max)}`,
       "The version is refused.",
     ],
   ],
@@ -424,7 +424,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ],
     [
       "`meridian chaos`",
-      `${seconds(FAULT_SECONDS)} for a fault, ${count(MOST_PER_SECOND)} requests a second from each place`,
+      `${seconds(FAULT_SECONDS)} for a fault, ${count(MAX_PER_SECOND)} requests a second from each place`,
       "The command is refused.",
     ],
     ["Client connections to a port of the local run", count(DOOR_CONNECTIONS), "503"],

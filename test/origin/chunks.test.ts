@@ -5,7 +5,7 @@ import { KiB } from "../../config/runtime/units.ts";
 import { chunksOf } from "../../origin/chunks.ts";
 
 /** The sizes of the buffers for a body whose bytes arrive in these pieces, and of the memory that its chunks keep. */
-async function read(pieces: readonly number[], length: number, most: number) {
+async function read(pieces: readonly number[], length: number, max: number) {
   const buffers: number[] = [];
   const kept: number[] = [];
   const reader = {
@@ -15,7 +15,7 @@ async function read(pieces: readonly number[], length: number, most: number) {
     },
   };
   const next = chunksOf(reader, length);
-  for (let chunk = await next(most); chunk !== undefined; chunk = await next(most)) kept.push(chunk.buffer.byteLength);
+  for (let chunk = await next(max); chunk !== undefined; chunk = await next(max)) kept.push(chunk.buffer.byteLength);
   return { buffers, kept };
 }
 

@@ -29,7 +29,7 @@ test.each([
   ["open", 2],
 ] as const)("a breaker that is %s shows as %d", (state, value) => {
   const tally = new Tally("isolate", "enam");
-  showOrigin(tally, "shop", 3, { breaker: state, limit: 1, most: 4 });
+  showOrigin(tally, "shop", 3, { breaker: state, limit: 1, max: 4 });
   expect(tally.takeDeltas()?.deltas.gauges).toEqual({
     "meridian_origin_breaker_state|shop|3": value,
     "meridian_origin_concurrency_ratio|shop|3": 0.25,

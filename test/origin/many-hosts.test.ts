@@ -240,10 +240,10 @@ function watchTables() {
 
 test.each([5_000, 50_000])("with %i hosts that work or fail, no table has more rows than its limit", async (count) => {
   const { world, visit } = platform(goneWith(520));
-  const mostRows = watchTables();
+  const maxRows = watchTables();
   for (const host of [...names(count / 2), ...names(count / 2, "gone")]) {
     world.now += 1_000;
     await visit([host]);
   }
-  expect(mostRows()).toBe(ORIGIN_LIMITS.hosts);
+  expect(maxRows()).toBe(ORIGIN_LIMITS.hosts);
 });

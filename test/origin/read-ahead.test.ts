@@ -30,9 +30,9 @@ test.each([
   [3, "size", [1, 2, 3, 4]],
   [2, "size", [1, 2, 3]],
   [0, "size", [1]],
-])("four bytes with a limit of %i stop by their %s, and leave no timer", async (most, stoppedBy, bytes) => {
+])("four bytes with a limit of %i stop by their %s, and leave no timer", async (max, stoppedBy, bytes) => {
   const { state, patience } = timer();
-  const ahead = await readAhead(readerOf([], [1], [], [2, 3], [4]), most, patience);
+  const ahead = await readAhead(readerOf([], [1], [], [2, 3], [4]), max, patience);
   expect([ahead.stoppedBy, [...ahead.bytes], state.isSet]).toEqual([stoppedBy, bytes, false]);
 });
 

@@ -77,8 +77,8 @@ function answer(request: IncomingMessage, response: ServerResponse): void {
   const length = { "content-length": last - first + 1 };
   response.writeHead(isPart ? 206 : 200, { ...fields, ...length, ...part, etag, "accept-ranges": "bytes" });
   if (pathname === "/short-large") {
-    const most = Math.min(last, first + 300_000);
-    response.write(bytesOf(version, first, most), () => response.socket?.destroy());
+    const max = Math.min(last, first + 300_000);
+    response.write(bytesOf(version, first, max), () => response.socket?.destroy());
     return;
   }
   response.end(bytesOf(version, first, last));

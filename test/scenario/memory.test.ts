@@ -76,12 +76,12 @@ test("250 clients that request large files and read nothing leave an isolate wit
   expect(await isolate.get(numbered("object", 20))).toBe(20);
   const empty = await isolate.liveBytes();
   void isolate.leaveOpen(numbered("body", 250));
-  let most = 0;
+  let max = 0;
   // The samples count once the bodies hold more than the flights' share.
-  for (let samples = 0; samples < 10; samples += most - empty > SHARES.flights ? 1 : 0) {
-    most = Math.max(most, await isolate.liveBytes());
+  for (let samples = 0; samples < 10; samples += max - empty > SHARES.flights ? 1 : 0) {
+    max = Math.max(max, await isolate.liveBytes());
   }
-  expect(most - empty).toBeLessThan(BUDGET);
+  expect(max - empty).toBeLessThan(BUDGET);
   isolate.closeOpen();
   await expect.poll(isolate.flightBytes).toBe(0);
 }, 300_000);

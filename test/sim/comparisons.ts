@@ -40,7 +40,7 @@ export function comparisons(chance: Chance): Partial<Plan> {
     answersAll: true,
     // Otherwise the lengths would show a difference.
     size: 300,
-    mostFetches: { all: visitors.length + 2 },
+    maxFetches: { all: visitors.length + 2 },
     lasts: 5_000 + 2_500 * visitors.length,
     steps,
   };

@@ -53,7 +53,7 @@ function cacheable(chance: Chance): Partial<Plan> {
   const purge = { ...purges(BEGINS, NEAR, chance), severity: chance.pick(["hard", "soft"] as const) };
   return {
     objects: [object],
-    mostFetches: { all: 3 + comparisons + visits.filter(({ visitor }) => outsiders.includes(visitor)).length },
+    maxFetches: { all: 3 + comparisons + visits.filter(({ visitor }) => outsiders.includes(visitor)).length },
     steps: [...visits, purge],
   };
 }
@@ -61,7 +61,7 @@ function cacheable(chance: Chance): Partial<Plan> {
 /** Once a page is known to be private, its requests go from the edge. */
 const staysPrivate = (chance: Chance): Partial<Plan> => ({
   objects: ["private"],
-  mostFetches: { byShards: FIRST_VISITS.length },
+  maxFetches: { byShards: FIRST_VISITS.length },
   steps: [...FIRST_VISITS, ...crowd(chance, LATER, VISITORS)],
 });
 
@@ -73,7 +73,7 @@ function becomesCacheable(chance: Chance): Partial<Plan> {
     : [{ at: BEGINS, kind: "publish", object: 0 }, asks(BEGINS + 1, NEAR), asks(BEGINS + 1, FAR)];
   return {
     objects: ["fickle"],
-    mostFetches: { all: FIRST_VISITS.length + (isPurged ? 2 : 3) },
+    maxFetches: { all: FIRST_VISITS.length + (isPurged ? 2 : 3) },
     steps: [...FIRST_VISITS, ...change, ...crowd(chance, LATER, PLAIN)],
   };
 }

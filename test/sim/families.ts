@@ -21,7 +21,7 @@ import { foldedTags } from "./folded-tags.ts";
 import { longLeases } from "./long-leases.ts";
 import { PARTITIONS } from "./partitions.ts";
 import { quiet, quietAndCutOff } from "./pauses.ts";
-import { type Clock, MOST_DRIFT, mixed, type Plan, SAFETY_MILLIS, type Step } from "./plan.ts";
+import { type Clock, MAX_DRIFT, mixed, type Plan, SAFETY_MILLIS, type Step } from "./plan.ts";
 import { repeatedFills } from "./repeated-fills.ts";
 import { replicaPurges, replicaWrites } from "./replicas.ts";
 import { idle, ringChanges, unaware } from "./ring-changes.ts";
@@ -410,7 +410,7 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed" | "scarce-mixed">, Sit
 
   "last-hearing": (chance) => {
     const cutAt = 40_000;
-    const slow = (clock: Clock): Clock => ({ ...clock, drift: -MOST_DRIFT });
+    const slow = (clock: Clock): Clock => ({ ...clock, drift: -MAX_DRIFT });
     const near = regionOf(NEAR, 1, chance);
     return {
       lasts: 70_000,

@@ -52,14 +52,14 @@ bar?.stop();
 
 function line({ hubs, loss }: { hubs: number; loss: number }, runs: readonly Spread[], pushed: Spread): string {
   const mean = (of: (run: Spread) => number): number => runs.reduce((sum, run) => sum + of(run), 0) / runs.length;
-  const most = (of: (run: Spread) => number): number => Math.max(...runs.map(of));
+  const max = (of: (run: Spread) => number): number => Math.max(...runs.map(of));
   const cells = [
     hubs,
     `${loss * 100} %`,
     Math.min(...runs.map(({ reached }) => reached)),
     pushed.reached,
     mean(({ rounds }) => rounds).toFixed(1),
-    most(({ rounds }) => rounds).toFixed(1),
+    max(({ rounds }) => rounds).toFixed(1),
     theoryRounds(hubs).toFixed(1),
     (mean(({ messages }) => messages) / hubs).toFixed(1),
     theoryRounds(hubs).toFixed(1),

@@ -5,7 +5,7 @@
 import { expect, test } from "vitest";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { validate } from "../../config/schema/validate.ts";
-import { GOSSIP_REPAIR_MOST_MILLIS } from "../../control-plane/hub/gossip/fan-out.ts";
+import { GOSSIP_REPAIR_MAX_MILLIS } from "../../control-plane/hub/gossip/fan-out.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import { messages } from "../../control-plane/hub/messages.ts";
 import { HEARTBEAT_FOR, HEARTBEAT_MILLIS } from "../../control-plane/hub/peers/heartbeat.ts";
@@ -32,7 +32,7 @@ const REGIONS: readonly RegionId[] = ["weur", "enam", "apac"];
 const CLOCK = { skew: 0, drift: 0 };
 const YEAR = 365 * 24 * 3_600_000;
 /** The longest duration of a lease, a hearing or a repair. */
-const SETTLING = 2 * GOSSIP_REPAIR_MOST_MILLIS;
+const SETTLING = 2 * GOSSIP_REPAIR_MAX_MILLIS;
 const LINKS = { loss: 0, repetition: 0, delay: 80, hub: 2, edge: 2, slow: 0, hubSlow: 0, stragglers: 0 };
 const EDGES = { isolates: 2, churn: 0.2, store: UNRELIABLE };
 const KINDS = ["tagged", "brief", "varied", "private", "missing"] as const;

@@ -78,13 +78,13 @@ interface Point {
 }
 
 /** Enough for cases that take seconds. */
-export const MOST_ORDERS = 20_000;
+export const MAX_ORDERS = 20_000;
 
 /**
  * Delivers the events of `begin()` in every order, until one fails `check`, or any check if none is named. Throws beyond
- * `most` orders, so that no case is tried partially.
+ * `max` orders, so that no case is tried partially.
  */
-export async function explore(begin: () => Promise<Case>, most: number, check?: Check): Promise<Exploration> {
+export async function explore(begin: () => Promise<Case>, max: number, check?: Check): Promise<Exploration> {
   let path: Point[] = [];
   let orders = 0;
   for (;;) {
@@ -95,7 +95,7 @@ export async function explore(begin: () => Promise<Case>, most: number, check?: 
       orders++;
       const found = firstOf(world.check(), check);
       if (found !== undefined) return { orders, failed: { ...found, order: path.map(({ chosen }) => chosen) } };
-      if (orders > most) throw new Error(`more than ${most} orders: the case is too large to be tried whole`);
+      if (orders > max) throw new Error(`more than ${max} orders: the case is too large to be tried whole`);
     }
     path = nextPath(path);
     if (path.length === 0) return { orders, failed: undefined };

@@ -5,7 +5,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Chance } from "./chance.ts";
-import { MOST_DRIFT, type Plan, type Step } from "./plan.ts";
+import { MAX_DRIFT, type Plan, type Step } from "./plan.ts";
 import { asks, FAR, inOrder, NEAR, purges, regionOf, several } from "./steps.ts";
 
 const THIRD: RegionId = "apac";
@@ -41,9 +41,9 @@ const TROUBLES: readonly Trouble[] = [
 
 export function longLeases(chance: Chance): Partial<Plan> {
   const change = chance.pick(["trouble", "trouble", "trouble", "last-moment", "ended-permit", "version"] as const);
-  const { most } = LIMITS.edgeLeaseSeconds;
+  const { max } = LIMITS.edgeLeaseSeconds;
   // Clocks drift apart most over the longest lease.
-  const seconds = change === "last-moment" ? most : chance.pick([8, 30, most]);
+  const seconds = change === "last-moment" ? max : chance.pick([8, 30, max]);
   const length = seconds * 1_000;
   // By then, new logs no longer wait for leases of earlier ones.
   const leasedAt = 1.2 * length + 20_000;
@@ -64,7 +64,7 @@ export function longLeases(chance: Chance): Partial<Plan> {
     steps.push({ ...version(3_000, seconds), ...trial }, version(at, chance.pick([1, 2])));
   }
   const purgedAt = at + chance.pick([10, 500, 2_000]);
-  const ends = leasedAt + length / (1 - MOST_DRIFT);
+  const ends = leasedAt + length / (1 - MAX_DRIFT);
   const from = chance.is(0.5) ? purgedAt + 2_500 : ends - 1_000;
   steps.push(purges(purgedAt, chance.pick([NEAR, FAR, FAR]), chance), ...several(2, chance, from, ends + 200));
   if (chance.is(0.3)) steps.push(asks(ends + chance.between(0, 12_000)));

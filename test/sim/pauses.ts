@@ -3,7 +3,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import type { Chance } from "./chance.ts";
-import { MOST_DRIFT, type Plan, type RegionPlan, type Step } from "./plan.ts";
+import { MAX_DRIFT, type Plan, type RegionPlan, type Step } from "./plan.ts";
 import { asks, FAR, inOrder, NEAR, purges, regionOf, several } from "./steps.ts";
 
 /** When the hub hears the others for the last time before the pause. */
@@ -14,7 +14,7 @@ const evicted = (at: number): Step => ({ at, kind: "crash-hub", region: NEAR, fo
 /** Three regions. The clock by which the quiet one's hub measures its hearings is slow. */
 function regions(chance: Chance): readonly RegionPlan[] {
   const near = regionOf(NEAR, chance.between(1, 2), chance);
-  const clocks = { ...near.clocks, hub: { ...near.clocks.hub, drift: -MOST_DRIFT } };
+  const clocks = { ...near.clocks, hub: { ...near.clocks.hub, drift: -MAX_DRIFT } };
   return [regionOf(FAR, 1, chance), { ...near, clocks }, regionOf("apac", 1, chance)];
 }
 

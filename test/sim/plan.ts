@@ -169,7 +169,7 @@ export interface Clock {
 }
 
 /** The largest drift of a clock: half of what `HUB_LIMITS.leaseMarginMillis` allows between two of them. */
-export const MOST_DRIFT = 0.015;
+export const MAX_DRIFT = 0.015;
 
 export interface RegionPlan {
   readonly region: RegionId;
@@ -217,7 +217,7 @@ export interface Plan extends OriginPlan {
   /** Shards have six connections, and the production client of the origin with these settings. */
   readonly gate?: { readonly maxConcurrent?: number; readonly maxQueued?: number; readonly breakerFailures?: number };
   /** The most milliseconds that a client waits for a header, beyond the time of a slow page. */
-  readonly mostDelay?: number;
+  readonly maxDelay?: number;
   /** How long new owners of keys ask the earlier ones, in milliseconds; as in production if absent. */
   readonly ringOverlap?: number;
   /** The share of requests that an edge sends to another shard than the owner, as if every key were hot. */
@@ -246,17 +246,17 @@ export interface Plan extends OriginPlan {
   /** Requests at an edge wait for each other. Otherwise they meet at their shard, like those of different isolates. */
   readonly coalesces?: boolean;
   /** The most origin requests in the safety phase: in all, without those that edges send, or for object 0. */
-  readonly mostFetches?: { readonly all?: number; readonly byShards?: number; readonly firstObject?: number };
+  readonly maxFetches?: { readonly all?: number; readonly byShards?: number; readonly firstObject?: number };
   /** No request for a private object reaches the origin twice, not even after its client has a response. */
   readonly sendsOnce?: boolean;
   /** In the safety phase, each response comes from the server nearest to its client. */
   readonly asksNearest?: boolean;
   /** The most clients that may get an origin's error. */
-  readonly mostErrors?: number;
+  readonly maxErrors?: number;
   /** From this instant, every shard knows that a version has replaced the compiled one. */
   readonly replacedAt?: number;
   /** The most purges that hubs may log, including those for changes. */
-  readonly mostPurges?: number;
+  readonly maxPurges?: number;
   /** At most one region is away after a write, so no region may answer its client with an older version. */
   readonly keepsWrites?: boolean;
   /** Every response for this object up to this instant has it, although the origin drops it. */
@@ -424,7 +424,7 @@ function fullDisks(seed: number, names: readonly RegionId[]): Step[] {
 
 const clockOf = (chance: Chance): Clock => ({
   skew: chance.is(0.5) ? chance.between(-2_000, 2_000) : 0,
-  drift: chance.pick([-1, 0, 1, 2 * chance.number() - 1]) * MOST_DRIFT,
+  drift: chance.pick([-1, 0, 1, 2 * chance.number() - 1]) * MAX_DRIFT,
 });
 
 function stepsOf(

@@ -23,8 +23,8 @@ type Case = (chance: Chance, regions: readonly RegionId[]) => Partial<Plan>;
 /** A cold page costs its scout, the fill that fails, and one more. No client gets the error. */
 const firstFillFails: Case = (chance, regions) => ({
   failedFetch: 1,
-  mostFetches: { all: 3 },
-  mostErrors: 0,
+  maxFetches: { all: 3 },
+  maxErrors: 0,
   steps: crowd(chance, 2_000, regions),
 });
 
@@ -36,15 +36,15 @@ const laterFillFails: Case = (chance, regions) => ({
   // The purge removes the stored response.
   isCalm: false,
   failedFetch: 2,
-  mostFetches: { all: 6 },
-  mostErrors: 1,
+  maxFetches: { all: 6 },
+  maxErrors: 1,
   steps: [...crowd(chance, 2_000, regions), purges(BEGINS, NEAR, chance), ...crowd(chance, BEGINS + 5_000, regions)],
 });
 
 /** The page changes without a purge, after the origin has read it for the scout. That costs a second scout and fill. */
 const edited: Case = (chance, regions) => ({
-  mostFetches: { all: 4 },
-  mostErrors: 0,
+  maxFetches: { all: 4 },
+  maxErrors: 0,
   steps: [...crowd(chance, 2_000, regions), { at: 2_000 + TAKES, kind: "publish", object: 0 }],
 });
 

@@ -22,7 +22,7 @@ const rightWord = (chance: Chance): Partial<Plan> => ({
   isCalm: true,
   answersAll: true,
   objects: ["tagged"],
-  mostFetches: { all: 2 },
+  maxFetches: { all: 2 },
   steps: [...crowd(chance, 2_000, 12), purges(BEGINS, NEAR, chance), ...crowd(chance, BEGINS + 5_000, 12)],
 });
 

@@ -48,8 +48,8 @@ function coldCrowd(chance: Chance): Partial<Plan> {
     ...slow,
     gate: {},
     answersAll: true,
-    mostFetches: { firstObject: 2 },
-    mostDelay: 3_000,
+    maxFetches: { firstObject: 2 },
+    maxDelay: 3_000,
     lasts: BEGINS + takes + 5_000,
     steps: inOrder([...slow.steps, ...crowd]),
   };
@@ -57,12 +57,12 @@ function coldCrowd(chance: Chance): Partial<Plan> {
 
 /** Each slow page has two visitors. Their fills may then take the last connection too, unless all are private. */
 function slowCrowds(chance: Chance): Partial<Plan> {
-  const { steps = [], mostFetches, mostDelay: _, ...plan } = coldCrowd(chance);
+  const { steps = [], maxFetches, maxDelay: _, ...plan } = coldCrowd(chance);
   const others = steps
     .filter((step) => step.kind === "request" && step.object > 0)
     .map((step) => ({ ...step, at: step.at + chance.between(0, 300) }));
   const arePrivate = plan.objects?.slice(1).every((kind) => kind === "private");
-  return { ...plan, ...(arePrivate && { mostFetches }), steps: inOrder([...steps, ...others]) };
+  return { ...plan, ...(arePrivate && { maxFetches }), steps: inOrder([...steps, ...others]) };
 }
 
 /** A stored page has expired, and the origin answers with errors. Its visitors still get the stale page, and soon. */
@@ -84,7 +84,7 @@ function stalePage(chance: Chance): Partial<Plan> {
     ...slow,
     gate: {},
     encodes: false,
-    mostDelay: 3_000,
+    maxDelay: 3_000,
     steps: inOrder([...slow.steps, errors, ...visits]),
   };
 }

@@ -540,8 +540,8 @@ export class Instance {
 
   async #askOther(shard: number, request: TierRequest): Promise<ShardReply> {
     const { context } = request;
-    const most = context.askedAs === "owner" ? context.budgetMillis : SHARD_LIMITS.earlierOwnerMillis;
-    const budget = Math.min(context.budgetMillis, most);
+    const max = context.askedAs === "owner" ? context.budgetMillis : SHARD_LIMITS.earlierOwnerMillis;
+    const budget = Math.min(context.budgetMillis, max);
     const reply = await this.#askShard({ region: this.life.region, shard }, request, budget, {
       isPatient: context.askedAs === "owner",
     });

@@ -4,7 +4,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import type { Chance } from "./chance.ts";
 import { RELIABLE, UNRELIABLE } from "./edge-plans.ts";
-import { MOST_DRIFT, type Plan, type Step } from "./plan.ts";
+import { MAX_DRIFT, type Plan, type Step } from "./plan.ts";
 import { asks, FAR, inOrder, NEAR, purges, regionOf, several } from "./steps.ts";
 
 const SECONDS = 20;
@@ -23,7 +23,7 @@ const BEFORE: readonly Step[] = [
 /** The hub may have a shorter setting than the edges, so that nothing but the rules limits a shared lease. */
 function purged(chance: Chance): Partial<Plan> {
   const permitted = chance.pick([2, 2, SECONDS]);
-  const ends = LEASED_AT + (permitted * 1_000 + SKEW) / (1 - MOST_DRIFT);
+  const ends = LEASED_AT + (permitted * 1_000 + SKEW) / (1 - MAX_DRIFT);
   const purgedAt = LEASED_AT + chance.pick([100, 500]);
   const isRenewed = chance.is(0.4);
   return {

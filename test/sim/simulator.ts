@@ -4,7 +4,7 @@
 import { flightMemory } from "../../edge/body/flight-memory.ts";
 import type { SmallCase } from "./cases.ts";
 import type { Check } from "./findings.ts";
-import { type Case, type Exploration, explore, MOST_ORDERS } from "./interleavings.ts";
+import { type Case, type Exploration, explore, MAX_ORDERS } from "./interleavings.ts";
 import { leaseRace } from "./lease-race.ts";
 import { race } from "./race.ts";
 
@@ -18,5 +18,5 @@ export function exploreCase(small: SmallCase, check: Check | undefined): Promise
     flightMemory.hold(-flightMemory.held);
     return small.kind === "fills" ? race(small.plan) : leaseRace(small.plan);
   };
-  return explore(begin, MOST_ORDERS, check);
+  return explore(begin, MAX_ORDERS, check);
 }

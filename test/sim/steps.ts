@@ -3,7 +3,7 @@
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
 import type { Chance } from "./chance.ts";
-import { type Clock, MOST_DRIFT, type RegionPlan, type Step } from "./plan.ts";
+import { type Clock, MAX_DRIFT, type RegionPlan, type Step } from "./plan.ts";
 
 /** The region with the faults, and the other one. */
 export const NEAR: RegionId = "enam";
@@ -16,7 +16,7 @@ export const BEGINS = 7_000;
  * slow.
  */
 export function regionOf(region: RegionId, shards: number, chance: Chance): RegionPlan {
-  const clock = (drift: number): Clock => ({ skew: chance.between(-2_000, 2_000), drift: drift * MOST_DRIFT });
+  const clock = (drift: number): Clock => ({ skew: chance.between(-2_000, 2_000), drift: drift * MAX_DRIFT });
   return { region, shards, clocks: { hub: clock(1), shards: clock(-1), edge: clock(-1) } };
 }
 

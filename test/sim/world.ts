@@ -11,7 +11,7 @@ import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
 import { withAddresses } from "../../config/version/settings.ts";
-import { GOSSIP_REPAIR_MOST_MILLIS } from "../../control-plane/hub/gossip/fan-out.ts";
+import { GOSSIP_REPAIR_MAX_MILLIS } from "../../control-plane/hub/gossip/fan-out.ts";
 import type { HubCore, PurgeOutcome } from "../../control-plane/hub/hub.ts";
 import { messages } from "../../control-plane/hub/messages.ts";
 import { HEARTBEAT_MILLIS } from "../../control-plane/hub/peers/heartbeat.ts";
@@ -55,14 +55,14 @@ export interface Result {
 }
 
 /** Time for everything to become idle: twice the longest pause before a repair. */
-const SETTLING_MILLIS = 2 * GOSSIP_REPAIR_MOST_MILLIS + 10_000;
+const SETTLING_MILLIS = 2 * GOSSIP_REPAIR_MAX_MILLIS + 10_000;
 /** Stands for a day. Two beats fit into it. */
 const HEARTBEAT_FOR = millis(2 * HEARTBEAT_MILLIS + 5_000);
 /** Time for the last requests. */
 const LAST_MILLIS = LIMITS.requestBudgetMillis + 10_000;
 
 /** The shards that a region may have. They cost nothing until they are used. */
-const MOST_SHARDS = 4;
+const MAX_SHARDS = 4;
 
 interface Region {
   readonly region: RegionId;
@@ -257,14 +257,14 @@ class World {
       shard,
     });
     const shardSite = site(clocks.shards);
-    const nodes = Array.from({ length: MOST_SHARDS }, (_, index) => new ShardNode(shardSite, index, around));
+    const nodes = Array.from({ length: MAX_SHARDS }, (_, index) => new ShardNode(shardSite, index, around));
     this.#findings.trace(() => `${region} has ${shards} shards`);
     return { region, hub, shards: nodes, edge, isolates: this.#newIsolates(), moved: new Map() };
   }
 
   #newIsolates(): readonly Isolate[] {
     const { shardsApart, capacity, lists } = this.#plan;
-    return Array.from({ length: shardsApart ? MOST_SHARDS : 1 }, () => newIsolate(capacity, lists));
+    return Array.from({ length: shardsApart ? MAX_SHARDS : 1 }, () => newIsolate(capacity, lists));
   }
 
   #deployKey({ at, region, to, headers, sameForAll }: Step & { readonly kind: "deploy-key" }): void {
@@ -576,8 +576,8 @@ class World {
       firstObject: fetches.filter(({ object }) => object === 0).length,
     };
     for (const kind of ["all", "byShards", "firstObject"] as const) {
-      const most = this.#plan.mostFetches?.[kind] ?? Number.POSITIVE_INFINITY;
-      if (counts[kind] > most) this.#findings.report("too-many-fetches", `${kind}: ${counts[kind]}, not ${most}`);
+      const max = this.#plan.maxFetches?.[kind] ?? Number.POSITIVE_INFINITY;
+      if (counts[kind] > max) this.#findings.report("too-many-fetches", `${kind}: ${counts[kind]}, not ${max}`);
     }
     if (!this.#plan.sendsOnce) return;
     const senders = fetches
@@ -622,7 +622,7 @@ class World {
       }
     }
     const purges = [...this.#purges.all()].length;
-    if (purges > (this.#plan.mostPurges ?? purges)) report("too-many-purges", `${purges}`);
+    if (purges > (this.#plan.maxPurges ?? purges)) report("too-many-purges", `${purges}`);
     const shards = regions.flatMap((region) => region.shards);
     this.#hubs.atRest(
       regions.map(({ hub }) => hub),

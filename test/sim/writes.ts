@@ -54,7 +54,7 @@ function flood(chance: Chance): Partial<Plan> {
   const last = BEGINS + 4_000 + 200 * count;
   return {
     objects: ["tagged", "tagged"],
-    mostPurges: 25,
+    maxPurges: 25,
     steps: [
       { at: BEGINS, kind: "stop", region: FAR, for: 25_000 },
       ...Array.from({ length: count }, (_, index) => writes(last - 200 * (index + 1), 1)),

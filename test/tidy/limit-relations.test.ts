@@ -29,7 +29,7 @@ import { JUST_READ_MILLIS } from "../../edge/shard/shard.ts";
 import { VERSION_LATE_MILLIS } from "../../edge/shard/shard-versions.ts";
 import { STORE_CALLS } from "../../edge/store/cache-api-store.worker.ts";
 import { STORE_RECORD_BYTES } from "../../edge/store/data-centre-store.ts";
-import { ENTRY_HEAD_BYTES, MOST_VARIANTS } from "../../edge/store/entries.ts";
+import { ENTRY_HEAD_BYTES, MAX_VARIANTS } from "../../edge/store/entries.ts";
 import { CONNECTION_QUEUE } from "../../origin/admission/connections.ts";
 import { ORIGIN_HEADER_BYTES } from "../../origin/failure.ts";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
@@ -53,12 +53,12 @@ const RELATIONS: readonly (readonly [why: string, needed: number, limit: number]
   ["a lease is renewed in the background before it is too short to use", LEASE_SHORT_MILLIS, LIMITS.leaseMillis / 2],
   [
     "a long lease ends before receipts stop waiting for a lost region",
-    LIMITS.edgeLeaseSeconds.most * 1_000,
+    LIMITS.edgeLeaseSeconds.max * 1_000,
     LIMITS.cutOffServeMillis,
   ],
   [
     "an edge avoids the store after a change until every earlier lease has ended",
-    LIMITS.edgeLeaseSeconds.most * 1_000,
+    LIMITS.edgeLeaseSeconds.max * 1_000,
     CHANGED_UNSTORED_MILLIS,
   ],
   ["a hub hears other hubs while the shard still waits", HUB_LIMITS.hearTimeoutMillis, SHARD_LIMITS.syncTimeoutMillis],
@@ -122,7 +122,7 @@ const RELATIONS: readonly (readonly [why: string, needed: number, limit: number]
   ["one token's burst of scopes fits into a purge set", API_SCOPE_BURST, PURGE_RECORDS],
   ["the client cuts tags to a length that the API accepts", CLIENT_LIMITS.nextTagCharacters, LIMITS.tagCharacters],
   ["the client waits for a whole prefetch", PREFETCH_MILLIS, CLIENT_LIMITS.clientPrefetchMillis],
-  ["a shard stores all variants that a refill fetches", REFILL_VARIANTS, MOST_VARIANTS],
+  ["a shard stores all variants that a refill fetches", REFILL_VARIANTS, MAX_VARIANTS],
   ["the client waits for a whole refill", LIMITS.refillMillis, CLIENT_LIMITS.clientRefillMillis],
 ];
 

@@ -6,7 +6,7 @@ import { type Rule, resolveImport, type SourceFile, withoutComments } from "./so
 /** An object of limits, with its name and its lines. A file may have several. */
 const LIMITS_OBJECT = /^export const (\w*LIMITS) = \{$([\s\S]*?)^\}/gm;
 
-/** The limits that this code reads, as `MOST_RANGES`. */
+/** The limits that this code reads, as `MAX_RANGES`. */
 const readIn = (code: string): string[] => [
   ...(code.match(/\b\w*LIMITS\.\w+/g) ?? []),
   ...[...code.matchAll(/\{([\w\s,:]*\w),?\s*\} =\s+(\w*LIMITS);/g)].flatMap(([, names = "", object]) =>

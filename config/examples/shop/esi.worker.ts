@@ -7,7 +7,7 @@ import type { FetchOrigin } from "meridian/worker";
 /** Marks a response that may have tags. The hook stores it, because `fetch` never sees Surrogate-Control. */
 export const HAS_ESI = "Has-Esi";
 /** Further fragments of a page are left out. Nested ones count too, so a fragment that includes itself ends. */
-const MOST_FRAGMENTS = 20;
+const MAX_FRAGMENTS = 20;
 
 const UNWRAPPED = /<!--esi(.*?)(?:-->|$)/gs;
 const REMOVED = /<esi:remove\s*>.*?(?:<\/esi:remove\s*>|$)|<esi:comment\b(?:"[^"]*"|'[^']*'|[^"'<>])*>/gs;
@@ -48,7 +48,7 @@ export async function withFragments(request: Request, fromCache: FromCache): Pro
   }
   if (!response.headers.has(HAS_ESI)) return response;
 
-  const assembly = { fromCache, headers, fragmentsLeft: MOST_FRAGMENTS };
+  const assembly = { fromCache, headers, fragmentsLeft: MAX_FRAGMENTS };
   const body = response.body && streamOf(partsOf(await response.text(), new URL(url), assembly));
   const page = new Response(body, response);
   for (const name of [HAS_ESI, ...OF_THE_TEMPLATE]) page.headers.delete(name);

@@ -253,23 +253,23 @@ export class Tally {
   }
 
   /**
-   * The push to send to `to`: the unacknowledged one, unchanged, else at most `most` of the series counted since, and a
+   * The push to send to `to`: the unacknowledged one, unchanged, else at most `max` of the series counted since, and a
    * third as many responses and names of each list of `tops`. Undefined if there is nothing, or if an unacknowledged
    * push went to another recipient, which alone can recognize it. Confirm it with `acknowledge`.
    */
-  takeDeltas(to: Recipient = "meter", most: number = TALLY_SERIES + 1): MeterPush | undefined {
+  takeDeltas(to: Recipient = "meter", max: number = TALLY_SERIES + 1): MeterPush | undefined {
     if (this.#unacknowledged !== undefined)
       return this.#unacknowledged.to === to ? this.#unacknowledged.push : undefined;
     if (!this.dirty) return undefined;
     this.#sequence += 1;
     // A busy edge always has more counters than fit, so some room is kept for its times.
-    const counters = taken(this.#counters, most - Math.min(this.#distributions.size, Math.floor(most / 3)));
-    const distributions = taken(this.#distributions, most - counters.length);
-    const gauges = taken(this.#gauges, most - counters.length - distributions.length);
-    const tops = takeTops(this.tops, Math.ceil(most / 3));
-    const responses = this.responses.take(Math.ceil(most / 3));
-    const popular = this.popular.take(most * POPULAR_CHARACTERS_PER_SERIES);
-    const countries = taken(this.countries, most * COUNTRIES_PER_SERIES);
+    const counters = taken(this.#counters, max - Math.min(this.#distributions.size, Math.floor(max / 3)));
+    const distributions = taken(this.#distributions, max - counters.length);
+    const gauges = taken(this.#gauges, max - counters.length - distributions.length);
+    const tops = takeTops(this.tops, Math.ceil(max / 3));
+    const responses = this.responses.take(Math.ceil(max / 3));
+    const popular = this.popular.take(max * POPULAR_CHARACTERS_PER_SERIES);
+    const countries = taken(this.countries, max * COUNTRIES_PER_SERIES);
     const push: MeterPush = {
       v: 1,
       region: this.region,
@@ -335,9 +335,9 @@ export class Tally {
   }
 }
 
-/** Takes the first `most` entries out of a map. */
-function taken<Value>(map: Map<SeriesKey, Value>, most: number): [SeriesKey, Value][] {
-  const entries = [...map].slice(0, most);
+/** Takes the first `max` entries out of a map. */
+function taken<Value>(map: Map<SeriesKey, Value>, max: number): [SeriesKey, Value][] {
+  const entries = [...map].slice(0, max);
   for (const [key] of entries) map.delete(key);
   return entries;
 }

@@ -175,9 +175,9 @@ const NO_REQUESTS: TopCounts = { requests: 0, causes: {}, before: 0 };
 
 /**
  * Adds `counts` to a name, in place. The name is masked, shortened and reduced to ASCII, because it travels in a
- * header. `most` limits the list's names, except in the lists of paths: call `trimPaths` after adding to those.
+ * header. `max` limits the list's names, except in the lists of paths: call `trimPaths` after adding to those.
  */
-export function addTop(tops: GrowingTops, list: TopList, name: string, counts: TopCounts, most = Infinity): void {
+export function addTop(tops: GrowingTops, list: TopList, name: string, counts: TopCounts, max = Infinity): void {
   const names = tops[list] ?? {};
   tops[list] = names;
   const isOfPaths = list in PATH_LISTS;
@@ -186,7 +186,7 @@ export function addTop(tops: GrowingTops, list: TopList, name: string, counts: T
   const key = shown.slice(0, isOfPaths ? PATH_CHARACTERS : TOP_NAME_CHARACTERS).replace(UNPRINTABLE, "_");
   const known = Object.hasOwn(names, key) ? names[key] : undefined;
   let before = known?.before ?? 0;
-  if (known === undefined && !isOfPaths && Number.isFinite(most) && Object.keys(names).length >= most) {
+  if (known === undefined && !isOfPaths && Number.isFinite(max) && Object.keys(names).length >= max) {
     const rarest = rarestOf(names);
     before = rarest.weight;
     delete names[rarest.name];
@@ -231,9 +231,9 @@ export function rankedPaths(
   return ranked.sort((a, b) => b.rank - a.rank).map(({ entry }) => entry);
 }
 
-/** The first paths of `ranked` that fit into a message with room for `most`. At least one is returned. */
-export function fittingPaths(ranked: readonly [string, TopCounts][], most: number): [string, TopCounts][] {
-  let room = most * PATH_ROOM;
+/** The first paths of `ranked` that fit into a message with room for `max`. At least one is returned. */
+export function fittingPaths(ranked: readonly [string, TopCounts][], max: number): [string, TopCounts][] {
+  let room = max * PATH_ROOM;
   const over = ranked.findIndex((entry) => {
     room -= JSON.stringify(entry).length;
     return room < 0;
@@ -276,21 +276,21 @@ function sumOf(causes: TopCounts["causes"], more: TopCounts["causes"]): TopCount
 }
 
 /** Adds all names of `more`. In place. */
-export function mergeTops(tops: GrowingTops, more: Tops, most: number): void {
+export function mergeTops(tops: GrowingTops, more: Tops, max: number): void {
   for (const list of TOP_LISTS)
-    for (const [name, counts] of Object.entries(more[list] ?? {})) addTop(tops, list, name, counts, most);
-  if (Number.isFinite(most)) trimPaths(tops);
+    for (const [name, counts] of Object.entries(more[list] ?? {})) addTop(tops, list, name, counts, max);
+  if (Number.isFinite(max)) trimPaths(tops);
 }
 
 /**
  * Moves the most frequent names out of `tops` for one message, and returns them; undefined if there are none. Each list
- * gives at most `most` names, or as many paths as fit into the room for that many.
+ * gives at most `max` names, or as many paths as fit into the room for that many.
  */
-export function takeTops(tops: GrowingTops, most: number): Tops | undefined {
+export function takeTops(tops: GrowingTops, max: number): Tops | undefined {
   const taken: GrowingTops = {};
   for (const list of TOP_LISTS) {
     const names = tops[list] ?? {};
-    const first = list in PATH_LISTS ? fittingPaths(rankedPaths(names), most) : mostFrequent(names).slice(0, most);
+    const first = list in PATH_LISTS ? fittingPaths(rankedPaths(names), max) : mostFrequent(names).slice(0, max);
     if (first.length === 0) continue;
     taken[list] = Object.fromEntries(first);
     for (const [name] of first) delete names[name];

@@ -55,7 +55,7 @@ function pointOf(record: Readonly<Record<string, unknown>>): Coordinates | undef
   return { latitude, longitude };
 }
 
-function degreesOf(value: unknown, most: number): number | undefined {
+function degreesOf(value: unknown, max: number): number | undefined {
   const degrees = typeof value === "string" && value.trim() !== "" ? Number(value) : value;
-  return typeof degrees === "number" && Math.abs(degrees) <= most ? degrees : undefined;
+  return typeof degrees === "number" && Math.abs(degrees) <= max ? degrees : undefined;
 }

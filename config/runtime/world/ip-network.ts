@@ -30,11 +30,10 @@ export function parseIpNetwork(text: string): ParsedNetwork {
     );
   }
   const { family } = address;
-  const most = family === 4 ? 32 : 128;
-  const length = slash < 0 ? `${most}` : text.slice(slash + 1);
+  const max = family === 4 ? 32 : 128;
+  const length = slash < 0 ? `${max}` : text.slice(slash + 1);
   const bits = Number(length);
-  if (!/^(0|[1-9]\d{0,2})$/.test(length) || bits > most)
-    return invalid(`an address and a prefix length of 0 to ${most}`);
+  if (!/^(0|[1-9]\d{0,2})$/.test(length) || bits > max) return invalid(`an address and a prefix length of 0 to ${max}`);
   const groups = groupsOf(address.text);
   const cut = groups.map((group, index) => group & maskOf(bits, index));
   if (cut.some((group, index) => group !== groups[index])) {

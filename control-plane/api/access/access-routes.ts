@@ -12,7 +12,7 @@ import { isDotSegment } from "./token-name.ts";
 
 /** How long a token that is created at run time may be valid, at least and at most. */
 export const TOKEN_SECONDS_LEAST = 60;
-export const TOKEN_SECONDS_MOST = 366 * 86_400;
+export const TOKEN_SECONDS_MAX = 366 * 86_400;
 /** How long an earlier secret may remain valid beside the one that replaces it. */
 export const TOKEN_OVERLAP_SECONDS = 30 * 86_400;
 /** Hosts, prefixes and tags of such a token: hubs send all tokens to each other and to isolates. */
@@ -59,7 +59,7 @@ const region = z.enum(REGION_IDS);
 const expiresInSeconds = z
   .int()
   .min(TOKEN_SECONDS_LEAST)
-  .max(TOKEN_SECONDS_MOST)
+  .max(TOKEN_SECONDS_MAX)
   .default(API_LIMITS.tokenSecondsDefault)
   .meta({ description: "For how long it is valid; 90 days by default, 366 at most" });
 

@@ -53,9 +53,9 @@ export class PurgeQuota {
       const settling = takeFrom(this.#settles.get(token), SETTLES, now, scopes);
       limits.push({ name: "settling", rate: SETTLES, bucket: settling.bucket });
       if (settling.kind === "refused") {
-        const most = `${API_SETTLE_WINDOWS} scopes within ${LIMITS.purgeSettleSeconds} s`;
+        const max = `${API_SETTLE_WINDOWS} scopes within ${LIMITS.purgeSettleSeconds} s`;
         return refused(
-          `a token may have ${most} settling; purge a prefix or a host, or omit settleSeconds`,
+          `a token may have ${max} settling; purge a prefix or a host, or omit settleSeconds`,
           secondsUntil(settling.bucket, SETTLES, scopes),
           limits,
         );

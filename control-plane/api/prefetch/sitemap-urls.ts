@@ -9,7 +9,7 @@ import { onSite, publicHostOf, type WrittenIn, warmFollowing } from "./site-urls
 import { InvalidSitemap, type Sitemap, SitemapReader } from "./sitemap.ts";
 
 /** Sitemaps that one request reads, including indexes. */
-export const MOST_SITEMAPS = 256;
+export const MAX_SITEMAPS = 256;
 /** Indexes within indexes. The protocol allows none, but sites have one or two. */
 export const INDEX_DEPTH = 4;
 
@@ -46,7 +46,7 @@ export async function addSitemapUrls(urls: Set<string>, reading: SitemapReading)
     let taken = 0;
     for (const location of locations) {
       // An index gives at least one sitemap, so that every request gets further.
-      const isOver = kind === "index" && taken > 0 && (sitemaps.size >= MOST_SITEMAPS || isTimeUp());
+      const isOver = kind === "index" && taken > 0 && (sitemaps.size >= MAX_SITEMAPS || isTimeUp());
       if (isOver || isFull()) break;
       taken += 1;
       const listed = onSite(location, source, ports);

@@ -39,7 +39,7 @@ const START_CHARACTERS = 32;
 /** Reads the text of one sitemap. Its methods throw `InvalidSitemap`. */
 export class SitemapReader {
   readonly #skip: number;
-  readonly #most: number;
+  readonly #max: number;
   readonly #locations: string[] = [];
   #count = 0;
   /** The end of the text so far, which is no whole line or token yet. */
@@ -50,10 +50,10 @@ export class SitemapReader {
   /** The text of the open element, if that is a location. */
   #location: string | undefined;
 
-  /** Keeps at most `most` locations, after the first `skip`. */
-  constructor(skip: number, most: number) {
+  /** Keeps at most `max` locations, after the first `skip`. */
+  constructor(skip: number, max: number) {
     this.#skip = skip;
-    this.#most = most;
+    this.#max = max;
   }
 
   add(piece: string): void {
@@ -140,7 +140,7 @@ export class SitemapReader {
     if (location === "") return;
     this.#count += 1;
     // A slice would keep its whole piece in memory, so this is a copy.
-    if (this.#count > this.#skip && this.#locations.length < this.#most) this.#locations.push([...location].join(""));
+    if (this.#count > this.#skip && this.#locations.length < this.#max) this.#locations.push([...location].join(""));
   }
 }
 

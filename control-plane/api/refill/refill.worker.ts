@@ -34,12 +34,12 @@ const NOT_REACHED: Warmed = {
   detail: `it was not fetched within the limits of a refill: ${LIMITS.refillMillis / 1000} s`,
 };
 
-/** Fetches the `most` most requested URLs that these purges match, and that the token may request. */
+/** Fetches the `max` most requested URLs that these purges match, and that the token may request. */
 export async function refill(
   ports: ControlPorts,
   token: TokenRecord,
   purges: readonly Receipt[],
-  most: number,
+  max: number,
 ): Promise<PrefetchResult> {
   const sincePurge = Math.max(0, ports.now() - (purges.at(-1)?.acceptedAt ?? 0));
   const uncounted = Math.max(0, (ports.localMode ? LOCAL_COUNTS_MILLIS : COUNTS_DEPLOYED_MILLIS) - sincePurge);
@@ -51,7 +51,7 @@ export async function refill(
     answers.flatMap((one) => (one.kind === "answer" ? [{ region: one.region, popular: one.body }] : [])),
     { purges, purgedUrls: ports.purgedUrls },
   );
-  const chosen = matching.filter(({ url }) => mayRead(token, url)).slice(0, most);
+  const chosen = matching.filter(({ url }) => mayRead(token, url)).slice(0, max);
   const visits = chosen.flatMap((one) => one.visits);
   const byRegion = [...Map.groupBy(visits, ({ region }) => region)];
   const visited = await Promise.all(byRegion.map(([region, own]) => refillRegion(ports, region, own)));
@@ -62,7 +62,7 @@ export async function refill(
   });
   // A token that is limited to tags alone can refill nothing. For any other, other sites' URLs are no fault.
   if (isLimited(token) && token.hosts === undefined && token.prefixes === undefined && matching.length > 0) {
-    const count = Math.min(most, matching.length);
+    const count = Math.min(max, matching.length);
     const detail = `the token may not request ${count} of the matching URLs: add their hosts to its limits`;
     unnamed.push({ kind: "failed", url: "*", detail });
   }

@@ -26,7 +26,7 @@ import { formatCount, formatDuration } from "../text/measures.ts";
 import { type Column, drawTable, optional, right } from "../text/table.node.ts";
 
 /** Requests a second from each place: more would measure the machine. */
-export const MOST_PER_SECOND = 50;
+export const MAX_PER_SECOND = 50;
 /** Seconds that a fault may last. */
 export const FAULT_SECONDS = 600;
 
@@ -51,7 +51,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .argument("[faults...]", "faults to inject, in this order (default: the most common ones)")
     .option("--for <seconds>", "how long each fault lasts", wholeNumber(1, FAULT_SECONDS), 10)
     .option("--rest <seconds>", "time to recover after each fault", wholeNumber(1, FAULT_SECONDS), 10)
-    .option("--rate <n>", "requests a second from each place", wholeNumber(1, MOST_PER_SECOND), 5)
+    .option("--rate <n>", "requests a second from each place", wholeNumber(1, MAX_PER_SECOND), 5)
     .option("--places <list>", "where clients are: JP,DE,BR (default: one place near each region)")
     .option("--path <path...>", "paths to request (default: /)")
     .option("--json", "print the report as JSON and nothing else on standard output")
@@ -190,7 +190,7 @@ function secondText(elapsed: Millis, fault: string, samples: readonly ChaosSampl
   const counts = countReceived(samples);
   const parts = RECEIVED.filter((kind) => counts[kind] > 0).map((kind) => `${counts[kind]} ${TITLES[kind]}`);
   const slowest = samples.reduce<ChaosSample | undefined>(
-    (most, sample) => (most === undefined || sample.took > most.took ? sample : most),
+    (max, sample) => (max === undefined || sample.took > max.took ? sample : max),
     undefined,
   );
   if (slowest !== undefined) parts.push(`slowest ${formatDuration(slowest.took)} (${slowest.place})`);

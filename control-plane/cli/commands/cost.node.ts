@@ -18,7 +18,7 @@ import {
 import { MEASURED, MEASURED_ON } from "../../cost/measured.generated.ts";
 import {
   DEFAULT_SHARDS,
-  MOST_SHARDS,
+  MAX_SHARDS,
   shardsForMonth,
   shieldShardsForMonth,
   USUAL_HITS,
@@ -46,7 +46,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .description("estimate the monthly bill at Cloudflare's list prices")
     .requiredOption("--requests <number>", "client requests a month: 250000, 800k, 100M or 2G", monthlyRequests)
     .option("--regions <ids>", "regions, separated by commas (default: the configured ones)", regionList)
-    .option("--shards <number>", "shards in each region (default: the configured ones)", wholeNumber(1, MOST_SHARDS))
+    .option("--shards <number>", "shards in each region (default: the configured ones)", wholeNumber(1, MAX_SHARDS))
     .option("--hits <per cent>", "hit ratio; `npx meridian status` shows yours", wholeNumber(0, 100), USUAL_HITS)
     .option("--json", "print one JSON object and nothing else on standard output")
     .addHelpText(

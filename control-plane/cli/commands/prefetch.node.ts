@@ -104,9 +104,9 @@ function show(report: PrefetchReport, options: PrefetchOptions, terminal: Termin
   else {
     const started = urls === 0 ? "Nothing was started." : `Started: ${extentOf(urls - deferred, regions)}.`;
     terminal.out(options.json ? JSON.stringify({ urls, regions }) : started);
-    const most = LIMITS.prefetchUnheardMillis / 1000;
+    const max = LIMITS.prefetchUnheardMillis / 1000;
     if (urls > 0)
-      terminal.err(`It continues in the background for at most ${most} s. Use --wait to wait for the result.`);
+      terminal.err(`It continues in the background for at most ${max} s. Use --wait to wait for the result.`);
     if (deferred > 0) terminal.err(`At least ${deferred} more are requested only with --wait.`);
     for (const sitemap of unread) terminal.err(`${sitemap} is read only with --wait.`);
   }

@@ -7,7 +7,7 @@ import { ACCESS_SCOPES, type AccessScope } from "../../../config/schema/control-
 import { parseTokens, type TokenRecord } from "../../access/access.ts";
 import { limitsOf } from "../../access/token-limits.ts";
 import { isWebhook, WEBHOOKS_PATH } from "../../access/webhook.ts";
-import { TOKEN_OVERLAP_SECONDS, TOKEN_SECONDS_LEAST, TOKEN_SECONDS_MOST } from "../../api/access/access-routes.ts";
+import { TOKEN_OVERLAP_SECONDS, TOKEN_SECONDS_LEAST, TOKEN_SECONDS_MAX } from "../../api/access/access-routes.ts";
 import { segmentOfName } from "../../api/access/token-name.ts";
 import { API_LIMITS } from "../../api/limits.ts";
 import type { AnswerOf } from "../../api/route.ts";
@@ -46,7 +46,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     );
   const expiry = (): Option =>
     new Option("--expires <time>", "lifetime: 12h, 90d; at most 366d")
-      .argParser(secondsWithin(TOKEN_SECONDS_LEAST, TOKEN_SECONDS_MOST))
+      .argParser(secondsWithin(TOKEN_SECONDS_LEAST, TOKEN_SECONDS_MAX))
       .default(API_LIMITS.tokenSecondsDefault, "90d");
   addCommonOptions(token.command("create").description("create a token; it is shown once"))
     .requiredOption("--name <name>", "who uses it, as shown in receipts and in the audit log")
@@ -93,7 +93,7 @@ async function create(command: Command, terminal: Terminal): Promise<void> {
   const client = connect(command, options, terminal);
   // A new address must be pasted by hand, so a webhook lasts as long as a token can.
   const isLasting = isWebhook({ scopes }) && command.getOptionValueSource("expires") === "default";
-  const body = { name, scopes, hosts, prefixes, tags, expiresInSeconds: isLasting ? TOKEN_SECONDS_MOST : expires };
+  const body = { name, scopes, hosts, prefixes, tags, expiresInSeconds: isLasting ? TOKEN_SECONDS_MAX : expires };
   const answer = await client.ask(ROUTES.createToken, { body });
   await client.close();
   if (answer.kind === "failed") return fail(answer.failure, options, terminal);
@@ -195,6 +195,6 @@ const parts = (text: string): string[] => text.split(",").flatMap((part) => part
 
 /** A reader for a length of time such as `90d`. Its bounds and its result are in seconds. */
 const secondsWithin =
-  (least: number, most: number) =>
+  (least: number, max: number) =>
   (text: string): number =>
-    interval({ least: least * 1000, most: most * 1000 })(text) / 1000;
+    interval({ least: least * 1000, max: max * 1000 })(text) / 1000;

@@ -248,8 +248,8 @@ function parseRegions(text: string): RegionId[] {
 }
 
 function parsePort(text: string): number {
-  const { least, most } = FRONT_DOOR_RANGE;
+  const { least, max } = FRONT_DOOR_RANGE;
   const port = Number(text);
-  if (Number.isInteger(port) && port >= least && port <= most) return port;
-  throw new InvalidArgumentError(`Give a port from ${least} to ${most}.`);
+  if (Number.isInteger(port) && port >= least && port <= max) return port;
+  throw new InvalidArgumentError(`Give a port from ${least} to ${max}.`);
 }

@@ -23,9 +23,9 @@ export function resultLines(result: PrefetchResult): string[] {
   if (passedOver > 0) lines.push(`${passedOver} skipped: ${why}.`);
   if (failed > 0) lines.push(`${failed} failed.`);
   if (omitted > 0) {
-    const most = LIST_LIMITS.listItems;
+    const max = LIST_LIMITS.listItems;
     lines.push(
-      `At least ${omitted} left out: one prefetch takes about ${most} URLs. Give an index's sitemaps one by one.`,
+      `At least ${omitted} left out: one prefetch takes about ${max} URLs. Give an index's sitemaps one by one.`,
     );
   }
   return lines;

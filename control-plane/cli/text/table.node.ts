@@ -86,7 +86,7 @@ export function drawTable(
   return [verbatim(lines.join("\n"), terminal), ...(hidden.length > 0 ? [colours.dim(note)] : [])].join("\n");
 }
 
-const widest = (text: string): number => text.split("\n").reduce((most, line) => Math.max(most, widthOf(line)), 0);
+const widest = (text: string): number => text.split("\n").reduce((max, line) => Math.max(max, widthOf(line)), 0);
 
 /** A row with its last cell wrapped. A URL or command that is wider than that column moves left, on its own line. */
 function rowLines(cells: readonly string[], room: number): string[] {

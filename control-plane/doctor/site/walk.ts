@@ -53,7 +53,7 @@ async function walk(start: URL, walker: Walker, ports: WalkPorts): Promise<Obser
   const endAt = ports.now() + COMPARISON_MILLIS;
   const urls: ObservedUrl[] = [];
   await crawl(start, {
-    mostUrls: COMPARED_URLS,
+    maxUrls: COMPARED_URLS,
     linksOf: "first-page",
     choose: walker.choose,
     async visit(step) {

@@ -13,7 +13,7 @@ export const GOSSIP_FAN_OUT = 4;
 /** The first repair after a new event: by then the accepting hub has notified all, if it is alive. */
 export const GOSSIP_REPAIR_FIRST_MILLIS = 2_000;
 /** The longest time between repairs while a hub lacks events: a region that returns is updated by then. */
-export const GOSSIP_REPAIR_MOST_MILLIS = 60_000;
+export const GOSSIP_REPAIR_MAX_MILLIS = 60_000;
 
 /** Whether all hubs are notified directly; otherwise they forward new events. `others` counts hubs besides this one. */
 export const areFew = (others: number): boolean => others <= GOSSIP_DIRECT;
@@ -35,6 +35,6 @@ export function sample<Peer>(peers: readonly Peer[], count: number, random: () =
  * How long to wait before the next repair, after `attempts` that left a hub behind: doubles, up to half of it random.
  */
 export function repairDelay(attempts: number, random: number): Millis {
-  const full = Math.min(GOSSIP_REPAIR_MOST_MILLIS, GOSSIP_REPAIR_FIRST_MILLIS * 2 ** Math.min(attempts, 30));
+  const full = Math.min(GOSSIP_REPAIR_MAX_MILLIS, GOSSIP_REPAIR_FIRST_MILLIS * 2 ** Math.min(attempts, 30));
   return millis(Math.round(full * (1 - random / 2)));
 }

@@ -104,11 +104,11 @@ export class PeerVectors {
 
   /**
    * The same for many hubs, as a list of those that have all of `vector`: a random choice if there are more than
-   * `most`.
+   * `max`.
    */
-  reportHolders(vector: Vector, most: number, random: () => number): Holders {
+  reportHolders(vector: Vector, max: number, random: () => number): Holders {
     const holders = [...this.#byRegion].filter(([, { vector: theirs }]) => coversAll(theirs, vector));
-    const chosen = holders.length > most ? sample(holders, most, random) : holders;
+    const chosen = holders.length > max ? sample(holders, max, random) : holders;
     return Object.fromEntries(chosen.map(([region, { hub }]) => [region, hub]));
   }
 }

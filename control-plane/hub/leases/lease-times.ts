@@ -24,7 +24,7 @@ export interface Outlasting extends Pick<HubSetup, "servesWhenCutOff"> {
 
 /** For how long it may. The two do not add up: a shard without a lease grants none. */
 const outlastsFor = ({ servesWhenCutOff = true, hasLongLeases = false }: Outlasting): number =>
-  Math.max(servesWhenCutOff ? LIMITS.cutOffServeMillis : 0, hasLongLeases ? LIMITS.edgeLeaseSeconds.most * 1_000 : 0);
+  Math.max(servesWhenCutOff ? LIMITS.cutOffServeMillis : 0, hasLongLeases ? LIMITS.edgeLeaseSeconds.max * 1_000 : 0);
 
 /**
  * How long after its hub had a purge an unreachable region can still release responses that the purge invalidates: its

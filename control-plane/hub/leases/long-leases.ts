@@ -33,7 +33,7 @@ interface Noted {
   readonly permits: readonly LongLeasePermits[];
 }
 
-const LONGEST = millis(LIMITS.edgeLeaseSeconds.most * 1_000);
+const LONGEST = millis(LIMITS.edgeLeaseSeconds.max * 1_000);
 
 export class LongLeases {
   readonly #context: LongLeasesContext;

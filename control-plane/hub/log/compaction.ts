@@ -25,9 +25,9 @@ export const isStillLarge = (log: EventLog, { bytes }: LogLimits): boolean => lo
 
 /**
  * The vector up to which to drop events from a log that has those between `base` and `vector`. Drops at least the older
- * half of each hub's events, but never its last one, until at most `most` are left, plus one per hub.
+ * half of each hub's events, but never its last one, until at most `max` are left, plus one per hub.
  */
-export function dropUpTo(base: Vector, vector: Vector, most: number): Vector {
+export function dropUpTo(base: Vector, vector: Vector, max: number): Vector {
   let dropped = base;
   for (;;) {
     const next: Record<HubId, number> = {};
@@ -39,7 +39,7 @@ export function dropUpTo(base: Vector, vector: Vector, most: number): Vector {
       left += last - upTo;
     }
     const isDone =
-      left <= most + Object.keys(vector).length ||
+      left <= max + Object.keys(vector).length ||
       Object.entries(next).every(([hub, counter]) => covers(dropped, { hub, counter }));
     dropped = next;
     if (isDone) return dropped;

@@ -30,10 +30,10 @@ const LOGGED_VISITS = 144;
 export const hubsPerBeat = (regions: number): number => quorumOf(regions) - 1;
 
 /** A region with more shards than the default is not quiet. */
-const MOST_TOUCHED_SHARDS = 4;
+const MAX_TOUCHED_SHARDS = 4;
 
 /** How many of a region's shards one beat touches. */
-export const shardsPerBeat = (shards: number): number => (shards <= MOST_TOUCHED_SHARDS ? shards : 0);
+export const shardsPerBeat = (shards: number): number => (shards <= MAX_TOUCHED_SHARDS ? shards : 0);
 
 type Hearings = Pick<LeasePermission, "loggedAt" | "hearFrom">;
 

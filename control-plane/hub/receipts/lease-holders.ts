@@ -22,7 +22,7 @@ import { PurgedEntryCounts } from "./purged-entry-counts.ts";
 /** Messages in a row to a shard that makes no progress. */
 const APPLY_ROUNDS = 4;
 /** Acknowledgements of one isolate that wait for responses on their way; beyond it, the last two count together. */
-const MOST_ACKNOWLEDGEMENTS = 16;
+const MAX_ACKNOWLEDGEMENTS = 16;
 
 interface Acknowledgement {
   vector: Vector;
@@ -267,7 +267,7 @@ export class LeaseHolders {
     const at = addMillis(this.#context.now(), millis(wait));
     const sooner = holder.coming.filter((other) => other.at <= at || !coversAll(vector, other.vector));
     const last = sooner.at(-1);
-    if (last !== undefined && sooner.length >= MOST_ACKNOWLEDGEMENTS) Object.assign(last, { vector, at });
+    if (last !== undefined && sooner.length >= MAX_ACKNOWLEDGEMENTS) Object.assign(last, { vector, at });
     else if (last === undefined || !coversAll(last.vector, vector)) sooner.push({ vector, at });
     holder.coming = sooner;
     if (wait > 0) void this.#context.timer(millis(wait)).done.then(() => this.#context.acknowledged());

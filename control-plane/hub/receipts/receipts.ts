@@ -231,8 +231,8 @@ export class Receipts {
     return last > this.#ports.now() ? epochMillis(last) : undefined;
   }
 
-  async #within(all: Promise<unknown>, most: Millis): Promise<"in-time" | "late"> {
-    const timer = this.#ports.timer(most);
+  async #within(all: Promise<unknown>, max: Millis): Promise<"in-time" | "late"> {
+    const timer = this.#ports.timer(max);
     const first = await Promise.race([all.then(() => "in-time" as const), timer.done.then(() => "late" as const)]);
     timer.cancel();
     return first;

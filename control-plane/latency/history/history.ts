@@ -81,8 +81,8 @@ export interface LatencyTrend {
 /** So many earlier runs make the latest one the slowest by chance in one case of twenty. */
 const EARLIER_RUNS = 19;
 
-/** The trend of every series that the latest run of its URL has, over its last `most` runs. */
-export function trendsOf(runs: readonly PastRun[], most: number): LatencyTrend[] {
+/** The trend of every series that the latest run of its URL has, over its last `max` runs. */
+export function trendsOf(runs: readonly PastRun[], max: number): LatencyTrend[] {
   const groups = Map.groupBy(runs, ({ url, perSecond }) => `${url} ${perSecond}`);
   return [...groups.values()].flatMap((group) => {
     const last = group.at(-1) as PastRun;
@@ -92,7 +92,7 @@ export function trendsOf(runs: readonly PastRun[], most: number): LatencyTrend[]
         if (latest === undefined) return [];
         const p50 = group
           .flatMap(({ places }) => places.find((place) => place.name === name)?.series[kind]?.p50 ?? [])
-          .slice(-most);
+          .slice(-max);
         const earlier = p50.slice(0, -1).sort((a, b) => a - b);
         return [
           {

@@ -77,10 +77,10 @@ function placeOfCf(cf: CfPlace | undefined): Place | undefined {
   return { coordinates: { latitude, longitude }, country: known?.country, continent, source: "cf" };
 }
 
-function degrees(text: string | null | undefined, most: number): number | undefined {
+function degrees(text: string | null | undefined, max: number): number | undefined {
   if (!text?.trim()) return undefined;
   const value = Number(text);
-  return Math.abs(value) <= most ? value : undefined;
+  return Math.abs(value) <= max ? value : undefined;
 }
 
 function placeOfAddress(address: string | undefined, database: Database, source: Place["source"]): Place | undefined {

@@ -76,7 +76,7 @@ interface Engine {
 }
 
 /** Window sizes in powers of two. They fit a page of usual size; larger ones would cost each encoder megabytes. */
-const WINDOW = { least: 16, most: 18 } as const;
+const WINDOW = { least: 16, max: 18 } as const;
 
 const GZIP = { level: 5 } as const;
 /**
@@ -85,14 +85,14 @@ const GZIP = { level: 5 } as const;
  */
 const ZSTD = {
   finishFlush: constants.ZSTD_e_flush,
-  params: { [constants.ZSTD_c_compressionLevel]: 3, [constants.ZSTD_c_windowLog]: WINDOW.most },
+  params: { [constants.ZSTD_c_compressionLevel]: 3, [constants.ZSTD_c_windowLog]: WINDOW.max },
 };
 const brotli = (length: number | undefined) => {
-  const fitting = length === undefined ? WINDOW.most : Math.ceil(Math.log2(length + 16));
+  const fitting = length === undefined ? WINDOW.max : Math.ceil(Math.log2(length + 16));
   return {
     params: {
       [constants.BROTLI_PARAM_QUALITY]: 5,
-      [constants.BROTLI_PARAM_LGWIN]: Math.min(WINDOW.most, Math.max(WINDOW.least, fitting)),
+      [constants.BROTLI_PARAM_LGWIN]: Math.min(WINDOW.max, Math.max(WINDOW.least, fitting)),
       ...(length === undefined ? {} : { [constants.BROTLI_PARAM_SIZE_HINT]: length }),
     },
   };

@@ -79,8 +79,8 @@ const hasSegments = (fields: Fields, length: number): boolean =>
 function measuring(source: ByteSource, report: Readonly<Record<"fits" | "exceeds", () => void>>): ByteSource {
   let length = 0;
   return {
-    async read(most) {
-      const chunk = await source.read(most);
+    async read(max) {
+      const chunk = await source.read(max);
       if (length > EDGE_LIMITS.entryBytes) return chunk;
       length += chunk?.byteLength ?? 0;
       if (chunk === undefined) report.fits();

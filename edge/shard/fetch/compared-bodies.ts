@@ -44,8 +44,8 @@ export function digested(ports: FetchPorts, fetch: Fetch, result: FetchResult): 
     isStrong(fields.get("etag")) ||
     doubtedTraits(answer, visitor).length > 0 ||
     mayBeOneOff(answer, fetch);
-  const most = isTaggedFile(answer) ? COMPARED_FILE_BYTES : EDGE_LIMITS.entryBytes;
-  if (!isWanted || status === 206 || status === 304 || (lengthOf(body) ?? 0) > most) return result;
+  const max = isTaggedFile(answer) ? COMPARED_FILE_BYTES : EDGE_LIMITS.entryBytes;
+  if (!isWanted || status === 206 || status === 304 || (lengthOf(body) ?? 0) > max) return result;
   if (body.kind !== "stream") {
     const digest = digestOf(ports.digester, fields, body.kind === "bytes" ? body.bytes : new Uint8Array());
     return { ...result, content: Promise.resolve(digest) };
@@ -70,9 +70,9 @@ export function onceComparable(
   const { status, body } = answer;
   if (expects === undefined || request.method !== "GET" || status === 304) return undefined;
   if (isOriginError(status) || verdictOn(ports, { ...fetch, expects }, answer) !== "unknown") return undefined;
-  const most = Math.min(isTaggedFile(answer) ? COMPARED_FILE_BYTES : GATHERED_BYTES, flightMemory.allowance);
-  const mayGather = body.kind === "stream" && status !== 206 && (body.length ?? 0) <= most;
-  const whole = mayGather ? gathered(body, most, millis(SHARD_LIMITS.contentMillis), ports.after) : body;
+  const max = Math.min(isTaggedFile(answer) ? COMPARED_FILE_BYTES : GATHERED_BYTES, flightMemory.allowance);
+  const mayGather = body.kind === "stream" && status !== 206 && (body.length ?? 0) <= max;
+  const whole = mayGather ? gathered(body, max, millis(SHARD_LIMITS.contentMillis), ports.after) : body;
   return Promise.all([whole, expects.contents()]).then(([body]) => ({ ...answer, body }));
 }
 

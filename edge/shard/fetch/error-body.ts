@@ -20,8 +20,8 @@ export async function readErrorBody(
   length: number | undefined,
   { after, hold }: { readonly after: After; readonly hold: Hold },
 ): Promise<Body | "broken"> {
-  const most = (): number => Math.min(SHARED_ERROR_BYTES, Math.max(SMALL_ERROR_BYTES, flightMemory.allowance));
-  if ((length ?? 0) > most()) return { kind: "stream", length, open: () => source };
+  const max = (): number => Math.min(SHARED_ERROR_BYTES, Math.max(SMALL_ERROR_BYTES, flightMemory.allowance));
+  if ((length ?? 0) > max()) return { kind: "stream", length, open: () => source };
   let held = 0;
   const count = (size: number): void => {
     hold(size - held);
@@ -32,7 +32,7 @@ export async function readErrorBody(
     return source.read();
   };
   const patience = { waitFor: millis(SHARED_ERROR_MILLIS), after };
-  const { stoppedBy, bytes, taken } = await readAhead(readCounted, most(), patience);
+  const { stoppedBy, bytes, taken } = await readAhead(readCounted, max(), patience);
   count(0);
   if (stoppedBy === "failure") return "broken";
   if (stoppedBy === "end")

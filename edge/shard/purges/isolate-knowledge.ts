@@ -197,6 +197,6 @@ export class IsolateKnowledge {
   }
 }
 
-/** The later of two instants. `before` is ignored if it exceeds `most`, which shows that the clock was set back. */
-const latest = (before: EpochMillis | undefined, at: EpochMillis, most: EpochMillis): EpochMillis =>
-  before !== undefined && before > at && before <= most ? before : at;
+/** The later of two instants. `before` is ignored if it exceeds `max`, which shows that the clock was set back. */
+const latest = (before: EpochMillis | undefined, at: EpochMillis, max: EpochMillis): EpochMillis =>
+  before !== undefined && before > at && before <= max ? before : at;

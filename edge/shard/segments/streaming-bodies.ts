@@ -330,11 +330,11 @@ export class StreamingBody {
 /** Reads at most the requested number of bytes from a source. Both functions reject if the source ends first. */
 function takeFrom(source: ByteSource) {
   let held: Uint8Array | undefined;
-  const upTo = async (most: number): Promise<Uint8Array> => {
+  const upTo = async (max: number): Promise<Uint8Array> => {
     const chunk = held ?? (await source.read());
     if (chunk === undefined) throw new Error("the body ended before its announced length");
-    held = chunk.byteLength > most ? chunk.subarray(most) : undefined;
-    return chunk.byteLength > most ? chunk.subarray(0, most) : chunk;
+    held = chunk.byteLength > max ? chunk.subarray(max) : undefined;
+    return chunk.byteLength > max ? chunk.subarray(0, max) : chunk;
   };
   return {
     upTo,

@@ -4,7 +4,7 @@
 
 /** One byte each, and enough for 100,000 keys. */
 const FREQUENCY_COUNTERS = 2 ** 18;
-const MOST = 255;
+const MAX = 255;
 
 export class Frequencies {
   readonly #counters: Uint8Array;
@@ -18,7 +18,7 @@ export class Frequencies {
   /** Counts a request for a key with this hash, a whole number up to 2^52. */
   add(hash: number): void {
     const [first, second] = this.#slotsOf(hash);
-    const count = Math.min(MOST, this.of(hash) + 1);
+    const count = Math.min(MAX, this.of(hash) + 1);
     // Conservative update: a counter that another key has already raised further stays as it is.
     this.#counters[first] = Math.max(this.#counters[first] ?? 0, count);
     this.#counters[second] = Math.max(this.#counters[second] ?? 0, count);

@@ -9,7 +9,7 @@ import { type Bytes, type EpochMillis, KiB } from "../../../config/runtime/units
 import type { ScoutNote } from "../../sharing/predictor.ts";
 import type { ShelfRow, ShelfRows } from "./row.ts";
 
-const MOST_NOTES = 16_384;
+const MAX_NOTES = 16_384;
 /** A note has about 400 characters, and more if its response has many tags. */
 const NOTE_BYTES = 4 * KiB;
 /** The most that notes take of the disk. */
@@ -35,7 +35,7 @@ export class ScoutNotes {
 
   constructor(rows: ShelfRows, capacity: Bytes) {
     this.#rows = rows;
-    this.#slots = Math.min(MOST_NOTES, Math.ceil((capacity * SHARE_OF_DISK) / NOTE_BYTES));
+    this.#slots = Math.min(MAX_NOTES, Math.ceil((capacity * SHARE_OF_DISK) / NOTE_BYTES));
   }
 
   get hasUnwritten(): boolean {

@@ -45,8 +45,8 @@ const GZIP_FIRST_BYTE = 0x1f;
 /** Like 5xx, these describe one attempt and not its URL. nginx logs 444 and 499 for closed connections. */
 const FAILURES = [400, 408, 412, 416, 429, 444, 499];
 
-/** The first `most` requests of a file. Rejects if the file cannot be read or decompressed. */
-export async function readAccessLog(file: string, most: number): Promise<AccessLog> {
+/** The first `max` requests of a file. Rejects if the file cannot be read or decompressed. */
+export async function readAccessLog(file: string, max: number): Promise<AccessLog> {
   const requests: Logged[] = [];
   const skipped = new Map<SkipReason, { lines: number; firstLine: number }>();
   let [number, unordered, isCut] = [0, 0, false];
@@ -59,7 +59,7 @@ export async function readAccessLog(file: string, most: number): Promise<AccessL
       skipped.set(request, { lines: lines + 1, firstLine });
       continue;
     }
-    isCut = requests.length === most;
+    isCut = requests.length === max;
     if (isCut) break;
     if (request.at < (requests.at(-1) ?? request).at) unordered += 1;
     requests.push(request);

@@ -20,7 +20,7 @@ function fileWith(content: string | Uint8Array): string {
   return file;
 }
 
-const read = (content: string | Uint8Array, most = 100) => readAccessLog(fileWith(content), most);
+const read = (content: string | Uint8Array, max = 100) => readAccessLog(fileWith(content), max);
 const line = (second: number, request = "GET /a", rest = "200 1000") =>
   `192.0.2.1 - - [01/Aug/2026:10:00:${`${second}`.padStart(2, "0")} +0200] "${request} HTTP/1.1" ${rest}\n`;
 const TWO_LINES = line(1) + line(3, "HEAD /b?c", '304 - "-" "curl/8" 0.012');

@@ -9,7 +9,7 @@ import { type BrowserFields, navigationFields, subresourceFields } from "../../f
 import type { Logged } from "./access-log.node.ts";
 
 /** Bodies are cut here, because the replay holds all caches in one process. */
-export const MOST_BODY_BYTES = 256 * KiB;
+export const MAX_BODY_BYTES = 256 * KiB;
 
 /** How long an expired page is served while it is refreshed, under `init --cache-pages`. */
 export const PAGE_STALE_SECONDS = 3_600;
@@ -53,7 +53,7 @@ export function fieldsOf(request: Logged): BrowserFields {
     ...(isBrowser(request) ? ofBrowser : { accept: "*/*", ...(isRobot(request) && { "accept-encoding": "gzip" }) }),
     ...(agent && agent !== "-" && { "user-agent": agent }),
     ...(status === 304 && { "if-none-match": VALIDATORS.etag, "if-modified-since": VALIDATORS["last-modified"] }),
-    ...(status === 206 && bytes > 0 && { range: `bytes=0-${Math.min(bytes, MOST_BODY_BYTES) - 1}` }),
+    ...(status === 206 && bytes > 0 && { range: `bytes=0-${Math.min(bytes, MAX_BODY_BYTES) - 1}` }),
   };
 }
 
@@ -79,10 +79,10 @@ const MISSING: Resource = { status: 404, bytes: 0, hasValidators: false };
 
 function describedBy(requests: readonly Logged[]): Resource {
   const byStatus = Map.groupBy(requests, ({ status }) => (status === 206 || status === 304 ? 200 : status));
-  const [status, usual] = [...byStatus].reduce((most, one) => (one[1].length > most[1].length ? one : most));
+  const [status, usual] = [...byStatus].reduce((max, one) => (one[1].length > max[1].length ? one : max));
   return {
     status,
-    bytes: status === 204 || status === 205 ? 0 : usual.reduce((most, { bytes }) => Math.max(most, bytes), 0),
+    bytes: status === 204 || status === 205 ? 0 : usual.reduce((max, { bytes }) => Math.max(max, bytes), 0),
     hasValidators: status === 200 && usual.some((one) => isRead(one) && (one.status === 304 || !isPage(one))),
   };
 }
@@ -147,7 +147,7 @@ export class LoggedSite {
       ...(hasValidators && { ...VALIDATORS, ...(kind !== "page" && { "accept-ranges": "bytes" }) }),
     };
     if (hasValidators && fields["if-none-match"]?.includes(VALIDATORS.etag)) return { status: 304, headers, body: "" };
-    const whole = "".padEnd(Math.min(bytes, MOST_BODY_BYTES), kind === "page" ? `<p>${name}` : name);
+    const whole = "".padEnd(Math.min(bytes, MAX_BODY_BYTES), kind === "page" ? `<p>${name}` : name);
     const range = asked.method === "GET" && status === 200 ? /^bytes=(\d+)-(\d*)$/.exec(fields.range ?? "") : null;
     const part = range && whole.slice(Number(range[1]), range[2] ? Number(range[2]) + 1 : undefined);
     const body = part || whole;

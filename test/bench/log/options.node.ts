@@ -35,9 +35,9 @@ const OPTIONS = {
 } as const;
 
 /** Slower origins meet Meridian's timeouts, whose errors would count as wrong answers. */
-const MOST_ORIGIN_MILLIS = 10_000;
+const MAX_ORIGIN_MILLIS = 10_000;
 /** Cloudflare refuses a script that takes longer to start. */
-const MOST_START_MILLIS = 1_000;
+const MAX_START_MILLIS = 1_000;
 
 /** Printed for `--help`, and after every refusal. */
 export const HELP = `Usage: npm run bench -- log FILE [options]
@@ -83,11 +83,11 @@ export async function optionsOf(args: readonly string[]): Promise<Options | "hel
     ttlSeconds,
     cachesPages: values["cache-pages"],
     idleSeconds: idleSeconds ?? IDLE_SECONDS.object,
-    origin: { at, pageMillis: whole("origin-ms", values["origin-ms"], 0, MOST_ORIGIN_MILLIS) },
+    origin: { at, pageMillis: whole("origin-ms", values["origin-ms"], 0, MAX_ORIGIN_MILLIS) },
     place: placeOf(values.place ?? regionNearest(at)),
     audience: await audienceOf(values.visitors, at),
     denser: whole("denser", values.denser),
-    startMillis: whole("start-ms", values["start-ms"], 0, MOST_START_MILLIS),
+    startMillis: whole("start-ms", values["start-ms"], 0, MAX_START_MILLIS),
   };
   return {
     file,
@@ -103,10 +103,10 @@ export function needs(option: string, wanted: string, text: string): never {
 }
 
 /** An option's whole number within these bounds. Throws for any other text. */
-export const whole = (option: string, text: string, least = 1, most = 999_999_999): number =>
-  /^(?:0|[1-9]\d*)$/.test(text) && Number(text) >= least && Number(text) <= most
+export const whole = (option: string, text: string, least = 1, max = 999_999_999): number =>
+  /^(?:0|[1-9]\d*)$/.test(text) && Number(text) >= least && Number(text) <= max
     ? Number(text)
-    : needs(option, `a whole number from ${least} to ${most}`, text);
+    : needs(option, `a whole number from ${least} to ${max}`, text);
 
 /** The data centre or region that `--origin-at` names. Throws if there is none. */
 export const originPlaceOf = (text: string): string =>

@@ -11,7 +11,7 @@ const VISIT_PAUSE_MILLIS = 120_000;
 /** A file belongs to a page view if it follows the view's last request this soon. */
 const FILES_WITHIN_MILLIS = 10_000;
 /** A view's files are requested together. This limit keeps the segments of a video from becoming one crowd. */
-const MOST_FILES = 100;
+const MAX_FILES = 100;
 /** The added request follows its visit's first one by this time. */
 const ADDED_AFTER_MILLIS = 20_000;
 /** The least lifetime of files. */
@@ -128,7 +128,7 @@ function groupsOf(visit: Visit, site: LoggedSite): Pick<Step, "kind" | "request"
       kind === "file" &&
       last !== undefined &&
       isPageView(last) &&
-      last.files.length < MOST_FILES &&
+      last.files.length < MAX_FILES &&
       request.at - (last.files.at(-1) ?? last.request).at <= FILES_WITHIN_MILLIS;
     if (isOfView) last.files.push(request);
     else groups.push({ kind, request, files: [] });

@@ -8,7 +8,7 @@ import { CallDepth, depthOf, FIRST_DEPTH, PLATFORM_CALL_DEPTH, withDepth } from 
 import { Chance } from "../../sim/chance.ts";
 import { VirtualTime } from "../../sim/scheduler.ts";
 
-const MOST = LIMITS.callDepth.hub;
+const MAX = LIMITS.callDepth.hub;
 const OBJECTS = 4;
 const TOO_DEEP = "Subrequest depth limit exceeded. This request recursed through Workers too many times.";
 
@@ -25,7 +25,7 @@ async function relay(hops: number, { countsBy = "newest request", alarmMillis = 
   const seen = { deepest: 0, refused: 0, failed: 0, alarms: 0, finished: 0 };
   const objects = Array.from({ length: OBJECTS }, (_, index) => ({
     newest: FIRST_DEPTH,
-    calls: new CallDepth(MOST, {
+    calls: new CallDepth(MAX, {
       after: (delay, act) => time.at(delay, AsyncLocalStorage.bind(act)),
       wake() {
         seen.alarms++;
@@ -70,7 +70,7 @@ describe("messages that objects pass on", () => {
   const whole = { failed: 0, finished: 3, isIdle: true };
 
   test("are never deeper than the bound, however long they travel", async () => {
-    expect(await relay(500)).toMatchObject({ ...whole, deepest: MOST, refused: 0 });
+    expect(await relay(500)).toMatchObject({ ...whole, deepest: MAX, refused: 0 });
   });
 
   test("cost no alarm while they are within the bound", async () => {
@@ -96,8 +96,8 @@ describe("an object with a deep request", () => {
   function deepObject() {
     const time = new VirtualTime();
     const seen = { alarms: 0, sent: [] as string[] };
-    const calls = new CallDepth(MOST, { after: (delay, act) => time.at(delay, act), wake: () => seen.alarms++ });
-    calls.arrived(MOST);
+    const calls = new CallDepth(MAX, { after: (delay, act) => time.at(delay, act), wake: () => seen.alarms++ });
+    calls.arrived(MAX);
     const send = (name: string) => calls.send(async (depth) => seen.sent.push(`${name} ${depth}`), "repeatable");
     return { time, seen, calls, send };
   }
@@ -106,10 +106,10 @@ describe("an object with a deep request", () => {
     const { time, seen, calls, send } = deepObject();
     void send("first");
     void send("second");
-    calls.arrived(MOST + 1);
+    calls.arrived(MAX + 1);
     expect(seen).toEqual({ alarms: 1, sent: [] });
-    calls.arrived(MOST - 1);
-    expect(seen.sent).toEqual([`first ${MOST}`, `second ${MOST}`]);
+    calls.arrived(MAX - 1);
+    expect(seen.sent).toEqual([`first ${MAX}`, `second ${MAX}`]);
     expect(time.isIdle).toBe(true);
   });
 
@@ -119,7 +119,7 @@ describe("an object with a deep request", () => {
     await time.run(LIMITS.deepCallMillis - 1);
     expect(seen.sent).toEqual([]);
     await time.run(LIMITS.deepCallMillis);
-    expect(seen.sent).toEqual([`late ${MOST + 1}`]);
+    expect(seen.sent).toEqual([`late ${MAX + 1}`]);
   });
 });
 
@@ -129,7 +129,7 @@ test.each([
   ["a call that fails otherwise is sent once", "Network connection lost.", "repeatable", 1],
 ] as const)("%s", async (_, message, body, times) => {
   const time = new VirtualTime();
-  const calls = new CallDepth(MOST, { after: (delay, act) => time.at(delay, act), wake: () => undefined });
+  const calls = new CallDepth(MAX, { after: (delay, act) => time.at(delay, act), wake: () => undefined });
   let sent = 0;
   const failing = (): Promise<never> => {
     sent++;

@@ -10,7 +10,7 @@ import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { ENCODER_BYTES } from "../../../edge/shard/coding/encode.worker.ts";
 import { ENTRY_HEAD_BYTES } from "../../../edge/store/entries.ts";
 
-const { least, most } = LIMITS.memoryMiB;
+const { least, max } = LIMITS.memoryMiB;
 
 /** The errors of a configuration with this budget. */
 function errorsWith(memoryMiB: number): readonly unknown[] {
@@ -23,13 +23,10 @@ function errorsWith(memoryMiB: number): readonly unknown[] {
   return checked.kind === "invalid" ? checked.errors : [];
 }
 
-test.each([least, 64, LIMITS.memoryMiB.default, most])(
-  "all shares of %i MiB together are exactly that",
-  (memoryMiB) => {
-    const shares = Object.values(sharesOf(memoryMiB));
-    expect(shares.reduce((total, share) => total + share, 0)).toBe(memoryMiB * MiB);
-  },
-);
+test.each([least, 64, LIMITS.memoryMiB.default, max])("all shares of %i MiB together are exactly that", (memoryMiB) => {
+  const shares = Object.values(sharesOf(memoryMiB));
+  expect(shares.reduce((total, share) => total + share, 0)).toBe(memoryMiB * MiB);
+});
 
 const textOf = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
 
@@ -45,7 +42,7 @@ test("stored responses get what the manual promises", () => {
 });
 
 test("the largest budget is less than 85 percent of what the platform allows", () => {
-  expect(most * MiB).toBeLessThan(0.85 * 128_000_000);
+  expect(max * MiB).toBeLessThan(0.85 * 128_000_000);
 });
 
 test("in the smallest budget, the largest entry fits, and an encoder", () => {
@@ -55,9 +52,9 @@ test("in the smallest budget, the largest entry fits, and an encoder", () => {
 });
 
 test("a budget of nothing, or above these bounds, is refused, with the reason", () => {
-  expect([errorsWith(least), errorsWith(most)]).toEqual([[], []]);
+  expect([errorsWith(least), errorsWith(max)]).toEqual([[], []]);
   const fixed = Object.values(LIMITS.memoryFixed).reduce((total, share) => total + share) / MiB;
   const refused = (reason: string) => [{ path: "memoryMiB", detail: expect.stringContaining(reason) }];
   expect(errorsWith(0)).toEqual(refused(`must be ${least} or more: ${fixed} are for purges`));
-  expect(errorsWith(most + 1)).toEqual(refused(`must be ${most} or less: the platform resets an isolate`));
+  expect(errorsWith(max + 1)).toEqual(refused(`must be ${max} or less: the platform resets an isolate`));
 });

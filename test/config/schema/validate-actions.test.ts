@@ -246,9 +246,9 @@ describe("invalid", () => {
   test("error pages of all routes together have a limit", () => {
     const body = "x".repeat(ERROR_PAGE_CHARACTERS);
     const pages = (count: number) => Array.from({ length: count }, (_, index) => ({ statuses: [400 + index], body }));
-    const most = ERROR_PAGES_CHARACTERS / ERROR_PAGE_CHARACTERS;
-    expect(errorsOf(withActions({ errorPages: pages(most) }))).toEqual([]);
-    expect(errorsOf(withActions({ errorPages: pages(most + 1) }))).toEqual([
+    const max = ERROR_PAGES_CHARACTERS / ERROR_PAGE_CHARACTERS;
+    expect(errorsOf(withActions({ errorPages: pages(max) }))).toEqual([]);
+    expect(errorsOf(withActions({ errorPages: pages(max + 1) }))).toEqual([
       expect.stringMatching(/^routes: have error pages of .* at most 131072/),
     ]);
   });

@@ -5,7 +5,7 @@
 import { describe, expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
-import { GOSSIP_REPAIR_FIRST_MILLIS, GOSSIP_REPAIR_MOST_MILLIS } from "../../../control-plane/hub/gossip/fan-out.ts";
+import { GOSSIP_REPAIR_FIRST_MILLIS, GOSSIP_REPAIR_MAX_MILLIS } from "../../../control-plane/hub/gossip/fan-out.ts";
 import type { PurgeOutcome } from "../../../control-plane/hub/hub.ts";
 import { messages } from "../../../control-plane/hub/messages.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
@@ -353,7 +353,7 @@ describe("a hub", () => {
     network.delivered.clear();
     const before = network.site("weur").log.writes;
     await network.run(hour);
-    expect(network.site("weur").log.writes - before).toBeLessThanOrEqual(hour / (GOSSIP_REPAIR_MOST_MILLIS / 2) + 20);
+    expect(network.site("weur").log.writes - before).toBeLessThanOrEqual(hour / (GOSSIP_REPAIR_MAX_MILLIS / 2) + 20);
     network.start("apac");
     await network.run(SETTLING);
     expect(network.site("apac").log.find(dot)).toBeDefined();

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { bytes, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { PurgeCommand } from "../../../control-plane/hub/commands.ts";
-import { GOSSIP_REPAIR_MOST_MILLIS } from "../../../control-plane/hub/gossip/fan-out.ts";
+import { GOSSIP_REPAIR_MAX_MILLIS } from "../../../control-plane/hub/gossip/fan-out.ts";
 import { HubCore, type PurgeOutcome } from "../../../control-plane/hub/hub.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import type { LogLimits } from "../../../control-plane/hub/log/compaction.ts";
@@ -356,4 +356,4 @@ const isBefore = (one: Due, other: Due): boolean =>
   one.at < other.at || (one.at === other.at && one.order < other.order);
 const copy = <T>(value: T): T => JSON.parse(JSON.stringify(value)) as T;
 /** Enough time for everything to settle after the last fault: twice the longest pause before a repair. */
-export const SETTLING: Millis = millis(2 * GOSSIP_REPAIR_MOST_MILLIS + 10_000);
+export const SETTLING: Millis = millis(2 * GOSSIP_REPAIR_MAX_MILLIS + 10_000);

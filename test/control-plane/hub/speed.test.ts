@@ -56,10 +56,10 @@ describe("a purge among nine regions", () => {
       const askedAt = network.now;
       const receipt = receiptOf(await network.purge(from, { wait: "complete", timeoutSeconds: 30 }));
       expect(receipt.state).toBe("complete");
-      const most = LIMITS.leaseMillis + HUB_LIMITS.leaseMarginMillis + 2 * LARGEST + STEP;
-      expect((receipt.completeAt as number) - receipt.acceptedAt, from).toBeLessThanOrEqual(most);
+      const max = LIMITS.leaseMillis + HUB_LIMITS.leaseMarginMillis + 2 * LARGEST + STEP;
+      expect((receipt.completeAt as number) - receipt.acceptedAt, from).toBeLessThanOrEqual(max);
       // The receipt reports this as soon as it is true.
-      expect(network.now - askedAt, from).toBeLessThanOrEqual(most + STEP);
+      expect(network.now - askedAt, from).toBeLessThanOrEqual(max + STEP);
     }
   });
 });
@@ -82,12 +82,12 @@ describe("hundreds of purges a second", () => {
     const receipts = await network.finish(Promise.all(outcomes));
     expect(receipts.every(({ state }) => state === "complete")).toBe(true);
     expect(Math.max(...receipts.flatMap(delays))).toBeLessThanOrEqual(1.5 * LARGEST + STEP);
-    const most = from.length * (NINE.length - 1) * ((every * count) / GOSSIP_PAUSE_MILLIS + 10);
-    expect(network.delivered.get("exchange")).toBeLessThanOrEqual(most);
+    const max = from.length * (NINE.length - 1) * ((every * count) / GOSSIP_PAUSE_MILLIS + 10);
+    expect(network.delivered.get("exchange")).toBeLessThanOrEqual(max);
     // Each hub gets each purge once, from the accepting hub. A few purges also arrive with answers to queries for a
     // hearing.
     expect(network.carried).toBeLessThanOrEqual(1.1 * count * (NINE.length - 1));
     // Waiting clients share their queries: each hub gets one at a time, which lasts until it answers.
-    expect(network.delivered.get("await")).toBeLessThanOrEqual(most);
+    expect(network.delivered.get("await")).toBeLessThanOrEqual(max);
   });
 });

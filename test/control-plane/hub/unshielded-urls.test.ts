@@ -1,7 +1,7 @@
 // The limits of a hub's list of unshielded URLs. The simulator's family `early-writes` checks what clients read.
 
 import { expect, test } from "vitest";
-import { MOST_UNSHIELDED } from "../../../control-plane/hub/unshielded-urls.ts";
+import { MAX_UNSHIELDED } from "../../../control-plane/hub/unshielded-urls.ts";
 import { met, shard, THREE } from "./hub-world.ts";
 
 const DAY = 86_400_000;
@@ -28,10 +28,10 @@ test("a lease holder that does not answer keeps the list from being in force, bu
 
 test("a full list refuses further URLs, until the shields can have no older responses", async () => {
   const network = await met(THREE);
-  await add(network, ...Array(MOST_UNSHIELDED).keys());
+  await add(network, ...Array(MAX_UNSHIELDED).keys());
   await network.run(7 * DAY);
   expect(await add(network, 1_000)).toEqual({ v: 1, isInForce: false });
-  expect(await listed(network)).toHaveLength(MOST_UNSHIELDED);
+  expect(await listed(network)).toHaveLength(MAX_UNSHIELDED);
   await network.run(DAY);
   expect([(await add(network, 1_000)).isInForce, await listed(network)]).toEqual([true, [1_000]]);
 });

@@ -36,8 +36,8 @@ test.each([1, 2, 3])("the most requested pages are counted within a tenth, with 
       recorded({ url: `https://shop.example${path}`, arrivedAt: now }, response),
     );
   };
-  const send = (from: Tally, most: number | undefined, to: "shard" | "meter"): void => {
-    const push = from.takeDeltas("meter", most);
+  const send = (from: Tally, max: number | undefined, to: "shard" | "meter"): void => {
+    const push = from.takeDeltas("meter", max);
     if (push === undefined) return;
     from.acknowledge(push.sequence);
     if (to === "meter" && ledger.quarter && isOver(ledger.quarter, now)) quarters.push(quarterToStore(ledger.quarter));

@@ -212,8 +212,8 @@ test("a meter with full lists and the most series of any metric fits into one ro
       causes: many(kinds.length, (index) => kinds[index] ?? "", number),
     });
   const latest = { at: T0, status: 200, content: "other" } as const;
-  const paths = (most: number) =>
-    many(most, (index) => `${index}`.padEnd(PATH_CHARACTERS, "p"), {
+  const paths = (max: number) =>
+    many(max, (index) => `${index}`.padEnd(PATH_CHARACTERS, "p"), {
       requests: number,
       before: number,
       millis: number,

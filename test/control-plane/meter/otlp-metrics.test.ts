@@ -23,11 +23,11 @@ function pushOf(requests: number, source = "an isolate") {
   return push;
 }
 
-const exported = (ledger: MeterLedger, seconds: number, most?: number): string[] => {
+const exported = (ledger: MeterLedger, seconds: number, max?: number): string[] => {
   const scraped = { meridian_region_up: 1 };
   return metricRequests(
     { deployment: "local", region: "weur", scraped, at: at(seconds), ...ledger.totals(at(seconds)) },
-    most,
+    max,
   );
 };
 

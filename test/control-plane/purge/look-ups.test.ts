@@ -82,7 +82,7 @@ const TAGS = Array.from({ length: 64 }, (_, index) => `tag-${index}`);
 const URL = "https://shop.example/a/b/c?x=1";
 const target = purgeTarget(URL, TAGS);
 /** One look-up for each tag, prefix and host, for the URL, and for everything. */
-const MOST = TAGS.length + target.prefixes.length + target.hosts.length + 2;
+const MAX = TAGS.length + target.prefixes.length + target.hosts.length + 2;
 
 function entry(seen: Vector): Entry {
   const response = { status: 200, fields: undefined, terms: undefined } as unknown as Entry["response"];
@@ -109,7 +109,7 @@ describe("a check", () => {
     const work = workOf(() => set.verdict(target, EMPTY_VECTOR));
     expect(work.walks).toBe(0);
     expect(work.gets).toBeGreaterThan(TAGS.length);
-    expect(work.gets).toBeLessThanOrEqual(MOST);
+    expect(work.gets).toBeLessThanOrEqual(MAX);
   });
 
   test("costs no look-up if nothing was purged since the entry's last check", () => {
@@ -121,7 +121,7 @@ describe("a check", () => {
     expect(judge.entryVerdict(one)).toBe("alive");
 
     set.apply(purge("oc.later", 1, [{ kind: "tag", tag: "unrelated" }]));
-    expect(workOf(() => judge.entryVerdict(one)).gets).toBeLessThanOrEqual(MOST);
+    expect(workOf(() => judge.entryVerdict(one)).gets).toBeLessThanOrEqual(MAX);
     expect(workOf(() => judge.entryVerdict(one))).toEqual({ gets: 0, walks: 0 });
 
     set.apply(purge("oc.later", 2, [{ kind: "tag", tag: "tag-63" }]));

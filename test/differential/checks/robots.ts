@@ -13,7 +13,7 @@ interface Cost {
 
 /** The fills that may follow first requests in a region. */
 const EARLY_FILLS = 16;
-const MOST_WHOLE_BYTES = 8 * MiB;
+const MAX_WHOLE_BYTES = 8 * MiB;
 /** The segments that it takes to find out that a strong tag keeps changing. */
 const UNSTEADY_SEGMENTS = 6;
 
@@ -59,7 +59,7 @@ function ofRanges(run: Run): Cost {
   });
   if (site.validator === "changing") return plus(asked, UNSTEADY_SEGMENTS, UNSTEADY_SEGMENTS * MiB);
   if (site.validator === "strong") return plus(hasLifetime ? scout : asked, segmentsIn(run), segmentsIn(run) * MiB);
-  if (site.bodyBytes > MOST_WHOLE_BYTES || (!hasLifetime && site.validator === "none")) return asked;
+  if (site.bodyBytes > MAX_WHOLE_BYTES || (!hasLifetime && site.validator === "none")) return asked;
   // A segment shows that the file has none, and the whole file follows.
   return plus(hasLifetime ? scout : asked, 2, MiB + site.bodyBytes);
 }

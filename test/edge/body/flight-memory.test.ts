@@ -114,14 +114,14 @@ describe("bodies that arrive at the same time", () => {
       for (const { buffer } of bodies)
         if (buffer.room() === undefined) buffer.write(new Uint8Array(flightMemory.readBytes));
     }
-    const most = flightMemory.held - before;
+    const max = flightMemory.held - before;
     for (const { buffer, reader } of bodies) {
       reader.cancel();
       buffer.release();
     }
     // When nothing is free, each may still read one of the smallest chunks.
-    expect(most).toBeLessThanOrEqual(SHARES.flights + SHARES.entries + count * LEAST_READ_BYTES);
-    expect(most).toBeGreaterThan((SHARES.flights + SHARES.entries) / 3);
+    expect(max).toBeLessThanOrEqual(SHARES.flights + SHARES.entries + count * LEAST_READ_BYTES);
+    expect(max).toBeGreaterThan((SHARES.flights + SHARES.entries) / 3);
     expect(flightMemory.held).toBe(before);
   });
 });

@@ -9,7 +9,7 @@ interface Work {
   joinable: boolean;
 }
 const work = (name: string): Work => ({ name, joinable: true });
-const inFlight = (most = 10) => new InFlight<string, Work>(most, ({ joinable }) => joinable);
+const inFlight = (max = 10) => new InFlight<string, Work>(max, ({ joinable }) => joinable);
 
 describe("work in flight", () => {
   test("is found by its key until it ends", () => {

@@ -73,8 +73,8 @@ describe("Accept-Encoding is reduced to six forms", () => {
     fc.assert(
       fc.property(listed, (weights) => {
         const coding = chosenCoding(acceptedForm(weights.map(([name, q]) => `${name};q=${q / 10}`).join(", ")));
-        const most = Math.max(0, ...weights.map(([, q]) => q));
-        expect(new Map<string, number>(weights).get(coding ?? "") ?? 0).toBe(most);
+        const max = Math.max(0, ...weights.map(([, q]) => q));
+        expect(new Map<string, number>(weights).get(coding ?? "") ?? 0).toBe(max);
       }),
     );
   });

@@ -169,8 +169,8 @@ describe("RFC 9111 section 4.2.2: heuristic freshness without an explicit lifeti
     ["image/png", DAY],
     ["font/woff2", DAY],
     ["video/mp4", DAY],
-  ])("is for %s never more than %i seconds", (type, most) => {
-    expect(termsOf({ "last-modified": dateIn(-365 * DAY), "content-type": type }).freshFor).toBe(most * 1000);
+  ])("is for %s never more than %i seconds", (type, max) => {
+    expect(termsOf({ "last-modified": dateIn(-365 * DAY), "content-type": type }).freshFor).toBe(max * 1000);
   });
 
   it("is not derived from a modification in the future", () => {

@@ -4,7 +4,7 @@
 import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { hasTooManyTags, isControlField, MOST_TAGS, tagsOf } from "../../../edge/http/tags.ts";
+import { hasTooManyTags, isControlField, MAX_TAGS, tagsOf } from "../../../edge/http/tags.ts";
 import { fieldsOf } from "./exchange.ts";
 
 describe("tags", () => {
@@ -37,11 +37,11 @@ describe("tags", () => {
   });
 
   it("are counted without duplicates, and more than the limit are reported", () => {
-    const tags = Array.from({ length: MOST_TAGS }, (_, index) => `t${index}`);
+    const tags = Array.from({ length: MAX_TAGS }, (_, index) => `t${index}`);
     expect(hasTooManyTags(fieldsOf({ "cache-tag": [...tags, ...tags].join(",") }))).toBe(false);
     const more = fieldsOf({ "cache-tag": [...tags, "one-more"].join(",") });
     expect(hasTooManyTags(more)).toBe(true);
-    expect(tagsOf(more)).toHaveLength(MOST_TAGS);
+    expect(tagsOf(more)).toHaveLength(MAX_TAGS);
   });
 
   it("never make the parser throw, and each can be purged", () => {

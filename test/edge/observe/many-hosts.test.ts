@@ -22,9 +22,9 @@ const FAILED = { status: 503, code: "origin-unavailable" } as const;
 const hostsIn = (tops: Tops) =>
   topsAnswer({ tops, missing: [], routes: [] }, { name: "owner", sha256: "", scopes: ["read"] }).hosts ?? [];
 
-function expectBounded(tops: Tops, most: number, ofPaths: Readonly<Record<string, number>> = PATH_LISTS): void {
+function expectBounded(tops: Tops, max: number, ofPaths: Readonly<Record<string, number>> = PATH_LISTS): void {
   for (const [list, names] of Object.entries(tops))
-    expect(Object.keys(names).length, list).toBeLessThanOrEqual(ofPaths[list] ?? most);
+    expect(Object.keys(names).length, list).toBeLessThanOrEqual(ofPaths[list] ?? max);
 }
 
 test("a host has its hits and errors, but a waiting room is no error, and residency holds", () => {

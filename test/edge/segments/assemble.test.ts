@@ -11,7 +11,7 @@ import { SEGMENT_BYTES } from "../../../edge/segments/segments.ts";
 import type { SegmentSet } from "../../../edge/tier/wire.ts";
 
 const SIZE = SEGMENT_BYTES;
-const MOST = SEGMENTS_AHEAD;
+const MAX = SEGMENTS_AHEAD;
 const setOf = (count: number): SegmentSet => ({ total: count * SIZE, size: SIZE, etag: '"1"', variant: "", tags: [] });
 const FAILED = { kind: "failure", status: 503, code: "queue-full", detail: "", proxyError: "" } as const;
 
@@ -72,7 +72,7 @@ describe("segments are requested", () => {
       await waitFor(body, line, index);
       ahead.push(line.ahead - index - 1);
     }
-    expect(ahead).toEqual([1, 2, MOST, MOST, MOST, MOST, MOST, MOST]);
+    expect(ahead).toEqual([1, 2, MAX, MAX, MAX, MAX, MAX, MAX]);
     body.cancel();
   });
 
@@ -125,7 +125,7 @@ describe("segments are requested", () => {
     const line = new Line();
     const body = bodyOf(line, 100);
     for (let index = 0; index < 12; index += 1) await waitFor(body, line, index);
-    expect(line.ahead - 12).toBe(MOST);
+    expect(line.ahead - 12).toBe(MAX);
     body.cancel();
   });
 
@@ -143,8 +143,8 @@ test("stored segments are read in large chunks after the first, by as many bodie
   /** A body at its second segment, and the chunk sizes that it has asked for. */
   async function begun() {
     const sizes: (number | undefined)[] = [];
-    const read = async (most?: number) => {
-      sizes.push(most);
+    const read = async (max?: number) => {
+      sizes.push(max);
       return new Uint8Array(4);
     };
     const open = async () => ({ source: { read, cancel: () => undefined }, isStored: true });

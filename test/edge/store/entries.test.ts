@@ -4,7 +4,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { bytes, KiB } from "../../../config/runtime/units.ts";
-import { EntryStore, MOST_VARIANTS } from "../../../edge/store/entries.ts";
+import { EntryStore, MAX_VARIANTS } from "../../../edge/store/entries.ts";
 import type { Entry } from "../../../edge/store/entry.ts";
 import { plainEntry } from "../../fixtures/plain-entry.ts";
 
@@ -52,9 +52,9 @@ test("a changed Vary deletes the variants that were selected by other fields", (
 test("the number of variants per key is limited, and the oldest is deleted first", () => {
   const store = new EntryStore(bytes(1_024 * KiB));
   const put = (index: number) => store.put({ ...PLACE, vary: ["accept"], variant: `accept:${index}\n` }, entry(1));
-  for (let index = 0; index < MOST_VARIANTS; index += 1) put(index);
-  expect(store.heldBy("s0").entries).toBe(MOST_VARIANTS);
-  put(MOST_VARIANTS);
-  expect(store.heldBy("s0").entries).toBe(MOST_VARIANTS);
+  for (let index = 0; index < MAX_VARIANTS; index += 1) put(index);
+  expect(store.heldBy("s0").entries).toBe(MAX_VARIANTS);
+  put(MAX_VARIANTS);
+  expect(store.heldBy("s0").entries).toBe(MAX_VARIANTS);
   expect(store.get("s0", "k", "accept:0\n")).toBeUndefined();
 });

@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { LoadedSite, pool, thrashing, UNLIMITED } from "./loaded-site.ts";
 
-const MOST = 96;
+const MAX = 96;
 
 describe("a healthy origin that has served quick files", () => {
   const afterFiles = async (): Promise<LoadedSite> => {
@@ -21,7 +21,7 @@ describe("a healthy origin that has served quick files", () => {
   ])("answers %i requests of %i ms, for one path from one client, in three times that", async (count, work) => {
     const site = await afterFiles();
     site.ask(count, work);
-    expect(await site.run((3 * work) / 1000)).toMatchObject({ answered: count, failed: 0, leastLimit: MOST });
+    expect(await site.run((3 * work) / 1000)).toMatchObject({ answered: count, failed: 0, leastLimit: MAX });
   });
 
   test.each<[string, (chance: number) => number]>([
@@ -30,32 +30,32 @@ describe("a healthy origin that has served quick files", () => {
     ["pages and long polls", (chance) => (chance < 0.02 ? 25_000 : 100)],
   ])("keeps the whole limit under a lasting load of %s", async (_, work) => {
     const site = await afterFiles();
-    expect(await site.run(40, 200, () => work(site.random()))).toMatchObject({ failed: 0, leastLimit: MOST });
+    expect(await site.run(40, 200, () => work(site.random()))).toMatchObject({ failed: 0, leastLimit: MAX });
   });
 
   test("makes no request wait under a lasting load of pages of any speed", async () => {
     const site = await afterFiles();
-    expect(await site.run(40, 200, () => -Math.log(site.random()) * 300)).toMatchObject({ failed: 0, mostWaiting: 0 });
+    expect(await site.run(40, 200, () => -Math.log(site.random()) * 300)).toMatchObject({ failed: 0, maxWaiting: 0 });
   });
 
   test("that becomes ten seconds slower bit by bit gets the whole limit back", async () => {
     const site = await afterFiles();
     let work = 200;
-    expect((await site.run(100, 10, () => (work += 10))).mostWaiting).toBeGreaterThan(0);
+    expect((await site.run(100, 10, () => (work += 10))).maxWaiting).toBeGreaterThan(0);
     await site.run(90, 10, () => work);
-    expect(await site.run(30, 10, () => work)).toMatchObject({ failed: 0, mostWaiting: 0 });
+    expect(await site.run(30, 10, () => work)).toMatchObject({ failed: 0, maxWaiting: 0 });
   });
 
   test("that takes seven seconds for everything gets the whole limit back after one trial", async () => {
     const site = await afterFiles();
     await site.run(90, 15, () => 7_000);
-    expect(await site.run(60, 13, () => 7_000)).toMatchObject({ failed: 0, leastLimit: MOST });
+    expect(await site.run(60, 13, () => 7_000)).toMatchObject({ failed: 0, leastLimit: MAX });
   });
 
   test("gets the whole limit back after one trial, if more is wanted than the limit allows", async () => {
     const site = await afterFiles();
     expect(await site.run(40, 160, () => 2_000)).toMatchObject({ failed: 0, leastLimit: 4 });
-    expect(await site.run(30, 150, () => 2_000)).toMatchObject({ failed: 0, leastLimit: MOST });
+    expect(await site.run(30, 150, () => 2_000)).toMatchObject({ failed: 0, leastLimit: MAX });
   });
 });
 
@@ -87,7 +87,7 @@ describe("an overloaded origin", () => {
     const site = await overloaded();
     site.capacity = UNLIMITED;
     await site.run(10, 100, () => 100);
-    expect(await site.run(5, 100, () => 100)).toMatchObject({ failed: 0, leastLimit: MOST });
+    expect(await site.run(5, 100, () => 100)).toMatchObject({ failed: 0, leastLimit: MAX });
   });
 
   test("is not blocked by long polls that take all slots of the lowered limit", async () => {
@@ -103,7 +103,7 @@ describe("an overloaded origin", () => {
   });
 
   test("keeps the configured limit without a queue, which would refuse what it otherwise delays", async () => {
-    expect((await new LoadedSite(pool(8), { maxQueued: 0 }).run(30, 100, () => 100)).leastLimit).toBe(MOST);
+    expect((await new LoadedSite(pool(8), { maxQueued: 0 }).run(30, 100, () => 100)).leastLimit).toBe(MAX);
   });
 });
 

@@ -177,7 +177,7 @@ describe("a gate", () => {
 });
 
 describe("shares of a gate", () => {
-  const share = (name: string, most: number, mostWaiting = 10): Share => ({ name, most, mostWaiting });
+  const share = (name: string, max: number, maxWaiting = 10): Share => ({ name, max, maxWaiting });
   const slow = [share("page /slow", 3)];
 
   test("can be released by a request that keeps its slot, and are not returned twice", () => {
@@ -234,10 +234,10 @@ describe("shares of a gate", () => {
     fc.assert(
       fc.property(fc.array(event, { maxLength: 150 }), (history) => {
         const gate = new Gate({ maxConcurrent: 4, maxQueued: 6, queueTimeout: millis(100) });
-        const most: Record<string, number> = { page: 2, client: 3, uploads: 1 };
+        const max: Record<string, number> = { page: 2, client: 3, uploads: 1 };
         let closed: string | undefined;
         const sharesOf = (names: readonly string[]) =>
-          names.map((name) => ({ ...share(name, most[name] ?? 0, 3), hasRoom: () => name !== closed }));
+          names.map((name) => ({ ...share(name, max[name] ?? 0, 3), hasRoom: () => name !== closed }));
         const running = new Map<number, readonly string[]>();
         const waiting = new Map<number, readonly string[]>();
         let now = 0;
@@ -258,7 +258,7 @@ describe("shares of a gate", () => {
             effects = gate.step({ kind, id: gone }, at(now));
             if (!effects.some((effect) => effect.id === gone)) waiting.delete(gone);
           } else if (kind === "recheck") {
-            closed = Object.keys(most)[pick % 4];
+            closed = Object.keys(max)[pick % 4];
             effects = gate.step({ kind }, at(now));
           } else effects = gate.step({ kind }, at(now));
           for (const effect of effects) {
@@ -271,9 +271,9 @@ describe("shares of a gate", () => {
           const held = (name: string) => [...running.values()].filter((of) => of.includes(name)).length;
           const admitted = effects.filter((effect) => effect.kind === "admit");
           expect(running.size).toBeLessThanOrEqual(4);
-          for (const [name, all] of Object.entries(most)) expect(held(name)).toBeLessThanOrEqual(all);
+          for (const [name, all] of Object.entries(max)) expect(held(name)).toBeLessThanOrEqual(all);
           for (const { id: one } of admitted) expect(running.get(one)).not.toContain(closed);
-          const couldRun = (of: readonly string[]) => of.every((name) => name !== closed && held(name) < most[name]);
+          const couldRun = (of: readonly string[]) => of.every((name) => name !== closed && held(name) < max[name]);
           if (running.size < 4) expect([...waiting.values()].some(couldRun)).toBe(false);
         }
       }),

@@ -28,7 +28,7 @@ const newSpan = () => ({
   failed: 0,
   slowest: 0,
   atATime: 0,
-  mostWaiting: 0,
+  maxWaiting: 0,
   leastLimit: Number.POSITIVE_INFINITY,
 });
 
@@ -77,7 +77,7 @@ export class LoadedSite {
       await this.#world.advance(TICK_MILLIS);
       this.#work();
       span.atATime += this.#jobs.length / ticks;
-      span.mostWaiting = Math.max(span.mostWaiting, ...this.#shards.map(({ state }) => state.waiting));
+      span.maxWaiting = Math.max(span.maxWaiting, ...this.#shards.map(({ state }) => state.waiting));
       span.leastLimit = Math.min(span.leastLimit, ...this.#shards.map(({ state }) => state.limit));
     }
     await this.#world.settle();

@@ -66,7 +66,7 @@ const hasCredentials = ({ visitor }: Journey): boolean => visitor === "session" 
 /** A page for a login passes no shard, just like a bypassed one. */
 const isUncached = ({ visitor, lastReply }: Journey): boolean => visitor === "session" && lastReply === undefined;
 
-type AnswersPlan = Partial<Pick<Plan, "residency" | "whenCutOff" | "closed" | "edges" | "mostDelay">>;
+type AnswersPlan = Partial<Pick<Plan, "residency" | "whenCutOff" | "closed" | "edges" | "maxDelay">>;
 
 export class AnswerChecks {
   readonly #findings: Findings;
@@ -114,7 +114,7 @@ export class AnswerChecks {
   answered(journey: Journey): void {
     if (this.#isClosed(journey)) this.#report("closed-path-open", journey, "is let in");
     const delay = this.#scheduler.now - journey.askedAt - (this.#origin.timeFor(journey.object) ?? 0);
-    if (delay > (this.#plan.mostDelay ?? delay)) this.#report("answered-late", journey, `is delayed by ${delay} ms`);
+    if (delay > (this.#plan.maxDelay ?? delay)) this.#report("answered-late", journey, `is delayed by ${delay} ms`);
   }
 
   /** An edge sends a request of a cached route to the origin. */

@@ -10,7 +10,7 @@ import { LIMITS } from "../../../config/limits.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Findings } from "../findings.ts";
 import { type Origin, pathOf } from "../origin.ts";
-import { MOST_DRIFT } from "../plan.ts";
+import { MAX_DRIFT } from "../plan.ts";
 import type { Scheduler } from "../scheduler.ts";
 
 /** The version of an object that a write has made. */
@@ -84,7 +84,7 @@ export class ChangeChecks {
     const content = this.#origin.contentOf(bytes);
     if (content === undefined) return;
     // A change does not wait for long leases, which another isolate's clock may lengthen (docs/reference/consistency.md#long-leases).
-    const leasedFor = longLease && longLease * (1 + 2 * MOST_DRIFT) + LIMITS.dataCentreSkewMillis;
+    const leasedFor = longLease && longLease * (1 + 2 * MAX_DRIFT) + LIMITS.dataCentreSkewMillis;
     const change = this.#assured.find(
       ({ to, object, version, since }) =>
         (to.region ?? region) === region &&

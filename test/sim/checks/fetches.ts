@@ -8,7 +8,7 @@ import type { Fields } from "../../../edge/http/fields.ts";
 import type { UpstreamRequest } from "../../../edge/tier/tier.ts";
 import type { Findings } from "../findings.ts";
 import { type Fetch, type Origin, type OriginAnswer, pathOf } from "../origin.ts";
-import { MOST_DRIFT } from "../plan.ts";
+import { MAX_DRIFT } from "../plan.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { ObservedShard } from "./observed.ts";
 import type { PurgeChecks } from "./purges.ts";
@@ -143,6 +143,6 @@ export class FetchChecks {
   /** Without a lease, no request waits for a fill that is older than one (docs/reference/consistency.md#when-a-region-is-cut-off). */
   #isTooOld({ instance: { knowledge, unleasedAt }, datedAt }: Fill): boolean {
     const isUnleased = knowledge.leaseLeft === 0 || unleasedAt > datedAt;
-    return isUnleased && this.#scheduler.now - datedAt > LIMITS.leaseMillis * (1 - 2 * MOST_DRIFT);
+    return isUnleased && this.#scheduler.now - datedAt > LIMITS.leaseMillis * (1 - 2 * MAX_DRIFT);
   }
 }

@@ -8,13 +8,13 @@ import { ORIGIN_LIMITS } from "../../../origin/limits.ts";
 import type { OriginState } from "../../../origin/origin.ts";
 import type { Findings } from "../findings.ts";
 import type { Life } from "../links.ts";
-import { MOST_DRIFT, type Plan } from "../plan.ts";
+import { MAX_DRIFT, type Plan } from "../plan.ts";
 import type { Scheduler } from "../scheduler.ts";
 
 export class LoadChecks {
   readonly #findings: Findings;
   readonly #scheduler: Scheduler;
-  readonly #most: number;
+  readonly #max: number;
   /** A slot lapses if its renewals are lost (docs/reference/origins.md#when-no-shard-can-help). Calm runs lose none. */
   readonly #lentFor: number;
   readonly #running = new Set<{ readonly shard: Life; readonly until: number }>();
@@ -30,8 +30,8 @@ export class LoadChecks {
   constructor(findings: Findings, scheduler: Scheduler, { gate, isCalm }: Pick<Plan, "gate" | "isCalm">) {
     this.#findings = findings;
     this.#scheduler = scheduler;
-    this.#most = gate?.maxConcurrent ?? Number.POSITIVE_INFINITY;
-    this.#lentFor = isCalm ? Number.POSITIVE_INFINITY : LENT_SLOT_LAPSES_MILLIS * (1 - MOST_DRIFT);
+    this.#max = gate?.maxConcurrent ?? Number.POSITIVE_INFINITY;
+    this.#lentFor = isCalm ? Number.POSITIVE_INFINITY : LENT_SLOT_LAPSES_MILLIS * (1 - MAX_DRIFT);
   }
 
   /** The origin works on a shard's request until the returned function is called. */
@@ -39,7 +39,7 @@ export class LoadChecks {
     const request = { shard, until };
     this.#running.add(request);
     const { length } = [...this.#running].filter((one) => one.shard === shard && one.until > this.#scheduler.now);
-    if (length > this.#most && !shard.ended)
+    if (length > this.#max && !shard.ended)
       this.#findings.report("above-max-concurrent", `${shard.name} has ${length} requests at the origin`);
     return () => void this.#running.delete(request);
   }

@@ -21,7 +21,7 @@ import type { TierRequest, TierResponse, UpstreamAnswer } from "../../../edge/ti
 import type { ResponseFacts } from "../../../edge/tier/wire.ts";
 import type { Check, Findings } from "../findings.ts";
 import { type Content, type Fetch, type Origin, objectAt, PAGE_TTL, PRIMARY, pathOf } from "../origin.ts";
-import { MOST_DRIFT } from "../plan.ts";
+import { MAX_DRIFT } from "../plan.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { HubChecks } from "./hubs.ts";
 import type { ObservedShard } from "./observed.ts";
@@ -192,7 +192,7 @@ export class ReleaseChecks {
     const reads = this.#origin.fetches.filter((one) => one.object === object && one.version === version);
     const age = this.#scheduler.now - Math.max(...reads.map(({ startedAt, repeatedAt }) => repeatedAt ?? startedAt));
     const longest = 1_000 * (PAGE_TTL.pageSeconds + (outcome === "stale" ? PAGE_TTL.pageStaleSeconds : 0));
-    const skew = MOST_SKEW + 2 * MOST_DRIFT * this.#scheduler.now;
+    const skew = MAX_SKEW + 2 * MAX_DRIFT * this.#scheduler.now;
     if (age > longest + skew) report("older-than-lifetime", `${age} ms after the origin last had it`);
     if (outcome !== "stale" || request.context.tier !== "shield" || this.#mayLag) return;
     for (const { event, versions } of this.#purges.within(known)) {
@@ -247,7 +247,7 @@ export class ReleaseChecks {
     if (!answer.facts.cacheStatus.at(-1)?.includes("other-cache")) return;
     const { vector, heard } = instance.knowledge.purges;
     const since = at - this.#purges.changedAt;
-    if (since < PURGE_LIMITS.otherCacheMillis + CLOCKS_APART + 2 * MOST_DRIFT * at || !coversAll(vector, heard)) return;
+    if (since < PURGE_LIMITS.otherCacheMillis + CLOCKS_APART + 2 * MAX_DRIFT * at || !coversAll(vector, heard)) return;
     if (this.#purges.coversStray(vector)) return;
     this.#findings.report(
       "distrust-for-ever",
@@ -294,7 +294,7 @@ export class ReleaseChecks {
     // A hit without a lease says so (docs/reference/consistency.md#when-a-region-is-cut-off).
     if (answer.facts.answered.outcome !== "hit" || said.includes("cut-off")) return;
     if (answer.facts.answered.by !== request.context.tier) return;
-    const longest = LIMITS.leaseMillis * (1 + 2 * MOST_DRIFT) + 2;
+    const longest = LIMITS.leaseMillis * (1 + 2 * MAX_DRIFT) + 2;
     const missing = this.#hubs.missingSince(instance.life.region, known, this.#scheduler.now - longest);
     if (missing !== undefined)
       this.#findings.report("knowledge-too-old", `${instance.life.name} hits without ${missing}`);
@@ -314,13 +314,13 @@ export class ReleaseChecks {
 const BODY_AND_TRIPS = 500;
 
 /** How far the clocks of two machines are apart at the beginning. */
-const MOST_SKEW = 4_000;
+const MAX_SKEW = 4_000;
 
 /** How far skew and drift take two clocks apart until the distrust after a purge ends (docs/reference/consistency.md#assumptions). */
 const CLOCKS_APART = 7_000;
 
 /** How long a response may be released after the last lease: by a slow clock, and with its way to the edge. */
-const SERVES_MILLIS = LIMITS.cutOffServeMillis * (1 + 2 * MOST_DRIFT) + LIMITS.leaseMillis;
+const SERVES_MILLIS = LIMITS.cutOffServeMillis * (1 + 2 * MAX_DRIFT) + LIMITS.leaseMillis;
 
 /** Whether a shard has no lease now, or had none at some time since `at`. */
 const hasNoLease = ({ knowledge, unleasedAt }: ObservedShard, at: number): boolean =>

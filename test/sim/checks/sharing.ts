@@ -34,7 +34,7 @@ export interface Visit extends HttpRequest {
 
 type SharingPlan = Pick<
   Plan,
-  "isCalm" | "mostErrors" | "replacedAt" | "keepsFile" | "keyCookie" | "changesKey" | "sameForAll"
+  "isCalm" | "maxErrors" | "replacedAt" | "keepsFile" | "keyCookie" | "changesKey" | "sameForAll"
 >;
 
 export class SharingChecks {
@@ -56,7 +56,7 @@ export class SharingChecks {
   constructor(findings: Findings, scheduler: Scheduler, origin: Origin, plan: SharingPlan) {
     const { isCalm = false, replacedAt, keepsFile } = plan;
     this.#keepsFile = keepsFile;
-    this.#errorsLeft = plan.mostErrors ?? Number.POSITIVE_INFINITY;
+    this.#errorsLeft = plan.maxErrors ?? Number.POSITIVE_INFINITY;
     this.#findings = findings;
     this.#scheduler = scheduler;
     this.#origin = origin;

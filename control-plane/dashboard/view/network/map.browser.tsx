@@ -84,13 +84,13 @@ function markers({ rates: traffic, lostRegions }: PageState, regions: readonly R
   const points = regions.map(({ place }) => project(place));
   const sides = labelSides(points);
   const rates = regions.map(({ id }) => traffic[id]?.requestsPerSecond ?? 0);
-  const most = Math.max(...rates, 1);
+  const max = Math.max(...rates, 1);
   return regions.map((region, index) => {
     const { id, name, city } = region;
     const health = healthOf(region, lostRegions);
     const [x, y] = points[index] ?? [0, 0];
     const rate = rates[index] ?? 0;
-    const halo = Math.max(SMALLEST_HALO, LARGEST_HALO * Math.sqrt(rate / most));
+    const halo = Math.max(SMALLEST_HALO, LARGEST_HALO * Math.sqrt(rate / max));
     const side = sides[index] ?? "below";
     return (
       <g key={id} class={`marker ${health} ${side}`} transform={`translate(${x.toFixed(1)} ${y.toFixed(1)})`}>

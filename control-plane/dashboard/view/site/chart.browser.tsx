@@ -21,7 +21,7 @@ interface ChartProps {
   readonly format: (value: number | undefined) => string;
   readonly isCount: true | undefined;
   /** Fixed upper bound; otherwise derived from the data. */
-  readonly most: number | undefined;
+  readonly max: number | undefined;
   readonly label: string;
 }
 
@@ -66,7 +66,7 @@ const columns = ({ traffic: { series, spanSeconds }, lines }: ChartProps): uPlot
 ];
 
 function options(now: () => ChartProps, element: HTMLElement): Omit<uPlot.Options, "width" | "height"> {
-  const { lines, format, most, isCount } = now();
+  const { lines, format, max, isCount } = now();
   const { color, borderColor, fontFamily } = getComputedStyle(element);
   const [main, versions] = [colourOf("main", element), () => now().traffic.versions.map(({ at }) => at)];
   const axis = {
@@ -87,7 +87,7 @@ function options(now: () => ChartProps, element: HTMLElement): Omit<uPlot.Option
     cursor: { drag: { setScale: false, x: false, y: false }, y: false, points: { size: 6 } },
     scales: {
       x: { range: (_plot, first, last) => [first - half(), last + half()] },
-      y: { range: (_plot, _least, highest) => [0, most ?? Math.max(isCount ? 4 : 1, highest * 1.1)] },
+      y: { range: (_plot, _least, highest) => [0, max ?? Math.max(isCount ? 4 : 1, highest * 1.1)] },
     },
     axes: [
       {

@@ -12,7 +12,7 @@ interface Figure {
   readonly lines: readonly ChartLine[];
   readonly format: (value: number | undefined) => string;
   readonly isCount?: true;
-  readonly most?: number;
+  readonly max?: number;
 }
 
 const line = (name: string, tone: ChartLine["tone"], valueIn: ChartLine["valueIn"]) => ({ name, tone, valueIn });
@@ -33,7 +33,7 @@ const FIGURES: readonly Figure[] = [
     title: "Hit ratio",
     lines: [line("all", "main", share), line("pages", "faint", (span) => share(span.pages))],
     format: formatRatio,
-    most: 1,
+    max: 1,
   },
   {
     title: "Time to first byte",
@@ -60,7 +60,7 @@ export const figuresPanel = (traffic: SiteTraffic | undefined): JSX.Element => (
   </section>
 );
 
-function figureOf({ title, lines, format, isCount, most }: Figure, traffic: SiteTraffic | undefined): JSX.Element {
+function figureOf({ title, lines, format, isCount, max }: Figure, traffic: SiteTraffic | undefined): JSX.Element {
   const [value, ...values] = lines.map(({ valueIn }) => format((traffic && valueIn(traffic.total)) ?? undefined));
   const beside = lines.slice(1).map(({ name, tone }, index) => ({ tone, text: `${name} ${values[index]}` }));
   const { purges = [], versions = [] } = traffic ?? {};
@@ -77,7 +77,7 @@ function figureOf({ title, lines, format, isCount, most }: Figure, traffic: Site
           </span>
         ))}
       </p>
-      {traffic ? <Chart {...{ traffic, lines, format, label, isCount, most }} /> : <div class="plot" />}
+      {traffic ? <Chart {...{ traffic, lines, format, label, isCount, max }} /> : <div class="plot" />}
     </div>
   );
 }

@@ -8,7 +8,7 @@ import { PathSums } from "../../../../edge/observe/path-sums.ts";
 import { given, recorded, type SentRequest } from "../../../edge/observe/recorded.ts";
 
 const [SITE, SECOND] = ["https://shop.example", "https://blog.example"];
-const [MOST, FIRST] = ["Most requests fail", "The first page fails"];
+const [MAX, FIRST] = ["Most requests fail", "The first page fails"];
 const PAGES = "/a /b /c /d";
 const PRODUCTS = "/p/sony-wh1000xm5-black /p/4006381333931";
 const list = (end: string): string => Array.from({ length: 30 }, (_, index) => `/${index}${end}`).join(" ");
@@ -51,16 +51,16 @@ function faultAfter(steps: readonly Step[], servedPerListed = 1) {
 }
 
 test.each([
-  ["the origin refuses everything", [get(PAGES, 3, 403)], MOST],
-  ["most pages are missing", [get("/", 10), get("/a /b", 9, 404)], MOST],
-  ["pages have just broken", [get(`/ ${PAGES}`, 500), get(PAGES, 3, 404)], MOST],
-  ["pages break, and their files work", [get(PAGES, 9), get(PAGES, 3, 404), get("/a.css", 900)], MOST],
-  ["many rare pages break", [get(`/ ${list("")}`, 9), 60, get("/", 9), get(list(""), 1, 404)], MOST],
-  ["masked URLs fail after a good morning", [get("/", 900), 9, get("/", 5), get(PRODUCTS, 20, 404)], MOST],
-  ["masked URLs fail beside a scanner", [get("/", 5), get(list(".php"), 2, 404), get(PRODUCTS, 20, 404)], MOST],
-  ["an API refuses every id", [get("/api/health", 2), get("/api/4006381333931", 20, 403)], MOST],
-  ["a small second host fails", [get("/", 900), get(`${SECOND}/a`, 5, 404)], MOST],
-  ["an unnamed host fails at several URLs", [get("/", 900), get("//new.example/ //new.example/a", 3, 404)], MOST],
+  ["the origin refuses everything", [get(PAGES, 3, 403)], MAX],
+  ["most pages are missing", [get("/", 10), get("/a /b", 9, 404)], MAX],
+  ["pages have just broken", [get(`/ ${PAGES}`, 500), get(PAGES, 3, 404)], MAX],
+  ["pages break, and their files work", [get(PAGES, 9), get(PAGES, 3, 404), get("/a.css", 900)], MAX],
+  ["many rare pages break", [get(`/ ${list("")}`, 9), 60, get("/", 9), get(list(""), 1, 404)], MAX],
+  ["masked URLs fail after a good morning", [get("/", 900), 9, get("/", 5), get(PRODUCTS, 20, 404)], MAX],
+  ["masked URLs fail beside a scanner", [get("/", 5), get(list(".php"), 2, 404), get(PRODUCTS, 20, 404)], MAX],
+  ["an API refuses every id", [get("/api/health", 2), get("/api/4006381333931", 20, 403)], MAX],
+  ["a small second host fails", [get("/", 900), get(`${SECOND}/a`, 5, 404)], MAX],
+  ["an unnamed host fails at several URLs", [get("/", 900), get("//new.example/ //new.example/a", 3, 404)], MAX],
   ["the first page has never worked", [get("/", 1, 404), get("/a", 99)], FIRST],
   ["the first page of a quiet site breaks", [get("/", 900), get("/", 2, 502), 30, get("/", 1, 502), 30], FIRST],
   ["a second host's first page breaks", [get(`/ ${SECOND}/`, 9), get(`${SECOND}/`, 3, 404)], FIRST],
@@ -113,10 +113,10 @@ describe.each([401, 403, 429])("refusals with %i", (status) => {
       [visits, 9, ...[1, 2, 3, 4, 5].map((one) => refuse(`/${one}`, 3, () => VISITORS(one)))],
     ],
     ["the origin's only visitor", [get("/", 9), refuse("/", 20, OWNER)]],
-  ])("are a fault for %s", (_, steps) => expect(faultAfter(steps)?.title).toBe(MOST));
+  ])("are a fault for %s", (_, steps) => expect(faultAfter(steps)?.title).toBe(MAX));
 
   test("of a robot hide no outage", () => {
-    expect(faultAfter([visits, get(PAGES, 3, 502), refuse("/x", 500, ROBOT)])?.title).toBe(MOST);
+    expect(faultAfter([visits, get(PAGES, 3, 502), refuse("/x", 500, ROBOT)])?.title).toBe(MAX);
   });
 });
 

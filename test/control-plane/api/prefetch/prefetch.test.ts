@@ -10,7 +10,7 @@ import { PREFETCH_MILLIS, PREFETCH_VISITS, prefetch } from "../../../../control-
 import { bodyOf, PrefetchRun, partsOf } from "../../../../control-plane/api/prefetch/prefetch-run.ts";
 import { PREFETCH_REDIRECTS } from "../../../../control-plane/api/prefetch/site-urls.ts";
 import { textOf } from "../../../../control-plane/api/prefetch/sitemap-text.worker.ts";
-import { MOST_SITEMAPS } from "../../../../control-plane/api/prefetch/sitemap-urls.ts";
+import { MAX_SITEMAPS } from "../../../../control-plane/api/prefetch/sitemap-urls.ts";
 import { LIST_LIMITS } from "../../../../control-plane/lists/limits.ts";
 
 type Answered = Extract<Warmed, { readonly kind: "answered" }>;
@@ -277,7 +277,7 @@ describe("a sitemap", () => {
   });
 
   test.each([
-    ["sitemaps", MOST_SITEMAPS + 4, 1, 0],
+    ["sitemaps", MAX_SITEMAPS + 4, 1, 0],
     ["URLs", 3, LIMITS.prefetchUrls / 2 + 1, 0],
     ["URLs in one sitemap", 1, 2 * LIMITS.prefetchUrls + 1, 0],
     ["time", 3, 2, PREFETCH_MILLIS],

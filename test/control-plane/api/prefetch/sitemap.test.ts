@@ -12,8 +12,8 @@ const urlset = (inside: string): string =>
   `<?xml version="1.0" encoding="UTF-8"?>\n<urlset xmlns="http://www.sitemaps.org/schemas/sitemap/0.9">${inside}</urlset>`;
 const url = (location: string): string => `<url><loc>${location}</loc><lastmod>2026-01-01</lastmod></url>`;
 
-function readPieces(pieces: Iterable<string>, most: number, skip: number) {
-  const reader = new SitemapReader(skip, most);
+function readPieces(pieces: Iterable<string>, max: number, skip: number) {
+  const reader = new SitemapReader(skip, max);
   try {
     for (const piece of pieces) reader.add(piece);
     return reader.end();
@@ -24,9 +24,9 @@ function readPieces(pieces: Iterable<string>, most: number, skip: number) {
 }
 
 /** Also checks that the text reads the same if it arrives character by character. */
-function read(text: string, most = 10, skip = 0) {
-  const whole = readPieces([text], most, skip);
-  expect(readPieces(text, most, skip)).toEqual(whole);
+function read(text: string, max = 10, skip = 0) {
+  const whole = readPieces([text], max, skip);
+  expect(readPieces(text, max, skip)).toEqual(whole);
   return whole;
 }
 

@@ -7,7 +7,7 @@ import {
   GOSSIP_DIRECT,
   GOSSIP_FAN_OUT,
   GOSSIP_REPAIR_FIRST_MILLIS,
-  GOSSIP_REPAIR_MOST_MILLIS,
+  GOSSIP_REPAIR_MAX_MILLIS,
   repairDelay,
   sample,
 } from "../../../../control-plane/hub/gossip/fan-out.ts";
@@ -43,5 +43,5 @@ test("the pauses between repairs grow up to a limit", () => {
   expect(repairDelay(0, 0)).toBe(GOSSIP_REPAIR_FIRST_MILLIS);
   expect(repairDelay(1, 0)).toBe(2 * GOSSIP_REPAIR_FIRST_MILLIS);
   expect(repairDelay(1, 0.999)).toBeGreaterThanOrEqual(GOSSIP_REPAIR_FIRST_MILLIS);
-  expect(repairDelay(1_000_000, 0)).toBe(GOSSIP_REPAIR_MOST_MILLIS);
+  expect(repairDelay(1_000_000, 0)).toBe(GOSSIP_REPAIR_MAX_MILLIS);
 });

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
 import { epochMillis, millis } from "../../../../config/runtime/units.ts";
 import type { RegionId } from "../../../../config/runtime/world/regions.ts";
-import { GOSSIP_REPAIR_MOST_MILLIS } from "../../../../control-plane/hub/gossip/fan-out.ts";
+import { GOSSIP_REPAIR_MAX_MILLIS } from "../../../../control-plane/hub/gossip/fan-out.ts";
 import { LEASES_EXPIRE_AFTER } from "../../../../control-plane/hub/leases/lease-times.ts";
 import { dropUpTo, type LogLimits } from "../../../../control-plane/hub/log/compaction.ts";
 import { Ledger } from "../../../../control-plane/hub/log/ledger.ts";
@@ -200,7 +200,7 @@ describe("a hub that was away", () => {
     const { vector } = shard(network, "apac", 0).purges;
     network.isolate("apac", false);
     // The shard learns only what its hub pushes.
-    for (let waited = 0; waited < GOSSIP_REPAIR_MOST_MILLIS * 2 && network.notes.length === 0; waited += 50) {
+    for (let waited = 0; waited < GOSSIP_REPAIR_MAX_MILLIS * 2 && network.notes.length === 0; waited += 50) {
       if (waited % 2_000 === 0) await network.sync("apac", 0);
       await network.run(50);
     }

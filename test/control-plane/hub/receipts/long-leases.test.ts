@@ -23,7 +23,7 @@ const LONG = millis(30_000);
 const VALID = LIMITS.leaseMillis + LONG;
 /** The longest wait for it without a restart. */
 const OVER = longExpireAfter(LONG) + LONG * LONG_LEASE_SHARE;
-const LONGEST = longExpireAfter(millis(LIMITS.edgeLeaseSeconds.most * 1_000));
+const LONGEST = longExpireAfter(millis(LIMITS.edgeLeaseSeconds.max * 1_000));
 
 /** A deployment reaches these regions. No route serves while cut off, so hubs wait no longer than they must. */
 function deploy(network: Network, longLease: number | undefined, regions: readonly RegionId[] = THREE): void {
