@@ -7,7 +7,7 @@ import { KiB, MiB } from "./runtime/units.ts";
 export const LIMITS = {
   // --- the memory of an isolate (memory-budget.ts)
   /** The budget: with less, the largest response would not fit. The most is 82 % of what the platform allows. */
-  memoryMiB: { least: 48, default: 96, max: 100 },
+  memoryMiB: { min: 48, default: 96, max: 100 },
   /**
    * The shares that do not depend on it. With smaller ones, more would be invalidated than was purged, and rates would
    * be forgotten. An empty shard takes 7 KB, and a region has at most 256.
@@ -75,7 +75,7 @@ export const LIMITS = {
    * How long an edge may answer from its copies without asking a shard. The most is `cutOffServeMillis`, for which
    * receipts wait anyway if a region is lost: so no purge takes longer than it can without this setting.
    */
-  edgeLeaseSeconds: { least: 1, max: 60 },
+  edgeLeaseSeconds: { min: 1, max: 60 },
   /** The most that the clocks of a data centre's machines are assumed to differ. Their isolates share long leases. */
   dataCentreSkewMillis: 5_000,
 
@@ -89,8 +89,8 @@ export const LIMITS = {
   uploadHeadBytes: 64 * KiB,
   uploadHeadMillis: 30_000,
   /** Minimum rate of a body: 546 B/s, about Apache's minimum for uploads. */
-  leastRateBytes: 16 * KiB,
-  leastRateMillis: 30_000,
+  minRateBytes: 16 * KiB,
+  minRateMillis: 30_000,
 
   // --- URLs and purges
   /** Characters of a URL that a cache key or a purge may have: what common servers accept in a request line. */

@@ -36,7 +36,7 @@ export interface WatchedBody {
   readonly ended: Promise<void>;
   /** Resolves when the reader has paused for `ORIGIN_READER_REST_MILLIS` for the first time. */
   readonly resting: Promise<void>;
-  /** Resolves when the origin has first fallen below `LEAST_RATE`. */
+  /** Resolves when the origin has first fallen below `MIN_RATE`. */
   readonly dripping: Promise<void>;
 }
 

@@ -4,7 +4,7 @@
 import { KiB } from "../config/runtime/units.ts";
 
 /** A buffer never shrinks below this size because chunks were small. */
-const LEAST_BUFFER_BYTES = 64 * KiB;
+const MIN_BUFFER_BYTES = 64 * KiB;
 
 /** Copies a small chunk out of a large buffer, which would otherwise stay in memory as long as the chunk. */
 const withoutSlack = (chunk: Uint8Array): Uint8Array =>
@@ -28,7 +28,7 @@ export function chunksOf(reader: BufferReader, length: number): ReadChunk {
     const { done, value } = await reader.read(new Uint8Array(size));
     if (done || value === undefined) return undefined;
     left -= value.byteLength;
-    expected = Math.max(LEAST_BUFFER_BYTES, 2 * value.byteLength);
+    expected = Math.max(MIN_BUFFER_BYTES, 2 * value.byteLength);
     return withoutSlack(value);
   };
 }

@@ -7,20 +7,20 @@ import { LIMITS } from "../config/limits.ts";
 import { type Millis, millis } from "../config/runtime/units.ts";
 
 /** `bytes` within every `within` of waiting. */
-export interface LeastRate {
+export interface MinRate {
   readonly bytes: number;
   readonly within: Millis;
 }
 
 /** The minimum rate of uploads, and of responses that keep a slot. */
-const LEAST_RATE: LeastRate = { bytes: LIMITS.leastRateBytes, within: millis(LIMITS.leastRateMillis) };
+const MIN_RATE: MinRate = { bytes: LIMITS.minRateBytes, within: millis(LIMITS.minRateMillis) };
 
 export class Pace {
-  readonly #rate: LeastRate;
+  readonly #rate: MinRate;
   #bytes = 0;
   #waited = 0;
 
-  constructor(rate = LEAST_RATE) {
+  constructor(rate = MIN_RATE) {
     this.#rate = rate;
   }
 

@@ -18,7 +18,7 @@ export interface WatchedUpload {
 export interface UploadWatch {
   /** The value of that field, if the client sent one. */
   readonly contentLength: string | null;
-  /** Aborts the exchange with the origin. It is called when the client falls below `LEAST_RATE`. */
+  /** Aborts the exchange with the origin. It is called when the client falls below `MIN_RATE`. */
   stop(): void;
   readonly after: After;
 }

@@ -42,9 +42,9 @@ export function sharesOf(memoryMiB: number): MemoryShares {
 
 /** Why a budget cannot be used, completing "memoryMiB ..."; undefined if it can. */
 export function whyNoBudget(memoryMiB: number): string | undefined {
-  const { least, max } = LIMITS.memoryMiB;
-  if (memoryMiB < least) {
-    return `must be ${least} or more: 32 are for purges, copies at the edge, rates and shards, and the largest response has to fit into the rest`;
+  const { min, max } = LIMITS.memoryMiB;
+  if (memoryMiB < min) {
+    return `must be ${min} or more: 32 are for purges, copies at the edge, rates and shards, and the largest response has to fit into the rest`;
   }
   if (memoryMiB > max)
     return `must be ${max} or less: the platform resets an isolate beyond 128 MB, code and garbage included`;

@@ -24,10 +24,10 @@ export function upgradeSettings(input: unknown): { readonly upgraded: unknown; r
       Object.entries(origins).map(([name, origin]) => [name, upgradeOrigin(origin, at("origins", name))]),
     );
   }
-  const { least } = LIMITS.memoryMiB;
-  if (typeof memoryMiB === "number" && memoryMiB >= 1 && memoryMiB < least) {
-    at("memoryMiB")(`${memoryMiB} is read as ${least}, the least that an isolate needs; write that instead`);
-    upgraded.memoryMiB = least;
+  const { min } = LIMITS.memoryMiB;
+  if (typeof memoryMiB === "number" && memoryMiB >= 1 && memoryMiB < min) {
+    at("memoryMiB")(`${memoryMiB} is read as ${min}, the least that an isolate needs; write that instead`);
+    upgraded.memoryMiB = min;
   }
   // The normal form drops a default port, but no port was ever allowed here.
   if (typeof controlHost === "string" && !controlHost.includes(":")) {

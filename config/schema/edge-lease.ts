@@ -11,8 +11,8 @@ interface Leasing {
 
 /** A route's long lease; undefined if it has the usual one. */
 export function longLeaseOf({ edgeLeaseSeconds = 0 }: Leasing): Millis | undefined {
-  const { least, max } = LIMITS.edgeLeaseSeconds;
-  return edgeLeaseSeconds > least ? millis(Math.min(edgeLeaseSeconds, max) * 1_000) : undefined;
+  const { min, max } = LIMITS.edgeLeaseSeconds;
+  return edgeLeaseSeconds > min ? millis(Math.min(edgeLeaseSeconds, max) * 1_000) : undefined;
 }
 
 /**

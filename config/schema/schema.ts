@@ -225,7 +225,7 @@ export const routeSchema = z.strictObject({
    * 10 seconds longer to be `applied` and `complete`, and so does a new version of the configuration. After a POST,
    * other visitors may get the old page for so long.
    */
-  edgeLeaseSeconds: z.int().min(LIMITS.edgeLeaseSeconds.least).max(LIMITS.edgeLeaseSeconds.max).default(1),
+  edgeLeaseSeconds: z.int().min(LIMITS.edgeLeaseSeconds.min).max(LIMITS.edgeLeaseSeconds.max).default(1),
   /** @deprecated Write `edgeCache`: `true` is read as `auto`, and `false` as `never`. */
   edgeCopies: z.boolean().optional(),
   /**

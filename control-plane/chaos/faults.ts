@@ -75,7 +75,7 @@ export function parseFault(name: string, targets: Targets): ParsedFault {
 }
 
 /** The numbers that a fault may have. The launcher refuses others (`LOCAL_LIMITS`). */
-const RANGES: Readonly<Record<string, readonly [least: number, max: number]>> = {
+const RANGES: Readonly<Record<string, readonly [min: number, max: number]>> = {
   PERCENT: [1, 99],
   SECONDS: [-3_600, 3_600],
 };
@@ -92,9 +92,9 @@ function whyInvalid(role: string, value: string, { regions, links }: Targets): s
       ? undefined
       : `"${value}" is not a region of this run (${regions.join(", ")})`;
   }
-  const [least, max] = RANGES[role] ?? [1, 60_000];
-  const isWhole = /^-?\d+$/.test(value) && Number(value) >= least && Number(value) <= max;
-  return isWhole ? undefined : `${role.toLowerCase()} must be a whole number from ${least} to ${max}`;
+  const [min, max] = RANGES[role] ?? [1, 60_000];
+  const isWhole = /^-?\d+$/.test(value) && Number(value) >= min && Number(value) <= max;
+  return isWhole ? undefined : `${role.toLowerCase()} must be a whole number from ${min} to ${max}`;
 }
 
 function callsOf(kind: string, [first = "", second = ""]: readonly string[], { links }: Targets): [string[], string[]] {

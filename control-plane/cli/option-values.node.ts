@@ -2,13 +2,13 @@
 
 import { InvalidArgumentError } from "commander";
 
-/** A reader for whole numbers from `least` to `max`. */
+/** A reader for whole numbers from `min` to `max`. */
 export const wholeNumber =
-  (least: number, max: number) =>
+  (min: number, max: number) =>
   (text: string): number => {
     const value = Number(text);
-    if (text.trim() === "" || !Number.isInteger(value) || value < least || value > max) {
-      throw new InvalidArgumentError(`Must be a whole number from ${least} to ${max}.`);
+    if (text.trim() === "" || !Number.isInteger(value) || value < min || value > max) {
+      throw new InvalidArgumentError(`Must be a whole number from ${min} to ${max}.`);
     }
     return value;
   };
@@ -23,12 +23,12 @@ function written(millis: number): string {
 
 /** A reader for lengths of time (`30s`, `10m`, `1h`, `90d`) in milliseconds, within bounds in milliseconds. */
 export const interval =
-  ({ least, max }: { readonly least: number; readonly max: number }) =>
+  ({ min, max }: { readonly min: number; readonly max: number }) =>
   (text: string): number => {
     const [, amount, unit = ""] = /^(\d{1,6})([smhd])$/.exec(text) ?? [];
     const value = Number(amount) * (UNITS[unit] ?? Number.NaN);
-    if (!(value >= least && value <= max)) {
-      throw new InvalidArgumentError(`Must be a time from ${written(least)} to ${written(max)}, such as 10m.`);
+    if (!(value >= min && value <= max)) {
+      throw new InvalidArgumentError(`Must be a time from ${written(min)} to ${written(max)}, such as 10m.`);
     }
     return value;
   };

@@ -25,13 +25,13 @@ export function checkEdgeClocks(readings: readonly ClockReading[]): CheckResult 
     warning(CHECK, `could not be settled, because ${reason}`, `Run this again. ${ONLY_LONG_LEASES}`);
   if (readings.length === 0) return unsettled("no edge told its time");
   if (pairs.length === 0) return unsettled("no two isolates of one data centre answered");
-  const least = Math.max(...pairs.map(({ one, other }) => one.now - other.now - (one.receivedAt - other.sentAt)));
+  const min = Math.max(...pairs.map(({ one, other }) => one.now - other.now - (one.receivedAt - other.sentAt)));
   const max = Math.max(...pairs.map(({ one, other }) => one.now - other.now - (one.sentAt - other.receivedAt)));
   const assumed = LIMITS.dataCentreSkewMillis;
-  if (least > assumed)
+  if (min > assumed)
     return problem(
       CHECK,
-      `differ by at least ${Math.floor(least)} ms in one data centre, where Meridian assumes at most ${assumed}`,
+      `differ by at least ${Math.floor(min)} ms in one data centre, where Meridian assumes at most ${assumed}`,
       "Remove edgeLeaseSeconds from all routes: with it, an edge may serve an old page after its purge is complete",
     );
   if (max > assumed) return unsettled(`the answers were slow: they may differ by ${Math.ceil(max)} ms`);

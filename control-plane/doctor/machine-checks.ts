@@ -36,8 +36,8 @@ export interface MachineFacts {
   readonly clone?: CloneFacts;
 }
 
-const LEAST_NODE = 24;
-const LEAST_NPM = 10;
+const MIN_NODE = 24;
+const MIN_NPM = 10;
 
 export const checkMachine = (facts: MachineFacts): CheckResult[] => [
   checkNode(facts),
@@ -48,14 +48,14 @@ export const checkMachine = (facts: MachineFacts): CheckResult[] => [
 ];
 
 const checkNode = ({ node }: MachineFacts): CheckResult =>
-  Number.parseInt(node, 10) >= LEAST_NODE
+  Number.parseInt(node, 10) >= MIN_NODE
     ? ok("node", node)
-    : problem("node", `${node}; ${LEAST_NODE} or newer is needed`, "Use npx meridian, which fetches one");
+    : problem("node", `${node}; ${MIN_NODE} or newer is needed`, "Use npx meridian, which fetches one");
 
 function checkNpm({ npm }: CloneFacts): CheckResult {
-  const advice = `Install npm ${LEAST_NPM} or newer; npm start and npm test need it`;
+  const advice = `Install npm ${MIN_NPM} or newer; npm start and npm test need it`;
   if (npm === undefined) return problem("npm", "cannot be run", advice);
-  return Number.parseInt(npm, 10) >= LEAST_NPM ? ok("npm", npm) : warning("npm", `${npm} is old`, advice);
+  return Number.parseInt(npm, 10) >= MIN_NPM ? ok("npm", npm) : warning("npm", `${npm} is old`, advice);
 }
 
 const checkPackages = ({ packageFault }: CloneFacts): CheckResult =>

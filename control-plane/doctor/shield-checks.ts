@@ -33,7 +33,7 @@ export function checkShields(facts: ShieldFacts): CheckResult[] {
 
 const answerOf = ({ status, isCached }: Timed): string => `status ${status}${isCached ? " from a cache" : ""}`;
 const sorted = ({ headMillis }: Timed): number[] => headMillis.toSorted((a, b) => a - b);
-const least = (times: Timed): number => Math.min(...times.headMillis);
+const min = (times: Timed): number => Math.min(...times.headMillis);
 const median = (times: Timed): number => sorted(times)[(times.headMillis.length - 1) >> 1] ?? Number.NaN;
 /** The slowest time but one: a single slow response is noise. */
 const nearlyMost = (times: Timed): number => sorted(times).at(-2) ?? Number.NaN;
@@ -44,19 +44,19 @@ function checkShield({ origin, shield, decidedBy, regions }: OriginTimes): Check
   if ("fault" in own) return unsettled(check, `${shield} could not time the origin: ${own.fault}`, AGAIN);
   // A firewall that refuses one region, or a cache that serves one, answers sooner than the origin would.
   const timed = regions.filter((times): times is Timed => "status" in times && answerOf(times) === answerOf(own));
-  const ranked = timed.toSorted((a, b) => least(a) - least(b));
-  const listed = ranked.map((times) => `${times.region} ${Math.round(least(times))}`).join(", ");
+  const ranked = timed.toSorted((a, b) => min(a) - min(b));
+  const listed = ranked.map((times) => `${times.region} ${Math.round(min(times))}`).join(", ");
   const took = `fastest responses: ${listed} ms`;
   if (timed.some((a) => timed.some((b) => isTooFast(a, b)))) {
     const reason = `something near each region answers for the origin (${took})`;
     return unsettled(check, reason, "If that is a CDN, set place by where its server runs. Otherwise nothing to do");
   }
   const others = ranked.filter((times) => times !== own);
-  const nearer = others.find((times) => least(own) - nearlyMost(times) >= CLEARLY_NEARER);
+  const nearer = others.find((times) => min(own) - nearlyMost(times) >= CLEARLY_NEARER);
   if (nearer !== undefined) {
     return warning(
       check,
-      `${nearer.region} is ${Math.round(least(own) - least(nearer))} ms nearer to the origin than its shield ${shield} (${took})`,
+      `${nearer.region} is ${Math.round(min(own) - min(nearer))} ms nearer to the origin than its shield ${shield} (${took})`,
       `Write this into origins.${origin}, and deploy:  ${decidedBy}: "${nearer.region}",`,
     );
   }
@@ -66,7 +66,7 @@ function checkShield({ origin, shield, decidedBy, regions }: OriginTimes): Check
       "fault" in lacking ? lacking.fault : `it gets ${answerOf(lacking)}, and ${shield} gets ${answerOf(own)}`;
     return unsettled(check, `${lacking.region} could not time the origin: ${cause}`, AGAIN);
   }
-  if (others.some((times) => median(own) - least(times) >= CLEARLY_NEARER))
+  if (others.some((times) => median(own) - min(times) >= CLEARLY_NEARER))
     return unsettled(check, `the origin's times vary too much (${took})`, AGAIN);
   return ok(check, `no region is clearly nearer to the origin than ${shield} (${took})`);
 }
@@ -76,5 +76,5 @@ const placeOf = (region: RegionId) => REGIONS[REGIONS[region].runsIn ?? region].
 /** The ways from two regions to one server are together no shorter than the way between them. A quarter is generous. */
 function isTooFast(a: Timed, b: Timed): boolean {
   const between = roundTrip(placeOf(a.region), placeOf(b.region));
-  return between >= FAR_APART_MILLIS && least(a) + least(b) < between / 4;
+  return between >= FAR_APART_MILLIS && min(a) + min(b) < between / 4;
 }

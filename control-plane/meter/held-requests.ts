@@ -8,7 +8,7 @@ import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 const SPAN_MILLIS = 10_000;
 const RECENT_MILLIS = 60_000;
 /** A short burst can fall into two spans, but not into three. */
-const LEAST = { spans: 3, requests: 10 } as const;
+const MIN = { spans: 3, requests: 10 } as const;
 /** Spans that a meter remembers: a whole minute of eight origins, or of sixteen without crawlers. */
 export const HELD_SPANS = 96;
 
@@ -59,7 +59,7 @@ function heldIn(spans: readonly HeldSpan[]): Held {
 /** Judges the spans of all regions. */
 export function heldOriginsOf(spans: readonly HeldSpan[], now: EpochMillis): HeldOrigin[] {
   return [...Map.groupBy(lastMinuteOf(spans, now), ({ origin }) => origin)]
-    .filter(([, own]) => new Set(own.map(({ at }) => at)).size >= LEAST.spans && heldIn(own).requests >= LEAST.requests)
+    .filter(([, own]) => new Set(own.map(({ at }) => at)).size >= MIN.spans && heldIn(own).requests >= MIN.requests)
     .map(([origin, own]) => ({
       origin,
       visitors: heldIn(own.filter(({ isCrawler }) => !isCrawler)),

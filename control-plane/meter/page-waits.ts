@@ -16,7 +16,7 @@ import { addDistributions, isDistribution } from "./totals.ts";
 /** Pages are slow if they take this many times as long as usual, and long enough for a visitor to mind. */
 const SLOW = { factor: 3, millis: 2_000 } as const;
 /** Fewer pages say nothing about an origin. */
-const LEAST_PAGES = 5;
+const MIN_PAGES = 5;
 const SPAN_MILLIS = 10_000;
 const RECENT_MILLIS = 60_000;
 /** The most pages that the running mean stands for, and that one push adds to it. A crowd thus moves it slowly. */
@@ -42,7 +42,7 @@ const lastMinuteOf = (waits: PageWaits | undefined, now: EpochMillis): PageWaits
 
 /** The median must agree, or one long export would be an overload. */
 const isSlow = (times: Distribution, usual: Usual): boolean =>
-  usual.pages >= LEAST_PAGES &&
+  usual.pages >= MIN_PAGES &&
   Math.min(meanOf(times), quantileOf(times, 0.5) ?? 0) >= Math.max(SLOW.millis, SLOW.factor * usual.meanMillis);
 
 /** Slow pages stay out of the mean, so that a long overload does not end its own warning. */
@@ -80,7 +80,7 @@ export function slowOriginsOf(waits: readonly PageWaits[], now: EpochMillis): Sl
     const spans = regions.flatMap((region) => lastMinuteOf(region, now)).map(({ times }) => times);
     const times = spans.reduce<Distribution | undefined>(addDistributions, undefined);
     const { usual } = regions.reduce((max, one) => (one.usual.pages > max.usual.pages ? one : max));
-    if (times === undefined || countOf(times) < LEAST_PAGES || !isSlow(times, usual)) return [];
+    if (times === undefined || countOf(times) < MIN_PAGES || !isSlow(times, usual)) return [];
     return { origin, pageMillis: Math.round(meanOf(times)), usualPageMillis: Math.round(usual.meanMillis) };
   });
 }

@@ -11,7 +11,7 @@ const HALF_LIFE_MILLIS = 3_600_000;
 /** Weights are recomputed this often, because that visits every URL. */
 const AGEING_MILLIS = 60_000;
 /** The weight of one request after a day. A URL with less is forgotten. */
-const LEAST_REQUESTS = 2 ** -24;
+const MIN_REQUESTS = 2 ** -24;
 
 /** Popular URLs as they are stored: their requests have the weight of the instant `at`. */
 export interface StoredPopularity {
@@ -43,7 +43,7 @@ export class Popularity {
     const share = 2 ** (-Math.max(0, now - this.#agedAt) / HALF_LIFE_MILLIS);
     return this.#urls.all
       .map((one) => ({ ...one, requests: one.requests * share }))
-      .filter(({ requests }) => requests >= LEAST_REQUESTS);
+      .filter(({ requests }) => requests >= MIN_REQUESTS);
   }
 
   /** Undefined if there are no URLs. */

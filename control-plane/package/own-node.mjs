@@ -8,7 +8,7 @@ import { constants, homedir } from "node:os";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
-const LEAST_NODE = 24;
+const MIN_NODE = 24;
 
 /** The npm package of Node for each platform. `npm view RELEASE dist.integrity` prints a checksum. */
 const PINNED = {
@@ -34,7 +34,7 @@ const PINNED = {
   },
 };
 
-const IS_NEW_ENOUGH = Number.parseInt(process.versions.node, 10) >= LEAST_NODE;
+const IS_NEW_ENOUGH = Number.parseInt(process.versions.node, 10) >= MIN_NODE;
 const IS_WINDOWS = process.platform === "win32";
 const PROGRAM = IS_WINDOWS ? "node.exe" : "node";
 
@@ -42,8 +42,8 @@ const pathOf = (relative) => fileURLToPath(new URL(relative, import.meta.url));
 
 const noNode = (reason) =>
   new Error(
-    `Meridian needs Node ${LEAST_NODE}, and this is ${process.version}. ${reason}\n` +
-      `With Node ${LEAST_NODE} or newer, Meridian fetches nothing.`,
+    `Meridian needs Node ${MIN_NODE}, and this is ${process.version}. ${reason}\n` +
+      `With Node ${MIN_NODE} or newer, Meridian fetches nothing.`,
   );
 
 /**

@@ -51,17 +51,17 @@ export function planFolds(scopes: readonly Scope[], wanted: number): readonly Fo
   for (const host of present) counts.set(host, 1);
   for (const hosts of covering) for (const host of hosts) counts.set(host, (counts.get(host) ?? 0) + 1);
   for (const share of SHARES) {
-    const least = Math.max(2, Math.ceil(scopes.length * share));
+    const min = Math.max(2, Math.ceil(scopes.length * share));
     const groups = new Map<string, number[]>();
     for (const [index, hosts] of covering.entries()) {
-      const host = hosts.find((candidate) => (counts.get(candidate) ?? 0) >= least);
+      const host = hosts.find((candidate) => (counts.get(candidate) ?? 0) >= min);
       if (host === undefined) continue;
       const group = groups.get(host);
       if (group === undefined) groups.set(host, [index]);
       else group.push(index);
     }
     // A wide host of which narrower ones have taken most members is not worth a fold.
-    const largeEnough = [...groups].filter(([host, { length }]) => length + (present.has(host) ? 1 : 0) >= least);
+    const largeEnough = [...groups].filter(([host, { length }]) => length + (present.has(host) ? 1 : 0) >= min);
     const folds = largest(largeEnough.sort(bySize), present, wanted);
     if (folds.length > 0) return folds;
   }
@@ -76,8 +76,8 @@ function largest(groups: readonly Group[], present: ReadonlySet<string>, wanted:
   const folds: Fold[] = [];
   let freed = 0;
   for (const [host, members] of groups) {
-    const least = (groups[0]?.[1].length ?? 0) / 2;
-    if (folds.length > 0 && (freed >= wanted || members.length < least)) break;
+    const min = (groups[0]?.[1].length ?? 0) / 2;
+    if (folds.length > 0 && (freed >= wanted || members.length < min)) break;
     const older = members.slice(0, Math.floor(members.length / 2) + 1);
     folds.push({ host, members: older });
     freed += older.length - (present.has(host) ? 0 : 1);

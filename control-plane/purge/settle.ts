@@ -100,10 +100,10 @@ const byEnd = (one: Settle, other: Settle): number => endOf(other) - endOf(one) 
 /** Whether a response of this version may be stored during a settle time. */
 export function isNewEnough(minVersion: MinVersion | undefined, { etag, lastModified }: Version): boolean {
   if (minVersion === undefined) return false;
-  const { notEtags, lastModified: least } = minVersion;
+  const { notEtags, lastModified: min } = minVersion;
   if (notEtags !== undefined && (etag === undefined || notEtags.some((old) => opaque(old) === opaque(etag))))
     return false;
-  return least === undefined || (lastModified !== undefined && lastModified >= least);
+  return min === undefined || (lastModified !== undefined && lastModified >= min);
 }
 
 /** A tag without its weakness marker: this cache weakens tags when it encodes a response. */

@@ -8,7 +8,7 @@ const STEM_END = /[^a-z0-9]+|^[a-z]+(?=[0-9])|[a-z](?=[0-9]+$)/g;
 const STEMS_PER_TAG = 8;
 const STEM_CHARACTERS = 128;
 /** The share of all tags that a stem must cover. Each fold rebuilds the set, so it must free enough room. */
-const LEAST_SHARE = 1 / 16;
+const MIN_SHARE = 1 / 16;
 
 /** The stems of a tag in lower case, the shortest first: `shop:` and `shop:product-` for `shop:product-7`. */
 export function stemsOf(tag: string): readonly string[] {
@@ -29,15 +29,15 @@ interface Kind {
 export function commonestKind(tags: readonly string[]): Kind | undefined {
   const stems = tags.map((tag) => stemsOf(tag.toLowerCase()));
   let found: Kind | undefined;
-  let least = Math.max(2, tags.length * LEAST_SHARE);
+  let min = Math.max(2, tags.length * MIN_SHARE);
   for (let depth = 0; depth < STEMS_PER_TAG; depth++) {
     let largest: Kind | undefined;
     for (const [stem, members] of Map.groupBy(found?.members ?? tags.keys(), (index) => stems[index]?.[depth])) {
       if (stem !== undefined && members.length > (largest?.members.length ?? 0)) largest = { stem, members };
     }
-    if (largest === undefined || largest.members.length < least) break;
+    if (largest === undefined || largest.members.length < min) break;
     found = largest;
-    least = Math.max(least, found.members.length / 3);
+    min = Math.max(min, found.members.length / 3);
   }
   return found;
 }

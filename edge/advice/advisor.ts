@@ -49,7 +49,7 @@ import { RECIPE_PAGE } from "./withheld.ts";
 const MAX_ADVICE = 8;
 const MAX_COOKIES = 24;
 /** A change at the origin or a check is advised only for this share of all requests, unless its URL is asked about. */
-const LEAST_SHARE = 0.02;
+const MIN_SHARE = 0.02;
 /** Advice without a gain is dropped after this many misses. With fewer, a repeated request may be still to come. */
 const TELLING_MISSES = 20;
 
@@ -74,7 +74,7 @@ export function advise(evidence: Evidence, about?: string): Advice[] {
   });
   const isWanted = ({ kind, misses, requests, steps }: DraftAdvice): boolean =>
     about === undefined
-      ? (kind === "setting" && !steps.includes(CONFIRM_LIVE_DATA)) || requests >= LEAST_SHARE * evidence.requests
+      ? (kind === "setting" && !steps.includes(CONFIRM_LIVE_DATA)) || requests >= MIN_SHARE * evidence.requests
       : misses.some(({ miss }) => withoutQuery(miss.url) === withoutQuery(about));
   const urgent = evidence.routes
     .flatMap((route) => changingCookiesAdvice(route, byRoute.get(route) ?? [], evidence) ?? [])

@@ -5,7 +5,7 @@ import { type Evidence, routedMisses } from "./evidence.ts";
 import { forecastOf, type Unshared } from "./forecast.ts";
 
 /** Below this share of all requests, a reason is not worth the owner's time. */
-const LEAST_SHARE = 0.02;
+const MIN_SHARE = 0.02;
 const MAX_PATHS = 20;
 
 /** Where the manual has a hook that gives pages a lifetime, and drops only the cookies that it names. */
@@ -32,7 +32,7 @@ export function withheldAdvice(evidence: Evidence): WithheldAdvice[] {
         alike.reduce((sum, { requests }) => sum + requests, 0) / Math.max(1, evidence.requests),
       );
       const paths = [...new Set(alike.map(({ path }) => path))];
-      if (reason === undefined || share < LEAST_SHARE) return [];
+      if (reason === undefined || share < MIN_SHARE) return [];
       return [{ reason, text: REASONS[reason], paths: paths.slice(0, MAX_PATHS), pathCount: paths.length, share }];
     })
     .sort((a, b) => b.share - a.share);

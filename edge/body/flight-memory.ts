@@ -8,7 +8,7 @@ import { type Bytes, bytes, KiB } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
 /** Chunk size for reading another node's body while memory is short: the runtime's default. */
-export const LEAST_READ_BYTES = 4 * KiB;
+export const MIN_READ_BYTES = 4 * KiB;
 /** What one body may hold of the free memory once all flights together exceed their share. */
 export const BODY_PART_OF_FREE = 1 / 16;
 
@@ -70,7 +70,7 @@ export class FlightMemory {
 
   /** Size of the buffer for the next chunk of a body. Large ones take less processor time. */
   get readBytes(): Bytes {
-    return bytes(Math.max(LEAST_READ_BYTES, Math.min(EDGE_LIMITS.bodyReadBytes, this.allowance)));
+    return bytes(Math.max(MIN_READ_BYTES, Math.min(EDGE_LIMITS.bodyReadBytes, this.allowance)));
   }
 
   /** The same for a large object: larger, while flights hold less than half of their share. */

@@ -62,14 +62,14 @@ async function readersIn(after: After, buffer: BodyBuffer): Promise<void> {
 }
 
 /**
- * Calls `slow` after each `leastRateMillis` in which fewer than `leastRateBytes` were `received`, until it is stopped.
+ * Calls `slow` after each `minRateMillis` in which fewer than `minRateBytes` were `received`, until it is stopped.
  */
 function watchRate(after: After, received: () => number, slow: () => void): () => void {
   let before = 0;
   let cancel = (): void => undefined;
   const watch = (): void => {
-    cancel = after(millis(LIMITS.leastRateMillis), () => {
-      const isSlow = received() - before < LIMITS.leastRateBytes;
+    cancel = after(millis(LIMITS.minRateMillis), () => {
+      const isSlow = received() - before < LIMITS.minRateBytes;
       before = received();
       watch();
       if (isSlow) slow();

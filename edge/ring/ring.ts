@@ -98,15 +98,15 @@ const drawnBy = (lot: Lot, slot: number): number => -Math.log(uniform(lot, slot)
 function tableOf(lots: readonly Lot[]): Uint8Array {
   const owners = new Uint8Array(SLOTS);
   for (let slot = 0; slot < SLOTS; slot++) {
-    let least = Number.POSITIVE_INFINITY;
+    let min = Number.POSITIVE_INFINITY;
     for (const lot of lots) {
       const u = uniform(lot, slot);
       // -ln(u) is at least 1 - u, which rules out most shards without a logarithm and makes the table ten times as
       // fast.
-      if ((1 - u) / lot.weight >= least) continue;
+      if ((1 - u) / lot.weight >= min) continue;
       const drawn = -Math.log(u) / lot.weight;
-      if (drawn < least) {
-        least = drawn;
+      if (drawn < min) {
+        min = drawn;
         owners[slot] = lot.shard;
       }
     }

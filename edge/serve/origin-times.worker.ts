@@ -61,8 +61,8 @@ async function takeTurns(
 ): Promise<RegionTimes[]> {
   const all: RegionTimes[] = [];
   for (const region of regions) all.push(await turn(region));
-  const least = all.map((times) => ("fault" in times ? Number.POSITIVE_INFINITY : Math.min(...times.headMillis)));
-  const fastest = least.indexOf(Math.min(...least));
+  const min = all.map((times) => ("fault" in times ? Number.POSITIVE_INFINITY : Math.min(...times.headMillis)));
+  const fastest = min.indexOf(Math.min(...min));
   for (const index of fastest === 0 ? [] : [0, fastest]) {
     const first = all[index];
     if (first === undefined || "fault" in first) break;

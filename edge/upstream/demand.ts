@@ -34,10 +34,10 @@ const VISITOR_RANK = 0.25;
 export function rankOf(request: UpstreamRequest): number {
   const { demand } = request.context;
   // mutant: crawlers-take-the-connections, with 0
-  const least = wantedBy(request) === "crawl" ? 0 : VISITOR_RANK;
+  const min = wantedBy(request) === "crawl" ? 0 : VISITOR_RANK;
   // mutant: no-demand-ranks
-  if (demand === undefined) return least;
-  return demand.waits ? least + demand.uses : -1 / (1 + demand.uses);
+  if (demand === undefined) return min;
+  return demand.waits ? min + demand.uses : -1 / (1 + demand.uses);
 }
 
 /** The kind of a fetch at its origin's gate. */

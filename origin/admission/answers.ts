@@ -5,9 +5,9 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 
 /** The fewest and the most answers that are kept. */
-const KEPT_ANSWERS = { least: 12, max: 512 } as const;
+const KEPT_ANSWERS = { min: 12, max: 512 } as const;
 /** The shortest time that they cover: one pause must not look like a slow origin. */
-const LEAST_SPAN_MILLIS = 1_000;
+const MIN_SPAN_MILLIS = 1_000;
 
 /** A response's header, or the failure to get one. `took` is in milliseconds. */
 export interface Answer {
@@ -24,7 +24,7 @@ export class Answers {
     const kept = this.#kept;
     kept.push(answer);
     const old = kept.findIndex(({ at }) => answer.at - at <= this.#span);
-    kept.splice(0, Math.max(kept.length - KEPT_ANSWERS.max, Math.min(old, kept.length - KEPT_ANSWERS.least)));
+    kept.splice(0, Math.max(kept.length - KEPT_ANSWERS.max, Math.min(old, kept.length - KEPT_ANSWERS.min)));
     this.slowest = kept.reduce((max, { took }) => Math.max(max, took), 0);
   }
 
@@ -35,7 +35,7 @@ export class Answers {
 
   /** The shortest time that one of them took; 0 without any. */
   get quickest(): number {
-    return this.#kept.reduce((least, { took }) => Math.min(least, took), this.slowest);
+    return this.#kept.reduce((min, { took }) => Math.min(min, took), this.slowest);
   }
 
   /** How many took longer than so many milliseconds. */
@@ -52,6 +52,6 @@ export class Answers {
   }
 
   get #span(): number {
-    return Math.max(LEAST_SPAN_MILLIS, this.slowest);
+    return Math.max(MIN_SPAN_MILLIS, this.slowest);
   }
 }

@@ -107,8 +107,8 @@ export class Ceiling {
 
   #byAnswers(now: EpochMillis): number {
     if (!this.isBehind(now)) return Number.POSITIVE_INFINITY;
-    const least = this.#verdict === "helps" ? STAY.millis : STAY.unprovenMillis;
-    const stay = Math.max(least, STAY.times * this.#own.millis);
+    const min = this.#verdict === "helps" ? STAY.millis : STAY.unprovenMillis;
+    const stay = Math.max(min, STAY.times * this.#own.millis);
     const more = this.#answers.loadAt(now, (took) => Math.min(GROWTH * took, stay));
     return FEW + Math.floor(more);
   }

@@ -94,9 +94,9 @@ async function load({ ports, token }: LocalRun): Promise<Record<string, Outcomes
         return failure ?? (origin.requests(path, "POST") === before + 1 ? undefined : "not sent once");
       });
     return outcomes.pages.record(async () => {
-      const least = purgedBelow.get(path) ?? 0;
+      const min = purgedBelow.get(path) ?? 0;
       const { text, failure } = await send(site + path, { method: "GET", headers });
-      return failure ?? (Number.parseInt(text, 10) >= least ? undefined : "purged page");
+      return failure ?? (Number.parseInt(text, 10) >= min ? undefined : "purged page");
     });
   };
 

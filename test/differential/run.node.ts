@@ -56,9 +56,9 @@ function optionsOf(): Partial<
   }
 }
 
-function integerOf(option: string, text: string, least: number, max: number): number {
-  const isValid = /^\d+$/.test(text) && Number(text) >= least && Number(text) <= max;
-  return isValid ? Number(text) : refuse(`--${option} takes an integer from ${least} to ${max}`);
+function integerOf(option: string, text: string, min: number, max: number): number {
+  const isValid = /^\d+$/.test(text) && Number(text) >= min && Number(text) <= max;
+  return isValid ? Number(text) : refuse(`--${option} takes an integer from ${min} to ${max}`);
 }
 
 const options = optionsOf();

@@ -21,8 +21,8 @@ import { MAX_API_TOKENS } from "../../control-plane/access/access.ts";
 import {
   CREATED_TOKEN_LIMITS,
   TOKEN_OVERLAP_SECONDS,
-  TOKEN_SECONDS_LEAST,
   TOKEN_SECONDS_MAX,
+  TOKEN_SECONDS_MIN,
 } from "../../control-plane/api/access/access-routes.ts";
 import { API_PURGES_PER_REQUEST, API_REQUEST_BURST } from "../../control-plane/api/access/admission.worker.ts";
 import {
@@ -139,7 +139,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ],
     [
       "Rest of an upload",
-      `at least ${size(LIMITS.leastRateBytes)} in every ${duration(LIMITS.leastRateMillis)}`,
+      `at least ${size(LIMITS.minRateBytes)} in every ${duration(LIMITS.minRateMillis)}`,
       "The upload is aborted.",
     ],
     [
@@ -333,7 +333,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ["Valid tokens from `meridian token create`", count(HUB_LIMITS.tokens), "No token is created."],
     [
       "Lifetime of such a token",
-      `${seconds(TOKEN_SECONDS_LEAST)} to ${seconds(TOKEN_SECONDS_MAX)}`,
+      `${seconds(TOKEN_SECONDS_MIN)} to ${seconds(TOKEN_SECONDS_MAX)}`,
       "No token is created.",
     ],
     [
@@ -389,7 +389,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ],
     [
       "Canary of a version in one region",
-      `${seconds(ROLLOUT_LIMITS.trialSeconds.least)} to ${seconds(ROLLOUT_LIMITS.trialSeconds.max)}`,
+      `${seconds(ROLLOUT_LIMITS.trialSeconds.min)} to ${seconds(ROLLOUT_LIMITS.trialSeconds.max)}`,
       "The version is refused.",
     ],
   ],

@@ -227,8 +227,8 @@ function valuesOf(schema: z.ZodType, source: Source): string {
       const { minValue, maxValue } = inner as z.ZodNumber;
       // Bounds that are checked outside the schema stand in the setting's comment.
       if (!Number.isFinite(minValue) || !Number.isFinite(maxValue)) return "number";
-      const [least, max] = [minValue, maxValue].map((bound) => bound?.toLocaleString("en"));
-      return inner.safeParse(minValue).success ? `${least} to ${max}` : `above ${least}, up to ${max}`;
+      const [min, max] = [minValue, maxValue].map((bound) => bound?.toLocaleString("en"));
+      return inner.safeParse(minValue).success ? `${min} to ${max}` : `above ${min}, up to ${max}`;
     }
     case "boolean":
       return "boolean";

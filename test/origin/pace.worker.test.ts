@@ -97,7 +97,7 @@ describe("with a clock", () => {
       await read;
     }
     expect(stop).toHaveBeenCalledOnce();
-    expect(Date.now() - start).toBe(LIMITS.leastRateMillis);
+    expect(Date.now() - start).toBe(LIMITS.minRateMillis);
     expect(state()).toEqual({ kind: "too-slow" });
     await expect(reader.read()).rejects.toThrow("too slowly");
     expect(vi.getTimerCount()).toBe(0);
@@ -108,7 +108,7 @@ describe("with a clock", () => {
     send(1);
     await reader.read();
     const read = reader.read().catch((error: Error) => error.message);
-    await vi.advanceTimersByTimeAsync(LIMITS.leastRateMillis);
+    await vi.advanceTimersByTimeAsync(LIMITS.minRateMillis);
     expect([stop.mock.calls.length, state().kind, await read]).toEqual([1, "too-slow", "the upload came too slowly"]);
   });
 
@@ -116,8 +116,8 @@ describe("with a clock", () => {
     const { send, stop, reader } = upload();
     for (let piece = 0; piece < 100; piece += 1) {
       const read = reader.read();
-      await vi.advanceTimersByTimeAsync(LIMITS.leastRateMillis - 1);
-      send(LIMITS.leastRateBytes);
+      await vi.advanceTimersByTimeAsync(LIMITS.minRateMillis - 1);
+      send(LIMITS.minRateBytes);
       await read;
     }
     expect(stop).not.toHaveBeenCalled();
@@ -128,7 +128,7 @@ describe("with a clock", () => {
     for (let piece = 0; piece < 10; piece += 1) {
       send(1);
       await reader.read();
-      await vi.advanceTimersByTimeAsync(10 * LIMITS.leastRateMillis);
+      await vi.advanceTimersByTimeAsync(10 * LIMITS.minRateMillis);
     }
     expect([stop.mock.calls.length, state().kind]).toEqual([0, "moving"]);
   });
@@ -136,7 +136,7 @@ describe("with a clock", () => {
   test("time spent waiting for the client does not count against the origin", async () => {
     const { state, reader } = upload();
     void reader.read().catch(() => undefined);
-    await vi.advanceTimersByTimeAsync(LIMITS.leastRateMillis - 1);
+    await vi.advanceTimersByTimeAsync(LIMITS.minRateMillis - 1);
     expect(state()).toEqual({ kind: "moving", movedAt: Date.now() });
   });
 
@@ -172,7 +172,7 @@ describe("with a clock", () => {
   });
 
   test("a response just above the minimum rate is not reported", async () => {
-    expect(await answer(LIMITS.leastRateBytes / 2, LIMITS.leastRateMillis / 2 - 1, 100)).toEqual({
+    expect(await answer(LIMITS.minRateBytes / 2, LIMITS.minRateMillis / 2 - 1, 100)).toEqual({
       drips: 0,
       stops: 0,
     });

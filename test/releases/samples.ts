@@ -2,7 +2,7 @@
 
 import type { Recorded, RecordedFormats } from "./compare.ts";
 
-/** `least`: without optional members. `max`: with all of them, and with one of a later release. */
+/** `min`: without optional members. `max`: with all of them, and with one of a later release. */
 export type Extent = "least" | "most";
 
 /** Texts that are valid for members of these names; any other text is a hub's name. */

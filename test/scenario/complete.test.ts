@@ -56,7 +56,7 @@ const pathOf = (page: number): string => `/${page % 2 === 0 ? "copied" : "plain"
 class Book {
   readonly #versions = new Map<number, number>();
   /** The oldest version that a new request may get. */
-  readonly #least = new Map<number, number>();
+  readonly #min = new Map<number, number>();
   readonly old: string[] = [];
   checked = 0;
   #hurriesUntil = 0;
@@ -71,7 +71,7 @@ class Book {
   }
 
   complete(page: number, version: number): void {
-    this.#least.set(page, Math.max(version, this.#least.get(page) ?? 0));
+    this.#min.set(page, Math.max(version, this.#min.get(page) ?? 0));
     this.#hurriesUntil = this.checked + HURRIED_REQUESTS;
     this.#nextCompletion.resolve();
     this.#nextCompletion = Promise.withResolvers();
@@ -79,12 +79,12 @@ class Book {
 
   async visit(page: number, place: string): Promise<void> {
     if (this.checked > this.#hurriesUntil) await Promise.race([this.#nextCompletion.promise, sleep(PAUSE_MILLIS)]);
-    const least = this.#least.get(page) ?? 0;
+    const min = this.#min.get(page) ?? 0;
     const answer = await cdn.visit(pathOf(page), place);
     if (answer.status !== 200) return;
     this.checked += 1;
     const version = Number(/\d+/.exec(answer.text)?.[0]);
-    if (version < least) this.old.push(`page ${page} from ${place}: ${version}, though ${least} was complete`);
+    if (version < min) this.old.push(`page ${page} from ${place}: ${version}, though ${min} was complete`);
   }
 }
 

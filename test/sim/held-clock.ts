@@ -63,8 +63,8 @@ export class HeldClock implements RequestClockPorts {
 
   #planTurn(timer: NativeTimer): () => void {
     // Rounding must not let a timer fire without time passing, unless it is due.
-    const least = this.#machine.now() < timer.dueAt ? 1 : 0;
-    let cancel = this.#at(Math.max(least, this.#machine.trueTime(timer.dueAt) - this.#scheduler.now), () => {
+    const min = this.#machine.now() < timer.dueAt ? 1 : 0;
+    let cancel = this.#at(Math.max(min, this.#machine.trueTime(timer.dueAt) - this.#scheduler.now), () => {
       cancel = this.#at(this.#machine.lateness(), () => {
         // This is the first event after the callback's microtasks.
         this.#at(0, () => this.#remove(timer));

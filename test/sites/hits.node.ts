@@ -7,7 +7,7 @@ import { request } from "undici";
 import { expect } from "vitest";
 import { travel, type Ways } from "./visitors.node.ts";
 
-const LEAST_SHARE = 0.95;
+const MIN_SHARE = 0.95;
 
 /** Whether the origin lets shared caches reuse a response without revalidation (RFC 9111 sections 3 and 4.2). */
 function isCacheable(status: number, fields: IncomingHttpHeaders, pages: PageLifetime): boolean {
@@ -61,6 +61,6 @@ export async function expectHitsOnReturn(
   const hits = cacheable.length - misses.length;
   const summary = [`${hits} of ${cacheable.length} cacheable requests were hits`, ...misses].join("\n");
   console.log(summary);
-  expect(hits / cacheable.length, summary).toBeGreaterThanOrEqual(LEAST_SHARE);
+  expect(hits / cacheable.length, summary).toBeGreaterThanOrEqual(MIN_SHARE);
   return cacheable;
 }

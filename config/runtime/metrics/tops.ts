@@ -266,7 +266,7 @@ function sumOf(causes: TopCounts["causes"], more: TopCounts["causes"]): TopCount
   for (const [cause, count] of Object.entries(more)) {
     let before = sum[cause];
     if (before === undefined && Object.keys(sum).length >= TOP_CAUSES) {
-      const [rarest, rarestCount] = Object.entries(sum).reduce((least, one) => (one[1] < least[1] ? one : least));
+      const [rarest, rarestCount] = Object.entries(sum).reduce((min, one) => (one[1] < min[1] ? one : min));
       before = rarestCount;
       delete sum[rarest];
     }
@@ -307,7 +307,7 @@ export const mainCauseOf = (counts: TopCounts | undefined): string | undefined =
   Object.entries(counts?.causes ?? {}).sort(([, a], [, b]) => b - a)[0]?.[0];
 
 /** The count below which halving drops a name, if not 1. Logins and writes are rare, so they stay until replaced. */
-const LEAST_REQUESTS: Readonly<Partial<Record<TopList, number>>> = {
+const MIN_REQUESTS: Readonly<Partial<Record<TopList, number>>> = {
   cookies: FADED_COOKIE_COUNT,
   setCookies: 0,
   writes: 0,
@@ -321,7 +321,7 @@ export function halveTops(tops: Tops): Tops {
   for (const list of TOP_LISTS) {
     const names: Record<string, TopCounts> = {};
     for (const [name, { requests, causes, before, ...rest }] of Object.entries(tops[list] ?? {})) {
-      if (requests / 2 < (LEAST_REQUESTS[list] ?? 1)) continue;
+      if (requests / 2 < (MIN_REQUESTS[list] ?? 1)) continue;
       const half = Object.entries(causes).map(([cause, count]) => [cause, count / 2] as const);
       names[name] = { ...rest, requests: requests / 2, causes: Object.fromEntries(half), before: before / 2 };
     }

@@ -11,7 +11,7 @@ import { type ApiRoute, json } from "../route.ts";
 import { isDotSegment } from "./token-name.ts";
 
 /** How long a token that is created at run time may be valid, at least and at most. */
-export const TOKEN_SECONDS_LEAST = 60;
+export const TOKEN_SECONDS_MIN = 60;
 export const TOKEN_SECONDS_MAX = 366 * 86_400;
 /** How long an earlier secret may remain valid beside the one that replaces it. */
 export const TOKEN_OVERLAP_SECONDS = 30 * 86_400;
@@ -58,7 +58,7 @@ const texts = z.array(z.string()).min(1).max(CREATED_TOKEN_LIMITS).optional();
 const region = z.enum(REGION_IDS);
 const expiresInSeconds = z
   .int()
-  .min(TOKEN_SECONDS_LEAST)
+  .min(TOKEN_SECONDS_MIN)
   .max(TOKEN_SECONDS_MAX)
   .default(API_LIMITS.tokenSecondsDefault)
   .meta({ description: "For how long it is valid; 90 days by default, 366 at most" });

@@ -13,7 +13,7 @@ import type { EpochMillis } from "../../../config/runtime/units.ts";
 /** Errors in a row after which a URL is broken. Visitors return to a URL, and a scanner tries each once or twice. */
 const REPEATED = 3;
 /** Fewer errors say nothing about a host. */
-const LEAST_ERRORS = 5;
+const MIN_ERRORS = 5;
 /** A URL without requests for this long is not judged, unless it is a first page. */
 const JUDGED_MILLIS = 900_000;
 /** Scanners that return look for files, such as `/.env` and `/wp-login.php`. */
@@ -108,7 +108,7 @@ function failingMajority(rows: readonly Row[], servedPerListed: number, now: Epo
   const judged = rows.filter(({ at, content }) => now - at < JUDGED_MILLIS && !(hasPages && content === "file"));
   const failing = failingForVisitors(judged, hasPages);
   const served = servedPerListed * sumOf(judged, servedOf);
-  if (sumOf(failing, errorsOf) < LEAST_ERRORS || sumOf(failing, failedOf) <= served) return [];
+  if (sumOf(failing, errorsOf) < MIN_ERRORS || sumOf(failing, failedOf) <= served) return [];
   return failing.sort((a, b) => failedOf(b) - failedOf(a));
 }
 

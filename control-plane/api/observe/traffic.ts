@@ -22,7 +22,7 @@ import { failuresOf, type SiteFault, siteFaultOf } from "./site-fault.ts";
 import { contentHitsOf } from "./stats.ts";
 
 /** Spans in the shortest series, so that the first request does not fill a chart. */
-const LEAST_SPANS = 15;
+const MIN_SPANS = 15;
 
 const count = z.number().min(0);
 const at = z.iso.datetime();
@@ -132,7 +132,7 @@ const firstRequestsOf = ({ samples }: Traffic): MeterSample | undefined => sampl
 export function spansOf(traffic: Traffic, now: EpochMillis): Spans {
   const first = firstRequestsOf(traffic);
   const spanMillis = first !== undefined && first.at < startOfHistory(now, 1) ? QUARTER_MILLIS : MINUTE_MILLIS;
-  const from = Math.min(first?.at ?? now, now - (LEAST_SPANS - 1) * spanMillis);
+  const from = Math.min(first?.at ?? now, now - (MIN_SPANS - 1) * spanMillis);
   return { from: epochMillis(Math.floor(from / spanMillis) * spanMillis), spanMillis };
 }
 

@@ -22,7 +22,7 @@ const settings = {
 };
 // The audit log shows it, so a line feed in it would look like another entry.
 const comment = z.string().min(1).max(200).refine(isPlain, "must be one line without control characters").optional();
-const { least, max, default: usual } = ROLLOUT_LIMITS.trialSeconds;
+const { min, max, default: usual } = ROLLOUT_LIMITS.trialSeconds;
 
 export const versionBodySchema = z
   .strictObject({
@@ -32,7 +32,7 @@ export const versionBodySchema = z
       .union([region, z.literal("none")])
       .optional()
       .meta({ description: "The canary region; by default the quietest with enough requests" }),
-    trialSeconds: z.number().min(least).max(max).default(usual),
+    trialSeconds: z.number().min(min).max(max).default(usual),
   })
   .meta({ id: "NewVersion", example: EXAMPLES.newVersion });
 

@@ -87,7 +87,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .option(
       "--watch <seconds>",
       "duration of the canary",
-      wholeNumber(ROLLOUT_LIMITS.trialSeconds.least, ROLLOUT_LIMITS.trialSeconds.max),
+      wholeNumber(ROLLOUT_LIMITS.trialSeconds.min, ROLLOUT_LIMITS.trialSeconds.max),
       ROLLOUT_LIMITS.trialSeconds.default,
     )
     .option("--dry-run", "change nothing; show URLs whose route, key, TTL or origin would change")

@@ -20,7 +20,7 @@ const LATENCY_CONCURRENCY = 64;
  * How often a measurement is repeated: a run takes seconds, and a process that waits longer than a day is better a
  * cron job.
  */
-const LATENCY_EVERY = { least: 10_000, max: 86_400_000 };
+const LATENCY_EVERY = { min: 10_000, max: 86_400_000 };
 /** Requests a second: one process can send so many without being late itself. */
 export const LATENCY_PER_SECOND = 500;
 

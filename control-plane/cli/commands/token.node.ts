@@ -7,7 +7,7 @@ import { ACCESS_SCOPES, type AccessScope } from "../../../config/schema/control-
 import { parseTokens, type TokenRecord } from "../../access/access.ts";
 import { limitsOf } from "../../access/token-limits.ts";
 import { isWebhook, WEBHOOKS_PATH } from "../../access/webhook.ts";
-import { TOKEN_OVERLAP_SECONDS, TOKEN_SECONDS_LEAST, TOKEN_SECONDS_MAX } from "../../api/access/access-routes.ts";
+import { TOKEN_OVERLAP_SECONDS, TOKEN_SECONDS_MAX, TOKEN_SECONDS_MIN } from "../../api/access/access-routes.ts";
 import { segmentOfName } from "../../api/access/token-name.ts";
 import { API_LIMITS } from "../../api/limits.ts";
 import type { AnswerOf } from "../../api/route.ts";
@@ -46,7 +46,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     );
   const expiry = (): Option =>
     new Option("--expires <time>", "lifetime: 12h, 90d; at most 366d")
-      .argParser(secondsWithin(TOKEN_SECONDS_LEAST, TOKEN_SECONDS_MAX))
+      .argParser(secondsWithin(TOKEN_SECONDS_MIN, TOKEN_SECONDS_MAX))
       .default(API_LIMITS.tokenSecondsDefault, "90d");
   addCommonOptions(token.command("create").description("create a token; it is shown once"))
     .requiredOption("--name <name>", "who uses it, as shown in receipts and in the audit log")
@@ -195,6 +195,6 @@ const parts = (text: string): string[] => text.split(",").flatMap((part) => part
 
 /** A reader for a length of time such as `90d`. Its bounds and its result are in seconds. */
 const secondsWithin =
-  (least: number, max: number) =>
+  (min: number, max: number) =>
   (text: string): number =>
-    interval({ least: least * 1000, max: max * 1000 })(text) / 1000;
+    interval({ min: min * 1000, max: max * 1000 })(text) / 1000;

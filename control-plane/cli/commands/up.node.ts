@@ -248,8 +248,8 @@ function parseRegions(text: string): RegionId[] {
 }
 
 function parsePort(text: string): number {
-  const { least, max } = FRONT_DOOR_RANGE;
+  const { min, max } = FRONT_DOOR_RANGE;
   const port = Number(text);
-  if (Number.isInteger(port) && port >= least && port <= max) return port;
-  throw new InvalidArgumentError(`Give a port from ${least} to ${max}.`);
+  if (Number.isInteger(port) && port >= min && port <= max) return port;
+  throw new InvalidArgumentError(`Give a port from ${min} to ${max}.`);
 }

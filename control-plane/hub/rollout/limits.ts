@@ -2,7 +2,7 @@
 
 export const ROLLOUT_LIMITS = {
   /** How long a region tries a version by default. In a deployment, counts arrive half a minute late. */
-  trialSeconds: { least: 5, default: 60, max: 3_600 },
+  trialSeconds: { min: 5, default: 60, max: 3_600 },
   /** A trial with fewer requests than this proves nothing. */
   trialRequests: 20,
   /**

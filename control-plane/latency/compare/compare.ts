@@ -8,7 +8,7 @@
 // one or two of them.
 
 import { PROBE_KINDS, type ProbeKind } from "../plan.ts";
-import { leastIncrease, quantile, type TimePair } from "./quantiles.ts";
+import { minIncrease, quantile, type TimePair } from "./quantiles.ts";
 
 interface ComparableSeries {
   readonly times: readonly number[];
@@ -82,8 +82,8 @@ export function compareRuns(
         const size = Math.max(1, Math.floor(Math.min(earlier.length, later.length) / PARTS));
         const was = partsOf(earlier, size, share);
         const is = partsOf(later, size, share);
-        const least = leastIncrease(was, is, error) ?? null;
-        const decrease = leastIncrease(is, was, error);
+        const least = minIncrease(was, is, error) ?? null;
+        const decrease = minIncrease(is, was, error);
         const most = decrease === undefined ? null : { before: decrease.after, after: decrease.before };
         return {
           place,

@@ -23,11 +23,7 @@ export interface TimePair {
  * probability `error`. If all times became f times as long, after/before exceeds f with at most that probability. Both
  * samples are sorted. Undefined if they are too small to tell anything.
  */
-export function leastIncrease(
-  before: readonly number[],
-  after: readonly number[],
-  error: number,
-): TimePair | undefined {
+export function minIncrease(before: readonly number[], after: readonly number[], error: number): TimePair | undefined {
   const smaller = Math.min(before.length, after.length);
   // Both ranks move away from the quantile, in proportion to each sample's own uncertainty, until chance is excluded.
   const ranksAt = (distance: number): readonly [number, number] => [

@@ -6,7 +6,7 @@ import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions
 /** The default port of the front door. */
 export const DEFAULT_FRONT_DOOR = 8787;
 /** The range of front door ports that leaves room for every other port. */
-export const FRONT_DOOR_RANGE = { least: 1025, max: 65_535 - 14 - REGION_IDS.length } as const;
+export const FRONT_DOOR_RANGE = { min: 1025, max: 65_535 - 14 - REGION_IDS.length } as const;
 
 /**
  * A test's run takes one of these blocks of ports. They are as many as fit into the range of the ports between regions, in

@@ -76,7 +76,7 @@ interface Engine {
 }
 
 /** Window sizes in powers of two. They fit a page of usual size; larger ones would cost each encoder megabytes. */
-const WINDOW = { least: 16, max: 18 } as const;
+const WINDOW = { min: 16, max: 18 } as const;
 
 const GZIP = { level: 5 } as const;
 /**
@@ -92,7 +92,7 @@ const brotli = (length: number | undefined) => {
   return {
     params: {
       [constants.BROTLI_PARAM_QUALITY]: 5,
-      [constants.BROTLI_PARAM_LGWIN]: Math.min(WINDOW.max, Math.max(WINDOW.least, fitting)),
+      [constants.BROTLI_PARAM_LGWIN]: Math.min(WINDOW.max, Math.max(WINDOW.min, fitting)),
       ...(length === undefined ? {} : { [constants.BROTLI_PARAM_SIZE_HINT]: length }),
     },
   };

@@ -144,10 +144,10 @@ export class StreamingBodies {
   /** The segment from the body that is nearest to it. If that is far away, a range is better, where possible. */
   #fromNearest(wanted: WantedSegment): SegmentAnswer | undefined {
     let nearest: StampedBody | undefined;
-    let least = this.#isUnranged(wanted) ? Number.POSITIVE_INFINITY : SKIPPED_SEGMENTS;
+    let min = this.#isUnranged(wanted) ? Number.POSITIVE_INFINITY : SKIPPED_SEGMENTS;
     for (const stamped of this.#current(wanted)) {
       const distance = stamped.body.distanceTo(wanted.segment.index);
-      if (distance !== undefined && distance <= least) [nearest, least] = [stamped, distance];
+      if (distance !== undefined && distance <= min) [nearest, min] = [stamped, distance];
     }
     return nearest && this.#from(nearest, wanted);
   }

@@ -40,8 +40,8 @@ export class Eviction {
     for (let round = 0; round < SHELF_EVICTION_ROUNDS && !fits(); round += 1) {
       const sample = this.#sample().map((one) => ({ id: one.id, worth: this.#worthOf(one) }));
       sample.sort((one, other) => one.worth - other.worth);
-      for (const { id, worth: least } of sample.slice(0, SHELF_EVICTED_TOGETHER)) {
-        if (fits() || least > worth) break;
+      for (const { id, worth: min } of sample.slice(0, SHELF_EVICTED_TOGETHER)) {
+        if (fits() || min > worth) break;
         this.#rows.delete(id);
         this.evicted += 1;
       }

@@ -103,10 +103,10 @@ export function needs(option: string, wanted: string, text: string): never {
 }
 
 /** An option's whole number within these bounds. Throws for any other text. */
-export const whole = (option: string, text: string, least = 1, max = 999_999_999): number =>
-  /^(?:0|[1-9]\d*)$/.test(text) && Number(text) >= least && Number(text) <= max
+export const whole = (option: string, text: string, min = 1, max = 999_999_999): number =>
+  /^(?:0|[1-9]\d*)$/.test(text) && Number(text) >= min && Number(text) <= max
     ? Number(text)
-    : needs(option, `a whole number from ${least} to ${max}`, text);
+    : needs(option, `a whole number from ${min} to ${max}`, text);
 
 /** The data centre or region that `--origin-at` names. Throws if there is none. */
 export const originPlaceOf = (text: string): string =>

@@ -10,7 +10,7 @@ import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { ENCODER_BYTES } from "../../../edge/shard/coding/encode.worker.ts";
 import { ENTRY_HEAD_BYTES } from "../../../edge/store/entries.ts";
 
-const { least, max } = LIMITS.memoryMiB;
+const { min, max } = LIMITS.memoryMiB;
 
 /** The errors of a configuration with this budget. */
 function errorsWith(memoryMiB: number): readonly unknown[] {
@@ -23,7 +23,7 @@ function errorsWith(memoryMiB: number): readonly unknown[] {
   return checked.kind === "invalid" ? checked.errors : [];
 }
 
-test.each([least, 64, LIMITS.memoryMiB.default, max])("all shares of %i MiB together are exactly that", (memoryMiB) => {
+test.each([min, 64, LIMITS.memoryMiB.default, max])("all shares of %i MiB together are exactly that", (memoryMiB) => {
   const shares = Object.values(sharesOf(memoryMiB));
   expect(shares.reduce((total, share) => total + share, 0)).toBe(memoryMiB * MiB);
 });
@@ -46,15 +46,15 @@ test("the largest budget is less than 85 percent of what the platform allows", (
 });
 
 test("in the smallest budget, the largest entry fits, and an encoder", () => {
-  const { entries, encoders } = sharesOf(least);
+  const { entries, encoders } = sharesOf(min);
   expect(entries).toBeGreaterThan(EDGE_LIMITS.entryBytes + ENTRY_HEAD_BYTES);
   expect(encoders).toBeGreaterThanOrEqual(ENCODER_BYTES);
 });
 
 test("a budget of nothing, or above these bounds, is refused, with the reason", () => {
-  expect([errorsWith(least), errorsWith(max)]).toEqual([[], []]);
+  expect([errorsWith(min), errorsWith(max)]).toEqual([[], []]);
   const fixed = Object.values(LIMITS.memoryFixed).reduce((total, share) => total + share) / MiB;
   const refused = (reason: string) => [{ path: "memoryMiB", detail: expect.stringContaining(reason) }];
-  expect(errorsWith(0)).toEqual(refused(`must be ${least} or more: ${fixed} are for purges`));
+  expect(errorsWith(0)).toEqual(refused(`must be ${min} or more: ${fixed} are for purges`));
   expect(errorsWith(max + 1)).toEqual(refused(`must be ${max} or less: the platform resets an isolate`));
 });

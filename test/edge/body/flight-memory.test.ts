@@ -5,7 +5,7 @@ import { LIMITS } from "../../../config/limits.ts";
 import { sharesOf } from "../../../config/runtime/memory-budget.ts";
 import { bytes, KiB, MiB } from "../../../config/runtime/units.ts";
 import { BodyBuffer } from "../../../edge/body/body-buffer.ts";
-import { FlightMemory, flightMemory, LEAST_READ_BYTES, ObjectMemory } from "../../../edge/body/flight-memory.ts";
+import { FlightMemory, flightMemory, MIN_READ_BYTES, ObjectMemory } from "../../../edge/body/flight-memory.ts";
 import { EntryStore } from "../../../edge/store/entries.ts";
 import { CONFIG, ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 
@@ -120,7 +120,7 @@ describe("bodies that arrive at the same time", () => {
       buffer.release();
     }
     // When nothing is free, each may still read one of the smallest chunks.
-    expect(max).toBeLessThanOrEqual(SHARES.flights + SHARES.entries + count * LEAST_READ_BYTES);
+    expect(max).toBeLessThanOrEqual(SHARES.flights + SHARES.entries + count * MIN_READ_BYTES);
     expect(max).toBeGreaterThan((SHARES.flights + SHARES.entries) / 3);
     expect(flightMemory.held).toBe(before);
   });

@@ -62,10 +62,10 @@ function begin() {
 describe("a body that only the store needs", () => {
   test("is aborted if it arrives below the minimum rate", async () => {
     const { timers, source, buffer, over } = begin();
-    await source.give(LIMITS.leastRateBytes);
+    await source.give(LIMITS.minRateBytes);
     timers.fire();
     expect(source.isCancelled).toBe(false);
-    await source.give(LIMITS.leastRateBytes - 1);
+    await source.give(LIMITS.minRateBytes - 1);
     timers.fire();
     expect(source.isCancelled).toBe(true);
     await over;

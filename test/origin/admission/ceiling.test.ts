@@ -21,7 +21,7 @@ describe("a healthy origin that has served quick files", () => {
   ])("answers %i requests of %i ms, for one path from one client, in three times that", async (count, work) => {
     const site = await afterFiles();
     site.ask(count, work);
-    expect(await site.run((3 * work) / 1000)).toMatchObject({ answered: count, failed: 0, leastLimit: MAX });
+    expect(await site.run((3 * work) / 1000)).toMatchObject({ answered: count, failed: 0, minLimit: MAX });
   });
 
   test.each<[string, (chance: number) => number]>([
@@ -30,7 +30,7 @@ describe("a healthy origin that has served quick files", () => {
     ["pages and long polls", (chance) => (chance < 0.02 ? 25_000 : 100)],
   ])("keeps the whole limit under a lasting load of %s", async (_, work) => {
     const site = await afterFiles();
-    expect(await site.run(40, 200, () => work(site.random()))).toMatchObject({ failed: 0, leastLimit: MAX });
+    expect(await site.run(40, 200, () => work(site.random()))).toMatchObject({ failed: 0, minLimit: MAX });
   });
 
   test("makes no request wait under a lasting load of pages of any speed", async () => {
@@ -49,13 +49,13 @@ describe("a healthy origin that has served quick files", () => {
   test("that takes seven seconds for everything gets the whole limit back after one trial", async () => {
     const site = await afterFiles();
     await site.run(90, 15, () => 7_000);
-    expect(await site.run(60, 13, () => 7_000)).toMatchObject({ failed: 0, leastLimit: MAX });
+    expect(await site.run(60, 13, () => 7_000)).toMatchObject({ failed: 0, minLimit: MAX });
   });
 
   test("gets the whole limit back after one trial, if more is wanted than the limit allows", async () => {
     const site = await afterFiles();
-    expect(await site.run(40, 160, () => 2_000)).toMatchObject({ failed: 0, leastLimit: 4 });
-    expect(await site.run(30, 150, () => 2_000)).toMatchObject({ failed: 0, leastLimit: MAX });
+    expect(await site.run(40, 160, () => 2_000)).toMatchObject({ failed: 0, minLimit: 4 });
+    expect(await site.run(30, 150, () => 2_000)).toMatchObject({ failed: 0, minLimit: MAX });
   });
 });
 
@@ -87,14 +87,14 @@ describe("an overloaded origin", () => {
     const site = await overloaded();
     site.capacity = UNLIMITED;
     await site.run(10, 100, () => 100);
-    expect(await site.run(5, 100, () => 100)).toMatchObject({ failed: 0, leastLimit: MAX });
+    expect(await site.run(5, 100, () => 100)).toMatchObject({ failed: 0, minLimit: MAX });
   });
 
   test("is not blocked by long polls that take all slots of the lowered limit", async () => {
     const site = new LoadedSite(pool(8));
     site.ask(1_500, 100);
     // The first trial begins after ten seconds, and eight workers need nineteen for the burst.
-    expect((await site.run(11)).leastLimit).toBe(4);
+    expect((await site.run(11)).minLimit).toBe(4);
     await site.run(8);
     site.capacity = UNLIMITED;
     site.ask(60, 60_000);
@@ -103,7 +103,7 @@ describe("an overloaded origin", () => {
   });
 
   test("keeps the configured limit without a queue, which would refuse what it otherwise delays", async () => {
-    expect((await new LoadedSite(pool(8), { maxQueued: 0 }).run(30, 100, () => 100)).leastLimit).toBe(MAX);
+    expect((await new LoadedSite(pool(8), { maxQueued: 0 }).run(30, 100, () => 100)).minLimit).toBe(MAX);
   });
 });
 

@@ -23,7 +23,7 @@ const sum = (all, of) => all.reduce((total, one) => total + of(one), 0);
  */
 export function generate(seed, server, beside?: "polls" | "files") {
   const chance = new Chance(seed);
-  const spread = (least, max) => least * (max / least) ** chance.number();
+  const spread = (min, max) => min * (max / min) ** chance.number();
   const isHealthy = server === "healthy";
   const main = chance.pick(KINDS);
   const drawn = Array.from({ length: chance.between(1, 4) }, () => {
@@ -65,7 +65,7 @@ export function withManyHosts(origin) {
  */
 export function generateNeighbours(seed, server) {
   const chance = new Chance(seed);
-  const spread = (least, max) => least * (max / least) ** chance.number();
+  const spread = (min, max) => min * (max / min) ** chance.number();
   const [workers, count] = [Math.round(spread(4, 10)), chance.between(1, 3)];
   const noisy = Array.from({ length: count }, (_, index) => {
     const millis = server === "healthy" ? spread(8_000, 25_000) : spread(300, 1_200);

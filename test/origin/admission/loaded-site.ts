@@ -29,7 +29,7 @@ const newSpan = () => ({
   slowest: 0,
   atATime: 0,
   maxWaiting: 0,
-  leastLimit: Number.POSITIVE_INFINITY,
+  minLimit: Number.POSITIVE_INFINITY,
 });
 
 export class LoadedSite {
@@ -78,7 +78,7 @@ export class LoadedSite {
       this.#work();
       span.atATime += this.#jobs.length / ticks;
       span.maxWaiting = Math.max(span.maxWaiting, ...this.#shards.map(({ state }) => state.waiting));
-      span.leastLimit = Math.min(span.leastLimit, ...this.#shards.map(({ state }) => state.limit));
+      span.minLimit = Math.min(span.minLimit, ...this.#shards.map(({ state }) => state.limit));
     }
     await this.#world.settle();
     return span;

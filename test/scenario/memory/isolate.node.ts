@@ -168,12 +168,12 @@ export async function startIsolate(shards: number): Promise<Isolate> {
       // Garbage only adds, so the least of several readings is nearest to what the isolate holds.
       const withGarbage = await heapBytes();
       if (withGarbage < enough) return withGarbage;
-      let least = Number.POSITIVE_INFINITY;
-      for (let readings = 0; readings < 5 && least >= enough; readings++) {
+      let min = Number.POSITIVE_INFINITY;
+      for (let readings = 0; readings < 5 && min >= enough; readings++) {
         await collectGarbage();
-        least = Math.min(least, await heapBytes());
+        min = Math.min(min, await heapBytes());
       }
-      return least;
+      return min;
     },
     async stop() {
       closeOpen();

@@ -27,10 +27,10 @@ const { values } = parseArgs({
 });
 
 /** A number within the bounds. Any other value ends the program with an error. */
-function bounded(name: keyof typeof values, least: number, max: number): number {
+function bounded(name: keyof typeof values, min: number, max: number): number {
   const number = Number(values[name]);
-  if (number >= least && number <= max) return number;
-  console.error(`--${name} is a number from ${least} to ${max}`);
+  if (number >= min && number <= max) return number;
+  console.error(`--${name} is a number from ${min} to ${max}`);
   process.exit(2);
 }
 

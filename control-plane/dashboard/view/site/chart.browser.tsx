@@ -87,7 +87,7 @@ function options(now: () => ChartProps, element: HTMLElement): Omit<uPlot.Option
     cursor: { drag: { setScale: false, x: false, y: false }, y: false, points: { size: 6 } },
     scales: {
       x: { range: (_plot, first, last) => [first - half(), last + half()] },
-      y: { range: (_plot, _least, highest) => [0, max ?? Math.max(isCount ? 4 : 1, highest * 1.1)] },
+      y: { range: (_plot, _min, highest) => [0, max ?? Math.max(isCount ? 4 : 1, highest * 1.1)] },
     },
     axes: [
       {

@@ -36,9 +36,9 @@ test("of many rare names and some frequent ones, the frequent ones are in a shor
     ["/a", 800],
     ["/b", 400],
   ] as const) {
-    const { requests: least = 0, before = 0 } = names[name] ?? {};
-    expect(least).toBeLessThanOrEqual(count);
-    expect(least + before).toBeGreaterThanOrEqual(count);
+    const { requests: min = 0, before = 0 } = names[name] ?? {};
+    expect(min).toBeLessThanOrEqual(count);
+    expect(min + before).toBeGreaterThanOrEqual(count);
     expect(before).toBeLessThanOrEqual(requests / 16);
   }
 });

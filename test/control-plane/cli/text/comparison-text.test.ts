@@ -11,7 +11,7 @@ const change: QuantileChange = {
   percentile: 50,
   before: 60,
   after: 110,
-  least: null,
+  min: null,
   max: null,
   verdict: "unclear",
 };
@@ -20,6 +20,6 @@ const textOf = (one: QuantileChange) => comparisonText({ changes: [one], lost: [
 test("runs with too few samples for any range are not called unchanged", () => {
   expect(textOf(change)).toContain("too few samples");
   expect(textOf(change)).not.toContain("No clear change");
-  const known = { ...change, least: { before: 60, after: 50 }, max: { before: 60, after: 130 } };
+  const known = { ...change, min: { before: 60, after: 50 }, max: { before: 60, after: 130 } };
   expect(textOf(known)).toContain("No clear change.");
 });

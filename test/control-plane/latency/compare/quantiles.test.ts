@@ -1,7 +1,7 @@
 // Quantiles, and the least increase from one sample to another: how certain it is, whatever the times are like.
 
 import { describe, expect, it } from "vitest";
-import { leastIncrease, quantile } from "../../../../control-plane/latency/compare/quantiles.ts";
+import { minIncrease, quantile } from "../../../../control-plane/latency/compare/quantiles.ts";
 import { seeded } from "../../hub/seeded.ts";
 
 const upTo = (count: number, plus = 0): number[] => Array.from({ length: count }, (_, index) => index + 1 + plus);
@@ -15,13 +15,13 @@ it("a quantile is the time at the nearest rank", () => {
 describe("the least increase", () => {
   it("compares the extremes if only they are certain", () => {
     // All of four times exceed all of four others in one of 70 orders.
-    expect(leastIncrease(upTo(4), upTo(4, 10), 1 / 70)).toEqual({ before: 4, after: 11 });
-    expect(leastIncrease(upTo(4), upTo(4, 10), 1 / 71)).toBeUndefined();
+    expect(minIncrease(upTo(4), upTo(4, 10), 1 / 70)).toEqual({ before: 4, after: 11 });
+    expect(minIncrease(upTo(4), upTo(4, 10), 1 / 71)).toBeUndefined();
   });
 
   it("is closer to the medians the more times there are", () => {
     const gap = (count: number): number => {
-      const { before, after } = leastIncrease(upTo(count), upTo(count), 0.025) ?? { before: 0, after: 0 };
+      const { before, after } = minIncrease(upTo(count), upTo(count), 0.025) ?? { before: 0, after: 0 };
       return (before - after) / count;
     };
     expect(gap(10)).toBeGreaterThan(gap(100));
@@ -30,8 +30,8 @@ describe("the least increase", () => {
   });
 
   it("is unknown without times", () => {
-    expect(leastIncrease([], upTo(5), 0.05)).toBeUndefined();
-    expect(leastIncrease(upTo(5), [], 0.05)).toBeUndefined();
+    expect(minIncrease([], upTo(5), 0.05)).toBeUndefined();
+    expect(minIncrease(upTo(5), [], 0.05)).toBeUndefined();
   });
 
   it.each([
@@ -43,7 +43,7 @@ describe("the least increase", () => {
     const sample = (count: number) => Array.from({ length: count }, random).sort((a, b) => a - b);
     let wrong = 0;
     for (let pair = 0; pair < 4_000; pair++) {
-      const least = leastIncrease(sample(before), sample(after), 0.05);
+      const least = minIncrease(sample(before), sample(after), 0.05);
       if (least && least.after > least.before) wrong++;
     }
     expect(wrong / 4_000).toBeLessThan(0.06);
