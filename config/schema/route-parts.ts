@@ -1,7 +1,7 @@
 // The schemas of a route's parts: the requests that it matches, its cache key and its lifetimes.
 
 import * as z from "zod";
-import { spellPart } from "../runtime/spelling/normal-url.ts";
+import { normalizePart } from "../runtime/spelling/normal-url.ts";
 import { conditionsSchema } from "./conditions.ts";
 import { whyReserved } from "./reserved-fields.ts";
 import { cookieName, distinct, distinctFields, durationSeconds, fieldNameUnless, rule } from "./rules.ts";
@@ -111,7 +111,7 @@ function whyNoPath(path: string): string | undefined {
   if (!/^(?:\/[^*?#]*\*?|\*[^*?#]*)$/.test(path) || !path.isWellFormed()) {
     return 'must be an exact path ("/a/b"), a beginning ("/a/*") or an ending ("*.jpg"), without query or fragment';
   }
-  if (!/\/\.{1,2}(?:\/|$)/.test(spellPart(path))) return undefined;
+  if (!/\/\.{1,2}(?:\/|$)/.test(normalizePart(path))) return undefined;
   return 'must have no segment "." or "..": paths are compared without them';
 }
 

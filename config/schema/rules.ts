@@ -103,11 +103,11 @@ export const placesOf = (names: Names): (readonly [place: PropertyKey, name: str
 
 /** A rule for a list or an object: no name comes twice, in the spelling in which names are compared. */
 const distinctAs =
-  (spell: (name: string) => string) =>
+  (normalize: (name: string) => string) =>
   (names: Names, context: z.core.$RefinementCtx): void => {
     const taken = new Set<string>();
     for (const [place, name] of placesOf(names)) {
-      const spelt = spell(name);
+      const spelt = normalize(name);
       if (taken.has(spelt))
         context.addIssue({ code: "custom", message: `must not name ${spelt} twice`, path: [place] });
       taken.add(spelt);

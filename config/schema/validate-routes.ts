@@ -1,7 +1,7 @@
 // Rules between the fields of routes, and between routes and the rest: references exist, lifetimes fit the retention,
 // and no route is hidden by an earlier one.
 
-import { spellPart } from "../runtime/spelling/normal-url.ts";
+import { normalizePart } from "../runtime/spelling/normal-url.ts";
 import { longLeaseOf } from "./edge-lease.ts";
 import { withFramework } from "./frameworks.ts";
 import { regionsOf } from "./places.ts";
@@ -11,7 +11,7 @@ import { checkActions } from "./validate-actions.ts";
 
 /** Reports all faults of the routes of a configuration that matches the schema. */
 export function checkRoutes(config: Config, report: Report): void {
-  const spelt = config.routes.map(withSpeltPaths);
+  const spelt = config.routes.map(withNormalizedPaths);
   for (const [index, route] of spelt.entries()) {
     const reportRoute: Report = (detail, ...path) => report(detail, "routes", index, ...path);
     const earlier = spelt.slice(0, index);
@@ -140,10 +140,10 @@ function checkTimes({ ttl }: Route, { maxRetentionSeconds: longest }: Config, re
 // edge/route/match-route.ts.
 
 /** Each route is compared with all before it, so its paths are spelt once. */
-const withSpeltPaths = (route: Route): Route =>
+const withNormalizedPaths = (route: Route): Route =>
   route.match.paths === undefined
     ? route
-    : { ...route, match: { ...route.match, paths: route.match.paths.map(spellPart) } };
+    : { ...route, match: { ...route.match, paths: route.match.paths.map(normalizePart) } };
 
 /** The first of `earlier` that matches every request that `route` matches; undefined if there is none. */
 const routeCovering = (earlier: readonly Route[], route: Route): Route | undefined =>

@@ -66,7 +66,7 @@ export function parseTokens(json: string): ParsedTokens {
     if (names.has(record.name)) return invalid(`API_TOKENS[${index}]: the name ${record.name} occurs twice`);
     names.add(record.name);
   }
-  return { kind: "tokens", tokens: (list as TokenRecord[]).map(withHostsSpelt) };
+  return { kind: "tokens", tokens: (list as TokenRecord[]).map(withNormalizedHosts) };
 }
 
 /**
@@ -80,7 +80,7 @@ export function runTokenIn(variable = ""): TokenRecord | undefined {
 }
 
 /** Hosts are compared with those of purges, which are normalized: `bücher.example.` becomes `xn--bcher-kva.example`. */
-function withHostsSpelt(record: TokenRecord): TokenRecord {
+function withNormalizedHosts(record: TokenRecord): TokenRecord {
   if (record.hosts === undefined) return record;
   const hosts = record.hosts.map((host) => {
     const parsed = parseHostScope(host);

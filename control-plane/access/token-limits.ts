@@ -2,7 +2,7 @@
 // might lie outside its limits. So a scope is judged by what it matches: in the purge spelling, over both schemes, and
 // cut where purge sets cut it. An escaped slash or a dot segment in a URL then gains nothing.
 
-import { normaliseUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
 import type { Scope } from "../purge/event.ts";
 import { hostOfPagesTag, probesOf } from "../purge/purge-target.ts";
@@ -96,7 +96,7 @@ function tagAllowed(tags: readonly string[], written: string): boolean {
 /** The URLs that a purge of `url` matches, in the purge spelling. None if it is no URL. */
 const urlsMatchedBy = (url: string): readonly string[] =>
   absoluteUrls(url).flatMap((one) => {
-    const normal = normaliseUrl(one);
+    const normal = normalizeUrl(one);
     return normal.kind === "url" ? [purgeSpelling(normal.url)] : [];
   });
 

@@ -1,5 +1,5 @@
 // The control API's commands to a hub and their answers, as JSON over the node's own paths. The API has validated and
-// normalised everything; a hub trusts the format. Any hub answers any command, whichever hub accepted the purge (no
+// normalized everything; a hub trusts the format. Any hub answers any command, whichever hub accepted the purge (no
 // master).
 //
 //   POST /purges            PurgeCommand   -> Receipt, or a Refusal

@@ -9,7 +9,7 @@ import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Dot, HubId } from "./vector.ts";
 
 /**
- * The responses that a purge matches. URLs and prefixes are normalised like cache keys; without a scheme
+ * The responses that a purge matches. URLs and prefixes are normalized like cache keys; without a scheme
  * (`//host/path`), they match both.
  */
 export type Scope =

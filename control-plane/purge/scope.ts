@@ -1,12 +1,12 @@
-// Parses and normalises the scopes that users write, and gives each scope one key. purge-set.ts and purge-target.ts
-// decide what a scope matches. Normalising is idempotent, so hubs, shards and receipts spell a scope the same way.
+// Parses and normalizes the scopes that users write, and gives each scope one key. purge-set.ts and purge-target.ts
+// decide what a scope matches. Normalizing is idempotent, so hubs, shards and receipts spell a scope the same way.
 
 import { LIMITS } from "../../config/limits.ts";
 import { normalHost } from "../../config/runtime/spelling/normal-host.ts";
-import { normaliseUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { Scope } from "./event.ts";
 
-/** A normalised scope, or why the text is invalid. */
+/** A normalized scope, or why the text is invalid. */
 export type ParsedScope =
   | { readonly kind: "scope"; readonly scope: Scope }
   | { readonly kind: "invalid"; readonly detail: string };
@@ -40,7 +40,7 @@ export const scopeKey = (scope: Scope): string =>
 
 /**
  * A URL as clients use it, or `//host/path` for both schemes. Invalid: no host, a fragment, a path that ends in `/*`,
- * or a URL that `normaliseUrl` refuses.
+ * or a URL that `normalizeUrl` refuses.
  */
 export function parseUrlScope(text: string): ParsedScope {
   const result = parseUrl(text);
@@ -99,29 +99,29 @@ export function parseHostScope(text: string): ParsedScope {
 }
 
 /**
- * The absolute URLs of a normalised URL or prefix: itself, or one for each scheme if it has none. Purge sets without
+ * The absolute URLs of a normalized URL or prefix: itself, or one for each scheme if it has none. Purge sets without
  * key rules use these, and the shards' key rules start from them.
  */
 export function absoluteUrls(url: string): readonly string[] {
   if (!url.startsWith("//")) return [url];
   const urls: string[] = [];
   for (const scheme of ["https:", "http:"]) {
-    // Normalised again, since a port may be the default of one scheme only.
-    const result = normaliseUrl(`${scheme}${url}`);
+    // Normalized again, since a port may be the default of one scheme only.
+    const result = normalizeUrl(`${scheme}${url}`);
     if (result.kind === "url") urls.push(result.url);
   }
   return urls;
 }
 
-type ParsedUrl = ReturnType<typeof normaliseUrl>;
+type ParsedUrl = ReturnType<typeof normalizeUrl>;
 
 function parseUrl(text: string): ParsedUrl {
   if (!text.startsWith("//")) {
-    if (/^[a-z][a-z0-9+.-]*:/i.test(text) || text === "") return normaliseUrl(text);
+    if (/^[a-z][a-z0-9+.-]*:/i.test(text) || text === "") return normalizeUrl(text);
     return { kind: "invalid", detail: "a URL is absolute: https://host/path, or //host/path for both schemes" };
   }
-  const secure = normaliseUrl(`https:${text}`);
-  const plain = normaliseUrl(`http:${text}`);
+  const secure = normalizeUrl(`https:${text}`);
+  const plain = normalizeUrl(`http:${text}`);
   if (secure.kind === "invalid") return secure;
   if (plain.kind === "invalid") return plain;
   const [one, other] = [secure.url.slice("https:".length), plain.url.slice("http:".length)];

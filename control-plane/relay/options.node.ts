@@ -3,7 +3,7 @@
 
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { normaliseUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { ListenAddress } from "./listener.node.ts";
 
 /** Varnish's usual port. */
@@ -28,7 +28,7 @@ export function readListen(text: string): ListenAddress {
 
 /** The host of a site's URL, which may lack its scheme. */
 export function readSite(text: string): string {
-  const normal = normaliseUrl(text.includes("://") ? text : `https://${text}`);
+  const normal = normalizeUrl(text.includes("://") ? text : `https://${text}`);
   const url = normal.kind === "url" ? new URL(normal.url) : undefined;
   if (url === undefined || url.pathname + url.search !== "/") {
     throw new Error(`--site takes a URL without a path, such as https://www.example.com, not "${text}"`);

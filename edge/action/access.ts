@@ -37,7 +37,7 @@ const clientsOf = ({ countries = [], addresses }: AccessRule): Clients => ({
   networks: addresses && networkSet(addresses),
 });
 
-/** Whether a client is admitted; `address` is normalised. */
+/** Whether a client is admitted; `address` is normalized. */
 export function accessOf(
   { allow, deny }: AccessRules,
   client: { readonly country?: string | undefined; readonly address?: string | undefined },

@@ -12,7 +12,7 @@ export const unescaped = (text: string, escapes = /(?:%[\da-f]{2})+/gi): string 
 const folded = (text: string): string => unescaped(text).replaceAll("+", " ");
 
 /**
- * The folder of a normalised path that `prefix` names, if any. The builder has either parsed the prefix from the link,
+ * The folder of a normalized path that `prefix` names, if any. The builder has either parsed the prefix from the link,
  * or was given it as a value, and has then escaped its escapes.
  */
 export function folderNamedBy(prefix: string, path: string): string | undefined {
@@ -46,7 +46,7 @@ function restyled(parameter: string, plain: string): string {
 }
 
 /**
- * At most 20 other normalised targets that a builder may have turned into `target`. They have the same path, and the
+ * At most 20 other normalized targets that a builder may have turned into `target`. They have the same path, and the
  * same names and values in the same order, except for `CMCD`, which players add (CTA-5004).
  */
 export function targetsBeforeRebuilding(target: string): string[] {

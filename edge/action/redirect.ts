@@ -62,7 +62,7 @@ function firstRule({ exact, prefixes, prefixLengths }: RedirectRules, path: stri
 }
 
 /**
- * The redirect for `url` (normalised); undefined if there is none. `secure` is whether the client used TLS; it is
+ * The redirect for `url` (normalized); undefined if there is none. `secure` is whether the client used TLS; it is
  * "unknown" in the local run, which only uses plain HTTP. If the scheme or host changes, methods other than GET and
  * HEAD get 308, because 301 does not preserve them. What the redirect does not change stays as the client has
  * `written` it (see `RequestContext`). A certificate's challenge is never redirected: only port 80 may have its token.

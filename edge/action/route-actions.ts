@@ -1,4 +1,4 @@
-// A route's actions, prepared once: lists become sets, patterns are normalised, networks are parsed. A route without
+// A route's actions, prepared once: lists become sets, patterns are normalized, networks are parsed. A route without
 // actions has no entry here, and its requests pay for one lookup.
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";

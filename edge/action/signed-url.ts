@@ -4,7 +4,7 @@
 // a valid signature may cover, and the platform's HMAC compares in constant time. Anything not understood is refused.
 
 import { signedFolders } from "../../config/legacy/signed-folder.ts";
-import { normaliseUrl, spellPart, targetOfUrl, withTarget } from "../../config/runtime/spelling/normal-url.ts";
+import { normalizePart, normalizeUrl, targetOfUrl, withTarget } from "../../config/runtime/spelling/normal-url.ts";
 import {
   type Grant,
   KEY_ID,
@@ -82,7 +82,7 @@ const isOwn = (part: string): boolean =>
   OWN.has(part.slice(0, part.indexOf("=") < 0 ? part.length : part.indexOf("=")));
 
 /**
- * Checks the signature parameters of a request for `url`, which is normalised and no longer contains them. `hosts` are
+ * Checks the signature parameters of a request for `url`, which is normalized and no longer contains them. `hosts` are
  * the site's names: the requested one, and the one that it is an alias of.
  */
 export function checkSignature(
@@ -154,13 +154,13 @@ function foldersOf(target: string, prefix: string): string[] {
   const named = folderNamedBy(prefix, path);
   const inPath = named === undefined ? [] : [named, unescaped(named, /%5[BD]/g), unescaped(named, NON_ASCII)];
   const spellings = new Set([prefix, ...inPath].flatMap(signedFolders));
-  return [...spellings].filter((folder) => SIGNABLE_PREFIX.test(folder) && isSignedFor(path, spellPart(folder)));
+  return [...spellings].filter((folder) => SIGNABLE_PREFIX.test(folder) && isSignedFor(path, normalizePart(folder)));
 }
 
 const NON_ASCII = /(?:%[89A-F][\dA-F])+/g;
 
 /**
- * The spellings in which a site may have signed a normalised target: the documented one, with unescaped brackets, as
+ * The spellings in which a site may have signed a normalized target: the documented one, with unescaped brackets, as
  * the client sent it, and as it was before a browser escaped apostrophes in the query and non-ASCII characters. A
  * spelling counts only if its normal form is the target, so a signature never opens another resource.
  */
@@ -168,7 +168,7 @@ function spellingsOf(target: string, sent: string): string[] {
   const withApostrophes = sent.replace(/\?.*/, (query) => query.replaceAll("%27", "'"));
   const written = [sent, withApostrophes].flatMap((text) => [text, unescaped(text, NON_ASCII)]);
   const isSame = (text: string): boolean => {
-    const normal = normaliseUrl(`http://host${text}`);
+    const normal = normalizeUrl(`http://host${text}`);
     return normal.kind === "url" && targetOfUrl(normal.url) === target;
   };
   return [...new Set([signedTarget(target), target, ...written.filter((text) => text !== target && isSame(text))])];

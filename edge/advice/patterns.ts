@@ -5,14 +5,14 @@
 import { MASK } from "../../config/runtime/metrics/masked-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { namesFile } from "../request/static-files.ts";
-import { anyOf, comparable, spellPath } from "../route/match-route.ts";
+import { anyOf, comparable, normalizePath } from "../route/match-route.ts";
 
 /** A pattern needs at least this many observed paths. */
 const PATHS_OF_A_PATTERN = 2;
 
 /** Whether a path matches one of the patterns, as it would in a route. */
 export function matcherOf(patterns: readonly string[]): (path: string) => boolean {
-  const matches = anyOf(patterns.map((pattern) => comparable(spellPath(pattern))));
+  const matches = anyOf(patterns.map((pattern) => comparable(normalizePath(pattern))));
   return (path) => matches(comparable(path));
 }
 
@@ -55,6 +55,6 @@ export function patternsFor(
 
 /** Whether a route matches all paths of a pattern. */
 export function isWithin(pattern: string, { match: { paths } }: Route): boolean {
-  const contains = (own: string): boolean => own.endsWith("*") && pattern.startsWith(spellPath(own.slice(0, -1)));
+  const contains = (own: string): boolean => own.endsWith("*") && pattern.startsWith(normalizePath(own.slice(0, -1)));
   return paths === undefined || paths.some(contains);
 }

@@ -3,7 +3,7 @@
 
 import type { Advice } from "../../config/runtime/advice.ts";
 import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
-import { normaliseUrl, partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl, partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { Fields } from "../http/fields.ts";
 import { routeForUrl } from "../request/cache-key.ts";
@@ -61,7 +61,7 @@ export function adviseOnProbes(probes: readonly Probe[], { routes, isPurged, tra
 
 function observedIn(probe: Probe, routes: readonly Route[]): ObservedMiss | undefined {
   const { needs, isUnsteady, hasFormToken, isFirstVisit, isDelivered, ...exchange } = probe;
-  const normal = normaliseUrl(exchange.url);
+  const normal = normalizeUrl(exchange.url);
   if (normal.kind === "invalid" || exchange.cause === "hit") return undefined;
   const route = routeOf(routes, normal.url, acceptanceOf(Fields.from(exchange.request)));
   if (route === undefined || (isDelivered && hidesCaching(route))) return undefined;

@@ -2,7 +2,7 @@
 // the key rules of the routes that GET them, and what a shard does with such a change. It invalidates the change in its
 // region. If that fails, or the route or an edge asks for it, its hub makes the change a purge.
 
-import { normaliseUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
 import { groupsIn } from "../../config/runtime/tag-fields.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
@@ -26,7 +26,7 @@ import type { Forgotten } from "./forget-in-region.ts";
 import type { Unshielding } from "./unshielding.ts";
 
 /**
- * What an answer to a request for `url` (normalised, absolute) invalidates; undefined if nothing that may be stored.
+ * What an answer to a request for `url` (normalized, absolute) invalidates; undefined if nothing that may be stored.
  */
 export function changeOf(
   method: string,
@@ -37,7 +37,7 @@ export function changeOf(
 ): Change | undefined {
   const changed = invalidatedUrls(method, answer.status, url, answer.fields);
   if (changed.length > 0) {
-    const referrer = normaliseUrl(request.get("referer") ?? "");
+    const referrer = normalizeUrl(request.get("referer") ?? "");
     const from = referrer.kind === "url" ? purgeSpelling(referrer.url) : undefined;
     changed.push(...twinsOfForm(purgeSpelling(url), from, request), ...destinationUrls(method, url, request));
     const endpoint = endpointOfPost(purgeSpelling(url));

@@ -3,7 +3,7 @@
 // Invariant: only a successful unsafe request announces a purge, and only for its own site. A cached response can
 // therefore never cause one, and one site cannot remove another's entries.
 
-import { normaliseUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
 import type { Fields } from "./fields.ts";
 import { isChange } from "./invalidate.ts";
@@ -17,7 +17,7 @@ export interface AnnouncedPurge {
   readonly prefixes: readonly string[];
 }
 
-/** What the response to a request for `url` (normalised, absolute) asks to purge; undefined if nothing. */
+/** What the response to a request for `url` (normalized, absolute) asks to purge; undefined if nothing. */
 export function announcedPurge(
   method: string,
   url: string,
@@ -41,7 +41,7 @@ function urlOnSite(member: string, site: string): string | undefined {
   if (!/^(?:\/|https?:\/\/)/i.test(member) || !URL.canParse(member, site)) return undefined;
   const named = new URL(member, site);
   named.hash = "";
-  const normal = normaliseUrl(named.href);
+  const normal = normalizeUrl(named.href);
   return normal.kind === "url" && normal.url.startsWith(site) ? purgeSpelling(normal.url) : undefined;
 }
 

@@ -1,7 +1,7 @@
 // Which requests a stored response answers (RFC 9111 section 4.1): the values of the fields in its `Vary` form the key
 // of the variant. The same values must be forwarded: requests that share a variant must look the same to the origin, or
 // one client would get a response made for another. **Decided: values stay as the client wrote them**, although the RFC
-// lets a cache normalise them. Origins prefer the first of equal weights, tell `*/*` from no field, and split lists
+// lets a cache normalize them. Origins prefer the first of equal weights, tell `*/*` from no field, and split lists
 // without trimming their members. Only Accept-Encoding is reduced, because it selects a coding and not the content.
 
 import { memoized, memoizedFor } from "../../config/runtime/memoized.ts";
@@ -33,7 +33,7 @@ const parseVary = memoized((value): Vary => {
 });
 
 /** The value of a selecting request field, as its variant and the origin have it. Idempotent. */
-export const normaliseSelecting = (name: string, value: string): string =>
+export const normalizeSelecting = (name: string, value: string): string =>
   name === "accept-encoding" ? acceptedForm(value) : value;
 
 /**
@@ -57,7 +57,7 @@ const SECRET_COOKIE = new RegExp(`=[^;]{${SECRET_COOKIE_CHARACTERS}}`);
 /** A value as a variant's key has it, with a digest in place of a credential. Idempotent. */
 function inVariant(name: string, value: string): string {
   const isSecret = name === "cookie" ? SECRET_COOKIE.test(value) : isCredential(name);
-  return isSecret && !DIGEST.test(value) ? ` ${credentialDigest(value)}` : normaliseSelecting(name, value);
+  return isSecret && !DIGEST.test(value) ? ` ${credentialDigest(value)}` : normalizeSelecting(name, value);
 }
 
 /** The request fields that select a variant, from its key. Credentials remain digests. */

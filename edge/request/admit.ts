@@ -8,7 +8,7 @@ import { hasControl } from "../../config/runtime/field-value.ts";
 import type { ImageReason } from "../../config/runtime/image-reasons.ts";
 import { isPurgeMethod, PURGE_NOT_HERE, PURGE_REFUSAL } from "../../config/runtime/purge-methods.ts";
 import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
-import { normaliseUrl, partsOfUrl, targetOfUrl, writtenTarget } from "../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl, partsOfUrl, targetOfUrl, writtenTarget } from "../../config/runtime/spelling/normal-url.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { KiB } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
@@ -47,7 +47,7 @@ export interface Admitted {
   readonly kind: "admitted";
   /** The configuration for everything that is done for this request. */
   readonly config: Config;
-  /** Normalised. */
+  /** Normalized. */
   readonly url: string;
   /** See `RequestContext`. */
   readonly written?: string | undefined;
@@ -154,7 +154,7 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
     const detail = `Headers may have ${REQUEST_FIELD_BYTES} bytes together.`;
     return refused(431, "fields-too-large", detail);
   }
-  const normal = normaliseUrl(arrival.url);
+  const normal = normalizeUrl(arrival.url);
   if (normal.kind === "invalid") return refused(400, "bad-url", normal.detail);
   const target = arrival.url === normal.url ? targetOfUrl(normal.url) : writtenTarget(arrival.url);
   if (target.length > LIMITS.urlCharacters) return URL_TOO_LONG;

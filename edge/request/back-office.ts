@@ -3,7 +3,7 @@
 // acts and then redirects, such as WordPress's Trash. A forged `Referer` can only cause a purge, as a forged cookie can.
 
 import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
-import { normaliseUrl, partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl, partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
 import { comparable, compiled, hostOf } from "../route/match-route.ts";
 import type { Admitted } from "./admit.ts";
@@ -66,7 +66,7 @@ function isActingLink({ method, url, request, status, response }: AnsweredReques
 /** The normalized URL that a header names; undefined unless it has the host of `url`, or an alias of it. */
 function urlOnSite(reference: string | undefined, url: string, { aliases }: Config): string | undefined {
   if (!reference || !URL.canParse(reference, url)) return undefined;
-  const normal = normaliseUrl(new URL(reference, url).href.replace(/#.*/, ""));
+  const normal = normalizeUrl(new URL(reference, url).href.replace(/#.*/, ""));
   const named = normal.kind === "url" ? withoutAlias(aliases, normal.url) : undefined;
   return named !== undefined && partsOfUrl(named).host === partsOfUrl(url).host ? named : undefined;
 }

@@ -11,9 +11,9 @@
 import { shortHash } from "../../config/runtime/hash.ts";
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import {
-  normaliseUrl,
+  normalizeQuery,
+  normalizeUrl,
   partsOfUrl,
-  spellQuery,
   targetOfUrl,
   withTarget,
 } from "../../config/runtime/spelling/normal-url.ts";
@@ -35,7 +35,7 @@ import { keyCookies, keyHeaders, localeCookies } from "./keyed-fields.ts";
 import { wholeDataUrl } from "./twins.ts";
 
 /**
- * The key of a request for `url` (from `normaliseUrl`) under `route`; for `written`, see `RequestContext`. `country` is
+ * The key of a request for `url` (from `normalizeUrl`) under `route`; for `written`, see `RequestContext`. `country` is
  * the client's ISO 3166 code; it is used only if the route's rules name it.
  */
 export function cacheKey(
@@ -74,7 +74,7 @@ export function cacheKey(
 }
 
 /**
- * A route as it applies to a normalised URL: more fields select the variants of a GraphQL query. Only the parameters in
+ * A route as it applies to a normalized URL: more fields select the variants of a GraphQL query. Only the parameters in
  * the key count, so all requests with one key agree.
  */
 export const routeForUrl = (route: Route, url: string): Route =>
@@ -114,7 +114,7 @@ export const keyOf = (
 /**
  * The URLs that the entries of a purged URL have. The purge's URL is absolute, or `//host/path` for both schemes. The
  * result covers the key rules of every route that a request for it would use that can be cached. Without a matching
- * route it is the normalised URL. It is empty for an invalid URL, which the control API has already refused.
+ * route it is the normalized URL. It is empty for an invalid URL, which the control API has already refused.
  */
 export const canonicalUrls =
   (routes: readonly Route[]) =>
@@ -122,7 +122,7 @@ export const canonicalUrls =
     const spellings = purgeUrl.startsWith("//") ? [`http:${purgeUrl}`, `https:${purgeUrl}`] : [purgeUrl];
     const found = new Set<string>();
     for (const spelling of spellings) {
-      const normal = normaliseUrl(spelling);
+      const normal = normalizeUrl(spelling);
       if (normal.kind === "invalid") continue;
       for (const route of readingRoutes(routes, normal.url)) {
         for (const url of purgedAs(route === undefined ? normal.url : keyedUrl(normal.url, route))) found.add(url);
@@ -149,7 +149,7 @@ export const mayBeStored =
 export const earlierUrls =
   (routes: readonly Route[]) =>
   (url: string): string[] => {
-    const normal = normaliseUrl(url);
+    const normal = normalizeUrl(url);
     // mutant: changes-of-bypassed-urls-are-not-reported
     const wasCached = routesFor(routes, url).some((route) => route?.wasCached);
     if (normal.kind === "invalid" || !wasCached) return [];
@@ -165,12 +165,12 @@ function purgedAs(url: string): string[] {
 }
 
 const routesFor = (routes: readonly Route[], url: string): (Route | undefined)[] => {
-  const normal = normaliseUrl(url);
+  const normal = normalizeUrl(url);
   return normal.kind === "invalid" ? [] : [...readingRoutes(routes, normal.url)];
 };
 
 /**
- * The routes that a request for a normalised URL could use if its response can be stored, under either value of
+ * The routes that a request for a normalized URL could use if its response can be stored, under either value of
  * `strictPaths`, whichever routes' conditions the request meets.
  */
 export function readingRoutes(routes: readonly Route[], url: string): ReadonlySet<Route | undefined> {
@@ -248,7 +248,7 @@ function parameterName(text: string): string {
     return decodeURIComponent(written.replaceAll("+", " "));
   } catch (problem) {
     // The escapes are not valid UTF-8. All spellings must have one name, or a purge would look for another URL.
-    if (problem instanceof URIError) return spellQuery(written).replaceAll("+", " ");
+    if (problem instanceof URIError) return normalizeQuery(written).replaceAll("+", " ");
     throw problem;
   }
 }

@@ -13,7 +13,7 @@ export interface CfFacts extends CfPlace {
 }
 
 export interface TrustedClient {
-  /** The normalised address (ip-address.ts); absent if no trusted source provides it. */
+  /** The normalized address (ip-address.ts); absent if no trusted source provides it. */
   readonly address?: string;
   readonly scheme: "http" | "https";
   /** The value of `Meridian-From`, not parsed yet. Only in local mode. */

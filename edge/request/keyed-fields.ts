@@ -10,7 +10,7 @@ import {
   SECRET_COOKIE_CHARACTERS,
 } from "../http/credentials.ts";
 import type { Fields } from "../http/fields.ts";
-import { candidateNames, normaliseSelecting } from "../http/vary.ts";
+import { candidateNames, normalizeSelecting } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { commonRoleOf, cookiesIn, cookiesOf } from "./cookies.ts";
 import { namesFile } from "./static-files.ts";
@@ -22,7 +22,7 @@ import { namesFile } from "./static-files.ts";
  */
 export function selectingValue(fields: Fields, name: string): string | undefined {
   const value = fields.get(name);
-  return name === "accept-encoding" ? normaliseSelecting(name, value ?? "") || "identity" : value;
+  return name === "accept-encoding" ? normalizeSelecting(name, value ?? "") || "identity" : value;
 }
 
 /**

@@ -2,7 +2,7 @@
 // replaces the `*` of the target. Paths are compared in the spelling of cache keys, so that no other spelling bypasses
 // a rule.
 
-import { spellPath } from "../route/match-route.ts";
+import { normalizePath } from "../route/match-route.ts";
 
 /** A rule, prepared once for its route. */
 export interface PathRule {
@@ -18,12 +18,12 @@ export interface PathRule {
 export function pathRule({ from, to }: { readonly from: string; readonly to: string }): PathRule {
   const open = from.endsWith("*");
   const start = to.indexOf("/", to.startsWith("/") ? 0 : to.indexOf("//") + 2);
-  const [path = "", suffix] = spellPath(to.slice(start)).split("*");
-  return { from: spellPath(open ? from.slice(0, -1) : from), to: to.slice(0, start) + path, suffix, open };
+  const [path = "", suffix] = normalizePath(to.slice(start)).split("*");
+  return { from: normalizePath(open ? from.slice(0, -1) : from), to: to.slice(0, start) + path, suffix, open };
 }
 
 /**
- * The target of a normalised path (without query); undefined if the rule does not match. A folder gets no ending such as
+ * The target of a normalized path (without query); undefined if the rule does not match. A folder gets no ending such as
  * `.html`, because no file is named `/posts/.html`, and no second slash.
  */
 export function targetOf({ from, to, suffix, open }: PathRule, path: string): string | undefined {

@@ -6,7 +6,7 @@
 // page, without that route's protection. Such a path is not rewritten.
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
-import { spellPart } from "../../config/runtime/spelling/normal-url.ts";
+import { normalizePart } from "../../config/runtime/spelling/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { isBelow } from "../route/folded-path.ts";
 import { type PathRule, pathRule, targetOf } from "./path-pattern.ts";
@@ -42,7 +42,7 @@ function rewriteOf(route: Route, pathAndQuery: string): { rule: PathRule; rewrit
   if (route.actions?.rewrite === undefined) return undefined;
   const end = pathAndQuery.indexOf("?");
   const path = end < 0 ? pathAndQuery : pathAndQuery.slice(0, end);
-  const normal = spellPart(path);
+  const normal = normalizePart(path);
   for (const rule of compiled(route)) {
     const target = targetOf(rule, normal);
     if (target === undefined || !staysInFolder(rule, target)) continue;

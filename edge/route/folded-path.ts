@@ -1,4 +1,4 @@
-// How an origin may read a path. Servers and frameworks normalise differently: some decode `%2F`, `%5C` and double
+// How an origin may read a path. Servers and frameworks normalize differently: some decode `%2F`, `%5C` and double
 // escapes before they route, merge slashes, drop `;parameters`, accept overlong UTF-8 or `%u002f`, ignore case, or drop
 // dots and spaces at the end of a segment. A cache cannot know which of these an origin does, or in which order. So
 // this returns every reading of the known kinds, for rules that must hold for all of them (protected-route.ts,
@@ -11,7 +11,7 @@ import { UNESCAPE_ROUNDS, unescapedOnce } from "../../config/runtime/spelling/un
 export const isPlain = (path: string): boolean => !/[%;\\]|\/\/|[. ](?:\/|$)/.test(path);
 
 /**
- * All readings of `path` (normalised, without query), without duplicates, itself included. At most 36 per round of
+ * All readings of `path` (normalized, without query), without duplicates, itself included. At most 36 per round of
  * unescaping (`UNESCAPE_ROUNDS`); 12 if no escape stands for a control character, "?" or "#".
  */
 export function readingsOf(path: string): ReadonlySet<string> {

@@ -5,7 +5,7 @@
 // path are handled by protected-route.ts.
 
 import { memoized, memoizedFor } from "../../config/runtime/memoized.ts";
-import { spellPart } from "../../config/runtime/spelling/normal-url.ts";
+import { normalizePart } from "../../config/runtime/spelling/normal-url.ts";
 import type { Conditions } from "../../config/schema/conditions.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
 
@@ -15,7 +15,7 @@ export interface RouteSubject {
   readonly host: string;
   /** The host that the client asked for, if that is an alias of `host`. It selects passwords, but no route. */
   readonly alias?: string | undefined;
-  /** Path without query, normalised. */
+  /** Path without query, normalized. */
   readonly path: string;
   readonly method: string;
   /** Whether the request meets a route's conditions. Without it, only routes without conditions match. */
@@ -84,7 +84,7 @@ export const compiled = memoizedFor((routes: readonly Route[]): readonly Compile
   routes.map((route) => ({
     route,
     hosts: anyOf(route.match.hosts?.map((pattern) => pattern.toLowerCase())),
-    paths: anyOf(route.match.paths?.map((pattern) => comparable(spellPath(pattern)))),
+    paths: anyOf(route.match.paths?.map((pattern) => comparable(normalizePath(pattern)))),
     methods: route.match.methods && withHead(route.match.methods),
   })),
 );
@@ -93,9 +93,9 @@ const withHead = (methods: readonly string[]): ReadonlySet<string> =>
   new Set(methods.includes("GET") ? [...methods, "HEAD"] : methods);
 
 /** A pattern in the spelling of a request's path: `/café/*` is requested as `/caf%C3%A9/...`. */
-export const spellPath = (pattern: string): string => spellPart(pattern);
+export const normalizePath = (pattern: string): string => normalizePart(pattern);
 
-/** A normalised path or pattern, with those reserved characters unescaped that separate nothing in a path. */
+/** A normalized path or pattern, with those reserved characters unescaped that separate nothing in a path. */
 export const comparable = (path: string): string =>
   path.includes("%")
     ? path.replace(/%(?:2[146789BC]|3[ABD]|40)/g, (coded) => String.fromCharCode(Number.parseInt(coded.slice(1), 16)))

@@ -21,9 +21,9 @@ import {
   firstMatch,
   hostOf,
   matchRoute,
+  normalizePath,
   possibleMatches,
   type RouteSubject,
-  spellPath,
 } from "./match-route.ts";
 import { mayReplaceSitePassword, replacesSitePassword } from "./route-password.ts";
 
@@ -48,7 +48,7 @@ export function possibleRoutes(
   ]);
 }
 
-/** The route for `subject`, whose path is normalised. */
+/** The route for `subject`, whose path is normalized. */
 export function chooseRoute(
   routes: readonly Route[],
   subject: RouteSubject,
@@ -152,7 +152,7 @@ interface Folding {
   readonly routes: readonly FoldedRoute[];
   /** Those that guard certain paths. */
   readonly guarded: readonly FoldedRoute[];
-  /** Whether a lower-case path without anything to normalise has only one reading. */
+  /** Whether a lower-case path without anything to normalize has only one reading. */
   readonly isSimple: boolean;
 }
 
@@ -211,9 +211,9 @@ function readingsOfPattern(pattern: string, route: Route): string[] {
   const text = pattern.slice(open.length, pattern.length - end.length);
   const readings = [
     text,
-    spellPath(text),
+    normalizePath(text),
     unescapedOnce(text),
-    ...(isProtected(route) ? readingsOf(spellPath(text)) : []),
+    ...(isProtected(route) ? readingsOf(normalizePath(text)) : []),
   ];
   // An unescaped asterisk would look like the pattern's own.
   return readings.filter((reading) => !reading.includes("*")).map((reading) => `${open}${reading}${end}`);

@@ -18,7 +18,7 @@ import { PLAIN_HTTP, redirectStatusAfter } from "../request/plain-http.ts";
 import { shieldRegions } from "../route/shields.ts";
 import { factsOf, releaseFailure } from "../store/release.ts";
 import type { UpstreamAnswer, UpstreamRequest } from "../tier/tier.ts";
-import { normaliseAnswers } from "../upstream/origin-answer.ts";
+import { normalizeAnswers } from "../upstream/origin-answer.ts";
 import { pass } from "../upstream/passed-request.ts";
 import type { ClientAnswer } from "./deliver.ts";
 import type { EdgeIsolate } from "./edge-isolate.ts";
@@ -37,7 +37,7 @@ export async function askDirectly(
   const { request, countedIn } = directRequestOf(serving, signal, edge);
   const passed = await pass(request, route, {
     routes: config.routes,
-    upstream: normaliseAnswers((asked) => ports.askOrigin(asked, admitted, countedIn)),
+    upstream: normalizeAnswers((asked) => ports.askOrigin(asked, admitted, countedIn)),
     invalidate: (change, extent) => invalidate(serving, { change, extent }, edge, ports),
   });
   const delay = passed.kind === "passed" ? await purgeAnnounced(serving, passed.answer, edge, ports) : undefined;

@@ -226,7 +226,7 @@ export class ShardVersions<Parts> {
   }
 }
 
-/** Whether a region may see the responses of a normalised URL, whichever routes' conditions the request meets. */
+/** Whether a region may see the responses of a normalized URL, whichever routes' conditions the request meets. */
 const mayHold = ({ routes }: Pick<Config, "routes">, region: RegionId, url: string): boolean =>
   [...readingRoutes(routes, url)].every((route) => route?.residency?.includes(region) !== false);
 

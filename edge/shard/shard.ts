@@ -34,7 +34,7 @@ import { FAILURES } from "../tier/failures.ts";
 import type { KeyedRequest, SharingReport, TierRequest, TierResponse, UpstreamAnswer } from "../tier/tier.ts";
 import type { BehindResponse, LeaseAsked, LeaseGrant, ShardChange } from "../tier/wire.ts";
 import { asArrived } from "../upstream/only-once.ts";
-import { normaliseAnswers } from "../upstream/origin-answer.ts";
+import { normalizeAnswers } from "../upstream/origin-answer.ts";
 import { pass } from "../upstream/passed-request.ts";
 import type { CopyPorts } from "./answer/copy-grant.ts";
 import { grantLease, isFromEdge } from "./answer/lease-grant.ts";
@@ -99,12 +99,12 @@ export class ShardCore {
     const others = ports.others && namingKeyRules(ports.others, ports.config);
     this.#readAt = ports.now();
     const upstream = others === undefined ? ports.upstream : behindEarlierOwners(others, ports.upstream);
-    this.#ports = { ...ports, others, upstream: normaliseAnswers(withBodies(upstream)) };
+    this.#ports = { ...ports, others, upstream: normalizeAnswers(withBodies(upstream)) };
     this.#judge = new Judge(ports);
     this.#reloads = new Reloads(ports);
     this.#renditions = new RenditionWaits(ports);
     const ways = {
-      above: normaliseAnswers(ports.upstream),
+      above: normalizeAnswers(ports.upstream),
       askManifest: (request: KeyedRequest) => this.#askManifest(request),
     };
     this.#large = new LargeObjects({ ...this.#ports, ...ways }, this.#judge);

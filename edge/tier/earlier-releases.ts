@@ -32,7 +32,7 @@ export const reportTaken = (): TierResponse => ({
   facts: { v: 1, answered: { outcome: "bypass", by: "origin" }, cacheStatus: [], timings: {}, referred: "scout" },
 });
 
-/** Without this mark, releases up to 0.18.0 assume that the sender normalises URLs, and declare shared responses private. */
+/** Without this mark, releases up to 0.18.0 assume that the sender normalizes URLs, and declare shared responses private. */
 export function markedExact(request: TierRequest): TierRequest {
   const { askedAs, tier } = request.context;
   return { ...request, context: { ...request.context, exactFor: askedAs === "earlier-owner" ? askedAs : tier } };

@@ -1,7 +1,7 @@
-// Normalises an origin's answer before anything else is decided about it. Connection fields are removed, since the next
+// Normalizes an origin's answer before anything else is decided about it. Connection fields are removed, since the next
 // hop does not know the `Connection` that named them (RFC 9110 section 7.6.1, RFC 9111 section 3.1). A missing Date is
 // set to the time of receipt, which a tier that serves the response from its store could not know (RFC 9110 section
-// 6.6.1). A shield's answers are already normalised. **Decided: an answer that does not fit the request is a 502, on
+// 6.6.1). A shield's answers are already normalized. **Decided: an answer that does not fit the request is a 502, on
 // every route.** A client cannot use a 304 to a GET without conditions, or a 206 to a GET without Range: it would take
 // them for the whole object, or for nothing (RFC 9110 sections 15.3.7, 15.4.5). Other caches forward both, and the CDN
 // is blamed. A 206 that covers the whole object becomes the 200 that it should have been.
@@ -27,8 +27,8 @@ export function bornAtOfAnswer(
   return answer.facts?.bornAt === undefined ? byFields : epochMillis(Math.min(answer.facts.bornAt, byFields));
 }
 
-/** The next tier, with an origin's answers normalised. */
-export const normaliseAnswers =
+/** The next tier, with an origin's answers normalized. */
+export const normalizeAnswers =
   (upstream: Upstream): Upstream =>
   async (request) => {
     const answer = await upstream(request);

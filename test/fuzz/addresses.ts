@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { LIMITS } from "../../config/limits.ts";
 import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
 import { hostNameOf, normalHost } from "../../config/runtime/spelling/normal-host.ts";
-import { normaliseUrl, targetOfUrl, writtenTarget } from "../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl, targetOfUrl, writtenTarget } from "../../config/runtime/spelling/normal-url.ts";
 import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
 import { SIGNATURE_PARAMETERS } from "../../config/runtime/spelling/signed-url.ts";
 import { UNESCAPE_ROUNDS } from "../../config/runtime/spelling/unescaping.ts";
@@ -104,11 +104,11 @@ const routed = (config: Config, url: string): Route | undefined => {
 
 export const ADDRESSES: readonly Target[] = [
   target("normal-url", fc.oneof(urls, textOf("http://", "https://", "h", "/", "?", "#", "@", ":")), (text) => {
-    const normal = normaliseUrl(text);
+    const normal = normalizeUrl(text);
     if (normal.kind === "invalid") return;
     const { url } = normal;
     must(SPELT.test(url) && url.length <= LIMITS.urlCharacters, "is no spelling:", url);
-    mustEqual(normaliseUrl(url), normal, "has yet another spelling:");
+    mustEqual(normalizeUrl(url), normal, "has yet another spelling:");
     must(new URL(url).pathname === targetOfUrl(url).split("?")[0], "is read in another way by the URL parser:", url);
     const folded = purgeSpelling(url);
     must(purgeSpelling(folded) === folded, "has yet another purge spelling:", folded);
@@ -123,12 +123,12 @@ export const ADDRESSES: readonly Target[] = [
     must(hostNameOf(`http://${host.host}/`) === host.name, "is another host in a URL:", host);
     for (const { aliases } of CONFIGURATIONS) {
       const once = withoutAlias(aliases, `http://${host.host}/a`);
-      must(withoutAlias(aliases, once) === once && normaliseUrl(once).kind === "url", "has a strange alias:", once);
+      must(withoutAlias(aliases, once) === once && normalizeUrl(once).kind === "url", "has a strange alias:", once);
     }
   }),
 
   target("key", fc.tuple(configurations, urls, rests), ([config, text, value]) => {
-    const normal = normaliseUrl(text);
+    const normal = normalizeUrl(text);
     const route = normal.kind === "url" ? routed(config, normal.url) : undefined;
     if (normal.kind === "invalid" || route === undefined) return;
     const fields = Fields.from([
@@ -139,7 +139,7 @@ export const ADDRESSES: readonly Target[] = [
     const written = writtenTarget(text);
     const { key, url, forwardPath } = cacheKey({ url: normal.url, written, fields, country: "DE" }, route);
     const { origin } = new URL(normal.url);
-    const forwarded = normaliseUrl(`${origin}${forwardPath}`);
+    const forwarded = normalizeUrl(`${origin}${forwardPath}`);
     must(forwarded.kind === "url", "what is forwarded is no URL:", forwardPath);
     const again = cacheKey({ url: forwarded.url, written: forwardPath, fields, country: "DE" }, route);
     mustEqual(again, { key, url, forwardPath }, "what is forwarded has another key:");
@@ -160,7 +160,7 @@ export const ADDRESSES: readonly Target[] = [
     "purge-of-another-spelling",
     fc.tuple(configurations, urls, fc.infiniteStream(fc.nat(3))),
     ([config, text, dice]) => {
-      const normal = normaliseUrl(text);
+      const normal = normalizeUrl(text);
       const route = normal.kind === "url" ? routed(config, normal.url) : undefined;
       if (normal.kind === "invalid" || route === undefined) return;
       const { url } = cacheKey({ url: normal.url, fields: new Fields() }, route);
@@ -220,7 +220,7 @@ export const ADDRESSES: readonly Target[] = [
   ),
 
   target("readings", fc.tuple(configurations, rests), ([config, rest]) => {
-    const normal = normaliseUrl(`http://h.example/${rest}`);
+    const normal = normalizeUrl(`http://h.example/${rest}`);
     if (normal.kind === "invalid") return;
     const path = new URL(normal.url).pathname;
     const readings = readingsOf(path);
@@ -250,7 +250,7 @@ export const ADDRESSES: readonly Target[] = [
       ),
     ),
     ([text, query]) => {
-      const normal = normaliseUrl(`${text}?${query}`);
+      const normal = normalizeUrl(`${text}?${query}`);
       if (normal.kind === "invalid") return;
       const cookie = `a=b; meridian-signature=${query}`;
       const { url, fields, parameters } = takeSignature(normal.url, Fields.from([["cookie", cookie]]));

@@ -18,7 +18,7 @@ import { MAX_RANGES, rangeSpecs, readContentRange, selectRange } from "../../edg
 import { MAX_TAGS, tagsOf } from "../../edge/http/tags.ts";
 import { selectDirectives } from "../../edge/http/targeted.ts";
 import { answersFor, conditionsOf, evaluateConditions, headSays, mergeNotModified } from "../../edge/http/validate.ts";
-import { normaliseSelecting, variantKey, varyOf } from "../../edge/http/vary.ts";
+import { normalizeSelecting, variantKey, varyOf } from "../../edge/http/vary.ts";
 import { deviceOf } from "../../edge/request/device.ts";
 import { forwardedFields } from "../../edge/request/forwarded.ts";
 import { alignedRange } from "../../edge/segments/segments.ts";
@@ -132,8 +132,8 @@ export const FIELDS: readonly Target[] = [
       variantKey(read.names, Fields.from([["accept", value]]));
     }
     for (const name of ["accept", "accept-language", "accept-encoding", "x-a", ...INHERITED]) {
-      const once = normaliseSelecting(name, value);
-      must(normaliseSelecting(name, once) === once, "has yet another form:", name, value, once);
+      const once = normalizeSelecting(name, value);
+      must(normalizeSelecting(name, once) === once, "has yet another form:", name, value, once);
       must(!once.includes("\n") || value.includes("\n"), "breaks a line:", name, once);
     }
   }),

@@ -5,7 +5,7 @@ import bundled from "../../config/example.config.ts";
 import { LIMITS } from "../../config/limits.ts";
 import { parseSeriesKey } from "../../config/runtime/metrics/tally.ts";
 import { readShape } from "../../config/runtime/read-shape.ts";
-import { normaliseUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { readAddressRecord } from "../../config/runtime/world/address-record.ts";
 import { validate } from "../../config/schema/validate.ts";
 import { bearerToken, parseTokens } from "../../control-plane/access/access.ts";
@@ -197,7 +197,7 @@ export const MESSAGES_TARGETS: readonly Target[] = [
       if (read.kind === "problem") return;
       const { urls, sitemap } = read.prefetch;
       for (const url of [...urls, ...(sitemap === undefined ? [] : [sitemap])])
-        must(normaliseUrl(url).kind === "url" && new URL(url).href === url, "cannot be requested as it is:", url);
+        must(normalizeUrl(url).kind === "url" && new URL(url).href === url, "cannot be requested as it is:", url);
     },
   ),
 

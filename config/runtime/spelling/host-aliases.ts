@@ -2,14 +2,14 @@
 // stored once and can be purged under any of its names. The local run uses it for its many ports. Hosts come from
 // clients, and may be `constructor`: only own properties of the configuration count.
 
-import { normaliseUrl, pathStart } from "./normal-url.ts";
+import { normalizeUrl, pathStart } from "./normal-url.ts";
 
 type Aliases = Readonly<Record<string, string>>;
 
 const siteOf = (aliases: Aliases, host: string): string | undefined =>
   Object.hasOwn(aliases, host) ? aliases[host] : undefined;
 
-/** A normalised URL, absolute or `//host/path`, with its host replaced if the configuration calls it an alias. */
+/** A normalized URL, absolute or `//host/path`, with its host replaced if the configuration calls it an alias. */
 export function withoutAlias(aliases: Aliases, url: string): string {
   const start = url.indexOf("//") + 2;
   const end = pathStart(url);
@@ -18,13 +18,13 @@ export function withoutAlias(aliases: Aliases, url: string): string {
 }
 
 /**
- * The URLs that a purge of a normalised URL or prefix covers. `//h:443/` is `h` over https and `h:443` over http, of
+ * The URLs that a purge of a normalized URL or prefix covers. `//h:443/` is `h` over https and `h:443` over http, of
  * which one may be an alias and the other not.
  */
 export function sitesOfUrl(aliases: Aliases, url: string): string[] {
   if (!/^\/\/[^/?]*:(?:80|443)(?:[/?]|$)/.test(url)) return [withoutAlias(aliases, url)];
   return ["https:", "http:"].flatMap((scheme) => {
-    const normal = normaliseUrl(`${scheme}${url}`);
+    const normal = normalizeUrl(`${scheme}${url}`);
     return normal.kind === "url" ? [withoutAlias(aliases, normal.url)] : [];
   });
 }

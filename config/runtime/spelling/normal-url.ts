@@ -12,27 +12,27 @@
 
 import { LIMITS } from "../../limits.ts";
 
-/** A normalised URL, or why the text is not a URL. */
+/** A normalized URL, or why the text is not a URL. */
 export type NormalUrl =
   | { readonly kind: "url"; readonly url: string }
   | { readonly kind: "invalid"; readonly detail: string };
 
 const invalid = (detail: string): NormalUrl => ({ kind: "invalid", detail });
 
-/** The last result, because the steps of a request normalise the same URL one after the other. */
+/** The last result, because the steps of a request normalize the same URL one after the other. */
 let last: { readonly text: string; readonly normal: NormalUrl } | undefined;
 
 /**
- * Normalises an absolute http or https URL. Invalid are: a URL without scheme or host, another scheme, a host that is
+ * Normalizes an absolute http or https URL. Invalid are: a URL without scheme or host, another scheme, a host that is
  * neither a DNS name nor an address, a fragment, user information, white space or control characters, and more than
  * `LIMITS.urlCharacters` characters.
  */
-export function normaliseUrl(text: string): NormalUrl {
-  if (last?.text !== text) last = { text, normal: normalised(text) };
+export function normalizeUrl(text: string): NormalUrl {
+  if (last?.text !== text) last = { text, normal: normalized(text) };
   return last.normal;
 }
 
-function normalised(text: string): NormalUrl {
+function normalized(text: string): NormalUrl {
   if (text.length > LIMITS.urlCharacters) return invalid(`a URL may have at most ${LIMITS.urlCharacters} characters`);
   if (!/^https?:\/\/[^/?#\\]/i.test(text)) return invalid("a URL must begin with http:// or https:// and a host");
   // The URL parser drops tabs and newlines and trims spaces, which would silently merge different texts.
@@ -56,18 +56,18 @@ function normalised(text: string): NormalUrl {
   if (host === undefined) return invalid("the host is neither a name nor an address");
   // The parser has removed dot segments, including those written as `%2e`, so unescaping creates no new ones. It
   // returns an empty `search` for a bare "?".
-  const spelt = `${url.protocol}//${host}${spellPart(url.pathname)}${spellQuery(url.search)}`;
+  const spelt = `${url.protocol}//${host}${normalizePart(url.pathname)}${normalizeQuery(url.search)}`;
   if (spelt.length > LIMITS.urlCharacters) return invalid(`a URL may have at most ${LIMITS.urlCharacters} characters`);
   return { kind: "url", url: spelt };
 }
 
 /**
- * Path and query of a URL that `normaliseUrl` accepts, as close to the text as a Worker can send them. The platform's URL
+ * Path and query of a URL that `normalizeUrl` accepts, as close to the text as a Worker can send them. The platform's URL
  * parser removes dot segments and escapes a few characters. It would also turn a backslash into a slash.
  */
 export const writtenTarget = (text: string): string => targetOfUrl(new URL(text.replaceAll("\\", "%5C")).href);
 
-/** A normalised URL with another spelling of its path and query, if there is one. */
+/** A normalized URL with another spelling of its path and query, if there is one. */
 export const withTarget = (url: string, target: string | undefined): string =>
   target === undefined ? url : url.slice(0, pathStart(url)) + target;
 
@@ -87,7 +87,7 @@ const normalEscapes = (text: string): string =>
       })
     : text;
 
-/** Host, with its port, and path of a normalised URL. */
+/** Host, with its port, and path of a normalized URL. */
 export function partsOfUrl(url: string): { readonly host: string; readonly path: string } {
   const start = pathStart(url);
   const end = url.indexOf("?", start);
@@ -95,17 +95,17 @@ export function partsOfUrl(url: string): { readonly host: string; readonly path:
 }
 
 /**
- * Path and query of a normalised URL, unchanged. They are not parsed again, because some parsers would change their
+ * Path and query of a normalized URL, unchanged. They are not parsed again, because some parsers would change their
  * spelling.
  */
 export const targetOfUrl = (url: string): string => url.slice(pathStart(url));
 
-/** Normalises a part of a path and never fails: only characters that RFC 3986 section 3.3 allows stay unescaped. */
-export const spellPart = (text: string): string =>
+/** Normalizes a part of a path and never fails: only characters that RFC 3986 section 3.3 allows stay unescaped. */
+export const normalizePart = (text: string): string =>
   normalEscapes(text.replace(/[^A-Za-z0-9\-._~!$&'()*+,;=:@/?%]+/g, (run) => encodeURIComponent(run.toWellFormed())));
 
 /** The same for a part of a query. */
-export const spellQuery = (text: string): string =>
+export const normalizeQuery = (text: string): string =>
   normalEscapes(text.replace(/[^A-Za-z0-9\-._~!$&'()*+,;=:@/?%[\]]+/g, encodeURIComponent));
 
 /** The end of the authority in `scheme://host/path?query` or `//host/path?query`. */

@@ -7,7 +7,7 @@
 
 import { pathStart } from "./normal-url.ts";
 
-/** The purge spelling of a normalised URL, absolute or `//host/path`. Idempotent. */
+/** The purge spelling of a normalized URL, absolute or `//host/path`. Idempotent. */
 export function purgeSpelling(url: string): string {
   const start = pathStart(url);
   // Most URLs need no change, and this runs for every request.

@@ -40,7 +40,7 @@ export interface Grant {
   readonly network?: string | undefined;
 }
 
-/** Path and query of a normalised URL without the parameters above, as signed. */
+/** Path and query of a normalized URL without the parameters above, as signed. */
 export const signedTarget = (target: string): string => target.replaceAll("[", "%5B").replaceAll("]", "%5D");
 
 /** The text whose UTF-8 bytes are signed. Its first line makes signatures for other purposes invalid here. */

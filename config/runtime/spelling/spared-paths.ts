@@ -2,18 +2,18 @@
 // Otherwise that rule would loop. The edge, validation and the comparison of versions all ask here.
 // A target with a host spares nothing, because it may be another site.
 
-import { spellPart } from "./normal-url.ts";
+import { normalizePart } from "./normal-url.ts";
 
 const NONE: readonly string[] = [];
 
 /** The patterns that a rule spares, in normal spelling. A folder is also spared without its last slash. */
 export function sparedBy({ from, to }: { readonly from: string; readonly to: string }): readonly string[] {
   if (!from.endsWith("*")) return NONE;
-  const target = spellPart(to.replace(/[?#].*/, ""));
-  if (!target.startsWith(spellPart(from.slice(0, -1)))) return NONE;
+  const target = normalizePart(to.replace(/[?#].*/, ""));
+  if (!target.startsWith(normalizePart(from.slice(0, -1)))) return NONE;
   return target.endsWith("/*") ? [target, target.slice(0, -2)] : [target];
 }
 
-/** Whether a normalised path matches one of those patterns. */
+/** Whether a normalized path matches one of those patterns. */
 export const isSpared = (spared: readonly string[], path: string): boolean =>
   spared.some((one) => (one.endsWith("*") ? path.startsWith(one.slice(0, -1)) : path === one));

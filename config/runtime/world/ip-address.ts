@@ -1,4 +1,4 @@
-// Parses and normalises IP addresses, and decides which of them can be looked up in an address database. Databases
+// Parses and normalizes IP addresses, and decides which of them can be looked up in an address database. Databases
 // return wrong results without an error: a private address gets some registry's record, an incomplete one is read as
 // another, and an IPv4 address written as IPv6 (mapped, 6to4, NAT64) is not found. So an address is parsed here before
 // every lookup. RFC 4291 (IPv6), RFC 5952 (its spelling), RFC 6890 (special purposes).
@@ -27,7 +27,7 @@ export function parseIpAddress(text: string): IpAddress | undefined {
   const [first, second, third] = groups as [number, number, number];
   const last = embedded(groups, 6);
   if (groups.slice(0, 5).every((group) => group === 0) && groups[5] === 0xffff) return ipv4(last);
-  const spelt = spellIpv6(groups);
+  const spelt = normalizeIpv6(groups);
   const isNat64 = first === 0x64 && second === 0xff9b && groups.slice(2, 6).every((group) => group === 0);
   if (isNat64) return { family: 6, text: spelt, lookup: ipv4(last).lookup };
   if (first === 0x2002) return { family: 6, text: spelt, lookup: ipv4(embedded([second, third], 0)).lookup };
@@ -90,7 +90,7 @@ const embedded = (groups: readonly number[], at: number): Octets => {
 };
 
 /** Lower case, no leading zeros, and "::" for the longest run of at least two zero groups (the first of equals). */
-function spellIpv6(groups: readonly number[]): string {
+function normalizeIpv6(groups: readonly number[]): string {
   let best = { start: 0, length: 1 };
   for (let start = 0; start < 8; start++) {
     let length = 0;

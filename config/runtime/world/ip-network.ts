@@ -1,5 +1,5 @@
 // Networks of IP addresses (CIDR, RFC 4632 and RFC 4291 section 2.3): strict parsing, and whether a list contains an
-// address. Addresses are normalised (ip-address.ts), so an IPv4 address written as IPv6 matches IPv4 networks. A
+// address. Addresses are normalized (ip-address.ts), so an IPv4 address written as IPv6 matches IPv4 networks. A
 // network with bits set after its prefix is refused: "10.0.0.7/8" is more likely a mistake than a request for all of
 // 10/8.
 
@@ -37,7 +37,7 @@ export function parseIpNetwork(text: string): ParsedNetwork {
   const groups = groupsOf(address.text);
   const cut = groups.map((group, index) => group & maskOf(bits, index));
   if (cut.some((group, index) => group !== groups[index])) {
-    return invalid(`the first address of its network: "${spell(family, cut)}/${bits}"`);
+    return invalid(`the first address of its network: "${normalize(family, cut)}/${bits}"`);
   }
   return { kind: "network", network: { family, groups, bits } };
 }
@@ -62,7 +62,7 @@ class NetworkSet {
     }
   }
 
-  /** Whether a network contains a normalised address (`parseIpAddress(...).text`). */
+  /** Whether a network contains a normalized address (`parseIpAddress(...).text`). */
   has(address: string): boolean {
     const key = String.fromCharCode(address.includes(":") ? 6 : 4, ...groupsOf(address));
     return this.#contains([key, key]);
@@ -106,7 +106,7 @@ function rangeOf(text: string): Range {
  */
 export function clientNetwork(address: string): string {
   if (!address.includes(":")) return address;
-  return `${spell(6, [...groupsOf(address).slice(0, 4), 0, 0, 0, 0])}/64`;
+  return `${normalize(6, [...groupsOf(address).slice(0, 4), 0, 0, 0, 0])}/64`;
 }
 
 /**
@@ -116,7 +116,7 @@ export function clientNetwork(address: string): string {
 export function networkOf(address: string): string {
   if (!address.includes(":")) return `${address.slice(0, address.lastIndexOf("."))}.0/24`;
   const [a = 0, b = 0, c = 0] = groupsOf(address);
-  return `${spell(6, [a, b, c, 0, 0, 0, 0, 0])}/48`;
+  return `${normalize(6, [a, b, c, 0, 0, 0, 0, 0])}/48`;
 }
 
 /** The bits of the group at `index` that a prefix of `bits` covers. */
@@ -136,7 +136,7 @@ function groupsOf(address: string): number[] {
   return [...head, ...new Array<number>(8 - head.length - tail.length).fill(0), ...tail];
 }
 
-function spell(family: 4 | 6, groups: readonly number[]): string {
+function normalize(family: 4 | 6, groups: readonly number[]): string {
   if (family === 4) return groups.flatMap((group) => [group >> 8, group & 255]).join(".");
   const text = groups.map((group) => group.toString(16)).join(":");
   return parseIpAddress(text)?.text ?? text;

@@ -5,7 +5,7 @@
 // For example, the route `german` matches every path for visitors in Germany. The later route `admin` guards /admin/*
 // with `jwt`. A German request for /admin/users takes the first route, and so needs no token.
 
-import { spellPart } from "../../runtime/spelling/normal-url.ts";
+import { normalizePart } from "../../runtime/spelling/normal-url.ts";
 import type { Actions } from "../action-schema.ts";
 import { GUARDING } from "../protection.ts";
 import type { Report } from "../rules.ts";
@@ -86,12 +86,12 @@ function lacksRedirect(route: Route, { redirect: laterRedirect }: Actions): bool
     laterRedirect.https && !https,
     laterRedirect.hosts?.from.some((host) => allCovered(route.match.hosts, [host]) && !hosts?.from.includes(host)),
     laterRedirect.paths?.some(
-      ({ from }) => !redirectedPaths.has(from) && matchedPaths.some((path) => overlap(path, spellPart(from))),
+      ({ from }) => !redirectedPaths.has(from) && matchedPaths.some((path) => overlap(path, normalizePart(from))),
     ),
   ].includes(true);
 }
 
-const pathsOf = ({ match }: Route): string[] => match.paths?.map(spellPart) ?? ["/*"];
+const pathsOf = ({ match }: Route): string[] => match.paths?.map(normalizePart) ?? ["/*"];
 
 /** Whether `wide` matches every request of `narrow`, apart from conditions. */
 const isWithin = (narrow: Route, wide: Route): boolean =>

@@ -2,7 +2,7 @@
 // It reports only certain cases. Several routes often share one `actions` object, so a redirect or a rewrite gets a
 // warning only if it applies on none of them. A whole route that is hidden is an error (validate-routes.ts).
 
-import { spellPart } from "../../runtime/spelling/normal-url.ts";
+import { normalizePart } from "../../runtime/spelling/normal-url.ts";
 import { isSpared, sparedBy } from "../../runtime/spelling/spared-paths.ts";
 import type { Actions } from "../action-schema.ts";
 import { below, type Report } from "../rules.ts";
@@ -41,14 +41,14 @@ interface JudgedRule {
 
 /** Reports the paths, hosts, redirects, rewrites and grants that never apply. */
 export function checkReach(config: Config, report: Report): void {
-  const spelt = new Map(config.routes.map((route) => [route, route.match.paths?.map(spellPart) ?? ["/*"]]));
+  const spelt = new Map(config.routes.map((route) => [route, route.match.paths?.map(normalizePart) ?? ["/*"]]));
   const rules = config.routes.flatMap((route, position) => {
     const [paths, taken] = [spelt.get(route) ?? [], new PatternIndex<string>()];
     for (const earlier of config.routes.slice(0, position).filter((one) => takesRequestsOf(one, route))) {
       for (const path of spelt.get(earlier) ?? []) taken.add(path, earlier.name);
     }
     for (const [index, path] of (route.match.paths ?? []).entries()) {
-      const earlier = taken.covering(spellPart(path));
+      const earlier = taken.covering(normalizePart(path));
       if (earlier === undefined) continue;
       const detail = `${inline(path)} never gets here, because the earlier route ${earlier} matches it`;
       report(`${detail}; put this route first, or remove the path`, "routes", position, "match", "paths", index);
@@ -69,7 +69,7 @@ export function checkReach(config: Config, report: Report): void {
 function checkSiteRules({ actions = {}, routes }: Config, report: Report): void {
   const having = (name: keyof Actions): Route[] => routes.filter((route) => layersOf(route).site[name] !== undefined);
   for (const name of ["redirect", "rewrite"] as const) {
-    const paths = having(name).flatMap(({ match }) => match.paths?.map(spellPart) ?? ["/*"]);
+    const paths = having(name).flatMap(({ match }) => match.paths?.map(normalizePart) ?? ["/*"]);
     for (const { place, whyUnreached } of pathRulesOf({ [name]: actions[name] }, paths, new PatternIndex())) {
       if (whyUnreached !== undefined)
         report(whyUnreached.replace("the route does not match", "no route matches"), ...place);
@@ -106,7 +106,7 @@ function* pathRulesOf(actions: Actions, paths: readonly string[], taken: Pattern
       const [rule, route] = [before.covering(from), taken.covering(from)];
       const getsSpared =
         rule !== undefined &&
-        spellPart(rule.from) !== from &&
+        normalizePart(rule.from) !== from &&
         (isSpared(rule.spared, from) || rule.spared.some((one) => patternCovers(from, one)));
       if (rule !== undefined && !getsSpared)
         return `the earlier rule for ${inline(rule.from)} matches ${shown}; put this rule first`;
@@ -114,7 +114,7 @@ function* pathRulesOf(actions: Actions, paths: readonly string[], taken: Pattern
       return isMatched(from) ? undefined : `the route does not match ${shown}; add that to match.paths`;
     };
     for (const [index, { from, to }] of rules.entries()) {
-      const path = spellPart(from);
+      const path = normalizePart(from);
       yield {
         id: `${list} ${path} ${to}`,
         place: [...list, index, "from"],

@@ -5,7 +5,7 @@ import * as z from "zod";
 import { LIMITS } from "../../../config/limits.ts";
 import { readShape } from "../../../config/runtime/read-shape.ts";
 import { withoutAlias } from "../../../config/runtime/spelling/host-aliases.ts";
-import { normaliseUrl, withTarget, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl, withTarget, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
 import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import type { Config } from "../../../config/schema/schema.ts";
@@ -68,7 +68,7 @@ export function readPrefetchBody(
   const errors: BodyError[] = [];
   const known = new Set<string>();
   const read = (written: string, pointer: string): string => {
-    const normal = normaliseUrl(written);
+    const normal = normalizeUrl(written);
     const fault = normal.kind === "invalid" ? normal.detail : whyNotServed(config, normal.url, mode);
     if (fault !== undefined) errors.push({ pointer, detail: fault });
     return normal.kind === "invalid"
@@ -106,7 +106,7 @@ export function readPrefetchBody(
 // its own ports.** Names that a machine's hosts file maps to it are for tests; a host on another port belongs to
 // another server.
 
-/** Why no client can request a normalised URL here; undefined if one can. */
+/** Why no client can request a normalized URL here; undefined if one can. */
 export function whyNotServed(config: Config, url: string, mode: "local" | "production"): string | undefined {
   const { host, hostname, port } = new URL(url);
   const named = config.routes.flatMap(({ match }) => match.hosts ?? []).map((host) => host.toLowerCase());

@@ -24,7 +24,7 @@ export interface PrefetchPorts {
   textOf(content: Chunks): AsyncIterable<string>;
   /** Whether the token may request this URL. */
   mayRequest(url: string): boolean;
-  /** Replaces an alias in a normalised URL by its site's host. By default there are no aliases. */
+  /** Replaces an alias in a normalized URL by its site's host. By default there are no aliases. */
   siteOf?(url: string): string;
   /** Whether clients can request this URL's host from this deployment. */
   isServed(url: string): boolean;

@@ -2,7 +2,7 @@
 // the site by its own host, or by a public one that this deployment does not serve, as in a local run. Every result has
 // the host that the caller asked for, so nothing that an origin writes can direct a prefetch to another site.
 
-import { normaliseUrl, pathStart, withTarget, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl, pathStart, withTarget, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
 import type { Warmed, WarmQuery } from "../../../config/runtime/warming.ts";
 import type { PrefetchPorts } from "./ports.ts";
 
@@ -23,7 +23,7 @@ export type SiteUrl =
 
 /** The URL that clients request for an absolute URL in a response, in its spelling, or why it is not requested. */
 export function onSite(written: string, { url: source, otherNames }: WrittenIn, ports: PrefetchPorts): SiteUrl {
-  const normal = normaliseUrl(written);
+  const normal = normalizeUrl(written);
   if (normal.kind === "invalid") return { kind: "failed", url: written.slice(0, 200), detail: normal.detail };
   const [site, named] = [new URL(source), new URL(normal.url)];
   const canonical = ports.siteOf?.(normal.url) ?? normal.url;
@@ -39,7 +39,7 @@ export function onSite(written: string, { url: source, otherNames }: WrittenIn, 
 
 /** The site's public host, if all these URLs have one host that this deployment does not serve. */
 export function publicHostOf(urls: readonly string[], ports: PrefetchPorts): string | undefined {
-  const valid = urls.filter((url) => normaliseUrl(url).kind === "url");
+  const valid = urls.filter((url) => normalizeUrl(url).kind === "url");
   const [host, ...others] = new Set(valid.map((url) => new URL(url).host));
   return valid[0] === undefined || others.length > 0 || ports.isServed(valid[0]) ? undefined : host;
 }

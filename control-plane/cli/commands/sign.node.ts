@@ -5,7 +5,7 @@
 
 import { createHmac } from "node:crypto";
 import { type Command, InvalidArgumentError } from "commander";
-import { normaliseUrl } from "../../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl } from "../../../config/runtime/spelling/normal-url.ts";
 import {
   type Grant,
   KEY_ID,
@@ -62,7 +62,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
 
 function sign(text: string, options: SignOptions, command: Command, terminal: Terminal): void {
   const usage: (detail: string) => never = (detail) => command.error(`error: ${detail}`);
-  const normal = normaliseUrl(text);
+  const normal = normalizeUrl(text);
   if (normal.kind === "invalid") usage(`${text} cannot be signed: ${normal.detail}`);
   const taken = Object.values(SIGNATURE_PARAMETERS).find((name) => new URL(normal.url).searchParams.has(name));
   if (taken !== undefined) usage(`${text} already has a parameter ${taken}`);

@@ -3,7 +3,7 @@
 // Invariant: no pair that a request can have is left out. A pair that none can have may be included, if only the
 // meaning of two different conditions rules it out.
 
-import { spellPart } from "../../../config/runtime/spelling/normal-url.ts";
+import { normalizePart } from "../../../config/runtime/spelling/normal-url.ts";
 import { unescapedOnce } from "../../../config/runtime/spelling/unescaping.ts";
 import type { Conditions } from "../../../config/schema/conditions.ts";
 import type { Route } from "../../../config/schema/schema.ts";
@@ -92,7 +92,7 @@ function isPartOf(part: Conditions["share"], whole: Conditions["share"]): boolea
 
 /** The classes by path, host and method; undefined if there are too many. */
 function requestClasses(routes: readonly Route[]): RouteSet[] | undefined {
-  const paths = routes.map(({ match }) => match.paths?.map(spellPart));
+  const paths = routes.map(({ match }) => match.paths?.map(normalizePart));
   const hosts = routes.map(({ match }) => match.hosts);
   const methods = routes.map(({ match }) => match.methods?.flatMap((one) => (one === "GET" ? [one, "HEAD"] : one)));
   // With `strictPaths`, routes also compete for a path as an origin may read it.

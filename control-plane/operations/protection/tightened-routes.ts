@@ -2,7 +2,7 @@
 // A data centre that reaches no region may know only the deployed one (docs/reference/operating.md). **Decided: in doubt, a change
 // is a tightening.** Settings that only decide what is cached never are, because such a data centre caches nothing.
 
-import { spellPart } from "../../../config/runtime/spelling/normal-url.ts";
+import { normalizePart } from "../../../config/runtime/spelling/normal-url.ts";
 import { sparedBy } from "../../../config/runtime/spelling/spared-paths.ts";
 import { networkSet } from "../../../config/runtime/world/ip-network.ts";
 import type { Actions } from "../../../config/schema/action-schema.ts";
@@ -165,10 +165,12 @@ function enforcesCors({ cors }: RouteRules, { cors: deployed }: RouteRules): boo
 function enforcesRedirects({ redirect }: RouteRules, { redirect: deployed, match }: RouteRules): boolean {
   if (!redirect) return true;
   if ((redirect.https && !deployed?.https) || !isSubset(redirect.hosts?.from, deployed?.hosts?.from)) return false;
-  const redirected = new Map(deployed?.paths?.map((rule) => [spellPart(rule.from), sparedBy(rule)] as const).reverse());
-  const served = (match.paths ?? ["*"]).map(spellPart);
+  const redirected = new Map(
+    deployed?.paths?.map((rule) => [normalizePart(rule.from), sparedBy(rule)] as const).reverse(),
+  );
+  const served = (match.paths ?? ["*"]).map(normalizePart);
   return (redirect.paths ?? []).every((rule) => {
-    const from = spellPart(rule.from);
+    const from = normalizePart(rule.from);
     const isEnforcedBy = (pattern: string) =>
       redirected.get(pattern)?.every((spared) => !overlaps(from, spared) || sparedBy(rule).includes(spared));
     if (isEnforcedBy(from) || !served.some((pattern) => overlaps(from, pattern))) return true;

@@ -3,7 +3,7 @@
 // anything its one sender put in, and only the origin vouches that it is for everyone. The POST itself is always
 // forwarded.
 
-import { normaliseUrl, partsOfUrl, withTarget, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl, partsOfUrl, withTarget, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
 import type { Conditions } from "../../../config/schema/conditions.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import { hasExplicitLifetime } from "../../http/freshness.ts";
@@ -46,7 +46,7 @@ function isOfItsUrl(
   const posted = withTarget(request.context.url, request.context.written);
   if (reference === undefined || !URL.canParse(reference, posted)) return false;
   const [named = ""] = new URL(reference, posted).href.split("#", 1);
-  const normal = normaliseUrl(named);
+  const normal = normalizeUrl(named);
   if (normal.kind === "invalid") return false;
   const { host, path } = partsOfUrl(normal.url);
   const meets = (when: Conditions) => when === route.match.when;

@@ -1,4 +1,4 @@
-// The scopes that users may write, their normalised form, and what is refused.
+// The scopes that users may write, their normalized form, and what is refused.
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";

@@ -3,7 +3,7 @@
 import { createHmac } from "node:crypto";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { normaliseUrl, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
 import { signatureParameters, signedUrlText } from "../../../config/runtime/spelling/signed-url.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { configSchema, type Route, routeSchema } from "../../../config/schema/schema.ts";
@@ -42,7 +42,7 @@ interface Visit {
 function world(actions: object, guardedBy?: readonly Route[], route = routeOf(actions)) {
   const rates = new RateTable();
   return async ({ path = "/a", method = "GET", country = "DE", fields = [], host = "h.example" }: Visit = {}) => {
-    const normal = normaliseUrl(`https://h.example${path}`);
+    const normal = normalizeUrl(`https://h.example${path}`);
     if (normal.kind === "invalid") throw new Error(normal.detail);
     const admitted: Admitted = {
       kind: "admitted",
@@ -363,7 +363,7 @@ describe("a signed link after a query builder", () => {
       const { before } = await send(inQuery(build)("/a", `${signed(`/a${query}`).split("?")[1]}`));
       expect(before).toMatchObject({ kind: "on", admitted: { url: `https://h.example/a${query}` } });
       if (before.kind !== "on") continue;
-      expect(normaliseUrl(`https://h.example${before.admitted.written ?? `/a${query}`}`)).toMatchObject({
+      expect(normalizeUrl(`https://h.example${before.admitted.written ?? `/a${query}`}`)).toMatchObject({
         url: before.admitted.url,
       });
     }

@@ -10,7 +10,7 @@ import {
   chosenCoding,
   clientAcceptEncoding,
 } from "../../../edge/http/accept-encoding.ts";
-import { normaliseSelecting } from "../../../edge/http/vary.ts";
+import { normalizeSelecting } from "../../../edge/http/vary.ts";
 
 describe("Accept-Encoding is reduced to six forms", () => {
   test.each<[string, string, string | undefined]>([
@@ -49,7 +49,7 @@ describe("Accept-Encoding is reduced to six forms", () => {
     ["gzip, identity;q=0", "gzip", "gzip"],
   ])("%j is %j, and text comes as %s", (value, form, coding) => {
     expect([acceptedForm(value), chosenCoding(acceptedForm(value))]).toEqual([form, coding]);
-    expect(normaliseSelecting("accept-encoding", value)).toBe(form);
+    expect(normalizeSelecting("accept-encoding", value)).toBe(form);
   });
 
   const weight = fc.constantFrom("", ";q=1", ";q=0.5", "; q=0.25", ";q=0", ";Q=0.000");

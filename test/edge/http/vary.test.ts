@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
-import { candidateNames, normaliseSelecting, variantKey, varyOf } from "../../../edge/http/vary.ts";
+import { candidateNames, normalizeSelecting, variantKey, varyOf } from "../../../edge/http/vary.ts";
 import { fieldsOf, routeOf } from "./exchange.ts";
 
 describe("RFC 9110 section 12.5.5: Vary", () => {
@@ -47,7 +47,7 @@ test.each<[string, string, (string | undefined)[]]>([
 ])("an origin may answer by %s in %s, so each value is a variant and stays as it is", (_what, name, values) => {
   const keys = values.map((value) => variantKey([name], fieldsOf(value === undefined ? {} : { [name]: value })));
   expect(new Set(keys).size).toBe(values.length);
-  for (const value of values) if (value !== undefined) expect(normaliseSelecting(name, value)).toBe(value);
+  for (const value of values) if (value !== undefined) expect(normalizeSelecting(name, value)).toBe(value);
 });
 
 describe("RFC 9111 section 4.1: a variant's key", () => {
@@ -119,11 +119,11 @@ describe("properties", () => {
       .map((parts) => parts.join("")),
   );
 
-  it("normalising is idempotent and never throws", () => {
+  it("normalizing is idempotent and never throws", () => {
     fc.assert(
       fc.property(name, value, (field, text) => {
-        const once = normaliseSelecting(field, text);
-        expect(normaliseSelecting(field, once)).toBe(once);
+        const once = normalizeSelecting(field, text);
+        expect(normalizeSelecting(field, once)).toBe(once);
       }),
       { numRuns: 2000 },
     );

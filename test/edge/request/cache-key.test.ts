@@ -3,7 +3,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { normaliseUrl } from "../../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl } from "../../../config/runtime/spelling/normal-url.ts";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { probesOf, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { parsePrefixScope } from "../../../control-plane/purge/scope.ts";
@@ -246,7 +246,7 @@ describe("a purge of a URL", () => {
       [one, other],
       [other, one],
     ] as const) {
-      const normal = normaliseUrl(`https://h.example${asked}`);
+      const normal = normalizeUrl(`https://h.example${asked}`);
       if (normal.kind === "invalid") throw new Error(normal.detail);
       const target = purgeTarget(key(normal.url, route()).url, []);
       expect(purged(`https://h.example${named}`)).toContain(target.url);
@@ -277,9 +277,9 @@ describe("a purge of a URL", () => {
               return choice === 1 ? hex(character).toLowerCase() : choice === 2 ? hex(character) : character;
             })
             .join("");
-        const write = (parts: typeof query, spell: (part: string) => string) =>
-          `https://h.example/${spell(path)}?${parts.map(([name, value]) => `${spell(name)}=${spell(value)}`).join("&")}`;
-        const normal = normaliseUrl(write(query, (part) => part));
+        const write = (parts: typeof query, normalize: (part: string) => string) =>
+          `https://h.example/${normalize(path)}?${parts.map(([name, value]) => `${normalize(name)}=${normalize(value)}`).join("&")}`;
+        const normal = normalizeUrl(write(query, (part) => part));
         if (normal.kind === "invalid") throw new Error(normal.detail);
         const { host, pathname } = new URL(normal.url);
         const rule = matchRoute(routes, { host, path: pathname, method: "GET" }) as Route;
@@ -304,7 +304,7 @@ describe("a purge of a URL", () => {
     fc.assert(
       fc.property(url, fc.constantFrom("http:", "https:"), ([path, query], scheme) => {
         const asked = `//h.example${path}?${query.join("&")}`;
-        const normal = normaliseUrl(scheme + asked);
+        const normal = normalizeUrl(scheme + asked);
         if (normal.kind === "invalid") throw new Error(normal.detail);
         const rule = path === "/a.jpg" ? routes[0] : routes[3];
         const stored = key(normal.url, rule as Route).url;

@@ -1,7 +1,7 @@
 // The route of a request: the first match, with exact patterns that no other spelling can bypass.
 
 import { describe, expect, test } from "vitest";
-import { normaliseUrl } from "../../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl } from "../../../config/runtime/spelling/normal-url.ts";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { matchRoute } from "../../../edge/route/match-route.ts";
 
@@ -31,9 +31,9 @@ describe("paths", () => {
   });
 
   test.each(["/%61ccount/x", "/x/../account/x", "/./account/x", "/x/%2e%2e/account/x"])(
-    "%s cannot slip past a rule for /account/*, once normalised",
+    "%s cannot slip past a rule for /account/*, once normalized",
     (path) => {
-      const normal = normaliseUrl(`https://h.example${path}`);
+      const normal = normalizeUrl(`https://h.example${path}`);
       if (normal.kind === "invalid") throw new Error(normal.detail);
       expect(matches({ paths: ["/account/*"] }, "h.example", new URL(normal.url).pathname)).toBe(true);
     },

@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { normaliseUrl } from "../../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl } from "../../../config/runtime/spelling/normal-url.ts";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { readingsOf } from "../../../edge/route/folded-path.ts";
 import { matchRoute } from "../../../edge/route/match-route.ts";
@@ -12,7 +12,7 @@ const route = (name: string, paths: readonly string[] | undefined, rules: object
   routeSchema.parse({ name, origin: "shop", match: paths === undefined ? {} : { paths }, ...rules });
 
 const pathOf = (path: string): string => {
-  const normal = normaliseUrl(`https://h.example${path}`);
+  const normal = normalizeUrl(`https://h.example${path}`);
   if (normal.kind === "invalid") throw new Error(normal.detail);
   return new URL(normal.url).pathname;
 };
@@ -124,7 +124,7 @@ test("a route before the protected one keeps the paths that it matches", () => {
   expect(choose(routes, "//vip/a.png")).toBe("vip");
 });
 
-test("patterns are normalised like paths", () => {
+test("patterns are normalized like paths", () => {
   for (const pattern of ["/Vip/*", "/caf%C3%A9/*", "/café/*", "/a b/*", "/it's/*"]) {
     const routes = [route("vip", [pattern], { mode: "bypass" }), route("rest", undefined)];
     const plain = pathOf(`${pattern.slice(0, -1).replaceAll(" ", "%20")}x`);

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
-import { normaliseUrl } from "../../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl } from "../../../config/runtime/spelling/normal-url.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { openApiDocument } from "../../../control-plane/api/page/openapi.ts";
 import { ROUTES } from "../../../control-plane/api/routes.ts";
@@ -67,7 +67,7 @@ describe.each(readdirSync(here).filter((name) => name.endsWith(".json")))("the r
   }
 
   function isAccepted(link: string): boolean {
-    const normal = normaliseUrl(link);
+    const normal = normalizeUrl(link);
     if (normal.kind === "invalid") return false;
     const { url, parameters } = takeSignature(normal.url, new Fields());
     const { url: sentUrl } = takeSignature(link, new Fields());

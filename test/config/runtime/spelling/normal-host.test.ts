@@ -9,7 +9,7 @@ import {
 } from "../../../../config/runtime/spelling/host-aliases.ts";
 import { hostNameOf, normalHost } from "../../../../config/runtime/spelling/normal-host.ts";
 
-describe("a host is normalised", () => {
+describe("a host is normalized", () => {
   test.each([
     ["Control.Example.COM", "control.example.com"],
     ["control.example.com.", "control.example.com"],

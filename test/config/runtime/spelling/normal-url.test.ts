@@ -3,14 +3,19 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
-import { normaliseUrl, partsOfUrl, spellPart, targetOfUrl } from "../../../../config/runtime/spelling/normal-url.ts";
+import {
+  normalizePart,
+  normalizeUrl,
+  partsOfUrl,
+  targetOfUrl,
+} from "../../../../config/runtime/spelling/normal-url.ts";
 
 const spelling = (text: string): string => {
-  const result = normaliseUrl(text);
+  const result = normalizeUrl(text);
   return result.kind === "url" ? result.url : `invalid: ${result.detail}`;
 };
 
-describe("a URL is normalised", () => {
+describe("a URL is normalized", () => {
   test.each([
     ["HTTP://Example.COM", "http://example.com/"],
     ["https://h:443/", "https://h/"],
@@ -84,15 +89,15 @@ describe("a URL is normalised", () => {
     `https://${"a.".repeat(127)}example/`,
     "https://h/\ud800",
   ])("%j is refused", (text) => {
-    expect(normaliseUrl(text).kind).toBe("invalid");
+    expect(normalizeUrl(text).kind).toBe("invalid");
   });
 
   test("a URL of the maximum length is accepted, and one more character is refused", () => {
     const path = "a".repeat(LIMITS.urlCharacters - "https://h/".length);
-    expect(normaliseUrl(`https://h/${path}`).kind).toBe("url");
-    expect(normaliseUrl(`https://h/${path}a`).kind).toBe("invalid");
+    expect(normalizeUrl(`https://h/${path}`).kind).toBe("url");
+    expect(normalizeUrl(`https://h/${path}a`).kind).toBe("invalid");
     // Escaping makes it three times as long. The limit applies to the normal form.
-    expect(normaliseUrl(`https://h/${"é".repeat(LIMITS.urlCharacters / 2)}`).kind).toBe("invalid");
+    expect(normalizeUrl(`https://h/${"é".repeat(LIMITS.urlCharacters / 2)}`).kind).toBe("invalid");
   });
 
   test("a character that is invalid in URLs equals its escape, in paths and in queries", () => {
@@ -113,13 +118,13 @@ describe("a URL is normalised", () => {
     );
   });
 
-  test("normalising is idempotent, and path and query are returned unchanged", () => {
+  test("normalizing is idempotent, and path and query are returned unchanged", () => {
     const piece = fc.constantFrom(..."aA.~/?%&=;2eEfF36é'\"\\|".split(""), "%2e", "%2F", "%7E", "..", "%");
     fc.assert(
       fc.property(fc.array(piece, { maxLength: 24 }), (pieces) => {
-        const once = normaliseUrl(`http://Host.example/${pieces.join("")}`);
+        const once = normalizeUrl(`http://Host.example/${pieces.join("")}`);
         if (once.kind === "invalid") return;
-        expect(normaliseUrl(once.url)).toEqual(once);
+        expect(normalizeUrl(once.url)).toEqual(once);
         expect(`http://host.example${targetOfUrl(once.url)}`).toBe(once.url);
         // The platform's parser would find the same parts.
         const { host, pathname } = new URL(once.url);
@@ -134,6 +139,6 @@ test("every escape has its normal form, in any case of its digits", () => {
   const digits = [..."0123456789abcdefABCDEF"];
   for (const pair of digits.flatMap((first) => digits.map((second) => first + second))) {
     const character = String.fromCharCode(Number.parseInt(pair, 16));
-    expect(spellPart(`/%${pair}`)).toBe(/[\w.~-]/.test(character) ? `/${character}` : `/%${pair.toUpperCase()}`);
+    expect(normalizePart(`/%${pair}`)).toBe(/[\w.~-]/.test(character) ? `/${character}` : `/%${pair.toUpperCase()}`);
   }
 });

@@ -3,11 +3,11 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { normaliseUrl } from "../../../../config/runtime/spelling/normal-url.ts";
+import { normalizeUrl } from "../../../../config/runtime/spelling/normal-url.ts";
 import { purgeSpelling } from "../../../../config/runtime/spelling/purge-spelling.ts";
 
 const spelling = (text: string): string => {
-  const normal = normaliseUrl(text);
+  const normal = normalizeUrl(text);
   if (normal.kind === "invalid") throw new Error(`${text}: ${normal.detail}`);
   return purgeSpelling(normal.url);
 };
