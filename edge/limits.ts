@@ -119,7 +119,7 @@ export const EDGE_LIMITS = {
   turnTimeoutMillis: 3_000,
 } as const;
 
-/** Limits of a shard: of what it stores, of fetches and their bodies, of large objects, codings and leases. */
+/** Limits of a shard: of what it stores, of fetches and their bodies, of large objects, encodings and leases. */
 export const SHARD_LIMITS = {
   // --- a request on its way
   /** A response found dead at release is fetched again this often before the client gets a 503. */

@@ -94,7 +94,7 @@ export function originSender(
         headers,
         body,
         redirect: "manual",
-        // The origin's own coding is kept: an encoded variant is a stored representation like any other.
+        // The origin's own encoding is kept: an encoded variant is a stored representation like any other.
         encodeResponseBody: "manual",
         signal,
       };

@@ -21,17 +21,18 @@ const BODILESS = new Set([204, 205]);
 /** The fields of a response with at most one, correct `Content-Length`; or why the response is unusable. */
 export function framingOf(status: number, fields: FieldLines): Framing {
   const rest: (readonly [string, string])[] = [];
-  const codings: string[] = [];
+  const encodings: string[] = [];
   const lengths: string[] = [];
   for (const [name, value] of fields) {
     const lowerCase = name.toLowerCase();
-    if (lowerCase === "transfer-encoding") codings.push(...membersOf(value.toLowerCase()));
+    if (lowerCase === "transfer-encoding") encodings.push(...membersOf(value.toLowerCase()));
     if (lowerCase === "content-length") lengths.push(...membersOf(value));
     else rest.push([name, withoutControls(value)]);
   }
-  // No coding was requested with TE. An unknown word encodes nothing; the body then ends with its connection.
-  if (codings.some((coding) => CODED.has(coding))) return { kind: "error", error: "http_response_transfer_coding" };
-  if (codings.length > 0 || BODILESS.has(status)) return { kind: "framed", fields: rest, length: undefined };
+  // No encoding was requested with TE. An unknown word encodes nothing; the body then ends with its connection.
+  if (encodings.some((encoding) => CODED.has(encoding)))
+    return { kind: "error", error: "http_response_transfer_coding" };
+  if (encodings.length > 0 || BODILESS.has(status)) return { kind: "framed", fields: rest, length: undefined };
   const [first] = lengths;
   if (first === undefined) return { kind: "framed", fields: rest, length: undefined };
   const length = /^\d+$/.test(first) ? Number(first) : Number.NaN;

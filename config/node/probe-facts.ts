@@ -44,14 +44,14 @@ export type ProbedReply = ProbedResponse | ProbeFault;
 
 /**
  * The requests for each URL, in this order. The command line sends the same ones to the origin itself. Only the last accepts
- * a coding, because a conversion weakens entity tags. Earlier releases do not send that one.
+ * an encoding, because a conversion weakens entity tags. Earlier releases do not send that one.
  */
 export const PROBE_REQUESTS = [
   { name: "GET", method: "GET", fields: { "accept-encoding": "identity" } },
   { name: "a second GET", method: "GET", fields: { "accept-encoding": "identity" } },
   { name: "HEAD", method: "HEAD", fields: { "accept-encoding": "identity" } },
   { name: "a range", method: "GET", fields: { "accept-encoding": "identity", range: "bytes=0-0" } },
-  { name: "a GET that accepts codings", method: "GET", fields: { "accept-encoding": "br, gzip" } },
+  { name: "a GET that accepts encodings", method: "GET", fields: { "accept-encoding": "br, gzip" } },
 ] as const;
 
 export interface UrlProbe {

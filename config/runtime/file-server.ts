@@ -17,7 +17,7 @@ export function isFromFileServer(fields: ReadableFields): boolean {
   );
 }
 
-/** The entity tags of nginx, Apache, Express and others: a file's size and time in hexadecimal, and maybe a coding. */
+/** The entity tags of nginx, Apache, Express and others: a file's size and time in hexadecimal, and maybe an encoding. */
 const SIZE_AND_TIME = /^(?:W\/)?"([0-9a-f]+(?:-[0-9a-f]+){1,2})(?:-[a-z]+)?"$/;
 /** Servers count that time in seconds, milliseconds or microseconds. */
 const UNITS_OF_A_SECOND: readonly number[] = [1, 1e3, 1e6];

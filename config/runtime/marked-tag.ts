@@ -1,4 +1,4 @@
-// The entity tag of a body whose coding Meridian has changed: the origin's `"v1"` becomes `W/"v1~meridian"`. It is weak,
+// The entity tag of a body whose encoding Meridian has changed: the origin's `"v1"` becomes `W/"v1~meridian"`. It is weak,
 // because the bytes are not the origin's. The mark tells it from an origin's own weak tag, so the change can be undone
 // without any state. Clients keep these tags, so the mark must never change.
 
@@ -8,10 +8,10 @@ const MARKED = new RegExp(`^(?:[Ww]/)?(.*)${MARK}("?)$`);
 /** A tag in a list, or in the brackets of WebDAV's `If` (RFC 4918 section 10.4). */
 const TAG = /(?:[Ww]\/)?"[^"]*"|[^\s,[\]]+/g;
 
-/** Marks a strong tag and leaves it strong, for a body whose coding may still change. Idempotent. */
+/** Marks a strong tag and leaves it strong, for a body whose encoding may still change. Idempotent. */
 export const markedStrong = (tag: string): string => unmarked(tag).replace(/"?$/, `${MARK}$&`);
 
-/** Marks a strong tag for a body whose coding has changed. */
+/** Marks a strong tag for a body whose encoding has changed. */
 export const marked = (tag: string): string => `W/${markedStrong(tag)}`;
 
 /** A header's value with the origin's tags in place of marked ones. All else stays as it is written. */

@@ -229,7 +229,7 @@ export const routeSchema = z.strictObject({
   /** @deprecated Write `edgeCache`: `true` is read as `auto`, and `false` as `never`. */
   edgeCopies: z.boolean().optional(),
   /**
-   * `auto`: text that the origin sends uncompressed is cached and served compressed, in each client's preferred coding,
+   * `auto`: text that the origin sends uncompressed is cached and served compressed, in each client's preferred encoding,
    * unless the response has `no-transform`, is personal or is not cached. `off`: bodies stay as the origin sends them.
    */
   compress: z.enum(["auto", "off"]).default("auto"),

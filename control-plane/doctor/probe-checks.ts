@@ -22,9 +22,9 @@ import { type CheckResult, ok, problem, unsettled, warning } from "./check-resul
 import { type ClockReading, checkEdgeClocks } from "./edge-clocks.ts";
 
 /** The `Accept-Encoding` of the command line's requests (client.node.ts). The platform's own value differs. */
-const SENT_CODINGS = "identity";
+const SENT_ENCODINGS = "identity";
 
-/** The place in `PROBE_REQUESTS` of the one request that accepts codings. */
+/** The place in `PROBE_REQUESTS` of the one request that accepts encodings. */
 const CODED_REQUEST = PROBE_REQUESTS.length - 1;
 
 /** The origin's own answers to `PROBE_REQUESTS`, and to a GET without its secret; or why it was not asked. */
@@ -72,7 +72,7 @@ export function checkProbes(facts: PlatformFacts): CheckResult[] {
     checkDepth(probes),
     checkCalls(probes),
     checkFetches(probes),
-    checkCodings(probes),
+    checkEncodings(probes),
     ...(urls.length === 0 ? [unsettled("origin fetches", "no page of the site is known", ANOTHER_PAGE)] : []),
     ...origins.flatMap((name) =>
       checkOrigin(
@@ -173,11 +173,11 @@ function checkFetches({ fetchMillis }: Probes): CheckResult {
   return warning(check, `a whole object has 6, unless the origin itself takes 6 at a time: ${took}`, MORE_SHARDS);
 }
 
-function checkCodings({ acceptEncoding: { field = "", client } }: Probes): CheckResult {
+function checkEncodings({ acceptEncoding: { field = "", client } }: Probes): CheckResult {
   const check = "Accept-Encoding";
-  if (field === SENT_CODINGS) return ok(check, "arrives as the client sent it");
+  if (field === SENT_ENCODINGS) return ok(check, "arrives as the client sent it");
   const rewritten = `is rewritten to "${field}"`;
-  if (client === SENT_CODINGS) return ok(check, `${rewritten}, and cf.clientAcceptEncoding has the client's value`);
+  if (client === SENT_ENCODINGS) return ok(check, `${rewritten}, and cf.clientAcceptEncoding has the client's value`);
   return warning(
     check,
     `${rewritten}, and cf.clientAcceptEncoding ${client === undefined ? "is missing" : `is "${client}"`}: a client may get a range of a compressed file that it cannot read`,
@@ -303,18 +303,18 @@ function checkEntityTags(check: string, urls: readonly SeenUrl[]): CheckResult {
   return unsettled(check, `no strong one arrives, and ${reason}`, "Compare it with a response at the origin's machine");
 }
 
-/** A response's coding, and what segments need. */
+/** A response's encoding, and what segments need. */
 function arrivalOf({ fields }: ProbedResponse): string {
-  const { "content-encoding": coding, "content-length": length, etag } = fields;
+  const { "content-encoding": encoding, "content-length": length, etag } = fields;
   const tag = etag === undefined ? "no" : etag.startsWith('"') ? "a strong" : "a weak";
-  return `${coding === undefined ? "uncompressed" : `in ${coding}`} with ${length === undefined ? "no" : "a"} length and ${tag} ETag`;
+  return `${encoding === undefined ? "uncompressed" : `in ${encoding}`} with ${length === undefined ? "no" : "a"} length and ${tag} ETag`;
 }
 
 const isCoded = ({ fields }: ProbedResponse): boolean => "content-encoding" in fields;
 const allowsSegments = ({ fields }: ProbedResponse): boolean =>
   "content-length" in fields && fields.etag?.startsWith('"') === true;
 
-/** What arrives for a request that accepts codings, as a fill does, and what that costs. A file says more than a page. */
+/** What arrives for a request that accepts encodings, as a fill does, and what that costs. A file says more than a page. */
 function checkCompression(check: string, urls: readonly SeenUrl[]): CheckResult {
   const seen = urls.flatMap((url) => {
     const responses = responsesIn(url.replies);
@@ -326,13 +326,13 @@ function checkCompression(check: string, urls: readonly SeenUrl[]): CheckResult 
     const replies = urls[0]?.replies ?? [];
     return replies.length === CODED_REQUEST
       ? unsettled(check, "the CDN has no such probe", OLDER_RELEASE)
-      : unsettled(check, `a GET that accepts codings got ${outcomeOf(replies.at(-1))}`);
+      : unsettled(check, `a GET that accepts encodings got ${outcomeOf(replies.at(-1))}`);
   }
   const { path, plain, got, sent } = chosen;
   const isChanged = sent !== undefined && arrivalOf(sent) !== arrivalOf(got);
   const arrives = `${path} arrives ${arrivalOf(got)}${isChanged ? `, but the origin sends it ${arrivalOf(sent)}` : ""}`;
   if (!isCoded(got)) return ok(check, arrives);
-  const each = `${arrives}. Each coding costs an origin request`;
+  const each = `${arrives}. Each encoding costs an origin request`;
   if (allowsSegments(got)) return ok(check, each);
   if (allowsSegments(plain)) return ok(check, `${each}, and such a file above 8 MiB is cached uncompressed`);
   const uncached = `${each}, and such a response above 8 MiB is not cached: for identity it arrives ${arrivalOf(plain)}`;

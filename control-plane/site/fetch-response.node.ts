@@ -1,5 +1,5 @@
 // The HTTP client with which `init`, `doctor` and `deploy` request a site. It follows no redirect, and reads a response
-// as a browser would: without the content coding. Time and size are limited, the latter after decoding. A failure is
+// as a browser would: without the content encoding. Time and size are limited, the latter after decoding. A failure is
 // returned, never thrown.
 
 import { createHash } from "node:crypto";
@@ -81,9 +81,9 @@ async function contentOf(
     body.on("error", () => undefined).destroy();
     return { body: "", isWhole: false };
   }
-  const coding = fields["content-encoding"]?.toLowerCase() ?? "";
-  const decoder = DECODERS.get(coding);
-  const encoded = coding === "zstd" ? cutAfterFrames(body) : body;
+  const encoding = fields["content-encoding"]?.toLowerCase() ?? "";
+  const decoder = DECODERS.get(encoding);
+  const encoded = encoding === "zstd" ? cutAfterFrames(body) : body;
   const chunks: Buffer[] = [];
   let length = 0;
   let isLate = false;

@@ -22,7 +22,7 @@ export interface SeenResponse {
   /** By lower-case name. */
   readonly fields: Readonly<Record<string, string>>;
   readonly setCookies: readonly string[];
-  /** Without its content coding: the text, or a digest of other content. */
+  /** Without its content encoding: the text, or a digest of other content. */
   readonly body: string;
   /** False if only the beginning of the body was read. */
   readonly isWhole: boolean;

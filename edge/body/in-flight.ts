@@ -1,4 +1,4 @@
-// Coalescing: later requests join work that is under way instead of repeating it. Fetches, segments and codings share
+// Coalescing: later requests join work that is under way instead of repeating it. Fetches, segments and encodings share
 // this one mechanism. It knows keys and work, and nothing of HTTP or purges: its owner decides whether a request may
 // still join.
 

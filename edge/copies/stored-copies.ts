@@ -1,6 +1,6 @@
 // Copies as records of the data centre's store, from which all its isolates answer. A record has the copy's stamp, so it
 // is judged like a copy in memory, and nothing depends on a deletion. The store cannot list a key's variants. So a
-// request first reads the record for its coding, which is the copy or names the other fields that select one.
+// request first reads the record for its encoding, which is the copy or names the other fields that select one.
 // **Decided: purged copies are not deleted.** Nobody knows which data centres have one, and a deletion promises
 // nothing.
 
@@ -26,14 +26,14 @@ type RecordHead =
       readonly segments: Copy["segments"];
     };
 
-const BY_CODING = ["accept-encoding"];
+const BY_ENCODING = ["accept-encoding"];
 
 /** The copy that the store has for a request, however old. */
 export async function readStoredCopy(
   store: DataCentreStore,
   request: CopyRequest,
   now: () => EpochMillis,
-  vary: readonly string[] = BY_CODING,
+  vary: readonly string[] = BY_ENCODING,
 ): Promise<Copy | undefined> {
   if (isPersonal(request, vary)) return undefined;
   const record = await store.get(nameOf(request, vary));
@@ -58,8 +58,8 @@ export async function writeStoredCopy(
     store.put(nameOf(request, names), { head: JSON.stringify(head), body: bytes }, keptFor);
   const grant = { id, vary, cleared, terms, stamp: { vector: seen, changes } };
   const head = { kind: "copy", status, fields: [...fields], grant, segments } as const;
-  if (vary.every((name) => BY_CODING.includes(name))) return void (await put(BY_CODING, head, body));
-  await Promise.all([put(vary, head, body), put(BY_CODING, { kind: "variants", vary }, new Uint8Array())]);
+  if (vary.every((name) => BY_ENCODING.includes(name))) return void (await put(BY_ENCODING, head, body));
+  await Promise.all([put(vary, head, body), put(BY_ENCODING, { kind: "variants", vary }, new Uint8Array())]);
 }
 
 /** The name under which the store may have the segments of a manifest; undefined if they are personal. */
@@ -71,7 +71,7 @@ const mayBeStored = (request: CopyRequest, vary: readonly string[], fields: Fiel
 
 /** Asks the store to drop a copy that a newer response has replaced. */
 export const deleteStoredCopy = (store: DataCentreStore, request: CopyRequest, { vary }: Copy): Promise<void> =>
-  store.delete(nameOf(request, vary.every((name) => BY_CODING.includes(name)) ? BY_CODING : vary));
+  store.delete(nameOf(request, vary.every((name) => BY_ENCODING.includes(name)) ? BY_ENCODING : vary));
 
 /** Another version of the configuration may forbid a copy, or may have missed changes of it. */
 function nameOf(request: CopyRequest, vary: readonly string[]): string {

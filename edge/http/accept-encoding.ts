@@ -1,35 +1,35 @@
-// Reduces the codings that a client accepts to one of six forms (RFC 9110 section 12.5.3). Requests of one form get the
+// Reduces the encodings that a client accepts to one of six forms (RFC 9110 section 12.5.3). Requests of one form get the
 // same variant and look the same to the origin. A preference is kept only if it contradicts ours (a client that prefers
-// gzip to br gets gzip), so browsers with and without zstd share `br`. A client that refuses even the identity coding
+// gzip to br gets gzip), so browsers with and without zstd share `br`. A client that refuses even the identity encoding
 // gets it if there is nothing else: the RFC allows that, and a body is better than an error.
 
 import { memoized } from "../../config/runtime/memoized.ts";
 import { membersOf } from "./list.ts";
 
 /**
- * Content codings that origins send and this runtime can produce, best first: the first that a client accepts is
+ * Content encodings that origins send and this runtime can produce, best first: the first that a client accepts is
  * chosen.
  */
-export const CODINGS = ["br", "zstd", "gzip"] as const;
-export type Coding = (typeof CODINGS)[number];
+export const ENCODINGS = ["br", "zstd", "gzip"] as const;
+export type Encoding = (typeof ENCODINGS)[number];
 
-/** All forms of an Accept-Encoding, and therefore all variants that an object can have by coding. */
+/** All forms of an Accept-Encoding, and therefore all variants that an object can have by encoding. */
 export const ACCEPTED_FORMS = ["", "br", "br, gzip", "gzip", "gzip, zstd", "zstd"] as const;
 export type AcceptedForm = (typeof ACCEPTED_FORMS)[number];
 
-/** The form of an Accept-Encoding value; "" if no coding is acceptable. Idempotent, never throws. */
+/** The form of an Accept-Encoding value; "" if no encoding is acceptable. Idempotent, never throws. */
 export const acceptedForm: (value: string) => AcceptedForm = memoized((value) => {
   const weights = weightsOf(value);
-  // "*" stands for the codings that are not named.
-  const weightOf = (coding: string): number => weights.get(coding) ?? weights.get("*") ?? 0;
-  // An identity that is not mentioned is the last resort: every accepted coding is preferred to it.
+  // "*" stands for the encodings that are not named.
+  const weightOf = (encoding: string): number => weights.get(encoding) ?? weights.get("*") ?? 0;
+  // An identity that is not mentioned is the last resort: every accepted encoding is preferred to it.
   const identity = weights.get("identity") ?? 0;
-  const kept = CODINGS.filter((coding, index) => {
-    const weight = weightOf(coding);
-    return weight > 0 && weight >= identity && CODINGS.slice(index + 1).every((later) => weightOf(later) <= weight);
+  const kept = ENCODINGS.filter((encoding, index) => {
+    const weight = weightOf(encoding);
+    return weight > 0 && weight >= identity && ENCODINGS.slice(index + 1).every((later) => weightOf(later) <= weight);
   });
   // A client that accepts br and zstd equally gets br from us, and at most br or gzip from an origin.
-  const told = kept.includes("br") ? kept.filter((coding) => coding !== "zstd") : kept;
+  const told = kept.includes("br") ? kept.filter((encoding) => encoding !== "zstd") : kept;
   return told.sort().join(", ") as AcceptedForm;
 });
 
@@ -48,12 +48,12 @@ export function clientAcceptEncoding(field: string | undefined, original: string
   return isReplaced ? original || undefined : field;
 }
 
-/** The coding in which we encode text for a client of this form; undefined for none. */
-export const chosenCoding = (form: AcceptedForm): Coding | undefined =>
-  CODINGS.find((coding) => form.split(", ").includes(coding));
+/** The encoding in which we encode text for a client of this form; undefined for none. */
+export const chosenEncoding = (form: AcceptedForm): Encoding | undefined =>
+  ENCODINGS.find((encoding) => form.split(", ").includes(encoding));
 
 /**
- * The weight of each named coding. If one is named twice, the last weight counts. An invalid weight counts as 0, because
+ * The weight of each named encoding. If one is named twice, the last weight counts. An invalid weight counts as 0, because
  * it may be meant as a refusal.
  */
 function weightsOf(value: string): Map<string, number> {

@@ -39,7 +39,7 @@ export function tagForClient(
   if (given === undefined) return undefined;
   const tag = isWeak(given) && plainFacts(fields)?.strong ? marked(given.slice(2)) : given;
   if (status !== 304 && status !== 206) return tag;
-  // The client's cache finds its copy by this tag (RFC 9111 section 4.3.4). That copy may have another coding.
+  // The client's cache finds its copy by this tag (RFC 9111 section 4.3.4). That copy may have another encoding.
   // A part must also have the tag of the download that it continues (section 3.4).
   const condition =
     status === 304 ? request.get("if-none-match") : (request.get("if-range") ?? request.get("if-match"));

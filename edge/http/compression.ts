@@ -1,5 +1,5 @@
 // Whether a plain response may be stored and served encoded, and how its fields change. Together with the origin this
-// looks like a server that negotiates codings: `Vary: Accept-Encoding`, and one representation per coding. Entity tags
+// looks like a server that negotiates encodings: `Vary: Accept-Encoding`, and one representation per encoding. Entity tags
 // become weak (RFC 9110 section 8.8.1). One plain body may be encoded several times (by another shield or another
 // version of the runtime) with different bytes, so a strong tag would let a client join parts of two versions. For the
 // same reason encoded representations do not support ranges. `no-transform` responses are never encoded (section 7.7).
@@ -7,7 +7,7 @@
 import { isEventStream } from "../../config/runtime/event-stream.ts";
 import { isFromFileServer } from "../../config/runtime/file-server.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import type { Coding } from "./accept-encoding.ts";
+import type { Encoding } from "./accept-encoding.ts";
 import { listsDirective } from "./cache-control.ts";
 import { isWeak } from "./entity-tag.ts";
 import { Fields } from "./fields.ts";
@@ -98,12 +98,12 @@ export function mayEncode(response: { readonly status: number; readonly fields: 
   );
 }
 
-/** The words of `PLAIN_FIELD`, and the coding in which the response is stored. */
+/** The words of `PLAIN_FIELD`, and the encoding in which the response is stored. */
 interface PlainFacts {
   readonly shared: boolean;
   readonly strong: boolean;
   readonly file: boolean;
-  readonly coding: Coding | undefined;
+  readonly encoding: Encoding | undefined;
 }
 
 /** The internal facts of a stored response that the origin sent plain; undefined for any other. */
@@ -111,15 +111,15 @@ export function plainFacts(fields: Fields): PlainFacts | undefined {
   const words = fields.get(PLAIN_FIELD)?.split(" ");
   if (words === undefined) return undefined;
   // Only our encoder sets Content-Encoding together with the internal field.
-  const coding = fields.get("content-encoding") as Coding | undefined;
-  return { shared: words.includes("shared"), strong: words.includes("strong"), file: words.includes("file"), coding };
+  const encoding = fields.get("content-encoding") as Encoding | undefined;
+  return { shared: words.includes("shared"), strong: words.includes("strong"), file: words.includes("file"), encoding };
 }
 
 /** Whether the origin sends the same for every Accept-Encoding. The response may have been encoded here since. */
-export function isForAllCodings(fields: Fields): boolean {
+export function isForAllEncodings(fields: Fields): boolean {
   const facts = plainFacts(fields);
   if (facts !== undefined) return facts.shared;
-  // An encoded response is only for clients that accept the coding, even if the origin's `Vary` does not say so.
+  // An encoded response is only for clients that accept the encoding, even if the origin's `Vary` does not say so.
   if (fields.has("content-encoding")) return false;
   const vary = varyOf(fields);
   return vary.kind === "fields" && !vary.names.includes("accept-encoding");
@@ -142,7 +142,7 @@ export function identityFields(fields: Fields): Fields {
 }
 
 /** The fields of a response that stays plain, although later ones for its URL may be encoded (RFC 9110 section 12.5.5). */
-export const announcingCodings = (response: { readonly status: number; readonly fields: Fields }): Fields =>
+export const announcingEncodings = (response: { readonly status: number; readonly fields: Fields }): Fields =>
   mayEncode(response) ? withVary(Fields.from(response.fields)) : response.fields;
 
 /** Fields that are valid only for the plain bytes: lengths, digests (RFC 9530) and support for ranges. */
@@ -156,13 +156,13 @@ const OF_THE_PLAIN_BYTES = [
 ];
 
 /**
- * The fields of the representation in `coding`, from those of the identity variant (`identityFields`), which
+ * The fields of the representation in `encoding`, from those of the identity variant (`identityFields`), which
  * `undefined` selects.
  */
-export function fieldsInCoding(identity: Fields, coding: Coding | undefined): Fields {
-  if (coding === undefined) return identity;
+export function fieldsInEncoding(identity: Fields, encoding: Encoding | undefined): Fields {
+  if (encoding === undefined) return identity;
   const encoded = withoutPlainBytes(identity);
-  encoded.set("content-encoding", coding);
+  encoded.set("content-encoding", encoding);
   encoded.set("accept-ranges", "none");
   const tag = identity.get("etag") ?? "";
   if (tag !== "" && !isWeak(tag)) encoded.set("etag", `W/${tag}`);
@@ -186,7 +186,7 @@ export function decodedFields(encoded: Fields): Fields {
 export function originTag(stored: Fields): string | undefined {
   const tag = stored.get("etag");
   const facts = plainFacts(stored);
-  return tag !== undefined && facts?.coding !== undefined && facts.strong && isWeak(tag) ? tag.slice(2) : tag;
+  return tag !== undefined && facts?.encoding !== undefined && facts.strong && isWeak(tag) ? tag.slice(2) : tag;
 }
 
 /**

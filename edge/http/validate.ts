@@ -86,8 +86,8 @@ export function evaluateConditions(
   const tag = stored.fields.get("etag");
   const ifMatch = request.get("if-match");
   if (ifMatch !== undefined) {
-    // A range needs the same bytes. A whole response only needs the same version, in any coding.
-    const isForPart = request.has("range") && plainFacts(stored.fields)?.coding === undefined;
+    // A range needs the same bytes. A whole response only needs the same version, in any encoding.
+    const isForPart = request.has("range") && plainFacts(stored.fields)?.encoding === undefined;
     const current = isForPart ? tag : unmarked(originTag(stored.fields) ?? "");
     if (!matches(ifMatch, current, equalsStrongly)) return "precondition-failed";
   } else {
@@ -135,7 +135,7 @@ export function answersFor(
 
 /**
  * What a response to HEAD shows about the stored response to GET (RFC 9111 section 4.3.5). A different length proves a
- * change, but an equal one proves nothing. If the codings differ, it describes another representation. A resource that
+ * change, but an equal one proves nothing. If the encodings differ, it describes another representation. A resource that
  * no longer exists has changed.
  */
 export function headSays(stored: Validated, head: Validated): "same" | "changed" | "nothing" {
@@ -146,8 +146,8 @@ export function headSays(stored: Validated, head: Validated): "same" | "changed"
   const date = parseHttpDate(head.fields.get("last-modified"));
   if (date !== undefined && date !== parseHttpDate(stored.fields.get("last-modified"))) return "changed";
   const [length, storedLength] = [head.fields.get("content-length"), stored.fields.get("content-length")];
-  const sameCoding = head.fields.get("content-encoding") === stored.fields.get("content-encoding");
-  if (sameCoding && length !== undefined && storedLength !== undefined && length !== storedLength) return "changed";
+  const sameEncoding = head.fields.get("content-encoding") === stored.fields.get("content-encoding");
+  if (sameEncoding && length !== undefined && storedLength !== undefined && length !== storedLength) return "changed";
   // The HEAD's later Date would make the stored date look reliable.
   if (mayChangeUnnoticed(stored.fields)) return "nothing";
   return tag !== undefined || date !== undefined ? "same" : "nothing";

@@ -2,7 +2,7 @@
 // of the variant. The same values must be forwarded: requests that share a variant must look the same to the origin, or
 // one client would get a response made for another. **Decided: values stay as the client wrote them**, although the RFC
 // lets a cache normalize them. Origins prefer the first of equal weights, tell `*/*` from no field, and split lists
-// without trimming their members. Only Accept-Encoding is reduced, because it selects a coding and not the content.
+// without trimming their members. Only Accept-Encoding is reduced, because it selects an encoding and not the content.
 
 import { memoized, memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Route } from "../../config/schema/schema.ts";

@@ -22,7 +22,7 @@ export const PAGE_BYTES = 512 * KiB;
 export type PageVerdict = "token" | "plain";
 
 /** The text of a body in this Content-Encoding; undefined if it cannot be decoded. */
-type TextOf = (bytes: Uint8Array, coding: string | undefined) => string | undefined;
+type TextOf = (bytes: Uint8Array, encoding: string | undefined) => string | undefined;
 
 export class PageReader {
   readonly #textOf: TextOf;
@@ -39,9 +39,9 @@ export class PageReader {
   watch(record: RequestRecord, body: Body, report: (verdict: PageVerdict) => void): Body {
     const { admitted } = record.request;
     if (body.kind === "none" || admitted.kind === "refused" || !this.#takes(record)) return body;
-    const coding = record.response.given?.fields.get("content-encoding");
+    const encoding = record.response.given?.fields.get("content-encoding");
     const judge = (bytes: Uint8Array): void => {
-      const text = this.#textOf(bytes, coding);
+      const text = this.#textOf(bytes, encoding);
       if (text === undefined) return;
       if (hasFormToken(text, admitted.route)) report("token");
       // The rest of a longer page may have one.

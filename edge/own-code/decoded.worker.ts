@@ -8,9 +8,9 @@ import type { After } from "../../config/runtime/timers.ts";
 import { bytes } from "../../config/runtime/units.ts";
 import { sourceOf } from "../body/body-parts.ts";
 import type { ByteSource } from "../body/source.ts";
-import { CODINGS, type Coding } from "../http/accept-encoding.ts";
+import { ENCODINGS, type Encoding } from "../http/accept-encoding.ts";
 import { isWeak } from "../http/entity-tag.ts";
-import { codersWith } from "../shard/coding/encode.worker.ts";
+import { codersWith } from "../shard/encoding/encode.worker.ts";
 import { bodyOf } from "../tier/message.worker.ts";
 
 /** A response as the team's code sees it, with headers that it may change. */
@@ -52,12 +52,12 @@ class Shown extends Response {
 export function decoded(response: Response, after: After): View | undefined {
   const { headers } = response;
   const named = headers.get("content-encoding")?.toLowerCase();
-  const coding = CODINGS.find((known) => known === named);
-  const encoded = coding === undefined || response.status === 206 ? null : response.body;
-  // Some servers name a coding for an empty body, which no decoder accepts.
-  if (coding === undefined || encoded === null || headers.get("content-length") === "0") return undefined;
+  const encoding = ENCODINGS.find((known) => known === named);
+  const encoded = encoding === undefined || response.status === 206 ? null : response.body;
+  // Some servers name an encoding for an empty body, which no decoder accepts.
+  if (encoding === undefined || encoded === null || headers.get("content-length") === "0") return undefined;
 
-  const body = byteStream(decoding(encoded, coding, after));
+  const body = byteStream(decoding(encoded, encoding, after));
   const shown = new Shown(body, { status: response.status, headers, encodeBody: "manual" });
   shown.headers.delete("content-encoding");
   shown.headers.delete("content-length");
@@ -67,10 +67,10 @@ export function decoded(response: Response, after: After): View | undefined {
   if (weakened !== undefined) shown.headers.set("etag", weakened);
 
   // Code for releases up to 0.9.0 may unzip a body without looking at the header, if its origin always compresses.
-  if (coding === "gzip") {
+  if (encoding === "gzip") {
     body.pipeThrough = <Chunk>(transform: ReadableWritablePair<Chunk, Uint8Array>, options?: StreamPipeOptions) => {
       const unzips = transform instanceof DecompressionStream;
-      if (unzips) shown.headers.set("content-encoding", coding);
+      if (unzips) shown.headers.set("content-encoding", encoding);
       return ReadableStream.prototype.pipeThrough.call(unzips ? encoded : body, transform, options) as ReadableStream;
     };
   }
@@ -102,12 +102,12 @@ export const byteStream = (source: ByteSource): ReadableStream<Uint8Array> =>
   });
 
 /** Opens the decoder at the first read. Its closures must not capture the view, which would then be slow to collect. */
-function decoding(encoded: ReadableStream<Uint8Array>, coding: Coding, after: After): ByteSource {
+function decoding(encoded: ReadableStream<Uint8Array>, encoding: Encoding, after: After): ByteSource {
   let plain: ByteSource | undefined;
   const open = (): ByteSource => {
     // What a team's code reads is its own memory, so no budget refuses the decoder.
     const { decode } = codersWith({ after, holdCoder: () => undefined }, bytes(Number.MAX_SAFE_INTEGER));
-    plain ??= decode(sourceOf(bodyOf(encoded, null)), coding) as ByteSource;
+    plain ??= decode(sourceOf(bodyOf(encoded, null)), encoding) as ByteSource;
     return plain;
   };
   return { read: () => open().read(), cancel: () => open().cancel() };

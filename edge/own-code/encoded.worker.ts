@@ -1,4 +1,4 @@
-// Shows a compressed response as it is to code that has asked for a coding and decodes it, as code for releases up to
+// Shows a compressed response as it is to code that has asked for an encoding and decodes it, as code for releases up to
 // 0.9.0 had to. The same file may also read responses in the later way. So whatever needs text still gets it plain.
 
 import { after } from "../../config/runtime/timers.worker.ts";

@@ -31,7 +31,7 @@ export interface Platform extends Pick<ExecutionContext, "exports" | "waitUntil"
 export interface Visit {
   readonly request: Request;
   /** Its Accept-Encoding, before the code could change it. */
-  readonly codings: string | null;
+  readonly encodings: string | null;
   readonly env: Environment;
   readonly ctx: ExecutionContext;
   readonly calls: { readonly request: Request; readonly response: Response; readonly view: View | undefined }[];
@@ -44,10 +44,10 @@ export const visits = new AsyncLocalStorage<Visit | undefined>();
 const VISITOR_FIELDS = ["cf-connecting-ip", CLIENT_FIELD, DATA_CENTRE_FIELD, "meridian-from"];
 
 /**
- * Meridian as the team's code calls it, also by a plain `fetch`. `ownCodings` is given if that code has a decoder of its
+ * Meridian as the team's code calls it, also by a plain `fetch`. `ownEncodings` is given if that code has a decoder of its
  * own, and lists the values of Accept-Encoding that are written in it.
  */
-export function forOwnCode(meridian: Meridian, platform: Platform, ownCodings?: readonly string[]): Handler {
+export function forOwnCode(meridian: Meridian, platform: Platform, ownEncodings?: readonly string[]): Handler {
   async function call(request: Request, env: Environment, ctx: ExecutionContext, body: "plain" | "encoded") {
     const visit = visits.getStore();
     const placed = visit === undefined ? request : ofVisitor(request, visit.request);
@@ -62,7 +62,7 @@ export function forOwnCode(meridian: Meridian, platform: Platform, ownCodings?: 
     const throughMeridian = (request: Request): Promise<Response> => call(request, visit.env, visit.ctx, "plain");
     return { url: visit.request.url, isDeployed: meridian.asOnPlatform === undefined, throughMeridian };
   });
-  if (ownCodings !== undefined) rewritePlainly();
+  if (ownEncodings !== undefined) rewritePlainly();
   return {
     async fetch(asked: RequestInfo | URL, given: Environment, ctx: ExecutionContext) {
       // Libraries for tracing wrap the bindings for one request. Meridian keeps them for longer, and reads absent ones.
@@ -72,16 +72,16 @@ export function forOwnCode(meridian: Meridian, platform: Platform, ownCodings?: 
           "meridian.fetch takes the handler's arguments: meridian.fetch(new Request(url, init), env, ctx)",
         );
       const request = asked instanceof Request ? asked : new Request(asked);
-      return call(request, env, ctx, ownCodings && choosesCoding(request, ownCodings) ? "encoded" : "plain");
+      return call(request, env, ctx, ownEncodings && choosesEncoding(request, ownEncodings) ? "encoded" : "plain");
     },
   };
 }
 
 /** Whether the code has set this request's Accept-Encoding. A visitor may send the very same value. */
-function choosesCoding(request: Request, ownCodings: readonly string[]): boolean {
-  const [visit, codings] = [visits.getStore(), request.headers.get("accept-encoding")];
-  if (codings === null) return false;
-  return codings !== visit?.codings || (request !== visit.request && ownCodings.includes(codings));
+function choosesEncoding(request: Request, ownEncodings: readonly string[]): boolean {
+  const [visit, encodings] = [visits.getStore(), request.headers.get("accept-encoding")];
+  if (encodings === null) return false;
+  return encodings !== visit?.encodings || (request !== visit.request && ownEncodings.includes(encodings));
 }
 
 /** `new Request("https://shop.example/menu")` has no visitor. It would go to a far region, and fail an access rule. */

@@ -29,14 +29,14 @@ export async function withMadeBody(
 ): Promise<Response> {
   const headers = new Headers(made.headers);
   dropValidators(headers, received);
-  const coding = headers.get("content-encoding");
+  const encoding = headers.get("content-encoding");
   // Only a response that comes straight from `fetch` has a URL, and a length that can be trusted.
-  if (made.url === "" || coding !== null) headers.delete("content-length");
+  if (made.url === "" || encoding !== null) headers.delete("content-length");
 
   const source = watched(sourceOf(bodyOf(made.body, null)), onEnd);
-  // In a Worker, these two codings name what the runtime should do to a plain body, unless the code has zipped it.
-  const ahead = coding === "gzip" ? [await source.read()] : [];
-  if (coding === "br" || (coding === "gzip" && !isZipped(ahead[0]))) headers.delete("content-encoding");
+  // In a Worker, these two encodings name what the runtime should do to a plain body, unless the code has zipped it.
+  const ahead = encoding === "gzip" ? [await source.read()] : [];
+  if (encoding === "br" || (encoding === "gzip" && !isZipped(ahead[0]))) headers.delete("content-encoding");
   const read = async (): Promise<Uint8Array | undefined> => {
     try {
       const chunk = ahead.shift() ?? (await source.read());

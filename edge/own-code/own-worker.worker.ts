@@ -112,7 +112,7 @@ async function answerVisitor(
   const ofObject = fromOwnObject && (await fromOwnObject(sent, env));
   if (ofObject !== undefined) return meridian.fetch(ofObject, env, ctx);
   const request = asOnPlatform ? await asOnPlatform(sent, env) : sent;
-  const visit: Visit = { request, codings: request.headers.get("accept-encoding"), env, ctx, calls: [] };
+  const visit: Visit = { request, encodings: request.headers.get("accept-encoding"), env, ctx, calls: [] };
   try {
     const result = await visits.run(visit, () => handle(visit.request, env, ctx));
     assertResponse(result);

@@ -55,7 +55,7 @@ export function repeatableVariant({ route, url }: Admitted, sent: Fields, respon
   const selecting = selectingIn(route, response).filter((name) => name !== "cookie");
   // A refill would fetch another variant, such as the page instead of a router's data.
   if (selecting.some((name) => !REPEATED.includes(name) && request.has(name))) return undefined;
-  // A store may select text by coding although this response does not say so, because another one did.
+  // A store may select text by encoding although this response does not say so, because another one did.
   const type = response.get("content-type");
   if (type === undefined || isCompressible(type)) selecting.push("accept-encoding");
   const names = REPEATED.filter((name) => selecting.includes(name));

@@ -74,7 +74,7 @@ export function learnable(route: Route, vary: readonly string[]): string[] {
 
 /**
  * The fields in `vary` for whose values an origin may have other content, and other uses for a cookie. So each value is
- * compared by itself. Codings have the same content, and User-Agent has too many values to learn anything about one.
+ * compared by itself. Encodings have the same content, and User-Agent has too many values to learn anything about one.
  */
 export function contentFields(route: Route, vary: readonly string[]): string[] {
   if (route.forward !== "all") return learnable(route, vary);
@@ -151,7 +151,7 @@ export function selectingNames(
     readonly isCoded: boolean;
   },
 ): string[] {
-  const coding = isCoded ? ["accept-encoding"] : [];
-  const names = [...named, ...coding].filter((name) => selects(route, name) || clientFieldsOf(route).includes(name));
+  const encoding = isCoded ? ["accept-encoding"] : [];
+  const names = [...named, ...encoding].filter((name) => selects(route, name) || clientFieldsOf(route).includes(name));
   return [...new Set([...known, ...names, ...sent, ...ownNames(route)])].sort();
 }

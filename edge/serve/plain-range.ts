@@ -13,7 +13,7 @@ import type { AdmittedRequest } from "../request/admit.ts";
 export function forPlainRange(serving: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
   const { method, fields } = serving;
   if (method !== "GET" || !fields.has("range") || !fields.has("accept-encoding")) return undefined;
-  if (reply.kind !== "response" || plainFacts(reply.answer.fields)?.coding === undefined) return undefined;
+  if (reply.kind !== "response" || plainFacts(reply.answer.fields)?.encoding === undefined) return undefined;
   const plain = { status: reply.answer.status, fields: decodedFields(reply.answer.fields) };
   // Any length shows whether the range applies.
   if (selectRange(fields.get("range"), fields.get("if-range"), plain, 1).kind === "whole") return undefined;

@@ -21,7 +21,7 @@ import type { Entry } from "../store/entry.ts";
 import type { TierRequest } from "../tier/tier.ts";
 import type { Doubt } from "../upstream/replicas.ts";
 import { fitsEdge } from "./answer/copy-grant.ts";
-import { siblingOf } from "./coding/siblings.ts";
+import { siblingOf } from "./encoding/siblings.ts";
 import { restoreFirstVisit } from "./fetch/first-visits.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
 import type { Trust } from "./purges/cut-off.ts";
@@ -57,7 +57,7 @@ export interface Inspection {
   /** Why the request would be sent whole, as a word of `Cache-Status`. Unless it is `unshared`, it is a scout. */
   readonly wholeBy?: string | undefined;
   readonly learned?: LearnedTraits | undefined;
-  /** Whether a fresh response is stored in some coding, from which the tier that contacts the origin makes others. */
+  /** Whether a fresh response is stored in some encoding, from which the tier that contacts the origin makes others. */
   readonly isInAnyCoding: boolean;
   /** Why edges get no copy, if the reason is the fresh entry's size or a recent change by an unsafe method. */
   readonly notCopied?: "large" | "changed" | undefined;
@@ -108,7 +108,7 @@ export function inspect(
     wholeBy: whole?.cause,
     whyOriginal: own && lookup === "fresh" ? reasonIn(own.entry.response.fields) : undefined,
     learned: learnedFrom(judge.knownOf(shardRequest).known.comparisons, now()),
-    isInAnyCoding: siblingOf(ports, { ...shardRequest, coding: undefined }) !== undefined,
+    isInAnyCoding: siblingOf(ports, { ...shardRequest, encoding: undefined }) !== undefined,
     notCopied: isLarge ? "large" : ports.copyList.isJustChanged(shardRequest.url, now()) ? "changed" : undefined,
   };
 }

@@ -16,7 +16,7 @@ import { Predictor } from "../sharing/predictor.ts";
 import { EntryStore } from "../store/entries.ts";
 import { Arrivals } from "../upstream/shedding.ts";
 import { KnownVersions } from "../version/known-versions.ts";
-import { holdCoder } from "./coding/encode.worker.ts";
+import { holdCoder } from "./encoding/encode.worker.ts";
 import { Instances } from "./instances.ts";
 import { Observed } from "./observed.ts";
 import { IsolateKnowledge } from "./purges/isolate-knowledge.ts";

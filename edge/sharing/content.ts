@@ -1,10 +1,10 @@
-// The digest of a body's content, which is the same in every content coding (RFC 9110 section 8.4). A body that streams
+// The digest of a body's content, which is the same in every content encoding (RFC 9110 section 8.4). A body that streams
 // is digested on its way, so that no response waits for it. A body that cannot be digested has unknown content.
 
 import type { ByteSource } from "../body/source.ts";
 import type { Fields } from "../http/fields.ts";
 
-/** Takes a body in one coding, chunk by chunk. It never throws. */
+/** Takes a body in one encoding, chunk by chunk. It never throws. */
 export interface Digester {
   write(chunk: Uint8Array): void;
   /** `last`: a chunk to write first. Undefined if the body is too large or cannot be decoded. */
@@ -13,8 +13,8 @@ export interface Digester {
   cancel(): void;
 }
 
-/** `coding`: the body's Content-Encoding. */
-export type BeginDigest = (coding: string | undefined) => Digester;
+/** `encoding`: the body's Content-Encoding. */
+export type BeginDigest = (encoding: string | undefined) => Digester;
 
 /** By body, so that a response which is revalidated again and again is hashed only once. */
 const digests = new WeakMap<Uint8Array, string | undefined>();

@@ -20,7 +20,7 @@ const EMPTY_FRAME = Uint8Array.of(0x50, 0x2a, 0x4d, 0x18, 0, 0, 0, 0);
 /** Of the digest in base64url: 132 bits. */
 const DIGEST_CHARACTERS = 22;
 
-/** Returns the content in parts. Throws if the bytes are not in its coding, or decode to more than an entry. */
+/** Returns the content in parts. Throws if the bytes are not in its encoding, or decode to more than an entry. */
 type Decoder = (encoded: Uint8Array) => Iterable<Uint8Array>;
 
 const BOUNDED = { maxOutputLength: EDGE_LIMITS.entryBytes } as const;
@@ -38,17 +38,17 @@ const DECODERS: ReadonlyMap<string, Decoder> = new Map<string, Decoder>([
 export const digesterWith =
   (hold: Hold): BeginDigest =>
   (given = "") => {
-    const coding = given
+    const encoding = given
       .trim()
       .toLowerCase()
       .replace(/^identity$/, "");
-    const decode = DECODERS.get(coding);
-    return decode === undefined ? hashing(coding) : decoding(decode, hold);
+    const decode = DECODERS.get(encoding);
+    return decode === undefined ? hashing(encoding) : decoding(decode, hold);
   };
 
-/** A body as text; undefined if it is not in this coding, or decodes to more than an entry. */
-export function decodedText(bytes: Uint8Array, coding = "identity"): string | undefined {
-  const name = coding.trim().toLowerCase();
+/** A body as text; undefined if it is not in this encoding, or decodes to more than an entry. */
+export function decodedText(bytes: Uint8Array, encoding = "identity"): string | undefined {
+  const name = encoding.trim().toLowerCase();
   const decoder = new TextDecoder();
   try {
     const parts = name === "identity" ? [bytes] : DECODERS.get(name)?.(bytes);
@@ -58,8 +58,8 @@ export function decodedText(bytes: Uint8Array, coding = "identity"): string | un
   }
 }
 
-/** Hashes the bytes as they are. The name of an unknown coding is appended, so that it matches no other coding. */
-function hashing(coding: string): Digester {
+/** Hashes the bytes as they are. The name of an unknown encoding is appended, so that it matches no other encoding. */
+function hashing(encoding: string): Digester {
   // The runtime's incremental hash is a stream, which costs more than hashing a small body in one call.
   let incremental: Hash | undefined;
   return {
@@ -68,7 +68,7 @@ function hashing(coding: string): Digester {
     },
     end(last = new Uint8Array()) {
       const digest = incremental?.update(last).digest("base64url") ?? hash("sha256", last, "base64url");
-      return `${digest.slice(0, DIGEST_CHARACTERS)}${coding.slice(0, 16)}`;
+      return `${digest.slice(0, DIGEST_CHARACTERS)}${encoding.slice(0, 16)}`;
     },
     cancel: () => undefined,
   };
@@ -106,7 +106,7 @@ function decoding(decode: Decoder, hold: Hold): Digester {
   };
 }
 
-/** Undefined if the bytes are not in this coding, or decode to too many. */
+/** Undefined if the bytes are not in this encoding, or decode to too many. */
 function digestOf(decode: Decoder, encoded: Uint8Array): string | undefined {
   const digester = hashing("");
   let last: Uint8Array | undefined;

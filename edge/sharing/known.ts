@@ -18,7 +18,7 @@
 //   when predictor.ts has forgotten it.
 // - A URL whose fills were refused gets one after `RETRY_VISITORS`. Otherwise one bad moment would keep it out of the
 //   cache until its next purge. After a 429 it also gets one whenever `Retry-After` has passed.
-// - After an error or a response that cannot be shared, each coding of a crowd asks by itself.
+// - After an error or a response that cannot be shared, each encoding of a crowd asks by itself.
 // - A HEAD or a range that finds nothing stored brings no whole body. So it may cost a request of its own, and so may
 //   each request that has waited for such a range.
 

@@ -161,7 +161,7 @@ export class Predictor {
     this.#write(idOf(request, present), item, variant, { value, seen, tags, at: present.now });
   }
 
-  /** A name for the variant of a request, in any coding. */
+  /** A name for the variant of a request, in any encoding. */
   variantOf(request: Predicted, present: Present): string {
     return `${variantOf(this.#items.get(idOf(request, present)) ?? NO_FIELDS, request)} ${request.key}`;
   }

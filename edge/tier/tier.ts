@@ -78,7 +78,7 @@ export interface UpstreamAnswer {
   /** The shield's facts; absent from an origin's response. */
   readonly facts?: ResponseFacts;
   /**
-   * Set if the next tier was not asked for it: it was made from what is stored in another coding or in another shard,
+   * Set if the next tier was not asked for it: it was made from what is stored in another encoding or in another shard,
    * or from another request's fetch. `dropped`: it is a stored file that the next tier no longer has. `header`: an edge
    * has got the response under a lent slot, and reported only its header. `image`: it was made from an image's original.
    */

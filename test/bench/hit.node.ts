@@ -137,7 +137,7 @@ const ALL_KINDS: readonly Kind[] = [
   OBJECT_FETCH_PAGE,
   pageMiss("left alone", "/raw/page", "br"),
   pageMiss("plain", "/page", "identity"),
-  ...["br", "zstd", "gzip"].map((coding) => pageMiss(coding, "/page", coding)),
+  ...["br", "zstd", "gzip"].map((encoding) => pageMiss(encoding, "/page", encoding)),
   pageMiss("br, chunked", "/page-chunked", "br"),
 ];
 

@@ -50,7 +50,7 @@ describe.each([
     ["at one edge", () => ({ from: "AMS" })],
     ["at many edges in all regions", (index) => ({ from: DATA_CENTRES[index % 3], isolate: index % 4 })],
     [
-      "in different codings",
+      "in different encodings",
       (index) => ({ from: "AMS", fields: index % 2 ? { "accept-encoding": "gzip" } : navigationFields(index) }),
     ],
   ])("costs a crowd %s less than a request each", async (_, placeOf) => {

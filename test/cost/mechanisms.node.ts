@@ -220,15 +220,15 @@ export const MECHANISMS: readonly Mechanism[] = [
     play: roundsWaitedTwice,
   },
   {
-    name: "one fill for all codings",
-    mutant: "a-fill-for-each-coding",
-    situation: "a page is cached uncompressed, and clients ask for it in three codings",
+    name: "one fill for all encodings",
+    mutant: "a-fill-for-each-encoding",
+    situation: "a page is cached uncompressed, and clients ask for it in three encodings",
     counts: "the number of further origin requests",
     atMost: 0,
     async play(script) {
       // A body this short is compressed in one call. Node would use other threads for a long one, outside virtual time.
       const site = await siteOf(script, () => ({ body: "tea ".repeat(KiB) }));
-      const accepting = (coding = "identity") => ({ fields: { "accept-encoding": coding } });
+      const accepting = (encoding = "identity") => ({ fields: { "accept-encoding": encoding } });
       await store(site, ["/page"], accepting());
       await visits(site, 3, (one) => site.visit("/page", accepting(["br", "gzip", "zstd"][one])));
       return site.asked.length;

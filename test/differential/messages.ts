@@ -17,7 +17,7 @@ export interface Request {
 export interface Response {
   readonly status: number;
   readonly fields: Fields;
-  /** Without a content coding. It is ASCII, so that a character is a byte. */
+  /** Without a content encoding. It is ASCII, so that a character is a byte. */
   readonly body: string;
 }
 

@@ -27,13 +27,13 @@ describe("a response has one correct length", () => {
     ["not where none is", 200, [], []],
     ["not of a 204", 204, [["content-length", "5"]], []],
     ["not of a 205", 205, [["content-length", "5"]], []],
-    ...["chunked", "Chunked", "chunked, chunked", "identity", "nonsense"].flatMap((coding) =>
+    ...["chunked", "Chunked", "chunked, chunked", "identity", "nonsense"].flatMap((encoding) =>
       ["3", "15", "0", "-5", "abc", "5, 6"].map((length): [string, number, Lines, string[]] => [
-        `not beside Transfer-Encoding: ${coding} (${length})`,
+        `not beside Transfer-Encoding: ${encoding} (${length})`,
         200,
         [
           ["content-length", length],
-          ["transfer-encoding", coding],
+          ["transfer-encoding", encoding],
         ],
         [],
       ]),
@@ -55,8 +55,8 @@ describe("a response cannot be used", () => {
     },
   );
 
-  test.each(["gzip, chunked", "GZIP", "deflate", "x-gzip, chunked"])("in the transfer coding %s", (coding) => {
-    expect(framingOf(200, [["transfer-encoding", coding]])).toEqual({
+  test.each(["gzip, chunked", "GZIP", "deflate", "x-gzip, chunked"])("in the transfer coding %s", (encoding) => {
+    expect(framingOf(200, [["transfer-encoding", encoding]])).toEqual({
       kind: "error",
       error: "http_response_transfer_coding",
     });

@@ -58,8 +58,8 @@ function openShop() {
       const ETag = `"${Buffer.from(body).toString("base64url")}"`;
       if (request.headers["if-none-match"]?.includes(ETag)) return response.writeHead(304, { ETag }).end();
       const isZipped = request.headers["accept-encoding"]?.includes("gzip");
-      const coding = { Vary: "Accept-Encoding", ...(isZipped && { "Content-Encoding": "gzip" }) };
-      response.writeHead(200, { "Content-Type": "text/html; charset=utf-8", ETag, ...coding });
+      const encoding = { Vary: "Accept-Encoding", ...(isZipped && { "Content-Encoding": "gzip" }) };
+      response.writeHead(200, { "Content-Type": "text/html; charset=utf-8", ETag, ...encoding });
       response.end(isZipped ? gzipSync(body) : body);
     };
     switch (query.get("route")) {

@@ -1,13 +1,13 @@
 // Passes a request's body through the shard's coders or the digest, in one chunk, as it comes from the store. The path
-// is `/ACTION/CODING`.
+// is `/ACTION/ENCODING`.
 
 import { createHash } from "node:crypto";
 import { after, sleep } from "../../config/runtime/timers.worker.ts";
 import { bytes, MiB } from "../../config/runtime/units.ts";
 import { once, sourceOf } from "../../edge/body/body-parts.ts";
 import { type Body, type ByteSource, unsized } from "../../edge/body/source.ts";
-import type { Coding } from "../../edge/http/accept-encoding.ts";
-import { codersWith } from "../../edge/shard/coding/encode.worker.ts";
+import type { Encoding } from "../../edge/http/accept-encoding.ts";
+import { codersWith } from "../../edge/shard/encoding/encode.worker.ts";
 import { digesterWith } from "../../edge/sharing/content.worker.ts";
 
 async function readAll(source: ByteSource): Promise<object> {
@@ -27,20 +27,20 @@ async function readAll(source: ByteSource): Promise<object> {
 
 export default {
   async fetch(request: Request): Promise<Response> {
-    const [, action, coding] = new URL(request.url).pathname.split("/") as [string, string, Coding];
+    const [, action, encoding] = new URL(request.url).pathname.split("/") as [string, string, Encoding];
     const body = await request.bytes();
     let held = 0;
     const holdCoder = (more: number): void => {
       held += more;
     };
     const coders = codersWith({ after, holdCoder }, bytes(8 * MiB));
-    const decode = (source: ByteSource): ByteSource => coders.decode(source, coding) as ByteSource;
+    const decode = (source: ByteSource): ByteSource => coders.decode(source, encoding) as ByteSource;
     const actions: Readonly<Record<string, () => Promise<object>>> = {
-      digest: async () => ({ digest: digesterWith(holdCoder)(coding).end(body) }),
+      digest: async () => ({ digest: digesterWith(holdCoder)(encoding).end(body) }),
       decode: () => readAll(decode(once(body))),
-      "round-trip": () => readAll(decode(sourceOf(coders.encode(unsized(once(body)), coding) as Body))),
+      "round-trip": () => readAll(decode(sourceOf(coders.encode(unsized(once(body)), encoding) as Body))),
       "round-trip-with-length": () =>
-        readAll(decode(sourceOf(coders.encode({ kind: "bytes", bytes: body }, coding) as Body))),
+        readAll(decode(sourceOf(coders.encode({ kind: "bytes", bytes: body }, encoding) as Body))),
       async leave() {
         const source = decode(once(body));
         await source.read();

@@ -28,7 +28,7 @@ async function download(path: string, file: Buffer, fields: Record<string, strin
 }
 
 describe.each([true, false])("if the platform's compression is %s", (compression) => {
-  test("a page is cached, and a client without codings can read it", async () => {
+  test("a page is cached, and a client without encodings can read it", async () => {
     await site.platform.set({ rules: { compression } });
     const path = `/page-${compression}`;
     serveFile(path, PAGE, '"1"');
@@ -83,16 +83,16 @@ describe.each([true, false])("if the platform's compression is %s", (compression
   });
 });
 
-test("long text that is stored in br arrives whole in every other coding, without the origin", async () => {
+test("long text that is stored in br arrives whole in every other encoding, without the origin", async () => {
   await site.platform.set({ rules: { compression: false } });
   const feed = Buffer.alloc(24 * MiB, PAGE);
   const asked = site.serve("/feed", (_, response) => response.writeHead(200, CACHEABLE).end(feed));
   await expect.poll(() => download("/feed", feed)).toMatch(/;hit/);
   const before = asked.length;
   const decoders = { identity: (body: Buffer) => body, gzip: gunzipSync, zstd: zstdDecompressSync };
-  for (const [coding, decode] of Object.entries(decoders)) {
-    const { body, isWhole } = await site.platform.fetch("/feed", { headers: { "accept-encoding": coding } });
-    expect(isWhole && decode(body).equals(feed), coding).toBe(true);
+  for (const [encoding, decode] of Object.entries(decoders)) {
+    const { body, isWhole } = await site.platform.fetch("/feed", { headers: { "accept-encoding": encoding } });
+    expect(isWhole && decode(body).equals(feed), encoding).toBe(true);
   }
   expect(asked.length).toBe(before);
 });

@@ -50,33 +50,39 @@ describe.each([
     ["", "negotiates"],
     ["/direct", "negotiates"],
     ["/bound", "negotiates"],
-  ] as const)("a client without codings gets plain ranges and lengths (%s/, the origin: %s)", async (route, manner) => {
-    const path = `${route}/${name}-${manner}.csv`;
-    site.serve(path, file(manner));
-    await site.platform[route === "" ? "store" : "fetch"](path, { headers: { "accept-encoding": "gzip, br" } });
-    for (const headers of [{ "accept-encoding": "identity" }, {}]) {
-      const part = await site.platform.fetch(path, { headers: { ...headers, range: "bytes=100-199" } });
-      expect([part.status, part.headers["content-range"]]).toEqual([206, `bytes 100-199/${TEXT.length}`]);
-      expect(part.text).toBe(TEXT.slice(100, 200));
-      const head = await site.platform.fetch(path, { headers, method: "HEAD" });
-      expect([head.headers["content-encoding"], head.headers["content-length"]]).toEqual([undefined, `${TEXT.length}`]);
-    }
-  });
+  ] as const)(
+    "a client without encodings gets plain ranges and lengths (%s/, the origin: %s)",
+    async (route, manner) => {
+      const path = `${route}/${name}-${manner}.csv`;
+      site.serve(path, file(manner));
+      await site.platform[route === "" ? "store" : "fetch"](path, { headers: { "accept-encoding": "gzip, br" } });
+      for (const headers of [{ "accept-encoding": "identity" }, {}]) {
+        const part = await site.platform.fetch(path, { headers: { ...headers, range: "bytes=100-199" } });
+        expect([part.status, part.headers["content-range"]]).toEqual([206, `bytes 100-199/${TEXT.length}`]);
+        expect(part.text).toBe(TEXT.slice(100, 200));
+        const head = await site.platform.fetch(path, { headers, method: "HEAD" });
+        expect([head.headers["content-encoding"], head.headers["content-length"]]).toEqual([
+          undefined,
+          `${TEXT.length}`,
+        ]);
+      }
+    },
+  );
 
   test.each([
     ["gzip", gunzipSync],
     ["zstd", zstdDecompressSync],
-  ])("a client that accepts only %s gets it", async (coding, decode) => {
-    const path = `/${name}-${coding}.csv`;
+  ])("a client that accepts only %s gets it", async (encoding, decode) => {
+    const path = `/${name}-${encoding}.csv`;
     site.serve(path, file("plain"));
-    const asking = { headers: { "accept-encoding": coding } };
+    const asking = { headers: { "accept-encoding": encoding } };
     await site.platform.store(path, asking);
     const { headers, body } = await site.platform.fetch(path, asking);
-    expect(headers["content-encoding"]).toBe(coding);
+    expect(headers["content-encoding"]).toBe(encoding);
     expect(decode(body).toString()).toBe(TEXT);
   });
 
-  test("a response that the platform must not convert is in a coding that the client accepts", async () => {
+  test("a response that the platform must not convert is in an encoding that the client accepts", async () => {
     const path = `/${name}-untouched.csv`;
     site.serve(path, file("negotiates", { "cache-control": "max-age=3600, no-transform" }));
     for (const _ of ["scout", "shared"]) expect((await site.platform.fetch(path)).text).toBe(TEXT);

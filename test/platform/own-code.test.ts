@@ -40,23 +40,23 @@ test.for([
   ["gzip", gunzipSync],
 ])(
   "a hit in %s stays compressed if the code passes it on, and is plain if the code reads it",
-  async ([coding, decode]) => {
-    const asking = { headers: { "accept-encoding": coding } };
+  async ([encoding, decode]) => {
+    const asking = { headers: { "accept-encoding": encoding } };
     const hitOf = async (path: string) => {
       await platform.store(path, asking);
       const hit = await platform.fetch(path, asking);
       expect(hit.headers["cache-status"]).toContain(";hit");
       return hit;
     };
-    const file = await hitOf(`/static/${coding}.css`);
+    const file = await hitOf(`/static/${encoding}.css`);
     expect([file.headers["content-encoding"], `${decode(file.body)}`]).toEqual([
-      coding,
+      encoding,
       "p { color: teal }\n".repeat(100),
     ]);
 
     const long = "<p>tea</p>".repeat(500);
-    pages.set(`/${coding}`, `${long}<esi:include src="/prices"/>`);
-    expect((await hitOf(`/${coding}`)).text).toBe(`${long}Prices for guests`);
+    pages.set(`/${encoding}`, `${long}<esi:include src="/prices"/>`);
+    expect((await hitOf(`/${encoding}`)).text).toBe(`${long}Prices for guests`);
   },
 );
 

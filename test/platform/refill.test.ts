@@ -1,5 +1,5 @@
 // A refill on a deployment, where counts travel from edges through shards to meters, and the platform rewrites
-// Accept-Encoding: the visitors' route and codings are warm, and a deleted page fails no deployment.
+// Accept-Encoding: the visitors' route and encodings are warm, and a deleted page fails no deployment.
 
 import { expect, onTestFinished, test } from "vitest";
 import { register } from "../../control-plane/cli/commands/purge.node.ts";

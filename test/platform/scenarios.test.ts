@@ -147,7 +147,7 @@ test.each([
   }
 });
 
-test("one fill of a plain text is enough, and each client gets it in its own coding", async ({ onTestFinished }) => {
+test("one fill of a plain text is enough, and each client gets it in its own encoding", async ({ onTestFinished }) => {
   await site.platform.set({ rules: { compression: false } });
   onTestFinished(() => site.platform.set({ rules: { compression: true } }));
   const text = "A line of text.\n".repeat(10_000);

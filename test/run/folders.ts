@@ -128,7 +128,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "cost/fallback",
     "sim/exhaustive",
   ],
-  "edge/shard/coding/": ["scenario/compression", ...platform("coders compression")],
+  "edge/shard/encoding/": ["scenario/compression", ...platform("coders compression")],
   "edge/shard/segments/": ["scenario/large-objects", "platform/downloads"],
   "edge/shard/shelf/": scenarios("restart upgrade"),
   "edge/sharing/": [

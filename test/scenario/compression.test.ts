@@ -1,5 +1,5 @@
 // An origin without compression, over real sockets through shard and shield: the decoded bytes are the origin's,
-// whichever client comes first, and one fill serves all codings.
+// whichever client comes first, and one fill serves all encodings.
 
 import { randomBytes } from "node:crypto";
 import {
@@ -21,7 +21,7 @@ const TEXT = Buffer.from(
 );
 /** Short enough to be encoded in one piece. */
 const SHORT = TEXT.subarray(0, 20_000);
-const CODINGS = [
+const ENCODINGS = [
   ["br", "gzip, deflate, br, zstd", brotliDecompressSync],
   ["gzip", "gzip, deflate", gunzipSync],
   ["zstd", "gzip, zstd", zstdDecompressSync],
@@ -104,42 +104,42 @@ async function purge(...paths: readonly string[]): Promise<void> {
 }
 
 describe("text that the origin sends plain", () => {
-  test("reaches its scout as it is, and the fill that follows serves every coding", async () => {
+  test("reaches its scout as it is, and the fill that follows serves every encoding", async () => {
     origin.pages.set("/cold", { body: TEXT });
     const scout = await get("/cold", "br");
     expect([scout.headers["content-encoding"], scout.bytes.equals(TEXT)]).toEqual([undefined, true]);
     expect(scout.headers.vary).toBe("Accept-Encoding");
     await cdn.filled();
-    for (const [coding, accepts, decode] of CODINGS) {
+    for (const [encoding, accepts, decode] of ENCODINGS) {
       const got = await get("/cold", accepts);
-      expect([got.headers["content-encoding"], decode(got.bytes).equals(TEXT)]).toEqual([coding, true]);
+      expect([got.headers["content-encoding"], decode(got.bytes).equals(TEXT)]).toEqual([encoding, true]);
     }
     expect(origin.requests("/cold")).toBe(2);
   });
 
-  test("says that it varies by coding also when it is fetched to compare a cookie", async () => {
+  test("says that it varies by encoding also when it is fetched to compare a cookie", async () => {
     origin.pages.set("/compared", { body: TEXT });
     await cdn.prime("/compared", "DE");
     const { headers } = await get("/compared", "br", { cookie: "h3=1" });
     expect([headers["cache-status"], headers.vary]).toEqual([expect.stringContaining("=compared"), "Accept-Encoding"]);
   });
 
-  const sized = [TEXT, SHORT].flatMap((body) => CODINGS.map((coding) => [...coding, body] as const));
-  for (const [coding, , , body] of sized)
-    publish(`/once/${coding}/${body.byteLength}`, { body, fields: { etag: '"v1"' } });
+  const sized = [TEXT, SHORT].flatMap((body) => ENCODINGS.map((encoding) => [...encoding, body] as const));
+  for (const [encoding, , , body] of sized)
+    publish(`/once/${encoding}/${body.byteLength}`, { body, fields: { etag: '"v1"' } });
   test.each(sized)(
     "is sent as %s to a client with %j, on misses and hits, and the origin is asked once",
     async (...row) => {
-      const [coding, accepts, decode, body] = row;
-      const path = `/once/${coding}/${body.byteLength}`;
+      const [encoding, accepts, decode, body] = row;
+      const path = `/once/${encoding}/${body.byteLength}`;
       for (const outcome of [/fwd=(?:uri|vary)-miss;.*stored/, HIT, HIT]) {
         const got = await get(path, accepts);
         expect(cacheStatusOf({ ...got, text: "" })).toMatch(outcome);
-        expect(got.headers["content-encoding"]).toBe(coding);
+        expect(got.headers["content-encoding"]).toBe(encoding);
         expect(got.headers.vary).toBe("Accept-Encoding");
-        expect(got.headers.etag).toBe(coding === undefined ? '"v1"' : 'W/"v1~meridian"');
+        expect(got.headers.etag).toBe(encoding === undefined ? '"v1"' : 'W/"v1~meridian"');
         expect(decode(got.bytes).equals(body)).toBe(true);
-        if (coding !== undefined) expect(got.bytes.byteLength).toBeLessThan(body.byteLength / 3);
+        if (encoding !== undefined) expect(got.bytes.byteLength).toBeLessThan(body.byteLength / 3);
         expect(Object.keys(got.headers).filter((name) => name.startsWith("meridian-internal"))).toEqual([]);
       }
       expect(requestsFor(path)).toBe(1);
@@ -148,13 +148,13 @@ describe("text that the origin sends plain", () => {
 
   test("costs a scout and a fill for forty clients of every kind at once", async () => {
     origin.pages.set("/crowd", { body: TEXT });
-    const kinds = Array.from({ length: 40 }, (_, index) => CODINGS[index % CODINGS.length] ?? CODINGS[0]);
+    const kinds = Array.from({ length: 40 }, (_, index) => ENCODINGS[index % ENCODINGS.length] ?? ENCODINGS[0]);
     const answers = await Promise.all(kinds.map(([, accepts]) => get("/crowd", accepts)));
     const isScout = (got: Got): boolean => cacheStatusOf({ ...got, text: "" }).endsWith("detail=scout");
     expect(answers.filter(isScout)).toHaveLength(1);
     for (const [index, got] of answers.entries()) {
-      const [coding, , decode] = (isScout(got) ? undefined : kinds[index]) ?? CODINGS[3];
-      expect([got.headers["content-encoding"], decode(got.bytes).equals(TEXT)]).toEqual([coding, true]);
+      const [encoding, , decode] = (isScout(got) ? undefined : kinds[index]) ?? ENCODINGS[3];
+      expect([got.headers["content-encoding"], decode(got.bytes).equals(TEXT)]).toEqual([encoding, true]);
     }
     await cdn.filled();
     expect(origin.requests("/crowd")).toBe(2);
@@ -188,7 +188,7 @@ describe("text that the origin sends plain", () => {
     body: TEXT,
     fields: { "content-type": "text/css", etag: '"v1"', "cache-control": "max-age=0" },
   });
-  test("is revalidated with the origin's own tag, and keeps its coding", async () => {
+  test("is revalidated with the origin's own tag, and keeps its encoding", async () => {
     const first = await get("/stale.css", "br");
     const again = await get("/stale.css", "br");
     expect(origin.lastRequest("/stale.css")?.["if-none-match"]).toBe('"v1"');
@@ -233,11 +233,11 @@ describe("text that the origin sends plain", () => {
   });
 
   publish("/purged", { body: TEXT });
-  test("is purged in all codings at once", async () => {
-    for (const [, accepts] of CODINGS) await get("/purged", accepts);
+  test("is purged in all encodings at once", async () => {
+    for (const [, accepts] of ENCODINGS) await get("/purged", accepts);
     origin.pages.set("/purged", { body: Buffer.concat([Buffer.from("new "), TEXT]) });
     await purge("/purged");
-    for (const [, accepts, decode] of CODINGS) {
+    for (const [, accepts, decode] of ENCODINGS) {
       expect(
         decode((await get("/purged", accepts)).bytes)
           .subarray(0, 4)
@@ -255,14 +255,14 @@ describe("text that the origin sends plain", () => {
     expect([short.headers["content-encoding"], short.bytes.toString()]).toEqual([undefined, "short"]);
   });
 
-  for (const coding of ["br", "gzip", "zstd"]) publish(`/held/${coding}`, { body: TEXT, ends: "held" });
+  for (const encoding of ["br", "gzip", "zstd"]) publish(`/held/${encoding}`, { body: TEXT, ends: "held" });
   test.each([
     ["br", createBrotliDecompress],
     ["gzip", createGunzip],
     ["zstd", createZstdDecompress],
-  ] as const)("in %s can be read as far as the origin has sent it", async (coding, decoder) => {
-    const path = `/held/${coding}`;
-    const headers = { "meridian-from": "DE", "accept-encoding": coding };
+  ] as const)("in %s can be read as far as the origin has sent it", async (encoding, decoder) => {
+    const path = `/held/${encoding}`;
+    const headers = { "meridian-from": "DE", "accept-encoding": encoding };
     const { body } = await request(`${cdn.cluster.frontDoor}${path}`, { headers, dispatcher: agent });
     const decoded = body.pipe(decoder());
     let text = "";
@@ -275,7 +275,7 @@ describe("text that the origin sends plain", () => {
   });
 
   publish("/refuses", { body: TEXT });
-  test("is sent plain to clients that refuse every coding, even identity", async () => {
+  test("is sent plain to clients that refuse every encoding, even identity", async () => {
     const got = await get("/refuses", "identity;q=0, *;q=0");
     expect([got.status, got.bytes.equals(TEXT)]).toEqual([200, true]);
   });

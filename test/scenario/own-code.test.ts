@@ -79,13 +79,16 @@ describe("before the cache", () => {
     decodes: "new",
   };
   test.for(Object.entries(TITLES))(
-    "code of the kind %s works on misses and hits, in every coding",
+    "code of the kind %s works on misses and hits, in every encoding",
     async ([way, title]) => {
-      const visits = [...["br", "gzip", "zstd", "identity"].map((coding) => ["untagged", coding]), ["zipped", "gzip"]];
-      for (const [kind, coding] of visits) {
+      const visits = [
+        ...["br", "gzip", "zstd", "identity"].map((encoding) => ["untagged", encoding]),
+        ["zipped", "gzip"],
+      ];
+      for (const [kind, encoding] of visits) {
         for (const visit of [cdn.fetch, cdn.cached]) {
-          const response = await visit(`/${kind}/${way}`, front(way, { "accept-encoding": coding }));
-          expect((await textOf(response)) === page(title), `${kind} ${coding}`).toBe(true);
+          const response = await visit(`/${kind}/${way}`, front(way, { "accept-encoding": encoding }));
+          expect((await textOf(response)) === page(title), `${kind} ${encoding}`).toBe(true);
         }
       }
     },
@@ -109,7 +112,7 @@ describe("before the cache", () => {
     expect((await cdn.cached("/zipped/tag", front("clone"))).headers.get("etag")).toBe('W/"1~meridian"');
   });
 
-  test("an empty body that claims a coding can be read", async () => {
+  test("an empty body that claims an encoding can be read", async () => {
     expect((await cdn.fetch("/passed/empty", front("text"))).status).toBe(200);
   });
 

@@ -84,8 +84,8 @@ test("a library's wrapper of env does not reach Meridian", async () => {
 test.for(["decoded", "text", "clone", "rewriter"])(
   "code with a decoder asks for gzip, and reads the page: %s",
   async (way) => {
-    for (const codings of ["gzip, br", "gzip"])
-      expect(await textOf(`/asks?${way}`, { headers: { "accept-encoding": codings } })).toBe("GET /asks");
+    for (const encodings of ["gzip, br", "gzip"])
+      expect(await textOf(`/asks?${way}`, { headers: { "accept-encoding": encodings } })).toBe("GET /asks");
   },
 );
 

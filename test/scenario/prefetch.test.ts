@@ -124,7 +124,7 @@ describe("a refill", () => {
     });
   });
 
-  test("warms each route, device, coding and language that visitors used", async () => {
+  test("warms each route, device, encoding and language that visitors used", async () => {
     const agent = (name: string) => ({ headers: { "user-agent": name } });
     const page = "?surrogate-key=variants&vary=Accept-Encoding,Accept-Language";
     const visits: Parameters<Running["visit"]>[] = [

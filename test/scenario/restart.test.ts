@@ -97,7 +97,7 @@ test("a file that is larger than memory costs the origin a scout and one downloa
   expect(["GET", "HEAD"].map((method) => origin.requests("/film.mp4", method))).toEqual([2, 0]);
 }, 120_000);
 
-test("files that one visitor requested outlast a deployment and a restart, in every region and coding", async () => {
+test("files that one visitor requested outlast a deployment and a restart, in every region and encoding", async () => {
   const text = "export const build = 1;\n".repeat(200);
   const fields = { "content-type": "text/javascript", "cache-control": "public, max-age=31536000, immutable" };
   const encoded = { "content-encoding": "gzip", vary: "Accept-Encoding" };

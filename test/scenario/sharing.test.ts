@@ -151,7 +151,7 @@ test("for visitors from all regions, the origin gets one whole request and one w
 });
 
 describe("a crowd whose responses differ by a field", () => {
-  const CODINGS = ["gzip", "br", "identity", "gzip, br"];
+  const ENCODINGS = ["gzip", "br", "identity", "gzip, br"];
   const nameIn = ({ text }: Answer): string | undefined => text.split(" ", 1)[0];
 
   test.each<[string, string, Record<string, string>]>([
@@ -159,11 +159,11 @@ describe("a crowd whose responses differ by a field", () => {
     ["/api/sites", "origin", { vary: "Origin" }],
     ["/api/orders", "x-api-key", { vary: "X-Api-Key" }],
     ["/api/invoices", "x-api-key", {}],
-  ])("at %s, each client gets the one for its %s, in any coding and also later: %j", async (path, name, fields) => {
+  ])("at %s, each client gets the one for its %s, in any encoding and also later: %j", async (path, name, fields) => {
     pages.set(path, ({ headers }) => ({ fields: { ...PUBLIC, ...fields }, body: `${headers[name]} ${PAGE}` }));
     const own = Array.from({ length: 30 }, (_, visitor) => `client-${visitor % 5}`);
     const askingOf = (visitor: number): Asking => ({
-      headers: { [name]: `${own[visitor]}`, "accept-encoding": `${CODINGS[visitor % CODINGS.length]}` },
+      headers: { [name]: `${own[visitor]}`, "accept-encoding": `${ENCODINGS[visitor % ENCODINGS.length]}` },
     });
     for (let round = 0; round < 3; round += 1) {
       expect((await crowd(own.length, path, askingOf)).map(nameIn)).toEqual(own);

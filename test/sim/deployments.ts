@@ -2,7 +2,7 @@
 
 import type { Scope } from "../../control-plane/purge/event.ts";
 import type { Chance } from "./chance.ts";
-import { ACCEPTED } from "./codings.ts";
+import { ACCEPTED } from "./encodings.ts";
 import { SITE } from "./origin.ts";
 import type { Plan, Step } from "./plan.ts";
 import { asks, BEGINS, FAR, inOrder, NEAR, regionOf } from "./steps.ts";
@@ -20,7 +20,7 @@ const SCOPES: readonly Scope[] = [
 
 /**
  * The family `deployments`. One client requests the file. The origin drops it, the shield may lose its memory, and
- * clients of both regions request it in all codings, some with a reload. Often a purge that does not spare follows, or
+ * clients of both regions request it in all encodings, some with a reload. Often a purge that does not spare follows, or
  * comes right before another that does. One region's shards may then be cut off from their hub.
  */
 export function deployments(chance: Chance): Partial<Plan> {

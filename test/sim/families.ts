@@ -31,7 +31,7 @@ import { fullGates, scarceConnections, withScarceConnections } from "./scarce-co
 import { sharedLeases } from "./shared-leases.ts";
 import { apart, asks, BEGINS, FAR, inOrder, NEAR, NOTHING_HERE, purges, regionOf, several } from "./steps.ts";
 import { changedCopies, lateLeases, slowLeases, storedCopies, unstoredCopies } from "./stored-copies.ts";
-import { customers, withCodings } from "./variants.ts";
+import { customers, withEncodings } from "./variants.ts";
 import { firstAfterVersion, versionChanges } from "./version-changes.ts";
 import { awayWrites, earlyWrites, replacedShards, routedWrites } from "./writes.ts";
 
@@ -128,7 +128,7 @@ export const FAMILIES = [
  * `long-leases`: an edge gets a long lease right before a purge, while hubs restart or their configuration changes.
  * The families of copies and their leases are described in stored-copies.ts.
  * `followers`: requests wait for each other at a distant edge, while clients change and purge their page.
- * `customers`: the origin tells clients apart by a field, and their codings differ (variants.ts).
+ * `customers`: the origin tells clients apart by a field, and their encodings differ (variants.ts).
  * `held-clocks`: late timers hold back the clock of a hub, a shard or an edge during a purge (busy-machines.ts).
  * `away-writes`, `replaced-shards`: a client writes while a region is away, or a shard runs twice (writes.ts).
  * `early-writes`: a client reads its write while the shields lack it (writes.ts).
@@ -191,11 +191,11 @@ function familyOf(seed: number): Family {
 
 /** The plan of seed `seed`, of its own family or of `family`. */
 export function planOf(seed: number, family: Family = familyOf(seed)): Plan {
-  if (family === "mixed") return withBusyMachines(withCodings(withPages({ ...mixed(seed), ...edgesOf(seed) })));
+  if (family === "mixed") return withBusyMachines(withEncodings(withPages({ ...mixed(seed), ...edgesOf(seed) })));
   if (family === "scarce-mixed") return withScarceConnections(planOf(seed, "mixed"));
   const chance = new Chance(seed);
   const plan = { ...common(seed, chance), ...edgesOf(seed), ...SITUATIONS[family](chance) };
-  return plan.encodes === undefined ? withCodings(plan) : plan;
+  return plan.encodes === undefined ? withEncodings(plan) : plan;
 }
 
 /** A run without faults except those that a family adds. */

@@ -36,7 +36,7 @@ type OfSharing =
   | "unkeyed-input-shared"
   | "not-from-whole-request"
   | "wrong-variant"
-  | "wrong-coding"
+  | "wrong-encoding"
   | "wrong-cookie"
   | "cookie-shared"
   | "not-a-response"

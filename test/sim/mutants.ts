@@ -151,7 +151,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "dropped-file-goes",
-    breaks: "a reload or another coding gets the origin's 404 for a spared file",
+    breaks: "a reload or another encoding gets the origin's 404 for a spared file",
     check: "file-lost",
     change: { part: "value", to: "false" },
     caughtWithin: 60,
@@ -1277,8 +1277,8 @@ export const MUTANTS: readonly Mutant[] = [
     family: "customers",
   },
   {
-    name: "codings-share-any-variant",
-    breaks: "a request joins the fetch for another coding, and stores its variant as its own",
+    name: "encodings-share-any-variant",
+    breaks: "a request joins the fetch for another encoding, and stores its variant as its own",
     check: "wrong-variant",
     change: { part: "value", to: '"yes"' },
     caughtWithin: 400,
@@ -1814,7 +1814,7 @@ export const SPEED_MUTANTS: readonly Mutation[] = [
   { name: "no-demand-ranks", change: { part: "condition", to: "true" } },
   { name: "no-path-predictor", change: { part: "condition", to: "true" } },
   { name: "no-news-of-long-polls", change: { part: "condition", to: "true" } },
-  { name: "a-fill-for-each-coding", change: { part: "condition", to: "true" } },
+  { name: "a-fill-for-each-encoding", change: { part: "condition", to: "true" } },
   { name: "whole-files-for-ranges", change: { part: "condition", to: "true" } },
   { name: "every-range-is-filled", change: { part: "value", to: "$3" } },
   { name: "no-shedding", change: { part: "condition", to: "false" } },

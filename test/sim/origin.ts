@@ -6,8 +6,8 @@ import type { Body, ByteSource } from "../../edge/body/source.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import type { BeginDigest } from "../../edge/sharing/content.ts";
 import type { Chance } from "./chance.ts";
-import { codingOf } from "./codings.ts";
 import { isOverQuota, OF_MERIDIAN, type Selector } from "./customers.ts";
+import { encodingOf } from "./encodings.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { type HttpRequest, hasCookie, MEMBER, unkeyedInputOf } from "./visitors.ts";
 
@@ -308,7 +308,7 @@ export class Origin {
     if (isPrivate) fetch.recipients = "one";
     fields.set("cache-control", cacheControlOf(kind, isPrivate));
     fields.set("cache-tag", tagsOf(object).join(","));
-    // Text is negotiated, so its response may come from a variant in another coding.
+    // Text is negotiated, so its response may come from a variant in another encoding.
     if (object % 2 === 0)
       fields.set("content-type", kind === "immutable-page" || isShop(kind) ? "text/html" : "text/plain");
     if (kind === "page" || kind === "article") fields.set("content-type", "text/html");
@@ -356,7 +356,7 @@ export class Origin {
     return { status, fields, pieces, breaks: fetch.breaks };
   }
 
-  /** Parses the first chunk of a body in any coding; undefined if it is not the origin's. */
+  /** Parses the first chunk of a body in any encoding; undefined if it is not the origin's. */
   contentOf(bytes: Uint8Array): Content | undefined {
     const said = saidIn(bytes);
     const fetch = said && this.fetches[said.fetch];
@@ -376,8 +376,8 @@ function saidIn(bytes: Uint8Array): Said | undefined {
   return text.startsWith('"fetch"', 1) && end >= 0 ? JSON.parse(`{${text.slice(1, end + 1)}`) : undefined;
 }
 
-/** Digests a body to the name of its content. A body that is not in the declared coding has no digest. */
-export const digester: BeginDigest = (coding = "identity") => {
+/** Digests a body to the name of its content. A body that is not in the declared encoding has no digest. */
+export const digester: BeginDigest = (encoding = "identity") => {
   let first: Uint8Array | undefined;
   return {
     write(chunk) {
@@ -385,7 +385,7 @@ export const digester: BeginDigest = (coding = "identity") => {
     },
     end(last) {
       first ??= last;
-      const said = first && codingOf(first) === coding ? saidIn(first) : undefined;
+      const said = first && encodingOf(first) === encoding ? saidIn(first) : undefined;
       return said === undefined || said.is === "opaque" ? undefined : nameOf(said);
     },
     cancel: () => undefined,

@@ -7,8 +7,8 @@ import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import type { Scope, Severity } from "../../control-plane/purge/event.ts";
 import { Chance } from "./chance.ts";
-import type { Accepted } from "./codings.ts";
 import type { StorePlan } from "./data-centre.ts";
+import type { Accepted } from "./encodings.ts";
 import { type ObjectKind, type OriginPlan, SITE } from "./origin.ts";
 import { ANONYMOUS, VISITORS, type VisitorKind } from "./visitors.ts";
 
@@ -21,7 +21,7 @@ export type Step = { readonly at: number } & (
       /** A browser with analytics cookies if absent. */
       readonly visitor?: VisitorKind;
       readonly language: "en" | "de" | undefined;
-      /** A browser's codings if absent. */
+      /** A browser's encodings if absent. */
       readonly accepts?: Accepted;
       /** Its index in `CUSTOMERS`, if the origin tells customers apart. */
       readonly customer?: number | undefined;

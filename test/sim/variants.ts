@@ -1,9 +1,9 @@
-// Plans in which clients who request one URL at once need different responses: by their codings, or because the origin
+// Plans in which clients who request one URL at once need different responses: by their encodings, or because the origin
 // tells them apart (customers.ts).
 
 import { Chance } from "./chance.ts";
-import { ACCEPTED } from "./codings.ts";
 import { CUSTOMERS, OF_CLIENTS, OF_MERIDIAN, routeFor } from "./customers.ts";
+import { ACCEPTED } from "./encodings.ts";
 import type { Plan, Step } from "./plan.ts";
 import { asks, BEGINS, FAR, inOrder, NEAR, purges } from "./steps.ts";
 
@@ -18,13 +18,13 @@ function originOf(chance: Chance): Required<Pick<Plan, "objects" | "selector">> 
 }
 
 /**
- * The family `customers`. Customers with different codings request one page at once, and again when it is stored. It is
+ * The family `customers`. Customers with different encodings request one page at once, and again when it is stored. It is
  * purged in between. The origin is slow, so that they meet at the edge, in a shard's flight, or in the shield's fetch for
- * several codings.
+ * several encodings.
  */
 export function customers(chance: Chance): Partial<Plan> {
   const origin = originOf(chance);
-  const codings = chance.pick([ACCEPTED.slice(0, 1), ACCEPTED]);
+  const encodings = chance.pick([ACCEPTED.slice(0, 1), ACCEPTED]);
   const visitor = chance.pick(["new", "analytics", "program"] as const);
   const everybody = [...CUSTOMERS.keys()];
   const customers = origin.objects.includes("public-by-customer") ? [...everybody, undefined] : everybody;
@@ -34,7 +34,7 @@ export function customers(chance: Chance): Partial<Plan> {
       ...asks(index === 0 ? at - 1 : at + chance.between(0, within), chance.pick([NEAR, FAR])),
       visitor,
       customer: index === 0 ? 0 : chance.pick(customers),
-      accepts: chance.pick(codings),
+      accepts: chance.pick(encodings),
     }));
   const purge = { ...purges(BEGINS, NEAR, chance), severity: chance.pick(["hard", "soft"] as const) };
   return {
@@ -51,11 +51,11 @@ export function customers(chance: Chance): Partial<Plan> {
 }
 
 /** A separate random stream. */
-const CODINGS = 8_000_003;
+const ENCODINGS = 8_000_003;
 
-/** In every fourth plan, clients accept different codings. All bodies are long enough to be encoded. */
-export function withCodings(plan: Plan): Plan {
-  const chance = new Chance(plan.seed + CODINGS);
+/** In every fourth plan, clients accept different encodings. All bodies are long enough to be encoded. */
+export function withEncodings(plan: Plan): Plan {
+  const chance = new Chance(plan.seed + ENCODINGS);
   if (chance.is(0.75)) return plan;
   const steps = plan.steps.map((step) =>
     step.kind === "request" ? { ...step, accepts: chance.pick(ACCEPTED) } : step,

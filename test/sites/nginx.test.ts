@@ -130,10 +130,10 @@ describe.each<[name: string, start: typeof meridianBefore]>([
 
   test("gzip without Vary reaches only clients that accept it, and its weak tag revalidates", async () => {
     const seen = await twice(async (page) => {
-      const [status, digest, coding, tag] = await download(page, "/notes.txt", {}, ["content-encoding", "etag"]);
+      const [status, digest, encoding, tag] = await download(page, "/notes.txt", {}, ["content-encoding", "etag"]);
       const [again] = await download(page, "/notes.txt", { "if-none-match": String(tag) }, []);
       const plain = await page.request.get("/notes.txt", { headers: { "accept-encoding": "identity" } });
-      return [status, digest, coding, again, plain.headers()["content-length"], digestOf(await plain.body())];
+      return [status, digest, encoding, again, plain.headers()["content-length"], digestOf(await plain.body())];
     });
     const right = [200, digestOf(TEXT), "gzip", 304, String(TEXT.length), digestOf(TEXT)];
     expect(seen).toEqual([right, right]);

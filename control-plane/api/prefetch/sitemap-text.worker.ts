@@ -11,7 +11,7 @@ export const SITEMAP_BYTES = 50 * MiB;
 /** Bytes that are decoded at a time. With gzip, they become a thousand times as many at most. */
 const SITEMAP_PIECE_BYTES = 4 * KiB;
 /** Layers of gzip around a sitemap: servers compress a `.gz` file once more. */
-const SITEMAP_CODINGS = 2;
+const SITEMAP_ENCODINGS = 2;
 
 const GZIP_MARK = 0x1f8b;
 const ENCODINGS: Readonly<Record<number, string>> = { 65534: "utf-16le", 65279: "utf-16be" };
@@ -30,7 +30,7 @@ export async function* textOf(body: Chunks, layer = 0): AsyncGenerator<string> {
     const whole = startingWith(first, pieces);
     const mark = ((first[0] ?? 0) << 8) | (first[1] ?? 0);
     if (mark !== GZIP_MARK) yield* decoded(whole, ENCODINGS[mark] ?? "utf-8");
-    else if (layer < SITEMAP_CODINGS) yield* textOf(gunzipped(whole), layer + 1);
+    else if (layer < SITEMAP_ENCODINGS) yield* textOf(gunzipped(whole), layer + 1);
     else throw new InvalidSitemap(NOT_TEXT);
   } finally {
     await pieces.return(undefined);

@@ -77,7 +77,7 @@ export async function refill(
 
 /** Makes a region's visits, and has its meter forget what they have skipped. */
 async function refillRegion(ports: ControlPorts, region: RegionId, visits: RefillVisit[]): Promise<RefillLine[]> {
-  // Every URL's main variant comes first, in case the time runs out. Other codings are often made from it.
+  // Every URL's main variant comes first, in case the time runs out. Other encodings are often made from it.
   const ranked = visits.flatMap(({ queries }) => queries.map((query, rank) => ({ query, rank })));
   const queries = ranked.sort((a, b) => a.rank - b.rank).map(({ query }) => query);
   const giveUpAt = ports.now() + LIMITS.refillMillis;

@@ -77,7 +77,7 @@ const joined = (entry: string, ownFile: string, own: OwnBuild, run: "local" | "d
       export * from ${JSON.stringify(entry)};`;
     const imported = `${meridian}
       export { hasFormToken } ${from("edge/advice/form-token.ts")}
-      export default forOwnCode(meridian, platform, ${JSON.stringify(own.decoder?.kind === "asks" ? own.decoder.codings : undefined)});`;
+      export default forOwnCode(meridian, platform, ${JSON.stringify(own.decoder?.kind === "asks" ? own.decoder.encodings : undefined)});`;
     const both = `${meridian}
       import imported from ${JSON.stringify(PUBLIC_ENTRY)};
       import own from ${JSON.stringify(OWN_ENTRY)};

@@ -1,12 +1,12 @@
 // Finds out whether a team's code decompresses responses itself, as it had to up to 0.9.0. Such code gets the compressed
-// bytes when it asks for a coding (edge/own-code/encoded.worker.ts). Nothing at run time tells it from code that expects
+// bytes when it asks for an encoding (edge/own-code/encoded.worker.ts). Nothing at run time tells it from code that expects
 // plain bytes, so its sources are searched. Installed packages are not, because many contain a decoder for other data.
 
-import { CODINGS } from "../../../edge/http/accept-encoding.ts";
+import { ENCODINGS } from "../../../edge/http/accept-encoding.ts";
 
 export type OwnDecoder =
-  /** `codings`: the texts in the code that could be its Accept-Encoding. */
-  | { readonly kind: "asks"; readonly codings: readonly string[] }
+  /** `encodings`: the texts in the code that could be its Accept-Encoding. */
+  | { readonly kind: "asks"; readonly encodings: readonly string[] }
   /** The code never names that header, so it gets plain bytes. The place is that of its first decoder. */
   | { readonly kind: "does-not-ask"; readonly file: string; readonly line: number };
 
@@ -17,7 +17,7 @@ const STRING = /"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\])*`/g;
 const STRING_OR_COMMENT = new RegExp(String.raw`(${STRING.source})|//.*|/\*[^]*?\*/`, "g");
 /** One that renames nothing. It may be left over from a decoder. */
 const PLAIN_IMPORT = /^import\s*\{(?:(?!\bas\b)[^}])*\}/gm;
-const LIST_OF_CODINGS = new RegExp(String.raw`^(?:${CODINGS.join("|")}|deflate|identity|[\s,;q=.\d])+$`);
+const LIST_OF_ENCODINGS = new RegExp(String.raw`^(?:${ENCODINGS.join("|")}|deflate|identity|[\s,;q=.\d])+$`);
 
 const blank = (text: string): string => text.replaceAll(/[^\n]/g, " ");
 
@@ -36,5 +36,5 @@ export function ownDecoder(sources: ReadonlyMap<string, string>): OwnDecoder | u
     return undefined;
   if (!/accept-encoding/i.test(all)) return { kind: "does-not-ask", ...first };
   const texts = [...all.matchAll(STRING)].map(([text]) => text.slice(1, -1));
-  return { kind: "asks", codings: [...new Set(texts.filter((text) => LIST_OF_CODINGS.test(text)))] };
+  return { kind: "asks", encodings: [...new Set(texts.filter((text) => LIST_OF_ENCODINGS.test(text)))] };
 }

@@ -17,7 +17,7 @@ export interface Beyond {
   readonly edgeAnswer?: Explanation["edgeAnswer"];
   /** Whether a cache takes part in the request at all. */
   readonly isCached: boolean;
-  /** The region of the shield, and whether it has a fresh response, in any coding. */
+  /** The region of the shield, and whether it has a fresh response, in any encoding. */
   readonly shield: RegionId | undefined;
   readonly isAtShield: boolean;
   /** Why the shield would send the request whole. */
@@ -45,7 +45,7 @@ export function nextResponse(region: RegionId, report: InspectedRegion, beyond: 
   if (whole !== undefined) return whole;
   const isStored = report.lookup === "fresh" || report.lookup === "stale";
   if (!isStored && report.isInAnyCoding && report.trust === "full" && contactsOrigin(region, beyond)) {
-    return { outcome: "hit", text: "A stored response, in another content coding." };
+    return { outcome: "hit", text: "A stored response, in another content encoding." };
   }
   const own = report.stored.find(({ matches }) => matches);
   const { response, source } = sourceOf(region, beyond);

@@ -7,7 +7,7 @@ import { bodyFrom } from "../../body/body-buffer.ts";
 import { sourceOf } from "../../body/body-parts.ts";
 import { type Body, NO_BODY } from "../../body/source.ts";
 import type { Outcome } from "../../http/cache-status.ts";
-import { announcingCodings } from "../../http/compression.ts";
+import { announcingEncodings } from "../../http/compression.ts";
 import { Fields } from "../../http/fields.ts";
 import { ttlOf } from "../../http/terms.ts";
 import type { OtherShards } from "../../ring/own-ring.ts";
@@ -94,7 +94,7 @@ export class Releaser {
     const differs = tier === "shield" && isDisagreement(reason) ? ({ differs: true } as const) : {};
     const marks = reason === "settling" ? ({ settling: true } as const) : { ...own, ...differs };
     const isEncodedLater = reason === "scout" && tier === "shard" && shardRequest.route.compress !== "off";
-    const fields = isEncodedLater ? announcingCodings(answer) : answer.fields;
+    const fields = isEncodedLater ? announcingEncodings(answer) : answer.fields;
     return { status: answer.status, fields, body, facts: { ...facts, ...marks } };
   }
 

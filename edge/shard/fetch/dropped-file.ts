@@ -1,5 +1,5 @@
 // Keeps serving a file that the origin has deleted. A deployment removes /assets/app-3f9a.js, which open
-// pages still need. Hits never notice that. But a reload, a scout or a request in another coding reaches the origin,
+// pages still need. Hits never notice that. But a reload, a scout or a request in another encoding reaches the origin,
 // and gets a 404, a redirect or the start page. **Decided: while an immutable file is fresh and not purged, only
 // another file replaces it.** The stored file answers instead, and keeps its age and lifetime.
 // Under `pageSeconds` this cache itself serves pages that name the old files. So there any script or style sheet stays
@@ -10,7 +10,7 @@ import { type EpochMillis, type Millis, seconds, toMillis } from "../../../confi
 import { join } from "../../../control-plane/purge/vector.ts";
 import { once } from "../../body/body-parts.ts";
 import { discard, NO_BODY } from "../../body/source.ts";
-import { acceptedForm, CODINGS } from "../../http/accept-encoding.ts";
+import { acceptedForm, ENCODINGS } from "../../http/accept-encoding.ts";
 import { decodedFields, plainFacts } from "../../http/compression.ts";
 import { isWeak } from "../../http/entity-tag.ts";
 import { Fields } from "../../http/fields.ts";
@@ -92,10 +92,10 @@ export async function fromDroppedFile(
     ports.finished(fetch.flight);
     return { kind: "kept", ...listed, entry: { ...listed.entry, body }, buffer: undefined, answer };
   }
-  const coding = codingOf(entry);
-  const source = coding && ports.decode?.(once(body ?? new Uint8Array()), coding);
+  const encoding = encodingOf(entry);
+  const source = encoding && ports.decode?.(once(body ?? new Uint8Array()), encoding);
   if (source === undefined) return { kind: "failed", failure: FAILURES.overloaded };
-  const fields = fieldsWithoutCoding(response.fields);
+  const fields = fieldsWithoutEncoding(response.fields);
   const decoded = { ...answer, fields, body: { kind: "stream", length: undefined, open: () => source } } as const;
   return keep(ports, plain, { answer: decoded, seen }, { ...response, fields });
 }
@@ -141,7 +141,7 @@ function fits({ decode }: FetchPorts, fetch: Fetch, { vary, variant, entry }: He
   if (!suits(entry.response, visitor, policy)) return false;
   if (variantKey(vary, request.fields) === variant) return true;
   // The segments of a large object are stored under its variant.
-  if (isManifest(entry) || !(isAccepted(fetch, entry) || (decode && codingOf(entry)))) return false;
+  if (isManifest(entry) || !(isAccepted(fetch, entry) || (decode && encodingOf(entry)))) return false;
   const allowed = entry.response.fields.get("access-control-allow-origin");
   const isAllowed = !visitor.isCrossOrigin || allowed === "*" || allowed === request.fields.get("origin");
   const isFree = (name: string): boolean => name === "accept-encoding" || (name === "origin" && isAllowed);
@@ -149,16 +149,17 @@ function fits({ decode }: FetchPorts, fetch: Fetch, { vary, variant, entry }: He
   return variantKey(selecting, request.fields) === variantKey(selecting, fieldsOfVariant(variant));
 }
 
-/** The coding of an entry's body, if this runtime can decode it. */
-const codingOf = ({ response }: Entry) => CODINGS.find((coding) => coding === response.fields.get("content-encoding"));
+/** The encoding of an entry's body, if this runtime can decode it. */
+const encodingOf = ({ response }: Entry) =>
+  ENCODINGS.find((encoding) => encoding === response.fields.get("content-encoding"));
 
 function isAccepted({ request }: Fetch, { response }: Entry): boolean {
-  const coding = response.fields.get("content-encoding");
+  const encoding = response.fields.get("content-encoding");
   const accepted = acceptedForm(request.fields.get("accept-encoding") ?? "").split(", ");
-  return coding === undefined || accepted.includes(coding);
+  return encoding === undefined || accepted.includes(encoding);
 }
 
-function fieldsWithoutCoding(encoded: Fields): Fields {
+function fieldsWithoutEncoding(encoded: Fields): Fields {
   const fields = decodedFields(encoded);
   const tag = fields.get("etag");
   // The origin's strong tag names the encoded bytes.

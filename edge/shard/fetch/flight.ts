@@ -80,7 +80,7 @@ export interface Flight {
   readonly abandon: () => void;
   /** Its response has turned out to be an immutable file, so a purge that spares those leaves it open. */
   isImmutable?: true | undefined;
-  /** Its response suits all codings, and is held back until its body has been compared. */
+  /** Its response suits all encodings, and is held back until its body has been compared. */
   isCompared?: boolean;
   /** Its body, once there is one. */
   buffer: BodyBuffer | undefined;

@@ -88,7 +88,7 @@ export function urgencyOf(
     : { ...common, priority: "normal", patience: millis(LONE_PATIENCE_MILLIS) };
 }
 
-/** The urgency of a fill for which `followers` in other codings wait. Their visitors count as its own. */
+/** The urgency of a fill for which `followers` in other encodings wait. Their visitors count as its own. */
 export function urgencyWith(
   { urgency }: UpstreamRequest,
   followers: readonly UpstreamRequest[],

@@ -51,7 +51,7 @@ export const detailsOf = ({
   detail: leaseState.kind === "cut-off" ? "cut-off" : undefined,
 });
 
-/** The `Cache-Status` of an answer that was made from another coding, or from a file that the origin has dropped. */
+/** The `Cache-Status` of an answer that was made from another encoding, or from a file that the origin has dropped. */
 const MADE_OF = { stored: "other-coding", dropped: "dropped-at-origin" } as const;
 
 /**

@@ -184,7 +184,7 @@ export class StreamingBodies {
     return failed(SEGMENT_FAILURES.refused);
   }
 
-  /** Requests the object from byte `from` on, or all of it, in the coding of its stored segments. */
+  /** Requests the object from byte `from` on, or all of it, in the encoding of its stored segments. */
   #wholeRequest(wanted: WantedSegment, from: number | undefined): UpstreamRequest {
     const { etag, isEncoded, selecting = [] } = wanted.segment;
     const { segment: _one, askedAs: _here, ...context } = wanted.request.context;

@@ -1,9 +1,9 @@
-// Compresses text that the origin sends uncompressed, once per coding, in the tier that contacts the origin. Lower
+// Compresses text that the origin sends uncompressed, once per encoding, in the tier that contacts the origin. Lower
 // tiers store the result and encode nothing (RFC 9110 sections 8.4 and 12.5.3).
 //
 // If Ann accepts br and Bob only gzip, /app.js still costs one origin request: Bob joins the plain body while it
 // arrives, or his response is made from Ann's stored one (siblings.ts). Invariants: a response carries the stamp of the
-// fetch that it joined. No request joins after a matching purge or POST. A body that fails does so in every coding.
+// fetch that it joined. No request joins after a matching purge or POST. A body that fails does so in every encoding.
 
 import { LIMITS } from "../../../config/limits.ts";
 import type { After } from "../../../config/runtime/timers.ts";
@@ -18,12 +18,12 @@ import { InFlight } from "../../body/in-flight.ts";
 import { pump } from "../../body/pump.ts";
 import { type Body, watched } from "../../body/source.ts";
 import { gathered } from "../../body/whole-body.ts";
-import { acceptedForm, chosenCoding } from "../../http/accept-encoding.ts";
+import { acceptedForm, chosenEncoding } from "../../http/accept-encoding.ts";
 import {
   confirmedFields,
-  fieldsInCoding,
+  fieldsInEncoding,
   identityFields,
-  isForAllCodings,
+  isForAllEncodings,
   mayEncode,
   originTag,
   plainFacts,
@@ -43,15 +43,15 @@ import { type MadeFor, mayAnswer, mayAnswerOthers } from "../../sharing/recipien
 import { visitorOf } from "../../sharing/visitor.ts";
 import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
 import type { Change } from "../../tier/wire.ts";
-import { OversizedResponses } from "../coding/oversized.ts";
+import { OversizedResponses } from "../encoding/oversized.ts";
 import {
   answerFromSibling,
-  type CodingRequest,
-  inCoding,
+  type EncodingRequest,
+  inEncoding,
   inForm,
   type SiblingPorts,
   siblingOf,
-} from "../coding/siblings.ts";
+} from "../encoding/siblings.ts";
 import { mayAffect } from "../fetch/flight.ts";
 import { urgencyWith } from "../fetch/handover.ts";
 import { withheldOf } from "../fetch/selection.ts";
@@ -59,7 +59,7 @@ import { flightKeyOf } from "../request/shard-request.ts";
 
 /** If a body of unknown length has not ended after this long, it is assumed to be long enough to compress. */
 const COMPRESS_PEEK_MILLIS = 50;
-/** Plain bodies that requests in other codings may join in one shard; beyond it they ask the origin themselves. */
+/** Plain bodies that requests in other encodings may join in one shard; beyond it they ask the origin themselves. */
 const PLAIN_BODIES = 256;
 
 export interface NegotiationPorts extends SiblingPorts {
@@ -87,8 +87,8 @@ interface Shared extends Plain {
   readonly madeFor: MadeFor;
 }
 
-/** An origin request that requests in other codings wait for. */
-interface CodingInFlight {
+/** An origin request that requests in other encodings wait for. */
+interface EncodingInFlight {
   readonly url: string;
   /** The purges known when it was sent. */
   readonly vector: Vector;
@@ -103,7 +103,7 @@ interface CodingInFlight {
 
 export class Negotiation {
   readonly #ports: NegotiationPorts;
-  readonly #inFlight: InFlight<string, CodingInFlight>;
+  readonly #inFlight: InFlight<string, EncodingInFlight>;
   readonly #oversized: OversizedResponses;
 
   constructor(ports: NegotiationPorts) {
@@ -112,7 +112,7 @@ export class Negotiation {
     this.#inFlight = new InFlight(PLAIN_BODIES, (inFlight) => this.#mayJoin(inFlight));
   }
 
-  /** The origin's response in the coding that the request prefers, or in none if only that can be stored. */
+  /** The origin's response in the encoding that the request prefers, or in none if only that can be stored. */
   async ask(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
     if (request.context.passes) return this.#ports.origin(request, route);
     const needsPlain = this.#oversized.needsPlain(request);
@@ -134,7 +134,7 @@ export class Negotiation {
     const wanted = this.#wanted(request, route);
     const hasPassed = loopOf(request.fields.get("cdn-loop")) > 0;
     const mayShare = request.method === "GET" && !wanted.personal && isReported(request.context.url);
-    // mutant: a-fill-for-each-coding
+    // mutant: a-fill-for-each-encoding
     if (!mayShare || hasPassed) return this.#alone(wanted);
     if (knowledge.isPending(route) && siblingOf(this.#ports, wanted) !== undefined) await knowledge.ensure({}, route);
     return answerFromSibling(this.#ports, wanted) ?? this.#share(wanted, []);
@@ -145,10 +145,10 @@ export class Negotiation {
     for (const inFlight of this.#inFlight) if (mayAffect(change, inFlight.url)) inFlight.invalidated = true;
   }
 
-  #wanted(request: UpstreamRequest, route: Route): CodingRequest {
+  #wanted(request: UpstreamRequest, route: Route): EncodingRequest {
     const { fields, keyed, context } = request;
     const policy = policyOf(route, this.#ports.config.maxRetentionSeconds);
-    const coding = chosenCoding(acceptedForm(fields.get("accept-encoding") ?? ""));
+    const encoding = chosenEncoding(acceptedForm(fields.get("accept-encoding") ?? ""));
     const personal = context.fill === undefined && isPersonal(fields, route);
     const { key, url, forwardPath } = keyed;
     return {
@@ -158,25 +158,33 @@ export class Negotiation {
       request,
       route,
       policy,
-      coding,
+      encoding,
       personal,
       visitor: visitorOf(fields, context, route),
     };
   }
 
   /** Asks the origin for this request alone. */
-  async #alone(wanted: CodingRequest): Promise<UpstreamResult> {
+  async #alone(wanted: EncodingRequest): Promise<UpstreamResult> {
     const answer = await this.#ask(wanted);
-    return answer.kind === "plain" ? this.#inCoding(wanted, answer) : answer;
+    return answer.kind === "plain" ? this.#inEncoding(wanted, answer) : answer;
   }
 
   /** Asks the origin for this request and for all others that join before the body has ended. */
-  async #lead(wanted: CodingRequest, id: string): Promise<UpstreamResult> {
+  async #lead(wanted: EncodingRequest, id: string): Promise<UpstreamResult> {
     if (this.#inFlight.isFull) return this.#alone(wanted);
     const { promise: head, resolve: land } = Promise.withResolvers<Shared | undefined>();
     const { url, request } = wanted;
     const requestedAt = this.#ports.now();
-    const inFlight: CodingInFlight = { url, vector: request.vector, requestedAt, head, land, tags: [], followers: [] };
+    const inFlight: EncodingInFlight = {
+      url,
+      vector: request.vector,
+      requestedAt,
+      head,
+      land,
+      tags: [],
+      followers: [],
+    };
     this.#inFlight.list(inFlight, id);
     const end = () => {
       land(undefined);
@@ -190,12 +198,12 @@ export class Negotiation {
     const isJoined = inFlight.followers.length > 0;
     if (
       answer.kind !== "plain" ||
-      !isForAllCodings(answer.answer.fields) ||
+      !isForAllEncodings(answer.answer.fields) ||
       !(answer.encodable || isJoined) ||
       mayBeOneOff(answer.answer, wanted)
     ) {
       end();
-      return answer.kind === "plain" ? this.#inCoding(wanted, answer) : answer;
+      return answer.kind === "plain" ? this.#inEncoding(wanted, answer) : answer;
     }
     // By the next task the encoded response is stored, and later requests find it there.
     const endSoon = (): unknown => this.#ports.after(millis(0), end);
@@ -206,13 +214,13 @@ export class Negotiation {
       land(shared);
       if (isJoined) endSoon();
       else end();
-      return this.#inCoding(wanted, answer);
+      return this.#inEncoding(wanted, answer);
     }
     const buffer = new BodyBuffer("whole", this.#ports.hold);
     const reader = buffer.read();
     land({ ...shared, buffer });
     void pump(this.#ports.after, body.open(), buffer, body.length);
-    const coded = this.#inCoding(wanted, { ...answer, body: { ...body, open: () => reader } });
+    const coded = this.#inEncoding(wanted, { ...answer, body: { ...body, open: () => reader } });
     // An encoder ends some tasks after its input. Until then nothing is stored, so requests must still find this body.
     const encoded = watched(sourceOf(coded.body), () => {
       endSoon();
@@ -221,8 +229,8 @@ export class Negotiation {
     return { ...coded, body: { kind: "stream", length: lengthOf(coded.body), open: () => encoded } };
   }
 
-  /** Joins the fetch of a request in another coding, or starts one. `learned`: the `Vary` of an earlier attempt. */
-  async #share(wanted: CodingRequest, learned: readonly string[]): Promise<UpstreamResult> {
+  /** Joins the fetch of a request in another encoding, or starts one. `learned`: the `Vary` of an earlier attempt. */
+  async #share(wanted: EncodingRequest, learned: readonly string[]): Promise<UpstreamResult> {
     const { request, key, visitor } = wanted;
     const expected = [...(request.selecting ?? []), ...(this.#ports.store.varyOf(key) ?? []), ...learned];
     // A header that this request lacks cannot distinguish it from others.
@@ -241,7 +249,7 @@ export class Negotiation {
     if (known.invalidated || !this.#inFlight.has(known)) {
       return answerFromSibling(this.#ports, wanted) ?? this.#share(wanted, learned);
     }
-    // mutant: codings-share-any-variant
+    // mutant: encodings-share-any-variant
     const verdict = mayAnswer(shared.answer, visitor, { asked: request.fields, madeFor: shared.madeFor });
     if (verdict !== "yes") {
       const more = shared.madeFor.vary.filter((name) => !learned.includes(name));
@@ -251,11 +259,11 @@ export class Negotiation {
     const answered = { outcome: "collapsed", by: "origin" } as const;
     // The stamp is that of the original fetch, not of the moment of joining.
     const facts = { v: 1, answered, cacheStatus: [], seen: known.vector, timings } as const;
-    return { ...this.#inCoding(wanted, joined(shared)), facts, madeOf: "under-way" };
+    return { ...this.#inEncoding(wanted, joined(shared)), facts, madeOf: "under-way" };
   }
 
   /** Checked against all purges known now; the tags are known once the response has arrived. */
-  #mayJoin({ url, tags, vector, invalidated }: CodingInFlight): boolean {
+  #mayJoin({ url, tags, vector, invalidated }: EncodingInFlight): boolean {
     return !invalidated && this.#ports.knowledge.purges.verdict(purgeTarget(url, tags), vector) === "alive";
   }
 
@@ -263,21 +271,21 @@ export class Negotiation {
    * Without a lease, a purge may be unknown, so only a fetch younger than a lease can be joined. Requests that have
    * joined stay: a quiet shard's lease expires during every slow fetch, and is renewed before the response is sent.
    */
-  #isTooOld({ requestedAt }: CodingInFlight): boolean {
+  #isTooOld({ requestedAt }: EncodingInFlight): boolean {
     const { knowledge, now } = this.#ports;
     return knowledge.leaseLeftFor(undefined) === 0 && now() - requestedAt > LIMITS.leaseMillis;
   }
 
   /** Asks the origin. Returns its response as it is, or a plain body that will be stored and can be encoded. */
-  async #ask(wanted: CodingRequest): Promise<UpstreamResult | Plain> {
+  async #ask(wanted: EncodingRequest): Promise<UpstreamResult | Plain> {
     const { request, route } = wanted;
     const confirm = this.#confirmedBy(wanted);
     const result = await this.#ports.origin(confirm === undefined ? request : withOriginTag(request, confirm), route);
     return result.kind === "failure" ? result : this.#plainOf(wanted, result, confirm);
   }
 
-  async #plainOf(wanted: CodingRequest, given: UpstreamAnswer, confirm?: Fields): Promise<UpstreamAnswer | Plain> {
-    const { request, coding } = wanted;
+  async #plainOf(wanted: EncodingRequest, given: UpstreamAnswer, confirm?: Fields): Promise<UpstreamAnswer | Plain> {
+    const { request, encoding } = wanted;
     const answer = withoutGuestCookies(given, request, wanted.policy);
     if (answer.status === 304) {
       return confirm === undefined ? answer : { ...answer, fields: confirmedFields(answer.fields, confirm) };
@@ -289,12 +297,12 @@ export class Negotiation {
     const { body } = answer;
     const encodable = mayEncode(answer);
     if (request.method === "HEAD") {
-      return encodable ? { ...answer, fields: fieldsInCoding(identityFields(answer.fields), coding) } : answer;
+      return encodable ? { ...answer, fields: fieldsInEncoding(identityFields(answer.fields), encoding) } : answer;
     }
     const length = lengthOf(body);
     if (body.kind === "none" || (length ?? 0) > EDGE_LIMITS.entryBytes) return answer;
     const plain = { kind: "plain", answer } as const;
-    if (body.kind === "bytes" || !encodable || coding === undefined || length !== undefined)
+    if (body.kind === "bytes" || !encodable || encoding === undefined || length !== undefined)
       return { ...plain, body, encodable };
     // A body of unknown length is worth encoding unless it soon ends below the least length.
     const patience = millis(COMPRESS_PEEK_MILLIS);
@@ -302,13 +310,13 @@ export class Negotiation {
     return { ...plain, body: peeked, encodable: peeked.kind === "stream" };
   }
 
-  #inCoding({ coding }: CodingRequest, { answer, encodable, body }: Plain): UpstreamAnswer {
+  #inEncoding({ encoding }: EncodingRequest, { answer, encodable, body }: Plain): UpstreamAnswer {
     if (!encodable) return { ...answer, body };
-    return { ...answer, ...inCoding(this.#ports, { fields: identityFields(answer.fields), body }, coding) };
+    return { ...answer, ...inEncoding(this.#ports, { fields: identityFields(answer.fields), body }, encoding) };
   }
 
   /** The headers of the stored response that this request revalidates, if the origin sent that response uncompressed. */
-  #confirmedBy({ request, key }: CodingRequest): Fields | undefined {
+  #confirmedBy({ request, key }: EncodingRequest): Fields | undefined {
     const { store } = this.#ports;
     const tag = request.fields.get("if-none-match");
     const item = store.inMemory(key, variantKey(store.varyOf(key) ?? [], request.fields));
@@ -323,8 +331,8 @@ function joined({ buffer, madeFor: _checked, ...plain }: Shared): Plain {
   return { ...plain, body: { kind: "stream", length: lengthOf(plain.body), open: () => reader } };
 }
 
-/** The variant of a plain response, which is the same for all codings. */
-function madeFor({ request, route }: CodingRequest, { fields }: UpstreamAnswer): MadeFor {
+/** The variant of a plain response, which is the same for all encodings. */
+function madeFor({ request, route }: EncodingRequest, { fields }: UpstreamAnswer): MadeFor {
   const named = varyOf(fields);
   const vary = selectingNames(route, {
     known: [],
@@ -335,13 +343,13 @@ function madeFor({ request, route }: CodingRequest, { fields }: UpstreamAnswer):
   return { vary, variant: variantKey(vary, request.fields) };
 }
 
-function isWithheld({ request, route, key, personal }: CodingRequest, answer: UpstreamAnswer): boolean {
+function isWithheld({ request, route, key, personal }: EncodingRequest, answer: UpstreamAnswer): boolean {
   const { learned, unlisted } = withheldOf({ ...request, request, route, key, personal }, answer);
   return learned.length > 0 || unlisted.length > 0;
 }
 
 /** Whether the cache will store the response, so that it is encoded only once. */
-function isKept({ request, url, policy, personal, visitor }: CodingRequest, answer: UpstreamAnswer): boolean {
+function isKept({ request, url, policy, personal, visitor }: EncodingRequest, answer: UpstreamAnswer): boolean {
   if (!mayAnswerOthers(answer, visitor)) return false;
   const { status, fields, responseAt } = answer;
   const response = { status, fields, bornAt: bornAt(answer), receivedAt: responseAt };

@@ -7,7 +7,7 @@ import { sharesOf } from "../../../config/runtime/memory-budget.ts";
 import { MiB } from "../../../config/runtime/units.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { ENCODER_BYTES } from "../../../edge/shard/coding/encode.worker.ts";
+import { ENCODER_BYTES } from "../../../edge/shard/encoding/encode.worker.ts";
 import { ENTRY_HEAD_BYTES } from "../../../edge/store/entries.ts";
 
 const { min, max } = LIMITS.memoryMiB;

@@ -120,9 +120,9 @@ test.each([
   [
     "asks",
     `${CALLS}set("accept-encoding", "gzip, deflate"); ungzip("tea");`,
-    { kind: "asks", codings: ["gzip, deflate"] },
+    { kind: "asks", encodings: ["gzip, deflate"] },
   ],
-  ["does not ask", `${CALLS}const files = "/static/*";\nnew DecompressionStream(coding); /* */`, UNASKED],
+  ["does not ask", `${CALLS}const files = "/static/*";\nnew DecompressionStream(encoding); /* */`, UNASKED],
   ["is warned of at its call", `${CALLS}import { gunzipSync } from "node:zlib";\ngunzipSync(bytes);`, UNASKED],
   ["has removed the call", `${CALLS}import { gunzipSync } from "node:zlib";\n// gunzipSync(bytes);`, undefined],
   ["decodes other data", `${CALLS}new DecompressionStream("deflate-raw");`, undefined],

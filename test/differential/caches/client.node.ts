@@ -37,9 +37,9 @@ export async function send(port: number, request: Request, added: Fields): Promi
     outgoing.on("error", (error) => incoming.destroy(error));
     const fields = fieldsOf(incoming);
     const bytes = await buffer(incoming);
-    const coding = fields["content-encoding"];
-    const isAccepted = coding !== undefined && request.fields["accept-encoding"]?.includes(coding);
-    const decode = isAccepted && bytes.length > 0 ? DECODERS[coding] : undefined;
+    const encoding = fields["content-encoding"];
+    const isAccepted = encoding !== undefined && request.fields["accept-encoding"]?.includes(encoding);
+    const decode = isAccepted && bytes.length > 0 ? DECODERS[encoding] : undefined;
     return { status: incoming.statusCode ?? 0, fields, body: (decode?.(bytes) ?? bytes).toString() };
   } catch (error) {
     return { status: 0, fields: {}, body: String(error) };

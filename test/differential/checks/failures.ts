@@ -37,23 +37,23 @@ function nameOf({ exchanges }: Run, arrival: Arrival): string {
   const { method, address, response, fields } = arrival;
   const step = exchanges.find(({ arrivals }) => arrivals.includes(arrival))?.step;
   const when = step === undefined ? "between steps" : `step ${step}`;
-  const codings = address === undefined ? `, accepts ${fields["accept-encoding"] ?? "no coding"}` : "";
-  return `${method} ${address ?? "anonymous"} (${response.status}, ${when}${codings}${fields.range ? `, ${fields.range}` : ""})`;
+  const encodings = address === undefined ? `, accepts ${fields["accept-encoding"] ?? "no encoding"}` : "";
+  return `${method} ${address ?? "anonymous"} (${response.status}, ${when}${encodings}${fields.range ? `, ${fields.range}` : ""})`;
 }
 
 function summaryOf({ seed: _seed, host: _host, input, resource, ...rest }: Site): string {
-  const { api, app, codings, framing } = rest;
+  const { api, app, encodings, framing } = rest;
   const facts = Object.entries(
-    api || app ? { ...api, ...app, codings, framing } : { input: input.name, type: resource.type, ...rest },
+    api || app ? { ...api, ...app, encodings, framing } : { input: input.name, type: resource.type, ...rest },
   );
   return facts.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(" ");
 }
 
 function linesOf(run: Run, exchange: Exchange): string[] {
   const { step, period, edition, visitor, request, answer } = exchange;
-  const isCoding = (name: string): boolean => run.site.isDownload === true && name === "accept-encoding";
+  const isEncoding = (name: string): boolean => run.site.isDownload === true && name === "accept-encoding";
   const special = Object.entries(request.fields)
-    .filter(([name]) => name in visitor.trait.fields || /^(?:if-|range$|cookie$)/.test(name) || isCoding(name))
+    .filter(([name]) => name in visitor.trait.fields || /^(?:if-|range$|cookie$)/.test(name) || isEncoding(name))
     .map(([name, value]) => ` [${name}: ${value.replace(/^_ga=.*?_fbp=[^;]*/, "(analytics)").slice(0, 110)}]`);
   const who = `visitor ${visitor.number} (${visitor.client}, ${visitor.address}, ${visitor.country})`;
   const result = `${answer.status} ${answer.status === 0 ? answer.body : (answer.fields["cache-status"] ?? "")}`;

@@ -1,7 +1,7 @@
 // Checks that visitors who can share a response get hits. These are everybody at a site with plain content or with
 // variants, and the guests at a site with members or with another `Vary`. Together they cost two origin requests for
 // each URL and variant, a scout and a fill, and one after an expiry. An origin that compresses gets a fill for each
-// coding (docs/reference/caching.md, "Who shares a response" and "Keys and variants"). Each further request needs a limit that
+// encoding (docs/reference/caching.md, "Who shares a response" and "Keys and variants"). Each further request needs a limit that
 // the manual states, and the comment beside it names the page and the section.
 
 import { isPrivate, type Response } from "../messages.ts";
@@ -87,7 +87,7 @@ function allowanceOf(run: Run, visits: readonly Exchange[], received: readonly A
   const own = new Set([...coldPartsIn(site, guests), ...compared]);
   const scouts = guests.length === 0 || guests.some((visit) => isRefresh(run, visit)) ? 0 : 1;
   const users = visits.filter((visit) => guests.includes(visit) || isSpared(site, visit));
-  const fills = Math.max(1, new Set(users.map((visit) => codingOf(site, visit))).size);
+  const fills = Math.max(1, new Set(users.map((visit) => encodingOf(site, visit))).size);
   return scouts + fills + REQUESTS_PER_REPETITION * repetitionsIn(site, visits, received) + own.size;
 }
 
@@ -103,8 +103,8 @@ const isRefresh = ({ site, exchanges }: Run, { request }: Exchange): boolean =>
     .some((one) => canShare(site, one) && bringsBody(one.request));
 
 /** The variant that an origin declares with `Vary: Accept-Encoding`. All browsers with br can share one. */
-const codingOf = ({ codings }: Site, { request }: Exchange): string | undefined =>
-  codings.length === 0 ? undefined : ["br", "gzip"].find((one) => request.fields["accept-encoding"]?.includes(one));
+const encodingOf = ({ encodings }: Site, { request }: Exchange): string | undefined =>
+  encodings.length === 0 ? undefined : ["br", "gzip"].find((one) => request.fields["accept-encoding"]?.includes(one));
 
 /**
  * Whether a visit has a cookie that earlier visits have not shown to be harmless: by this value, or by three others
@@ -139,12 +139,12 @@ const issuesLogin = ({ fields }: Response): boolean =>
 /**
  * The requests for a head or a range that may have found nothing stored, and those that came with a range before any
  * whole GET and may have waited for it (edge/sharing/known.ts). A fill in the background takes any time, so
- * only a whole GET that was spared shows that its coding is stored.
+ * only a whole GET that was spared shows that its encoding is stored.
  */
 function coldPartsIn(site: Site, variant: readonly Exchange[]): Exchange[] {
   const gets = variant.filter(({ request }) => isWhole(request));
   const isWarm = (part: Exchange): boolean =>
-    gets.some((get) => get.step < part.step && isSpared(site, get) && codingOf(site, get) === codingOf(site, part));
+    gets.some((get) => get.step < part.step && isSpared(site, get) && encodingOf(site, get) === encodingOf(site, part));
   const parts = variant.filter((visit) => !isWhole(visit.request) && !isWarm(visit));
   const firstGet = gets[0]?.step ?? Number.POSITIVE_INFINITY;
   const ranges = parts.filter(({ request, step }) => request.method === "GET" && step <= firstGet);

@@ -63,7 +63,7 @@ const changesIn = (arrival: Request, sent: Request): string[] => [
 function excessesOf({ site, exchanges, arrivals }: Run): string[] {
   return [...Map.groupBy(arrivals, urlOf)].flatMap(([url, received]) => {
     const visits = exchanges.filter(({ request }) => urlOf(request) === url);
-    const allowed = visits.length + fillsFor(site, visits, received) + fillsOfCodingsIn(site, visits, received);
+    const allowed = visits.length + fillsFor(site, visits, received) + fillsOfEncodingsIn(site, visits, received);
     if (received.length <= allowed)
       return excessBytesOf(site, visits, received, allowed - visits.length).map((excess) => `${url} ${excess}`);
     return [`${visits.length} visits of ${url} cost ${received.length} origin requests, but may cost ${allowed}`];
@@ -93,10 +93,10 @@ function fillsFor(site: Site, visits: readonly Exchange[], received: readonly Ar
 }
 
 /**
- * After an error or a response that cannot be shared, each coding of a crowd asks by itself, and so does a HEAD
- * (edge/sharing/known.ts). This counts the fills of each such crowd beyond its first, once for each coding.
+ * After an error or a response that cannot be shared, each encoding of a crowd asks by itself, and so does a HEAD
+ * (edge/sharing/known.ts). This counts the fills of each such crowd beyond its first, once for each encoding.
  */
-function fillsOfCodingsIn(site: Site, visits: readonly Exchange[], received: readonly Arrival[]): number {
+function fillsOfEncodingsIn(site: Site, visits: readonly Exchange[], received: readonly Arrival[]): number {
   const crowds = [...Map.groupBy(visits, ({ step }) => step).values()].filter(({ length }) => length > 1);
   const counts = crowds.map((crowd) => {
     const fills = received.filter(

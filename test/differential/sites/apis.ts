@@ -34,7 +34,7 @@ const CLIENTS = [0, 1, 2, 3, 4, 5, 6];
 export function apiSiteOf(seed: number): Site {
   const api = APIS[seed % API_CYCLE] as Api;
   const host = `site-${seed}.${api.route}.test`;
-  return { ...siteOf(seed), host, api, story: "steady", input: NO_INPUT, codings: [], delayMillis: 0 };
+  return { ...siteOf(seed), host, api, story: "steady", input: NO_INPUT, encodings: [], delayMillis: 0 };
 }
 
 const bare = (status: number, fields: Fields = {}): Response => ({ status, fields, body: "" });

@@ -1,4 +1,4 @@
-// Generates sites whose visitors combine ranges, the five conditions and codings, on public and private URLs. Each URL
+// Generates sites whose visitors combine ranges, the five conditions and encodings, on public and private URLs. Each URL
 // begins cold and gets several requests, so they meet a scout, a fill, a pass and a hit. Validators and privacy take
 // turns, so that any `DOWNLOAD_CYCLE` seeds in a row have every combination. checks/answers.ts judges the answers.
 
@@ -14,7 +14,7 @@ const VALIDATORS = ["strong", "weak", "date", "none"] as const;
 export const DOWNLOAD_CYCLE = 2 * VALIDATORS.length;
 
 const TYPES = { csv: "text/csv", json: "application/json", html: "text/html", zip: "application/zip" };
-const CODINGS = ["identity", "gzip", "gzip, deflate, br, zstd"];
+const ENCODINGS = ["identity", "gzip", "gzip, deflate, br, zstd"];
 const [URLS, ROUNDS] = [3, 6];
 const DAY_MILLIS = 86_400_000;
 
@@ -68,17 +68,17 @@ function visitOf(
 ): Visit {
   const client = number === 1 ? "curl" : "new browser";
   const own = client === "curl" ? { "user-agent": "curl/8.14.1", accept: "*/*" } : site.resource.browserFields();
-  const fields = { ...own, "accept-encoding": chance.pick(CODINGS) };
+  const fields = { ...own, "accept-encoding": chance.pick(ENCODINGS) };
   const from = { address: `127.0.0.1${number}`, country: number === 3 ? "JP" : "DE" };
   const plain: Request = { ...from, method: chance.is(0.1) ? "HEAD" : "GET", target, fields };
   const current = respond(site, plain, memoryAt(edition, 0)).fields;
   const outdated = respond(site, plain, memoryAt(edition - 1, 0)).fields;
   const added = { ...rangeOf(site, chance), ...conditionsOf(current, outdated, chance) };
   // If the origin compresses, a cache may send a range of the compressed bytes, which the client cannot decode.
-  const coding = "range" in added && site.codings.length > 0 ? { "accept-encoding": "identity" } : {};
+  const encoding = "range" in added && site.encodings.length > 0 ? { "accept-encoding": "identity" } : {};
   return {
     visitor: { ...from, number, client, trait: nothing(), idleCookies: [], target, fields },
-    request: { ...plain, fields: { ...fields, ...added, ...coding } },
+    request: { ...plain, fields: { ...fields, ...added, ...encoding } },
   };
 }
 

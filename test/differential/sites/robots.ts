@@ -43,7 +43,14 @@ export function robotSiteOf(seed: number): Site {
   };
   const round = Math.floor(seed / KINDS) % 4;
   const bodyBytes = round < 2 ? MEDIUM_BYTES : LARGE_BYTES;
-  const file: Site = { ...page, resource: FILE, targets: [`/${FILE.file}`], bodyBytes, framing: "length", codings: [] };
+  const file: Site = {
+    ...page,
+    resource: FILE,
+    targets: [`/${FILE.file}`],
+    bodyBytes,
+    framing: "length",
+    encodings: [],
+  };
   const validator = VALIDATORS[seed % KINDS];
   if (validator !== undefined)
     return { ...file, robot: "ranges", validator, sharedControl: round % 2 === 0 ? LIFETIME : ALWAYS_VALIDATE };

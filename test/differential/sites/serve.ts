@@ -1,20 +1,20 @@
 // What a web server makes of a whole response if the request has a condition or a range, or is a HEAD.
-// Conditions and ranges apply only to a success (RFC 9110 sections 13.2.1 and 14.2). It also chooses the content coding.
+// Conditions and ranges apply only to a success (RFC 9110 sections 13.2.1 and 14.2). It also chooses the content encoding.
 
 import type { Request, Response } from "../messages.ts";
 import type { Site } from "./site.ts";
 
 /** The response with the fields of a server that compresses. The body stays plain until it is sent. Ranges stay plain. */
-export function negotiate({ codings, weakensTags }: Site, request: Request, whole: Response): Response {
-  if (codings.length === 0) return whole;
+export function negotiate({ encodings, weakensTags }: Site, request: Request, whole: Response): Response {
+  if (encodings.length === 0) return whole;
   const { vary, etag } = whole.fields;
   const accepted = request.fields.range === undefined ? request.fields["accept-encoding"]?.split(/\s*,\s*/) : [];
-  const coding = codings.find((offered) => accepted?.includes(offered));
+  const encoding = encodings.find((offered) => accepted?.includes(offered));
   const fields = {
     ...whole.fields,
     vary: vary === undefined ? "accept-encoding" : `${vary}, accept-encoding`,
-    ...(coding !== undefined && { "content-encoding": coding }),
-    ...(coding !== undefined && weakensTags && etag !== undefined && { etag: `W/${opaque(etag)}` }),
+    ...(encoding !== undefined && { "content-encoding": encoding }),
+    ...(encoding !== undefined && weakensTags && etag !== undefined && { etag: `W/${opaque(etag)}` }),
   };
   return { ...whole, fields };
 }
@@ -23,7 +23,7 @@ export function negotiate({ codings, weakensTags }: Site, request: Request, whol
 export function serve(request: Request, whole: Response): Response {
   if (whole.status === 200 && isRefused(request, whole)) return { status: 412, fields: {}, body: "" };
   if (whole.status === 200 && isUnchanged(request, whole)) {
-    const { "content-type": _type, "content-encoding": _coding, ...fields } = whole.fields;
+    const { "content-type": _type, "content-encoding": _encoding, ...fields } = whole.fields;
     return { status: 304, fields, body: "" };
   }
   const { status, fields, body } = (whole.status === 200 ? partOf(request, whole) : undefined) ?? whole;

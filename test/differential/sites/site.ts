@@ -18,7 +18,7 @@ import { ROUTES, type RouteKind } from "./routes.ts";
  */
 export type Story = "steady" | "purged" | "expired" | "published" | "failing" | "stumbling" | "one-time";
 
-export type Coding = "zstd" | "br" | "gzip";
+export type Encoding = "zstd" | "br" | "gzip";
 
 /** A program that is a site's only visitor (robots.ts). */
 export type Robot = "crawler" | "monitor" | "ranges";
@@ -64,8 +64,8 @@ export interface Site {
   readonly validator: "strong" | "weak" | "reused" | "changing" | "changing-weak" | "date" | "none";
   /** Whether each response has a number of its own in its body. Only pages do. */
   readonly hasNonce: boolean;
-  /** The server uses the first of these codings that a request lists. */
-  readonly codings: readonly Coding[];
+  /** The server uses the first of these encodings that a request lists. */
+  readonly encodings: readonly Encoding[];
   /** Whether the tag of a compressed response becomes weak, as in nginx. Express leaves it as it is. */
   readonly weakensTags: boolean;
   readonly framing: "length" | "chunks";
@@ -84,7 +84,7 @@ export const SHORT_LIFETIME = "public, max-age=1, stale-while-revalidate=0";
 /** Each outlasts a run. */
 const LIFETIMES = ["max-age=3600", "public, max-age=3600", "s-maxage=3600", "public, max-age=0, s-maxage=3600"];
 
-const CODINGS: readonly (readonly Coding[])[] = [["gzip"], ["br", "gzip"], ["zstd", "br", "gzip"]];
+const ENCODINGS: readonly (readonly Encoding[])[] = [["gzip"], ["br", "gzip"], ["zstd", "br", "gzip"]];
 const IDLE_COOKIES = ["seen_banner", "bucket", "last_seen"];
 
 const NONE = [(): Input => NO_INPUT];
@@ -108,7 +108,7 @@ export function siteOf(seed: number): Site {
     privateControl: chance.pick(["private", "no-store", "private, no-store", "private, max-age=3600"]),
     validator: chance.pick(["strong", "strong", "weak", "reused", "date", "none"]),
     hasNonce: resource.type === "text/html" && chance.is(0.35),
-    codings: chance.is(0.35) ? chance.pick(CODINGS) : [],
+    encodings: chance.is(0.35) ? chance.pick(ENCODINGS) : [],
     weakensTags: chance.is(0.5),
     framing: chance.pick(["length", "chunks"]),
     bodyBytes: chance.pick([0, 400, 3000, 70_000]),

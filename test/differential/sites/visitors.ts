@@ -27,8 +27,8 @@ type Client = (typeof CLIENTS)[number];
 /** The first two are in the shield's region. */
 const COUNTRIES = ["DE", "FR", "JP", "JP"];
 
-/** Chromium's list, Safari's, that of a browser without TLS, and one that prefers the newest coding. */
-const ACCEPTED_CODINGS = ["gzip, deflate, br, zstd", "gzip, deflate, br", "gzip, deflate", "zstd, br, gzip"];
+/** Chromium's list, Safari's, that of a browser without TLS, and one that prefers the newest encoding. */
+const ACCEPTED_ENCODINGS = ["gzip, deflate, br, zstd", "gzip, deflate, br", "gzip, deflate", "zstd, br, gzip"];
 
 /** So many visitors of each site are returning browsers that use the first spelling and the first trait. */
 const REGULAR_GUESTS = 2;
@@ -45,7 +45,7 @@ export function visitorsOf(site: Site, chance: Chance): Visitor[] {
       ...(hasGuestCookie(site) && client === "returning browser" ? [GUEST_COOKIE] : []),
     ];
     const idleCookies = names.map((name) => `${name}=${number}`);
-    const codings: Fields = client.endsWith("browser") ? { "accept-encoding": chance.pick(ACCEPTED_CODINGS) } : {};
+    const encodings: Fields = client.endsWith("browser") ? { "accept-encoding": chance.pick(ACCEPTED_ENCODINGS) } : {};
     return {
       number,
       address: `127.0.0.${10 + number}`,
@@ -56,7 +56,7 @@ export function visitorsOf(site: Site, chance: Chance): Visitor[] {
       target: choose(site.targets),
       fields: joined(
         fieldsOf(client, site, number),
-        codings,
+        encodings,
         ...idleCookies.map((cookie) => ({ cookie })),
         trait.fields,
       ),

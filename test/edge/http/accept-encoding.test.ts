@@ -1,4 +1,4 @@
-// RFC 9110 section 12.5.3: clients that accept the same codings share a form, and that form never reverses a
+// RFC 9110 section 12.5.3: clients that accept the same encodings share a form, and that form never reverses a
 // preference.
 
 import fc from "fast-check";
@@ -6,9 +6,9 @@ import { describe, expect, it, test } from "vitest";
 import {
   ACCEPTED_FORMS,
   acceptedForm,
-  CODINGS,
-  chosenCoding,
+  chosenEncoding,
   clientAcceptEncoding,
+  ENCODINGS,
 } from "../../../edge/http/accept-encoding.ts";
 import { normalizeSelecting } from "../../../edge/http/vary.ts";
 
@@ -42,13 +42,13 @@ describe("Accept-Encoding is reduced to six forms", () => {
     ["gzip;q=0.5, identity;q=0.5", "gzip", "gzip"],
     ["br;q=high, gzip", "gzip", "gzip"],
     ["gzip;q=.0", "", undefined],
-    // A client that accepts no coding gets the stored one. A client that accepts only one coding gets it if it is
+    // A client that accepts no encoding gets the stored one. A client that accepts only one encoding gets it if it is
     // available.
     ["identity;q=0", "", undefined],
     ["*;q=0, identity;q=0", "", undefined],
     ["gzip, identity;q=0", "gzip", "gzip"],
-  ])("%j is %j, and text comes as %s", (value, form, coding) => {
-    expect([acceptedForm(value), chosenCoding(acceptedForm(value))]).toEqual([form, coding]);
+  ])("%j is %j, and text comes as %s", (value, form, encoding) => {
+    expect([acceptedForm(value), chosenEncoding(acceptedForm(value))]).toEqual([form, encoding]);
     expect(normalizeSelecting("accept-encoding", value)).toBe(form);
   });
 
@@ -66,15 +66,15 @@ describe("Accept-Encoding is reduced to six forms", () => {
     );
   });
 
-  it("never includes a coding that the client refuses, or likes less than another of ours", () => {
-    const listed = fc.uniqueArray(fc.tuple(fc.constantFrom(...CODINGS), fc.integer({ min: 0, max: 10 })), {
-      selector: ([coding]) => coding,
+  it("never includes an encoding that the client refuses, or likes less than another of ours", () => {
+    const listed = fc.uniqueArray(fc.tuple(fc.constantFrom(...ENCODINGS), fc.integer({ min: 0, max: 10 })), {
+      selector: ([encoding]) => encoding,
     });
     fc.assert(
       fc.property(listed, (weights) => {
-        const coding = chosenCoding(acceptedForm(weights.map(([name, q]) => `${name};q=${q / 10}`).join(", ")));
+        const encoding = chosenEncoding(acceptedForm(weights.map(([name, q]) => `${name};q=${q / 10}`).join(", ")));
         const max = Math.max(0, ...weights.map(([, q]) => q));
-        expect(new Map<string, number>(weights).get(coding ?? "") ?? 0).toBe(max);
+        expect(new Map<string, number>(weights).get(encoding ?? "") ?? 0).toBe(max);
       }),
     );
   });

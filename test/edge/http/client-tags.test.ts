@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { markForPlatform, tagForClient, withOriginTags } from "../../../edge/http/client-tags.ts";
-import { fieldsInCoding, identityFields } from "../../../edge/http/compression.ts";
+import { fieldsInEncoding, identityFields } from "../../../edge/http/compression.ts";
 import { evaluateConditions, notModifiedFields } from "../../../edge/http/validate.ts";
 import { fieldsOf } from "./exchange.ts";
 
@@ -12,10 +12,10 @@ const STORED = fieldsOf({ etag: 'W/"v1"', "content-encoding": "br", "meridian-in
 const forwarded = (fields: Record<string, string>) => Object.fromEntries(withOriginTags(fieldsOf(fields)));
 
 test.each(['"v1"', 'W/"v1"', '"a, b"', '""', "bare", '"prime-meridian"', '"$1"'])("the origin gets %s back", (etag) => {
-  for (const coding of ["br", undefined] as const) {
-    const fields = fieldsInCoding(identityFields(fieldsOf({ etag })), coding);
+  for (const encoding of ["br", undefined] as const) {
+    const fields = fieldsInEncoding(identityFields(fieldsOf({ etag })), encoding);
     const tag = tagForClient({ status: 200, fields }, fieldsOf({})) ?? "";
-    expect(tag === etag).toBe(coding === undefined || etag.startsWith("W/"));
+    expect(tag === etag).toBe(encoding === undefined || etag.startsWith("W/"));
     expect(forwarded({ "if-match": tag, "if-none-match": `W/"x",${tag} , "y"`, if: `(<urn:a> [${tag}])` })).toEqual({
       "if-match": etag,
       "if-none-match": `W/"x",${etag} , "y"`,
@@ -69,9 +69,9 @@ test.each<[Record<string, string>, number, string, string]>([
   [{}, 200, "identity", '"v1"'],
 ])(
   "JSON with %j and status %i, for a client that accepts %s, reaches the platform as %s",
-  (own, status, codings, tag) => {
+  (own, status, encodings, tag) => {
     const fields = fieldsOf({ etag: '"v1"', "content-type": "application/json", ...own });
-    markForPlatform(fields, status, fieldsOf({ "accept-encoding": codings }));
+    markForPlatform(fields, status, fieldsOf({ "accept-encoding": encodings }));
     expect(fields.get("etag")).toBe(tag);
   },
 );

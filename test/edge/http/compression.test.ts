@@ -3,12 +3,12 @@
 
 import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
-import { CODINGS } from "../../../edge/http/accept-encoding.ts";
+import { ENCODINGS } from "../../../edge/http/accept-encoding.ts";
 import {
   COMPRESS_TO_BYTES,
   confirmedFields,
   decodedFields,
-  fieldsInCoding,
+  fieldsInEncoding,
   identityFields,
   isCompressible,
   mayEncode,
@@ -103,8 +103,8 @@ describe("the fields of an encoded representation", () => {
 
   const MARK = `plain shared strong file content-length=${origin.get("content-length")} accept-ranges=bytes`;
 
-  it("name the coding and what it varies by, weaken the tag, and omit everything about the plain bytes", () => {
-    expect(record(fieldsInCoding(identityFields(origin), "br"))).toEqual({
+  it("name the encoding and what it varies by, weaken the tag, and omit everything about the plain bytes", () => {
+    expect(record(fieldsInEncoding(identityFields(origin), "br"))).toEqual({
       "content-type": "text/html; charset=utf-8",
       "content-encoding": "br",
       etag: 'W/"abc"',
@@ -123,10 +123,10 @@ describe("the fields of an encoded representation", () => {
   });
 
   it("name Accept-Encoding once, and share nothing, if the origin varies by it", () => {
-    const fields = fieldsInCoding(identityFields(fieldsOf({ ...TEXT, vary: "accept-encoding" })), "gzip");
+    const fields = fieldsInEncoding(identityFields(fieldsOf({ ...TEXT, vary: "accept-encoding" })), "gzip");
     expect([fields.get("vary"), plainFacts(fields)]).toEqual([
       "accept-encoding",
-      { shared: false, strong: false, file: false, coding: "gzip" },
+      { shared: false, strong: false, file: false, encoding: "gzip" },
     ]);
   });
 
@@ -139,8 +139,8 @@ describe("the fields of an encoded representation", () => {
 
   it("lead back to the origin's tag, strong or weak, and never have a strong one", () => {
     fc.assert(
-      fc.property(tag, fc.constantFrom(...CODINGS), (etag, coding) => {
-        const encoded = fieldsInCoding(identityFields(fieldsOf({ ...TEXT, etag })), coding);
+      fc.property(tag, fc.constantFrom(...ENCODINGS), (etag, encoding) => {
+        const encoded = fieldsInEncoding(identityFields(fieldsOf({ ...TEXT, etag })), encoding);
         expect(encoded.get("etag")).toMatch(/^W\//);
         expect(originTag(encoded)).toBe(etag);
         expect(decodedFields(encoded).get("etag")).toBe(etag);
@@ -154,11 +154,11 @@ describe("the fields of an encoded representation", () => {
 
   it.each(["none", undefined])("offer no ranges after decoding if the origin's Accept-Ranges was %s", (said) => {
     const plain = identityFields(fieldsOf({ ...TEXT, ...(said && { "accept-ranges": said }) }));
-    expect(decodedFields(fieldsInCoding(plain, "br")).get("accept-ranges")).toBe(said);
+    expect(decodedFields(fieldsInEncoding(plain, "br")).get("accept-ranges")).toBe(said);
   });
 
   it("lose in decoding only what described the encoded bytes", () => {
-    const decoded = record(decodedFields(fieldsInCoding(identityFields(origin), "zstd")));
+    const decoded = record(decodedFields(fieldsInEncoding(identityFields(origin), "zstd")));
     expect(decoded).not.toHaveProperty("content-encoding");
     expect(decoded).toMatchObject({ "accept-ranges": "bytes", "content-length": origin.get("content-length") });
     expect(decoded).toMatchObject({ etag: '"abc"', vary: "Accept-Language, Accept-Encoding", "cache-tag": "a" });
@@ -166,7 +166,7 @@ describe("the fields of an encoded representation", () => {
 });
 
 describe("a 304 of the origin", () => {
-  const stored = fieldsInCoding(identityFields(fieldsOf({ ...TEXT, etag: '"abc"' })), "br");
+  const stored = fieldsInEncoding(identityFields(fieldsOf({ ...TEXT, etag: '"abc"' })), "br");
 
   test.each<[string, Record<string, string>, Record<string, string>]>([
     ["about the same version has our tag for it", { etag: '"abc"' }, { etag: 'W/"abc"' }],

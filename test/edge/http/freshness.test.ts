@@ -1,7 +1,7 @@
 // Which responses get a lifetime that their origin did not give: static files, and nothing that an application renders.
 
 import { describe, expect, test } from "vitest";
-import { decodedFields, fieldsInCoding, identityFields } from "../../../edge/http/compression.ts";
+import { decodedFields, fieldsInEncoding, identityFields } from "../../../edge/http/compression.ts";
 import { predatesRequest } from "../../../edge/http/freshness.ts";
 import type { Terms } from "../../../edge/http/terms.ts";
 import { dateIn, decide, fieldsOf, NOW, policyWith, type RouteOptions, termsOf } from "./exchange.ts";
@@ -44,8 +44,8 @@ describe("a static file gets a guessed lifetime", () => {
   test.each<Sent>([
     { ...HTML, "accept-ranges": "bytes" },
     { "content-type": "text/css", etag: '"a"' },
-  ])("in every coding: %j", (fields) => {
-    const encoded = fieldsInCoding(identityFields(fieldsOf(fields)), "br");
+  ])("in every encoding: %j", (fields) => {
+    const encoded = fieldsInEncoding(identityFields(fieldsOf(fields)), "br");
     for (const stored of [encoded, decodedFields(encoded)]) {
       expect(lifetimesOf(Object.fromEntries(stored))).toEqual(lifetimesOf(fields));
     }
@@ -66,8 +66,8 @@ describe("assetSeconds", () => {
     { ...SCRIPT, etag: '"a"' },
     { ...SCRIPT, ...DATED, etag: 'W/"a"' },
     { ...DATED, "content-type": "text/css", etag: '"a"' },
-  ])("applies to a file with %j, in every coding", (fields) => {
-    const encoded = Object.fromEntries(fieldsInCoding(identityFields(fieldsOf(fields)), "br"));
+  ])("applies to a file with %j, in every encoding", (fields) => {
+    const encoded = Object.fromEntries(fieldsInEncoding(identityFields(fieldsOf(fields)), "br"));
     for (const stored of [fields, encoded]) expect(freshSeconds(stored, { assetSeconds: 300 })).toBe(300);
   });
 

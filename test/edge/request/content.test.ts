@@ -44,7 +44,7 @@ describe("with safePost: graphql", () => {
   });
 });
 
-test("the digest is of the content, its type and its coding", () => {
+test("the digest is of the content, its type and its encoding", () => {
   const of = (fields: Record<string, string>, content: string) =>
     new TextDecoder().decode(keyedBytes(Fields.from(Object.entries(fields)), bytes(content)));
   const all = [of({}, "a"), of(JSON_FIELDS, "a"), of({ "content-encoding": "br" }, "a"), of({}, "b"), of({}, "")];

@@ -171,7 +171,7 @@ describe("the result of a lookup", () => {
     expect([other.lookup, other.stored[0]?.matches]).toEqual(["other-variant", false]);
   });
 
-  test("says whether the response can be made from one in another coding", async () => {
+  test("says whether the response can be made from one in another encoding", async () => {
     const world = new ShardWorld();
     const plain = Object.fromEntries(identityFields(Fields.from([["content-type", "text/html"]])));
     await stored(world, "/a", plain);

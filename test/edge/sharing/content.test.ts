@@ -8,11 +8,11 @@ import { DIGESTED_FRAMES, digesterWith, ENCODED_BYTES } from "../../../edge/shar
 
 const PAGE = Buffer.from("<p>tea</p>".repeat(500));
 
-function digest(coding: string | undefined, bytes: Uint8Array, chunk = 7) {
+function digest(encoding: string | undefined, bytes: Uint8Array, chunk = 7) {
   let held = 0;
   const digester = digesterWith((more) => {
     held += more;
-  })(coding);
+  })(encoding);
   for (let at = 0; at < bytes.length; at += chunk) digester.write(bytes.subarray(at, at + chunk));
   const result = digester.end();
   expect(held).toBe(0);
@@ -26,9 +26,9 @@ test.each([
   ["deflate", deflateSync],
   ["br", brotliCompressSync],
   ["zstd", zstdCompressSync],
-])("content in %j has the digest of the plain bytes, and other content has another", (coding, encode) => {
-  expect(digest(coding, encode(PAGE))).toBe(digest(undefined, PAGE, PAGE.length));
-  expect(digest(coding, encode(PAGE.subarray(1)))).not.toBe(digest(undefined, PAGE));
+])("content in %j has the digest of the plain bytes, and other content has another", (encoding, encode) => {
+  expect(digest(encoding, encode(PAGE))).toBe(digest(undefined, PAGE, PAGE.length));
+  expect(digest(encoding, encode(PAGE.subarray(1)))).not.toBe(digest(undefined, PAGE));
 });
 
 test.each([
@@ -37,11 +37,11 @@ test.each([
   ["dcb", PAGE],
 ])(
   "a body in %j has the same digest whether it comes whole, in chunks, or with its last chunk at the end",
-  (coding, bytes) => {
-    const begin = () => digesterWith(() => undefined)(coding);
+  (encoding, bytes) => {
+    const begin = () => digesterWith(() => undefined)(encoding);
     const begun = begin();
     begun.write(bytes.subarray(0, 9));
-    const chunked = digest(coding, bytes);
+    const chunked = digest(encoding, bytes);
     expect(chunked).toBeDefined();
     expect([begin().end(bytes), begun.end(bytes.subarray(9))]).toEqual([chunked, chunked]);
   },
@@ -53,12 +53,12 @@ test("a zstd body has a digest only up to the most frames", () => {
   expect(digest("zstd", frames(DIGESTED_FRAMES + 1))).toBeUndefined();
 });
 
-test("equal bytes in an unknown coding are not taken for plain content", () => {
+test("equal bytes in an unknown encoding are not taken for plain content", () => {
   expect(digest("dcb", PAGE)).not.toBe(digest(undefined, PAGE));
 });
 
 test.each([
-  ["is not in its coding", () => PAGE],
+  ["is not in its encoding", () => PAGE],
   ["breaks off", () => gzipSync(PAGE).subarray(0, 30)],
   ["decodes to too much", () => gzipSync(Buffer.alloc(EDGE_LIMITS.entryBytes + 1))],
   ["is too long", () => gzipSync(randomBytes(ENCODED_BYTES))],

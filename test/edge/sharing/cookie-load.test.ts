@@ -218,7 +218,7 @@ test("a guest causes no fill while the origin may be setting the scout's cookie 
   expect((await world.only()).request.isOwn).toBe(true);
 });
 
-test("a client in another coding reads along with the fill that follows a scout", async () => {
+test("a client in another encoding reads along with the fill that follows a scout", async () => {
   const world = new ShardWorld();
   const file = { ...PUBLIC, "content-type": "application/pdf", etag: '"1"' };
   void world.send("/a.pdf", visitor());

@@ -393,9 +393,9 @@ test("programs that have waited for a fill that fails after a scout share one mo
     if (request.isOwn !== true) await origin.promise;
     return world.shield.upstream(request);
   };
-  const coding = { "accept-encoding": "br, gzip" };
+  const encoding = { "accept-encoding": "br, gzip" };
   await world.get("/a", visitor(), "GET", HOME);
-  const programs = Promise.all(numbers(20).map(() => world.get("/a", coding)));
+  const programs = Promise.all(numbers(20).map(() => world.get("/a", encoding)));
   await world.shard.settle();
   origin.resolve();
   expect((await programs).map(({ status }) => status)).toEqual(Array(20).fill(503));

@@ -15,8 +15,8 @@ const plain = (path: string): string => path.replace(/^\/plain/, "");
 /** The site. Under /plain it exists a second time, on a route without the preset. */
 const origin = createServer((asked, response) => {
   if (asked.method === "POST") {
-    const { "content-length": length, "transfer-encoding": coding } = asked.headers;
-    return void response.end(JSON.stringify({ length, coding }));
+    const { "content-length": length, "transfer-encoding": encoding } = asked.headers;
+    return void response.end(JSON.stringify({ length, encoding }));
   }
   const lines = Object.entries(asked.headers).map(([name, value]) => [name, String(value)] as const);
   const said = answer({ method: "GET", path: plain(asked.url ?? ""), fields: Fields.from(lines) });

@@ -122,7 +122,7 @@ export class FetchChecks {
     return all;
   }
 
-  /** Each route, server, variant, coding and version has fills of its own, and so have reloads (docs/reference/caching-rules.md#origin-requests). */
+  /** Each route, server, variant, encoding and version has fills of its own, and so have reloads (docs/reference/caching-rules.md#origin-requests). */
   #subjectOf({ context, fields }: UpstreamRequest, sent: Fields, { object, sentAs, server }: Fetch): string {
     const variant = new Set([
       sent.get("accept-language") ?? "none",

@@ -1,6 +1,6 @@
 // Who gets which response, checked at the client against the origin's log. In every run:
 // - a response that was made from one client's unkeyed input goes to no other client;
-// - a client gets the variant that the origin makes for its whole request, also of an error, in a coding that it accepts;
+// - a client gets the variant that the origin makes for its whole request, also of an error, in an encoding that it accepts;
 // - no `Set-Cookie` reaches a second client, and a client gets the guest cookie that the origin would have set;
 // - a private response was made from its client's whole request, and a client for whom the origin has a page of their
 //   own gets no other;
@@ -16,7 +16,7 @@ import { COMPILED } from "../../../config/runtime/version.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Fields } from "../../../edge/http/fields.ts";
 import type { Admitted } from "../../../edge/request/admit.ts";
-import { codingOf } from "../codings.ts";
+import { encodingOf } from "../encodings.ts";
 import type { Check, Findings } from "../findings.ts";
 import { type Content, type Fetch, type Origin, pathOf } from "../origin.ts";
 import type { Plan } from "../plan.ts";
@@ -86,7 +86,7 @@ export class SharingChecks {
     const fetch = content?.fetch;
     if (content !== undefined) {
       this.#checkVariant(visit, content);
-      this.#checkCoding(visit, fields.get("content-encoding") ?? "identity", bytes);
+      this.#checkEncoding(visit, fields.get("content-encoding") ?? "identity", bytes);
     }
     this.#checkCookies(visit, status, fields.all("set-cookie"));
     if (fetch !== undefined) this.#checkInput(visit, status, fetch);
@@ -103,11 +103,11 @@ export class SharingChecks {
     this.#report("wrong-variant", visit, `gets fetch ${fetch.id}, made for ${variant} instead of ${own}`);
   }
 
-  #checkCoding(visit: Visit, declared: string, bytes: Uint8Array): void {
+  #checkEncoding(visit: Visit, declared: string, bytes: Uint8Array): void {
     const accepted = visit.fields.get("accept-encoding") ?? "";
-    const coding = codingOf(bytes);
-    if (coding === declared && (coding === "identity" || accepted.includes(coding))) return;
-    this.#report("wrong-coding", visit, `accepts ${accepted}, and gets ${coding} that is declared as ${declared}`);
+    const encoding = encodingOf(bytes);
+    if (encoding === declared && (encoding === "identity" || accepted.includes(encoding))) return;
+    this.#report("wrong-encoding", visit, `accepts ${accepted}, and gets ${encoding} that is declared as ${declared}`);
   }
 
   #checkCookies(visit: Visit, status: number, cookies: readonly string[]): void {

@@ -55,7 +55,7 @@ test("the shield's region contacts the origin itself, and others get what the sh
   expect(text("weur", true)).toBe("The response that the shield in enam has stored, because none is stored here.");
 });
 
-test("the tier that contacts the origin makes a response from one in another coding", () => {
+test("the tier that contacts the origin makes a response from one in another encoding", () => {
   expect(nextResponse("enam", report("expired", { isInAnyCoding: true }), BEYOND).outcome).toBe("hit");
   expect(nextResponse("weur", report("expired", { isInAnyCoding: true }), BEYOND).outcome).toBe("confirmed");
 });

@@ -79,7 +79,7 @@ describe.each<[string, Said]>([
 describe("a file that the origin has encoded", () => {
   const fields = { "content-encoding": "gzip", vary: "Accept-Encoding" };
 
-  test("answers a client with other codings as it is, and then without the origin", async () => {
+  test("answers a client with other encodings as it is, and then without the origin", async () => {
     const { tiers, get } = await deployed({ fields });
     expect(await get({ ...BROWSER, "accept-encoding": "gzip" })).toBe("200 encoded code");
     const before = tiers.seen.length;
@@ -90,7 +90,7 @@ describe("a file that the origin has encoded", () => {
     ]);
   });
 
-  test("is decoded for a client that does not accept its coding", async () => {
+  test("is decoded for a client that does not accept its encoding", async () => {
     const { tiers, get } = await deployed({ fields });
     const { text, answer } = await tiers.get("/app.js", { "user-agent": "curl" });
     expect([text, answer.fields.get("content-encoding"), answer.fields.get("etag")]).toEqual([

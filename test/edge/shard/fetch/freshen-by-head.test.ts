@@ -116,7 +116,7 @@ describe("a HEAD that proves nothing", () => {
     expect(await isHit(world)).toBe(true);
   });
 
-  test("is one for other bytes: another coding has another length", async () => {
+  test("is one for other bytes: another encoding has another length", async () => {
     const world = await worldWith({ ...FRESH, "content-length": `${LARGE.length}`, "content-encoding": "br" }, 1_000);
     await head(world, 200, { etag: '"a"', "content-length": "9" });
     expect(await isHit(world)).toBe(true);

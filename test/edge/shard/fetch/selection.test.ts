@@ -162,7 +162,7 @@ describe("Accept, Accept-Language and Origin", () => {
   });
 });
 
-test("an encoded response is only for clients that accept the coding, even if its origin omits that", async () => {
+test("an encoded response is only for clients that accept the encoding, even if its origin omits that", async () => {
   const world = new TwoTiers({ compress: "off" }, ({ fields }) =>
     fields.get("accept-encoding")?.includes("gzip")
       ? { fields: { ...PUBLIC, "content-encoding": "gzip" }, body: "zipped" }

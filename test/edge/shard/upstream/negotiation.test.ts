@@ -8,7 +8,7 @@ import type { Config, ConfigInput } from "../../../../config/schema/schema.ts";
 import { sourceOf } from "../../../../edge/body/body-parts.ts";
 import { flightMemory } from "../../../../edge/body/flight-memory.ts";
 import { type Body, type ByteSource, unsized } from "../../../../edge/body/source.ts";
-import type { Coding } from "../../../../edge/http/accept-encoding.ts";
+import type { Encoding } from "../../../../edge/http/accept-encoding.ts";
 import { routeNamed } from "../../../../edge/route/match-route.ts";
 import { Negotiation } from "../../../../edge/shard/upstream/negotiation.ts";
 import type { TierResponse } from "../../../../edge/tier/tier.ts";
@@ -38,8 +38,8 @@ class World extends ShardWorld {
       after: (delay, act) => this.after(delay, act),
       hold: flightMemory.hold,
       isReported: () => this.areChangesReported,
-      encode: (plain, coding) => this.#work(`${coding}`, encodedBody(plain, coding, this.encodersEnd)),
-      decode: (encoded, coding) => this.#work(`un${coding}`, unwrapped(encoded, coding)),
+      encode: (plain, encoding) => this.#work(`${encoding}`, encodedBody(plain, encoding, this.encodersEnd)),
+      decode: (encoded, encoding) => this.#work(`un${encoding}`, unwrapped(encoded, encoding)),
     });
     this.upstream = (request) => this.negotiation.ask(request, routeOf(this.config, request.context.route));
   }
@@ -67,13 +67,13 @@ class World extends ShardWorld {
 const routeOf = (config: Config, name: string) => routeNamed(config, name) ?? expect.unreachable();
 const bytesOf = (text: string) => new TextEncoder().encode(text);
 
-function encodedBody(plain: Body, coding: Coding, mayEnd?: Promise<void>): Body {
-  if (plain.kind !== "bytes") return unsized(wrapped(sourceOf(plain), coding, mayEnd));
-  return { kind: "bytes", bytes: bytesOf(`<${coding}>${new TextDecoder().decode(plain.bytes)}</${coding}>`) };
+function encodedBody(plain: Body, encoding: Encoding, mayEnd?: Promise<void>): Body {
+  if (plain.kind !== "bytes") return unsized(wrapped(sourceOf(plain), encoding, mayEnd));
+  return { kind: "bytes", bytes: bytesOf(`<${encoding}>${new TextDecoder().decode(plain.bytes)}</${encoding}>`) };
 }
 
-function wrapped(plain: ByteSource, coding: Coding, mayEnd?: Promise<void>): ByteSource {
-  const before = [bytesOf(`<${coding}>`)];
+function wrapped(plain: ByteSource, encoding: Encoding, mayEnd?: Promise<void>): ByteSource {
+  const before = [bytesOf(`<${encoding}>`)];
   let ended = false;
   return {
     async read() {
@@ -81,13 +81,13 @@ function wrapped(plain: ByteSource, coding: Coding, mayEnd?: Promise<void>): Byt
       if (chunk !== undefined || ended) return chunk;
       ended = true;
       await mayEnd;
-      return bytesOf(`</${coding}>`);
+      return bytesOf(`</${encoding}>`);
     },
     cancel: () => plain.cancel(),
   };
 }
 
-function unwrapped(encoded: ByteSource, coding: Coding): ByteSource {
+function unwrapped(encoded: ByteSource, encoding: Encoding): ByteSource {
   let whole: Uint8Array[] | undefined;
   return {
     async read() {
@@ -95,7 +95,7 @@ function unwrapped(encoded: ByteSource, coding: Coding): ByteSource {
       whole = [];
       for (let chunk = await encoded.read(); chunk !== undefined; chunk = await encoded.read()) whole.push(chunk);
       const text = whole.map((chunk) => new TextDecoder().decode(chunk)).join("");
-      return bytesOf(text.slice(coding.length + 2, -(coding.length + 3)));
+      return bytesOf(text.slice(encoding.length + 2, -(encoding.length + 3)));
     },
     cancel: () => encoded.cancel(),
   };
@@ -115,7 +115,7 @@ test("the head of a large plain text is not encoded in place of its body", async
 
 const IN = { br: `<br>${TEXT}</br>`, gzip: `<gzip>${TEXT}</gzip>`, zstd: `<zstd>${TEXT}</zstd>` } as const;
 
-describe("requests in other codings that wait for a fetch", () => {
+describe("requests in other encodings that wait for a fetch", () => {
   test.each([
     ["X-Tenant", { forward: "all" }],
     ["Origin", { forward: "all" }],
@@ -161,7 +161,7 @@ describe("requests in other codings that wait for a fetch", () => {
   });
 });
 
-describe("one plain object in several codings", () => {
+describe("one plain object in several encodings", () => {
   test("costs the origin one request if the clients arrive one after the other", async () => {
     const world = new World();
     const first = world.get("br, gzip");
@@ -309,8 +309,8 @@ describe("one plain object in several codings", () => {
     const all = ["br, gzip", "gzip"].map((accepts) => world.get(accepts));
     for (let question = 1; question <= 2; question += 1) {
       const asked = await world.only();
-      const coding = asked.request.fields.get("accept-encoding") === "gzip" ? "gzip" : "br";
-      asked.answer(200, { ...PAGE, vary: "Accept-Encoding", "content-encoding": coding }, `its own ${coding}`);
+      const encoding = asked.request.fields.get("accept-encoding") === "gzip" ? "gzip" : "br";
+      asked.answer(200, { ...PAGE, vary: "Accept-Encoding", "content-encoding": encoding }, `its own ${encoding}`);
     }
     const texts = await Promise.all(all.map(async (response) => textOf(await response)));
     expect(texts).toEqual(["its own br", "its own gzip"]);
@@ -518,7 +518,7 @@ describe("a fetch that fails", () => {
 });
 
 describe("revalidation", () => {
-  test("sends the origin its own tag, and one 304 confirms every coding", async () => {
+  test("sends the origin its own tag, and one 304 confirms every encoding", async () => {
     const world = new World();
     const first = world.get("br, gzip");
     await world.answer(200, PAGE);
@@ -540,7 +540,7 @@ describe("revalidation", () => {
     expect([world.asked, world.worked]).toEqual([[], ["br", "unbr", "gzip"]]);
   });
 
-  test("with a new version serves that, in every coding", async () => {
+  test("with a new version serves that, in every encoding", async () => {
     const world = new World();
     const first = world.get("br, gzip");
     await world.answer(200, PAGE);
@@ -556,7 +556,7 @@ describe("revalidation", () => {
 });
 
 describe("bodies", () => {
-  test("that fail do so in every coding, and nothing of them is stored", async () => {
+  test("that fail do so in every encoding, and nothing of them is stored", async () => {
     const world = new World();
     const both = [world.get("br, gzip"), world.get("gzip")];
     const pipe = (await world.only()).stream(200, PAGE, 5000);

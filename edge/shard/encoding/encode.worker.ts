@@ -24,7 +24,7 @@ import { concat, lengthOf, sourceOf } from "../../body/body-parts.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import { waitFor } from "../../body/in-flight.ts";
 import { type ByteSource, unsized } from "../../body/source.ts";
-import type { Coding } from "../../http/accept-encoding.ts";
+import type { Encoding } from "../../http/accept-encoding.ts";
 import type { SiblingPorts } from "./siblings.ts";
 
 /** The most memory of one encoder or decoder. If their share of the isolate's memory is in use, text goes out plain. */
@@ -51,18 +51,18 @@ interface CoderPorts {
 
 /** The encoder and decoder of one shard. `memory`: bytes for all encoders and decoders of the isolate. */
 export const codersWith = (ports: CoderPorts, memory: Bytes): Pick<SiblingPorts, "encode" | "decode"> => ({
-  encode(plain, coding) {
+  encode(plain, encoding) {
     const length = lengthOf(plain);
     if (length !== undefined && length <= COMPRESS_AT_ONCE_BYTES) {
-      if (plain.kind === "bytes") return { kind: "bytes", bytes: encodedAtOnce(plain.bytes, coding) };
-      return unsized(atOnce(sourceOf(plain), coding, length));
+      if (plain.kind === "bytes") return { kind: "bytes", bytes: encodedAtOnce(plain.bytes, encoding) };
+      return unsized(atOnce(sourceOf(plain), encoding, length));
     }
-    return isRoomIn(memory) ? unsized(new Coded(sourceOf(plain), () => encoderOf(coding, length), ports)) : undefined;
+    return isRoomIn(memory) ? unsized(new Coded(sourceOf(plain), () => encoderOf(encoding, length), ports)) : undefined;
   },
-  decode(encoded, coding) {
+  decode(encoded, encoding) {
     if (!isRoomIn(memory)) return undefined;
-    const source = coding === "zstd" ? framewise(encoded) : encoded;
-    return new Coded(source, () => ({ coder: DECODERS[coding](), flush: undefined }), ports);
+    const source = encoding === "zstd" ? framewise(encoded) : encoded;
+    return new Coded(source, () => ({ coder: DECODERS[encoding](), flush: undefined }), ports);
   },
 });
 
@@ -98,8 +98,8 @@ const brotli = (length: number | undefined) => {
   };
 };
 
-function encoderOf(coding: Coding, length: number | undefined): Engine {
-  switch (coding) {
+function encoderOf(encoding: Encoding, length: number | undefined): Engine {
+  switch (encoding) {
     case "br":
       return { coder: stepwise(createBrotliCompress(brotli(length))), flush: constants.BROTLI_OPERATION_FLUSH };
     case "zstd":
@@ -109,7 +109,7 @@ function encoderOf(coding: Coding, length: number | undefined): Engine {
   }
 }
 
-const AT_ONCE: Readonly<Record<Coding, (plain: Uint8Array) => Uint8Array>> = {
+const AT_ONCE: Readonly<Record<Encoding, (plain: Uint8Array) => Uint8Array>> = {
   br: (plain) => brotliCompressSync(plain, brotli(plain.byteLength)),
   zstd(plain) {
     const blocks = zstdCompressSync(plain, ZSTD);
@@ -119,10 +119,10 @@ const AT_ONCE: Readonly<Record<Coding, (plain: Uint8Array) => Uint8Array>> = {
 };
 
 /** The result is copied, because it may be a small part of a large buffer. */
-const encodedAtOnce = (plain: Uint8Array, coding: Coding): Uint8Array => new Uint8Array(AT_ONCE[coding](plain));
+const encodedAtOnce = (plain: Uint8Array, encoding: Encoding): Uint8Array => new Uint8Array(AT_ONCE[encoding](plain));
 
 /** Encodes a short body once all of it has arrived. */
-function atOnce(plain: ByteSource, coding: Coding, length: number): ByteSource {
+function atOnce(plain: ByteSource, encoding: Encoding, length: number): ByteSource {
   let done = false;
   return {
     async read() {
@@ -136,13 +136,13 @@ function atOnce(plain: ByteSource, coding: Coding, length: number): ByteSource {
       }
       if (received < length) throw new Error(`body ended after ${received} of ${length} bytes`);
       done = true;
-      return encodedAtOnce(whole, coding);
+      return encodedAtOnce(whole, encoding);
     },
     cancel: () => plain.cancel(),
   };
 }
 
-const DECODERS: Readonly<Record<Coding, () => Coder>> = {
+const DECODERS: Readonly<Record<Encoding, () => Coder>> = {
   br: () => stepwise(createBrotliDecompress()),
   zstd: createZstdDecompress,
   gzip: createGunzip,

@@ -1,4 +1,4 @@
-// Makes a response in one coding from its stored *sibling* in another, such as gzip from br, without asking the origin.
+// Makes a response in one encoding from its stored *sibling* in another, such as gzip from br, without asking the origin.
 // The cache must be able to serve the sibling itself at this moment: the lease is live, and the sibling is fresh and
 // not purged. The new response has the sibling's stamp and age, and must be sent within that lease.
 
@@ -6,8 +6,8 @@ import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import { once } from "../../body/body-parts.ts";
 import type { Body, ByteSource } from "../../body/source.ts";
-import { ACCEPTED_FORMS, type AcceptedForm, type Coding } from "../../http/accept-encoding.ts";
-import { decodedFields, fieldsInCoding, plainFacts } from "../../http/compression.ts";
+import { ACCEPTED_FORMS, type AcceptedForm, type Encoding } from "../../http/accept-encoding.ts";
+import { decodedFields, fieldsInEncoding, plainFacts } from "../../http/compression.ts";
 import { Fields } from "../../http/fields.ts";
 import { decideReuse } from "../../http/reuse.ts";
 import type { Policy } from "../../http/terms.ts";
@@ -25,24 +25,24 @@ export interface SiblingPorts {
   readonly knowledge: Pick<Knowledge, "purges" | "leaseLeftFor" | "isPending" | "ensure">;
   readonly now: () => EpochMillis;
   /** Encodes a body. A short, complete one is returned as bytes. Undefined while all encoders are busy. */
-  readonly encode: (plain: Body, coding: Coding) => Body | undefined;
+  readonly encode: (plain: Body, encoding: Encoding) => Body | undefined;
   /** Reverses `encode`, under the same limit. */
-  readonly decode: (encoded: ByteSource, coding: Coding) => ByteSource | undefined;
+  readonly decode: (encoded: ByteSource, encoding: Encoding) => ByteSource | undefined;
 }
 
 /** A request to an origin, with everything derived from it and its route. */
-export interface CodingRequest extends CacheKey {
+export interface EncodingRequest extends CacheKey {
   readonly request: UpstreamRequest;
   readonly route: Route;
   readonly policy: Policy;
-  /** The coding for text; undefined for none. */
-  readonly coding: Coding | undefined;
+  /** The encoding for text; undefined for none. */
+  readonly encoding: Encoding | undefined;
   readonly personal: boolean;
   readonly visitor: VisitorFacts;
 }
 
-/** The response made from a stored response of the same key in any coding; undefined if none is usable. */
-export function answerFromSibling(ports: SiblingPorts, wanted: CodingRequest): UpstreamAnswer | undefined {
+/** The response made from a stored response of the same key in any encoding; undefined if none is usable. */
+export function answerFromSibling(ports: SiblingPorts, wanted: EncodingRequest): UpstreamAnswer | undefined {
   // Without a lease this tier asks the origin because it must not trust its store.
   const validFor = ports.knowledge.leaseLeftFor(wanted.route);
   // mutant: the-store-as-an-origin
@@ -60,18 +60,18 @@ export function answerFromSibling(ports: SiblingPorts, wanted: CodingRequest): U
   const answer = { kind: "answer", madeOf: "stored", requestAt: now, responseAt: now, timings: {}, facts } as const;
   if (evaluateConditions(wanted.request.fields, response) === "not-modified") {
     const confirming = notModifiedFields(fields);
-    // Support for ranges in one coding says nothing about another.
+    // Support for ranges in one encoding says nothing about another.
     confirming.delete("accept-ranges");
     return { ...answer, status: 304, fields: confirming, body: { kind: "none" } };
   }
   const bytes = body ?? new Uint8Array();
-  const from = plainFacts(fields)?.coding;
-  if (from === wanted.coding) return { ...answer, status: 200, fields, body: { kind: "bytes", bytes } };
+  const from = plainFacts(fields)?.encoding;
+  if (from === wanted.encoding) return { ...answer, status: 200, fields, body: { kind: "bytes", bytes } };
   if (from === undefined) {
     return {
       ...answer,
       status: 200,
-      ...inCoding(ports, { fields, body: { kind: "bytes", bytes } }, wanted.coding),
+      ...inEncoding(ports, { fields, body: { kind: "bytes", bytes } }, wanted.encoding),
     };
   }
   const plain = ports.decode(once(bytes), from);
@@ -80,7 +80,7 @@ export function answerFromSibling(ports: SiblingPorts, wanted: CodingRequest): U
   // Only a body with a length can answer a range.
   const length = identity.has("content-length") ? Number(identity.get("content-length")) : undefined;
   const decoded: Body = { kind: "stream", length, open: () => plain };
-  return { ...answer, status: 200, ...inCoding(ports, { fields: identity, body: decoded }, wanted.coding) };
+  return { ...answer, status: 200, ...inEncoding(ports, { fields: identity, body: decoded }, wanted.encoding) };
 }
 
 interface PlainBody {
@@ -88,14 +88,14 @@ interface PlainBody {
   readonly body: Body;
 }
 
-/** A plain body and its fields in a coding. Unchanged if no coding is wanted or every encoder is active. */
-export function inCoding(
+/** A plain body and its fields in an encoding. Unchanged if no encoding is wanted or every encoder is active. */
+export function inEncoding(
   { encode }: Pick<SiblingPorts, "encode">,
   { fields, body }: PlainBody,
-  coding: Coding | undefined,
+  encoding: Encoding | undefined,
 ): PlainBody {
-  const encoded = coding === undefined ? undefined : encode(body, coding);
-  return encoded === undefined ? { fields, body } : { fields: fieldsInCoding(fields, coding), body: encoded };
+  const encoded = encoding === undefined ? undefined : encode(body, encoding);
+  return encoded === undefined ? { fields, body } : { fields: fieldsInEncoding(fields, encoding), body: encoded };
 }
 
 /** The request with this form of Accept-Encoding. */
@@ -105,7 +105,7 @@ export function inForm<Sent extends Pick<UpstreamRequest, "fields">>(request: Se
   return { ...request, fields };
 }
 
-/** The stored response that is cheapest to serve in this coding: in the same coding, else plain, else one to decode. */
+/** The stored response that is cheapest to serve in this encoding: in the same encoding, else plain, else one to decode. */
 export function siblingOf(
   {
     store,
@@ -114,11 +114,11 @@ export function siblingOf(
   }: Pick<SiblingPorts, "store" | "now"> & {
     readonly knowledge: Pick<Knowledge, "purges">;
   },
-  wanted: Pick<CodingRequest, "policy" | "key" | "coding" | "visitor"> & {
+  wanted: Pick<EncodingRequest, "policy" | "key" | "encoding" | "visitor"> & {
     readonly request: Pick<UpstreamRequest, "method" | "fields">;
   },
 ): Entry | undefined {
-  const { request, policy, key, coding, visitor } = wanted;
+  const { request, policy, key, encoding, visitor } = wanted;
   const names = store.varyOf(key);
   if (names === undefined || !names.includes("accept-encoding")) return undefined;
   const usable: Entry[] = [];
@@ -131,7 +131,7 @@ export function siblingOf(
     const reuse = decideReuse(item.response, request, now(), { verdict, mayServeStale: false, policy });
     if (reuse.kind === "fresh") usable.push(item);
   }
-  const inCodingOf = (wantedCoding: Coding | undefined) =>
-    usable.find((entry) => plainFacts(entry.response.fields)?.coding === wantedCoding);
-  return inCodingOf(coding) ?? inCodingOf(undefined) ?? usable[0];
+  const inEncodingOf = (wantedEncoding: Encoding | undefined) =>
+    usable.find((entry) => plainFacts(entry.response.fields)?.encoding === wantedEncoding);
+  return inEncodingOf(encoding) ?? inEncodingOf(undefined) ?? usable[0];
 }

@@ -1,6 +1,6 @@
 // Makes large compressed files cacheable. When nginx gzips a 50 MB /data.json, it drops Content-Length and weakens the
 // ETag. The file then fits no single entry, and cannot be stored in segments either. So its next fill sends
-// `Accept-Encoding: identity`. If that response cannot be segmented either, fills accept codings again for a while.
+// `Accept-Encoding: identity`. If that response cannot be segmented either, fills accept encodings again for a while.
 //
 // **Decided: no request is repeated for this.** The size is known only when the body has ended, and smaller responses
 // are better stored compressed.
@@ -18,7 +18,7 @@ import type { UpstreamAnswer, UpstreamRequest } from "../../tier/tier.ts";
 
 /** Responses that a shard remembers, by the hash of their key. A wrong or missing entry never changes the content. */
 const REMEMBERED_RESPONSES = 1_024;
-/** How long fills accept codings again after a plain response had no segments. */
+/** How long fills accept encodings again after a plain response had no segments. */
 export const UNSEGMENTED_MILLIS = 3_600_000;
 
 /** `coded`: the plain file may have segments. `unsegmented`: it has none, or the origin sends no plain file. */
@@ -32,7 +32,7 @@ export class OversizedResponses {
     this.#now = now;
   }
 
-  /** Whether the origin must be asked for no coding. A client's own request keeps its codings. */
+  /** Whether the origin must be asked for no encoding. A client's own request keeps its encodings. */
   needsPlain({ context, keyed, isOwn }: UpstreamRequest): boolean {
     // A server that compresses would answer the range with the whole file, under another tag.
     if (context.segment !== undefined) return context.segment.isEncoded !== true;
@@ -68,7 +68,7 @@ export class OversizedResponses {
   }
 }
 
-/** Whether a response has an entity tag, and a coding that is not Meridian's own. */
+/** Whether a response has an entity tag, and an encoding that is not Meridian's own. */
 const isCodedFile = (fields: Fields): boolean =>
   fields.has("etag") && fields.has("content-encoding") && plainFacts(fields) === undefined;
 

@@ -1,11 +1,11 @@
-// Which requests ask the origin for no coding, after which responses.
+// Which requests ask the origin for no encoding, after which responses.
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import { once, sourceOf } from "../../../../edge/body/body-parts.ts";
 import { Fields } from "../../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../../edge/limits.ts";
-import { OversizedResponses, UNSEGMENTED_MILLIS } from "../../../../edge/shard/coding/oversized.ts";
+import { OversizedResponses, UNSEGMENTED_MILLIS } from "../../../../edge/shard/encoding/oversized.ts";
 import type { UpstreamAnswer, UpstreamRequest } from "../../../../edge/tier/tier.ts";
 
 const LARGE = new Uint8Array(EDGE_LIMITS.entryBytes + 1);
@@ -39,20 +39,20 @@ test.each<[string, Record<string, string>, typeof LARGE, boolean]>([
   ["a precompressed file that has segments", { ...CODED, ...SIZED, etag: '"1"' }, LARGE, false],
   ["a response without a tag", { "content-encoding": "gzip" }, LARGE, false],
   ["a plain file with a weak tag", { etag: 'W/"1"' }, LARGE, false],
-])("%s decides on the next fill's coding", async (_, fields, bytes, isPlain) => {
+])("%s decides on the next fill's encoding", async (_, fields, bytes, isPlain) => {
   const { pass, needsPlain } = shard();
   await pass(fields, bytes);
   expect(needsPlain()).toBe(isPlain);
 });
 
-test("a scout's response is enough, but clients' own requests keep their codings", async () => {
+test("a scout's response is enough, but clients' own requests keep their encodings", async () => {
   const { pass, needsPlain } = shard();
   await pass(CODED, LARGE, SCOUT);
   await pass(CODED, FITTING, SCOUT);
   expect([needsPlain(), needsPlain(SCOUT)]).toEqual([true, false]);
 });
 
-test("fills ask for no coding while the file has segments, and until it has become small", async () => {
+test("fills ask for no encoding while the file has segments, and until it has become small", async () => {
   const { pass, needsPlain } = shard();
   await pass(CODED);
   await pass({ etag: '"1"', ...SIZED });
@@ -63,8 +63,8 @@ test("fills ask for no coding while the file has segments, and until it has beco
 
 test.each([
   ["ignores identity", CODED],
-  ["sends a weak tag without a coding too", { etag: 'W/"1"', ...SIZED }],
-])("an origin that %s is asked for no coding once an hour", async (_, plain) => {
+  ["sends a weak tag without an encoding too", { etag: 'W/"1"', ...SIZED }],
+])("an origin that %s is asked for no encoding once an hour", async (_, plain) => {
   const { clock, pass, needsPlain } = shard();
   await pass(CODED);
   await pass(plain);
@@ -75,7 +75,7 @@ test.each([
   expect(needsPlain()).toBe(true);
 });
 
-test("a segment is requested in no coding unless its file has one, also by a shard that has seen nothing", () => {
+test("a segment is requested in no encoding unless its file has one, also by a shard that has seen nothing", () => {
   const segment = (isEncoded?: true) => ({ ...FILL, context: { segment: { isEncoded } } }) as UpstreamRequest;
   expect([segment(), segment(true)].map(shard().needsPlain)).toEqual([true, false]);
 });
