@@ -31,7 +31,7 @@ export const BROWSER_LANGUAGE = "en-US,en;q=0.9";
  */
 export const FILL_AGENT = "Mozilla/5.0 (compatible; Meridian)";
 
-/** The same under `key.device`, with the words by which a theme for telephones or tablets knows them. */
+/** The same under `key.device`, with the words by which a theme for phones or tablets knows them. */
 export const DEVICE_AGENTS = {
   mobile: `${FILL_AGENT} (Linux; Android 10; K) Mobile Safari/537.36`,
   tablet: `${FILL_AGENT} (Linux; Android 10; Tablet) Safari/537.36`,

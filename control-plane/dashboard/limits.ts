@@ -21,7 +21,7 @@ export const DASHBOARD_LIMITS = {
   /** Reconnections of a stream in a row, and the pause before each. */
   dashboardTailTries: 5,
   dashboardTailRetryMillis: 2_000,
-  /** Rows in each list of what is requested most: on a telephone each takes a quarter of the screen. */
+  /** Rows in each list of what is requested most: on a phone each takes a quarter of the screen. */
   topRows: 10,
   /** Rows of the table of URLs, which has a search for the others, and of the list of versions beside the map. */
   urlRows: 20,

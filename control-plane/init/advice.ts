@@ -215,7 +215,7 @@ function routesFor(
     cachePages === true &&
       `Guests share HTML pages to which the site gives no TTL. ${PRICE_OF_PAGES.join(" ")} If pages differ by country, set key.country.`,
     mobileTheme !== undefined &&
-      `Telephones get other pages: ${mobileTheme === "by-device" ? "key.device keeps them apart" : "variantHeaders stores one for each browser. For more hits, let the site read Meridian-Device, and set key.device instead"}.`,
+      `Phones get other pages: ${mobileTheme === "by-device" ? "key.device keeps them apart" : "variantHeaders stores one for each browser. For more hits, let the site read Meridian-Device, and set key.device instead"}.`,
     "Visitors with a common session cookie get their own pages. If your login cookie has an unusual name, add it to bypassCookies.",
     hasOnlyFiles &&
       "Every response was a file, and a file server reads no cookies: with unknownCookies, visitors who have some get cached pages at once. Remove it if a program answers other paths of this site.",
@@ -228,7 +228,7 @@ function routesFor(
     varying.length > 0 && `Responses vary by ${varying.join(", ")}: detectVary stores each variant.`,
     mobileTheme === undefined &&
       seen.some((one) => variesBy(one).includes("user-agent")) &&
-      "Responses vary by User-Agent, but Meridian stores one for all browsers. If telephones get other pages, set key.device.",
+      "Responses vary by User-Agent, but Meridian stores one for all browsers. If phones get other pages, set key.device.",
   );
   return routes;
 }

@@ -1,8 +1,8 @@
-// Finds out whether telephones get other pages, with the browsers and the comparison of `doctor`. A difference counts
+// Finds out whether phones get other pages, with the browsers and the comparison of `doctor`. A difference counts
 // only if each browser gets the same page twice, apart from times and tokens.
 
 import { DEVICE_AGENTS } from "../../config/runtime/browser-fields.ts";
-import { DESKTOP_AGENT, TELEPHONE_AGENT } from "../site/agents.ts";
+import { DESKTOP_AGENT, PHONE_AGENT } from "../site/agents.ts";
 import { htmlOf, pathOnly } from "../site/response.ts";
 import { departureFrom, patternOf, wordsOf } from "../site/stable-text.ts";
 import type { AskSite } from "./seen.ts";
@@ -11,10 +11,10 @@ import type { SiteSurvey } from "./survey.ts";
 /** A theme is on every page, so the first few are enough. Each costs three requests, and at most five. */
 const COMPARED_PAGES = 3;
 
-/** `by-device`: a fill for telephones gets their page. `by-browser`: only a real browser's name does. */
+/** `by-device`: a fill for phones gets their page. `by-browser`: only a real browser's name does. */
 export type MobileTheme = "by-device" | "by-browser";
 
-/** How the site chooses its pages for telephones; undefined if they get the same. */
+/** How the site chooses its pages for phones; undefined if they get the same. */
 export async function findMobileTheme(ask: AskSite, { seen, host }: SiteSurvey): Promise<MobileTheme | undefined> {
   for (const { path } of seen.filter((one) => one.status === 200 && htmlOf(one) !== "").slice(0, COMPARED_PAGES)) {
     const wordsFor = async (agent: string): Promise<string[]> => {
@@ -22,10 +22,10 @@ export async function findMobileTheme(ask: AskSite, { seen, host }: SiteSurvey):
       if (page === undefined || page.status >= 400) return [];
       return wordsOf(`${page.status} ${pathOnly(page.fields.location ?? "")} ${htmlOf(page)}`, [host]);
     };
-    const [desktop, telephone] = [await wordsFor(DESKTOP_AGENT), await wordsFor(TELEPHONE_AGENT)];
+    const [desktop, phone] = [await wordsFor(DESKTOP_AGENT), await wordsFor(PHONE_AGENT)];
     const usual = patternOf([desktop, await wordsFor(DESKTOP_AGENT)]);
-    if (!usual?.length || telephone.length === 0 || departureFrom(usual, telephone) === undefined) continue;
-    const mobile = patternOf([telephone, await wordsFor(TELEPHONE_AGENT)]);
+    if (!usual?.length || phone.length === 0 || departureFrom(usual, phone) === undefined) continue;
+    const mobile = patternOf([phone, await wordsFor(PHONE_AGENT)]);
     if (mobile === undefined || departureFrom(mobile, desktop) === undefined) continue;
     return departureFrom(mobile, await wordsFor(DEVICE_AGENTS.mobile)) === undefined ? "by-device" : "by-browser";
   }

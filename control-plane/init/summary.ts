@@ -69,7 +69,7 @@ export function summaryOf(survey: SiteSurvey, advice: Advice): readonly string[]
       "those with Last-Modified are cached even without a TTL, for a tenth of their age at most",
     ),
     ...rowIf(variantHeaders.includes("Accept-Language"), "Languages", "each language of a page is cached apart"),
-    ...rowIf(variesByDevice, "Telephones", "they get other pages, which are cached apart"),
+    ...rowIf(variesByDevice, "Phones", "they get other pages, which are cached apart"),
     ...rowIf(hasOnlyFiles, "Cookies", "unknown ones are ignored, because the site serves only files"),
     ...rowIf(advice.removesNoIndex, "Search", "the host's X-Robots-Tag: noindex is removed"),
     ...rows("Editors", editorsNotes(inUse)),

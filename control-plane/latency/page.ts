@@ -168,7 +168,7 @@ function chart({ places }: LatencyReport): string {
     1,
     ...places.flatMap(({ series }) => kinds.map((kind) => series[kind]?.timeToFirstByte?.p99 ?? 0)),
   );
-  // The axis has at most six round steps, whose labels fit a telephone.
+  // The axis has at most six round steps, whose labels fit a phone.
   const power = 10 ** Math.floor(Math.log10(longest / 6));
   const step = power * ([1, 2, 5].find((factor) => 6 * factor * power >= longest) ?? 10);
   const steps = Math.ceil(longest / step);

@@ -1,4 +1,4 @@
-// The two browsers as which `init` and `doctor` ask a site, to find out whether telephones get other pages.
+// The two browsers as which `init` and `doctor` ask a site, to find out whether phones get other pages.
 // Both name the tool at their end, so that the site's owner can tell its requests in a log.
 
 const agentOf = (system: string, product: string): string =>
@@ -7,5 +7,5 @@ const agentOf = (system: string, product: string): string =>
 /** The `User-Agent` of a computer's browser. */
 export const DESKTOP_AGENT = agentOf("X11; Linux x86_64", "Safari");
 
-/** The `User-Agent` of a telephone's browser. */
-export const TELEPHONE_AGENT = agentOf("Linux; Android 10; K", "Mobile Safari");
+/** The `User-Agent` of a phone's browser. */
+export const PHONE_AGENT = agentOf("Linux; Android 10; K", "Mobile Safari");

@@ -326,7 +326,7 @@ const ACCEPT_FILLS: OriginRemedy = {
   finding: ([first]) =>
     `the origin answers differently without a visitor's ${unlistable(first).map(headerName).join(" and ")}`,
   step: () => ({
-    text: "Let the origin treat a fill like a browser's request, or give fills a constant value with actions.request.set. If telephones get other pages, set key.device, and let it read Meridian-Device. Fills have no Referer, and:",
+    text: "Let the origin treat a fill like a browser's request, or give fills a constant value with actions.request.set. If phones get other pages, set key.device, and let it read Meridian-Device. Fills have no Referer, and:",
     lines: [`User-Agent: ${FILL_AGENT}`],
   }),
 };

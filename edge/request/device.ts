@@ -7,7 +7,7 @@ import type { Fields } from "../http/fields.ts";
 
 export type Device = (typeof DEVICES)[number];
 
-/** Crawlers identify themselves or link to a page about themselves. Cubot is a brand of telephones. */
+/** Crawlers identify themselves or link to a page about themselves. Cubot is a brand of phones. */
 const BOT =
   /(?<!cu)bot\b|crawl|spider|slurp|facebookexternalhit|bingpreview|mediapartners|lighthouse|headless|\+https?:/i;
 /** Android browsers omit "Mobile" on large screens. */

@@ -105,7 +105,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
       .filter({ has: page.getByRole("link", { name, exact: true }) })
       .getByRole("cell")
       .allInnerTexts();
-  /** Pictures for a person to look at, on a desk and on a telephone. */
+  /** Pictures for a person to look at, on a desk and on a phone. */
   async function shoot(name: string): Promise<void> {
     const folder = process.env.MERIDIAN_SCREENSHOTS;
     for (const width of folder === undefined ? [] : [390, 1280]) {

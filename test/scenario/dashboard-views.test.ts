@@ -1,4 +1,4 @@
-// Every view of the dashboard on a desk and on a telephone, in light and dark: nothing scrolls sideways, and axe-core
+// Every view of the dashboard on a desk and on a phone, in light and dark: nothing scrolls sideways, and axe-core
 // finds nothing that keeps people out. And the views that show requests.
 
 import { mkdirSync, readFileSync } from "node:fs";
@@ -30,7 +30,7 @@ const MISPLACED_DOTS = `[...document.querySelectorAll("td .dot, th .dot")].filte
 const SCREENS = [
   ["a desk", 1280, ["light", "dark"]],
   ["a tablet", 800, ["light"]],
-  ["a telephone", 390, ["light", "dark"]],
+  ["a phone", 390, ["light", "dark"]],
 ] as const;
 type Scheme = "light" | "dark";
 /** The options of axe-core. The dark scheme changes only colours, so it needs only the rules about colours. */

@@ -57,7 +57,7 @@ describe.skipIf(executablePath === undefined)("the report in a browser (skipped 
   });
   afterAll(() => browser?.close());
 
-  it("shows the kinds of probes and their p50 on a telephone without scrolling", async () => {
+  it("shows the kinds of probes and their p50 on a phone without scrolling", async () => {
     const page = await browser.newPage({ viewport: { width: 390, height: 844 } });
     await page.goto(address, { waitUntil: "load" });
     const p50 = await page.locator("thead th", { hasText: "p50" }).boundingBox();
@@ -77,7 +77,7 @@ describe.skipIf(executablePath === undefined)("the report in a browser (skipped 
     await page.close();
   });
 
-  it("lists the places on a telephone, where the map's labels would be too small", async () => {
+  it("lists the places on a phone, where the map's labels would be too small", async () => {
     const page = await browser.newPage({ viewport: { width: 390, height: 844 } });
     await page.goto(address, { waitUntil: "load" });
     expect(await page.locator(".map text:visible").count()).toBe(0);

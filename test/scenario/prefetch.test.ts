@@ -212,7 +212,7 @@ describe("a prefetch", () => {
     ["/site/data?vary=Accept&content-type=application/json", ["*/*", ...BROWSER_ACCEPT.document]],
     ["/site/picture?vary=Accept,Accept-Language&content-type=image/png", BROWSER_ACCEPT.image],
     ["/devices/page?vary=Accept&content-type=text/html", BROWSER_ACCEPT.document],
-  ])("of %s makes a hit for each browser, on desktops and telephones", async (path, accepts) => {
+  ])("of %s makes a hit for each browser, on desktops and phones", async (path, accepts) => {
     await prefetch({ urls: [url(path)], regions: ["weur"] });
     for (const accept of accepts) {
       for (const agent of ["Mozilla/5.0 (Macintosh)", "Mozilla/5.0 (iPhone)"]) {

@@ -1,4 +1,4 @@
-// A table for every list of the dashboard. On a telephone each row becomes a card whose cells carry their column's
+// A table for every list of the dashboard. On a phone each row becomes a card whose cells carry their column's
 // name. That removes the elements' own meaning for screen readers, so the roles are explicit. The linter's
 // rules against explicit roles are off for views, also because a status that contains headings must be a `div`.
 

@@ -3,7 +3,7 @@
 
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
-import { DESKTOP_AGENT, TELEPHONE_AGENT } from "../../site/agents.ts";
+import { DESKTOP_AGENT, PHONE_AGENT } from "../../site/agents.ts";
 import type { ConnectionFault } from "../../site/connection-faults.ts";
 import { CookieJar } from "../../site/cookie-jar.ts";
 import {
@@ -45,14 +45,14 @@ interface SiteVisitor {
 export type VisitorPair = readonly [SiteVisitor, SiteVisitor];
 
 const DESKTOP = { language: BROWSER_LANGUAGE, agent: DESKTOP_AGENT };
-const TELEPHONE = { language: "de-DE,de;q=0.9,fr;q=0.8,es;q=0.7", agent: TELEPHONE_AGENT };
+const PHONE = { language: "de-DE,de;q=0.9,fr;q=0.8,es;q=0.7", agent: PHONE_AGENT };
 
 const emptyJars = (): SiteVisitor["jars"] => ({ direct: new CookieJar(), through: new CookieJar() });
 
 /** Two guests, whose browsers differ in language and device. */
 export const twoGuests = (): VisitorPair => [
   { index: 0, ...DESKTOP, jars: emptyJars() },
-  { index: 1, ...TELEPHONE, isCrossSite: true, jars: emptyJars() },
+  { index: 1, ...PHONE, isCrossSite: true, jars: emptyJars() },
 ];
 
 /** A user with these `name=value` pairs, and a guest who differs in nothing else. */
@@ -78,8 +78,8 @@ const CONFIRMATION: readonly VisitSide[] = ["direct", "direct"];
 
 /** Changes of the first guest's request: to the second guest's value, or to that of a request whose response is shared. */
 const VARIATIONS: readonly (readonly [header: string, value?: string])[] = [
-  ["Accept-Language", TELEPHONE.language],
-  ["User-Agent", TELEPHONE.agent],
+  ["Accept-Language", PHONE.language],
+  ["User-Agent", PHONE.agent],
   ["Accept"],
   ["Accept-Language"],
   ["Sec-Fetch-Dest"],

@@ -160,10 +160,10 @@ describe("the first answer", () => {
 
   let count = 0;
   test.each<[string, (agent: string) => string, boolean, string[]]>([
-    ["a theme for telephones", (agent) => (/Mobi/.test(agent) ? "narrow" : "wide"), true, []],
+    ["a theme for phones", (agent) => (/Mobi/.test(agent) ? "narrow" : "wide"), true, []],
     ["such a theme and a clock", (agent) => `${/Android/.test(agent)} ${Date.now() + count++}`, true, []],
     [
-      "a theme for known telephones",
+      "a theme for known phones",
       (agent) => `${/Mobi/.test(agent) && agent !== DEVICE_AGENTS.mobile}`,
       false,
       ["User-Agent"],

@@ -20,7 +20,7 @@ test.each([
     "desktop",
   ],
   [
-    "Chrome on a telephone",
+    "Chrome on a phone",
     `Mozilla/5.0 (Linux; Android 10; K) ${WEBKIT} Chrome/140.0.0.0 Mobile Safari/537.36`,
     "?1",
     "mobile",
@@ -31,12 +31,7 @@ test.each([
     undefined,
     "mobile",
   ],
-  [
-    "Firefox on a telephone",
-    "Mozilla/5.0 (Android 15; Mobile; rv:140.0) Gecko/140.0 Firefox/140.0",
-    undefined,
-    "mobile",
-  ],
+  ["Firefox on a phone", "Mozilla/5.0 (Android 15; Mobile; rv:140.0) Gecko/140.0 Firefox/140.0", undefined, "mobile"],
   ["a browser that names Android last", "Opera/9.80 (J2ME/MIDP; Opera Mini/9; Mobile; Android)", undefined, "mobile"],
   [
     "an iPhone",
@@ -45,7 +40,7 @@ test.each([
     "mobile",
   ],
   [
-    "a telephone by Cubot",
+    "a phone by Cubot",
     `Mozilla/5.0 (Linux; Android 10; CUBOT NOTE) ${WEBKIT} Chrome/120 Mobile Safari/537.36`,
     undefined,
     "mobile",
@@ -69,7 +64,7 @@ test.each([
     "tablet",
   ],
   [
-    "Googlebot for telephones",
+    "Googlebot for phones",
     `Mozilla/5.0 (Linux; Android 6.0.1; Nexus 5X) ${WEBKIT} Chrome/140 Mobile Safari/537.36 (compatible; Googlebot/2.1; +http://www.google.com/bot.html)`,
     undefined,
     "bot",

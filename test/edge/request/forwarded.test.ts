@@ -102,7 +102,7 @@ describe("on a cached route", () => {
     expect(seen).not.toHaveProperty("x-other");
   });
 
-  test("a fill's User-Agent names a telephone only if the device class is in the key", () => {
+  test("a fill's User-Agent names a phone only if the device class is in the key", () => {
     const agentOn = (device: boolean) =>
       named(forward([["user-agent", "iPhone 17"]], route({ key: { device } })))["user-agent"];
     expect(agentOn(true)).toMatch(/^Mozilla\/5.0 \(compatible; Meridian\).*Android.*Mobile/);
