@@ -74,7 +74,7 @@ const invalid = (path: string, detail: string): Validation => ({ kind: "invalid"
  * Gives each route its origin's address, which is a part of its cache keys. Otherwise a deployment of settings that
  * were applied at run time would bring back what is stored from the origin before them.
  * The addresses of a site's other origins stay out of the keys, because adding one must not void what is stored. Rows
- * on disk record them instead (edge/shard/shelf/row.ts).
+ * on disk record them instead (edge/shard/disk-cache/row.ts).
  */
 export function withAddresses(config: Config): Config {
   const addressOf = (origin: string): string => {

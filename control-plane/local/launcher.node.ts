@@ -53,19 +53,19 @@ import { isOwnLog, OwnLines } from "./own-code/own-lines.node.ts";
 import { type Stubs, wire } from "./own-code/wiring.node.ts";
 import { cannotLaunch, clearLeftovers, holdPorts } from "./prepare/before-start.node.ts";
 import { checkOrigins, recheckOrigins } from "./prepare/check-origins.node.ts";
+import { withLocalDiskCaches } from "./prepare/disk-cache-size.ts";
 import { effectiveConfig, isExampleOrigin, startedFrom, unservableRoutes } from "./prepare/effective-config.ts";
 import { type EmulatedOrigin, emulatedOrigin } from "./prepare/emulated-origin.ts";
 import { HeldPorts, holdFreePort, PortInUse } from "./prepare/free-ports.node.ts";
 import { DEFAULT_FRONT_DOOR, type PortPlan, portPlan } from "./prepare/ports.ts";
 import { settingsName } from "./prepare/settings-name.ts";
-import { withLocalShelves } from "./prepare/shelf-size.ts";
 import { LocalRegion, type LocalRegionPorts } from "./region.node.ts";
 import { withLocalLog } from "./request-log.node.ts";
 import { CannotLaunch } from "./state/cannot-launch.ts";
 import { migrateFolder } from "./state/folder-format.node.ts";
 import { importTokens } from "./state/import-tokens.node.ts";
 import { mendDatabases } from "./state/mend-databases.node.ts";
-import { shrinkShelves } from "./state/shrink-shelves.node.ts";
+import { shrinkDiskCaches } from "./state/shrink-disk-caches.node.ts";
 import type { RunSettings, StartedFrom } from "./state/state-files.ts";
 import { DEFAULT_STATE_FOLDER, StateFolder } from "./state/state-folder.node.ts";
 import { lossNotices } from "./supervision/loss-notices.node.ts";
@@ -164,7 +164,7 @@ async function start(plan: Plan): Promise<Launched> {
   await holdPorts(plan.held, portsOf(plan), leftovers);
   await mendDatabases(plan.folder, plan.regions, plan.onEvent);
   await migrateFolder(plan.folder.path);
-  for (const text of shrinkShelves(plan.regions.map(plan.folder.regionState), plan.config.shelfMiB)) {
+  for (const text of shrinkDiskCaches(plan.regions.map(plan.folder.regionState), plan.config.shelfMiB)) {
     plan.onEvent({ kind: "notice", text });
   }
   // Read before the long part of a start, so that faults show at once.
@@ -285,7 +285,7 @@ export function settle(options: LaunchOptions): Plan {
     options,
     regions,
     ports,
-    config: withLocalShelves(effectiveConfig(options.config, settings), options.written),
+    config: withLocalDiskCaches(effectiveConfig(options.config, settings), options.written),
     settingsName: settingsName(options.written ?? options.config, settings),
     ...(options.configFile && { startedFrom: startedFrom(options.config, settings, options.configFile) }),
     distances: options.distances ?? "emulated",

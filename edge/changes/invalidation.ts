@@ -59,7 +59,7 @@ export const changeTo = (url: string): Change => ({ urls: [url], site: `${new UR
 
 /**
  * Whether a change invalidates a response by one of its groups. Only `Cache-Groups` makes it a member (RFC 9875 section
- * 2): other tags of the same name do not, and the shelf relies on that. URLs are looked up directly in the store.
+ * 2): other tags of the same name do not, and the disk cache relies on that. URLs are looked up directly in the store.
  */
 export const matchesGroup = ({ site, groups }: Change, { target, response }: Entry): boolean =>
   groups.length > 0 &&

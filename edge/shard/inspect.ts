@@ -21,13 +21,13 @@ import type { Entry } from "../store/entry.ts";
 import type { TierRequest } from "../tier/tier.ts";
 import type { Doubt } from "../upstream/replicas.ts";
 import { fitsEdge } from "./answer/copy-grant.ts";
+import { whyMemoryOnly } from "./disk-cache/disk-cache.ts";
 import { siblingOf } from "./encoding/siblings.ts";
 import { restoreFirstVisit } from "./fetch/first-visits.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
 import type { Trust } from "./purges/cut-off.ts";
 import type { ReplicaLag } from "./purges/replica-lag.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
-import { whyMemoryOnly } from "./shelf/shelf.ts";
 import type { HeldVariant } from "./store/shard-store.ts";
 
 /**

@@ -16,12 +16,12 @@ import { Predictor } from "../sharing/predictor.ts";
 import { EntryStore } from "../store/entries.ts";
 import { Arrivals } from "../upstream/shedding.ts";
 import { KnownVersions } from "../version/known-versions.ts";
+import { Frequencies } from "./disk-cache/frequencies.ts";
 import { holdCoder } from "./encoding/encode.worker.ts";
 import { Instances } from "./instances.ts";
 import { Observed } from "./observed.ts";
 import { IsolateKnowledge } from "./purges/isolate-knowledge.ts";
 import { RecentChanges } from "./purges/replica-lag.ts";
-import { Frequencies } from "./shelf/frequencies.ts";
 
 /** What a region's shards have in common in this isolate. */
 interface InIsolate {

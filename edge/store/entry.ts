@@ -34,8 +34,8 @@ export interface Entry {
   checkedVersion: number;
   /** How often it was used, including half of its predecessor's uses. Its successor's fill is ranked by this. */
   uses: number;
-  /** Whether it is on the shard's shelf, or was not worth a row there. */
-  isShelved?: boolean | undefined;
+  /** Whether it is on the shard's disk cache, or was not worth a row there. */
+  isOnDisk?: boolean | undefined;
 }
 
 /** Where a part begins, and the total length of its object. */

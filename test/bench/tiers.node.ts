@@ -45,7 +45,7 @@ else {
     regions: Number(values.regions),
     shards: Number(values.shards),
     memory: bytes(Number(values.memory) * MiB),
-    shelf: bytes(Number(values.shelf) * MiB),
+    diskCache: bytes(Number(values.shelf) * MiB),
   };
   const traces = values.zipf === undefined ? positionals.map(readTrace) : [zipfTrace(Number(values.zipf))];
   const rows = traces.map((trace) => ({ trace: trace.name, ...replayTiers(trace, tiers) }));
@@ -56,8 +56,8 @@ else {
       head: ["requests answered by", "memory", "disk", "shield", "origin", "rows written per request"],
       style: { head: [], border: [] },
     });
-    for (const { trace, memory, shelf, shield, origin, rows: written } of rows) {
-      table.push([trace, ...[memory, shelf, shield, origin].map(percent), written.toFixed(3)]);
+    for (const { trace, memory, diskCache, shield, origin, rows: written } of rows) {
+      table.push([trace, ...[memory, diskCache, shield, origin].map(percent), written.toFixed(3)]);
     }
     console.log(table.toString());
   }

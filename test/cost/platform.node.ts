@@ -372,13 +372,13 @@ class EmulatedStorage {
         this.#usage.rowsRead += rows.length;
         return rowsOf(rows);
       }
-      // Measurements end before a shelf is full. From then on, each row that is written there replaces one that is
+      // Measurements end before a disk cache is full. From then on, each row that is written there replaces one that is
       // deleted.
       const rows = /INTO shelf/.test(query) ? 2 : 1;
       this.#usage.rowsWritten += rows * Number(statement.run(...bindings).changes);
       return rowsOf([]);
     },
-    /** No shelf is ever full here. */
+    /** No disk cache is ever full here. */
     databaseSize: 0,
   };
 

@@ -79,8 +79,12 @@ import { REQUEST_FIELD_BYTES } from "../../edge/request/admit.ts";
 import { KEYED_CONTENT_BYTES, KEYED_CONTENT_MILLIS } from "../../edge/request/request-content.worker.ts";
 import { DETECTED_FIELDS } from "../../edge/request/withheld.ts";
 import { WHOLE_BYTES } from "../../edge/segments/segments.ts";
+import {
+  DISK_CACHE_LIFE_MILLIS,
+  DISK_CACHE_WRITE_BURST,
+  DISK_CACHE_WRITES_PER_SECOND,
+} from "../../edge/shard/disk-cache/disk-cache.ts";
 import { MAX_FOLLOWERS } from "../../edge/shard/fetch/flights.ts";
-import { SHELF_LIFE_MILLIS, SHELF_WRITE_BURST, SHELF_WRITES_PER_SECOND } from "../../edge/shard/shelf/shelf.ts";
 import { MAX_VARIANTS } from "../../edge/store/entries.ts";
 import { ORIGIN_READER_GONE_MILLIS } from "../../origin/body.worker.ts";
 import { ORIGIN_HEADER_BYTES } from "../../origin/failure.ts";
@@ -173,12 +177,12 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ],
     [
       "Whole response on disk",
-      `usable for ${SHELF_LIFE_MILLIS / 1_000} seconds or more, and without \`Cache-Groups\``,
+      `usable for ${DISK_CACHE_LIFE_MILLIS / 1_000} seconds or more, and without \`Cache-Groups\``,
       "It is cached in memory only.",
     ],
     [
       "Responses that a shard writes to disk",
-      rate(SHELF_WRITE_BURST, SHELF_WRITES_PER_SECOND),
+      rate(DISK_CACHE_WRITE_BURST, DISK_CACHE_WRITES_PER_SECOND),
       "They are cached in memory only.",
     ],
     [

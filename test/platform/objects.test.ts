@@ -7,7 +7,7 @@ import { request } from "undici";
 import { expect, test } from "vitest";
 import { CACHEABLE, useSite } from "./fixture/site.node.ts";
 
-// Without a shelf, a hit shows what the isolate holds. With one shard, an edge has its lease from the one that moves.
+// Without a disk cache, a hit shows what the isolate holds. With one shard, an edge has its lease from the one that moves.
 const site = useSite({ regions: { weur: { shards: 1 } }, shelfMiB: 0 });
 
 const leave = () => site.platform.move("shard", () => "elsewhere");

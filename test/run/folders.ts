@@ -130,7 +130,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   ],
   "edge/shard/encoding/": ["scenario/compression", ...platform("coders compression")],
   "edge/shard/segments/": ["scenario/large-objects", "platform/downloads"],
-  "edge/shard/shelf/": scenarios("restart upgrade"),
+  "edge/shard/disk-cache/": scenarios("restart upgrade"),
   "edge/sharing/": [
     ...scenarios("differential one-cdn sharing"),
     "platform/coders",

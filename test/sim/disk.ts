@@ -1,8 +1,8 @@
-// A shard's disk in the simulation. It loses rows, and brings back rows that were replaced, evicted or lost: a shelf
+// A shard's disk in the simulation. It loses rows, and brings back rows that were replaced, evicted or lost: a disk cache
 // may do both without any outdated response, because every row carries the purges that it has survived. Only what a
 // change by an unsafe method has deleted stays deleted, since no row carries changes.
 
-import type { FoundRow, IdRange, ShelfRow } from "../../edge/shard/shelf/row.ts";
+import type { DiskCacheRow, FoundRow, IdRange } from "../../edge/shard/disk-cache/row.ts";
 import { MemoryRows } from "../fixtures/memory-rows.ts";
 import type { Chance } from "./chance.ts";
 
@@ -21,14 +21,14 @@ export class Disk extends MemoryRows {
     get: (name: string) => this.#values.get(name),
     put: (name: string, value: unknown) => void this.#values.set(name, value),
   };
-  readonly #past = new Map<number, Omit<ShelfRow, "id">[]>();
+  readonly #past = new Map<number, Omit<DiskCacheRow, "id">[]>();
 
   constructor(chance: Chance) {
     super();
     this.#chance = chance;
   }
 
-  override write(rows: readonly ShelfRow[]): void {
+  override write(rows: readonly DiskCacheRow[]): void {
     super.write(rows);
     for (const { id } of rows) {
       const written = this.rows.get(id);

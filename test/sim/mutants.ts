@@ -864,7 +864,7 @@ export const MUTANTS: readonly Mutant[] = [
     family: "unstored-copies",
   },
   {
-    name: "shelf-ignores-purges",
+    name: "disk-cache-ignores-purges",
     breaks: "after a restart, a response comes back from the disk although a purge has invalidated it",
     check: "older-than-purge",
     change: { part: "value", to: '$1 ? "hard" : "alive"' },

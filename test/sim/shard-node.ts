@@ -39,13 +39,13 @@ import { factsForSender, isForOtherKeys, underOwnKeyRules } from "../../edge/req
 import { KnownRings, type ShardId } from "../../edge/ring/known-rings.ts";
 import { OwnRing } from "../../edge/ring/own-ring.ts";
 import { RegionHealth } from "../../edge/route/region-health.ts";
+import { DiskCache } from "../../edge/shard/disk-cache/disk-cache.ts";
+import { Frequencies } from "../../edge/shard/disk-cache/frequencies.ts";
 import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
 import { RecentChanges, ReplicaLag } from "../../edge/shard/purges/replica-lag.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
 import { ShardVersions, type VersionRules } from "../../edge/shard/shard-versions.ts";
-import { Frequencies } from "../../edge/shard/shelf/frequencies.ts";
-import { Shelf } from "../../edge/shard/shelf/shelf.ts";
 import { ShardStore } from "../../edge/shard/store/shard-store.ts";
 import { ShieldAsker, type ShieldPorts } from "../../edge/shard/upstream/ask-shield.ts";
 import { Negotiation } from "../../edge/shard/upstream/negotiation.ts";
@@ -284,7 +284,7 @@ export class Instance {
   /** That of the compiled configuration. */
   readonly core: ShardCore;
   readonly versions: ShardVersions<Handler>;
-  readonly shelf: Shelf;
+  readonly diskCache: DiskCache;
   readonly gated: GatedOrigin | undefined;
   readonly memory = new ObjectMemory();
   readonly #site: Site;
@@ -354,8 +354,8 @@ export class Instance {
       reshield: (request) => site.within(this.life, "reshield", around.reshield(region, request), patience),
     });
     disk.isFaithful = around.hasFaithfulDisk === true;
-    const capacity = bytes(disk.isFaithful ? Number.MAX_SAFE_INTEGER : SHELF_BYTES);
-    this.shelf = new Shelf(disk, capacity, { now, hold: () => undefined, frequencies: new Frequencies() });
+    const capacity = bytes(disk.isFaithful ? Number.MAX_SAFE_INTEGER : DISK_CACHE_BYTES);
+    this.diskCache = new DiskCache(disk, capacity, { now, hold: () => undefined, frequencies: new Frequencies() });
     this.versions = new ShardVersions({
       compiled: config,
       region,
@@ -381,7 +381,7 @@ export class Instance {
     const { region } = this.#site;
     const { now, after } = this.#clock;
     const { entries, copyList } = this.#isolate;
-    const store = new ShardStore(this.life.name, entries, this.knowledge, this.shelf);
+    const store = new ShardStore(this.life.name, entries, this.knowledge, this.diskCache);
     const isReported = (url: string): boolean => {
       if (rules.isReported(url)) return true;
       around.fetches.changed(this, objectAt(new URL(url).pathname));
@@ -507,7 +507,7 @@ export class Instance {
     const answer = await found.parts.core.handle(request, undefined, arrivedAt);
     left();
     if (this.knowledge.leaseLeft > 0) this.#recall.resume();
-    if (this.shelf.isDue) this.shelf.write();
+    if (this.diskCache.isDue) this.diskCache.write();
     if (!("status" in answer)) return answer;
     const facts = factsForSender(found.config, request, answer.facts);
     // The owner has released it, for the time that it says. This shard is only on the way.
@@ -520,7 +520,7 @@ export class Instance {
   async learn(report: SharingReport): Promise<void> {
     const core = this.#around.version === undefined ? this.core : (await this.versions.for(report.request))?.parts.core;
     await core?.learn(report);
-    if (this.shelf.isDue) this.shelf.write();
+    if (this.diskCache.isDue) this.diskCache.write();
   }
 
   /** Like the shell. */
@@ -696,4 +696,4 @@ export class Instance {
 }
 
 /** Little enough that rows are evicted. */
-const SHELF_BYTES = 20_000;
+const DISK_CACHE_BYTES = 20_000;

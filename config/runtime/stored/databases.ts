@@ -28,7 +28,7 @@ export const HUB_DATABASE: DatabaseFormat = { name: "the hub's database", firstT
 
 /**
  * The keys `isolate`, `versions`, `transformations` and `turn ROOM`, and the table `shelf`. That table exists only while `shelfMiB` is
- * above 0, and the shelf creates it (edge/shard/shelf/shelf.worker.ts). So a migration must allow for its absence, and
+ * above 0, and the disk cache creates it (edge/shard/disk-cache/disk-cache.worker.ts). So a migration must allow for its absence, and
  * may drop it.
  */
 export const SHARD_DATABASE: DatabaseFormat = { name: "the shard's database", migrations: [] };

@@ -86,7 +86,7 @@ export async function fromDroppedFile(
   // Keep the file's variant, even if this fill has sent further headers.
   const plain = { ...fetch, selecting: [] };
   if (isOwnVariant(chosen) || isAccepted(fetch, entry)) {
-    const form = { segments: entry.segments, isShelved: isOwnVariant(chosen) && entry.isShelved };
+    const form = { segments: entry.segments, isOnDisk: isOwnVariant(chosen) && entry.isOnDisk };
     const { store: put, ...listed } = listing(ports, plain, { answer, seen }, response, form);
     put(body);
     ports.finished(fetch.flight);
@@ -132,7 +132,7 @@ function asDropped(entry: Entry, now: EpochMillis): Entry {
   const { response } = entry;
   if (isFreshImmutable(entry, now) || response.fields.has(DROPPED_AT_FIELD)) return entry;
   const fields = Fields.from([...response.fields, [DROPPED_AT_FIELD, `${now}`]]);
-  return { ...entry, response: { ...response, fields }, isShelved: false };
+  return { ...entry, response: { ...response, fields }, isOnDisk: false };
 }
 
 /** Whether a stored variant can answer a fill. Only Accept-Encoding may differ, and Origin if CORS allows this one. */

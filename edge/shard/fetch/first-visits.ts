@@ -1,5 +1,5 @@
 // Remembers that a URL's first request was cacheable, so that its second request can be the fill.
-// - A scout's result goes to disk, because the isolate may end before the second request (shelf/scout-notes.ts).
+// - A scout's result goes to disk, because the isolate may end before the second request (disk-cache/scout-notes.ts).
 // - A HEAD's result counts only for the next HEAD. A mail scanner may check a one-time link with HEAD. The recipient's
 //   GET must still be forwarded whole, or a fill would use up the link. Nor does the result count if only the route
 //   gives it a lifetime: that covers such links too, and a scanner may check one twice.

@@ -14,7 +14,7 @@ import { isUnvetted } from "../../sharing/recipient.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { TierRequest, UpstreamAnswer } from "../../tier/tier.ts";
 import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
-import { staysCurrent } from "../shelf/row.ts";
+import { staysCurrent } from "../disk-cache/row.ts";
 import { answerByConditions, hidesCondition } from "./beyond-the-end.ts";
 import { digested, disagreementOf, onceComparable } from "./compared-bodies.ts";
 import { fromDroppedFile, isDropped, wouldEvictFile } from "./dropped-file.ts";
@@ -199,8 +199,8 @@ async function mergeConfirmation(
   }
   const response = { status: confirm.response.status, fields, terms: decision.terms };
   // The row on disk keeps its old age and stamp. A prefetch rewrites it, so that the page is fresh after a restart too.
-  const isShelved = confirm.isShelved && !fetch.request.context.isPrefetch && staysCurrent(confirm.response, response);
-  const { entry, store, ...listed } = listing(ports, fetch, { answer, seen }, response, { ...confirm, isShelved });
+  const isOnDisk = confirm.isOnDisk && !fetch.request.context.isPrefetch && staysCurrent(confirm.response, response);
+  const { entry, store, ...listed } = listing(ports, fetch, { answer, seen }, response, { ...confirm, isOnDisk });
   store(confirm.body);
   ports.finished(fetch.flight);
   return { kind: "kept", ...listed, entry: { ...entry, body: confirm.body }, buffer: undefined, answer };

@@ -1,4 +1,4 @@
-// What bounds the state folder of a local run: the size of its shelves, their files at a start, and its logs.
+// What bounds the state folder of a local run: the size of its disk caches, their files at a start, and its logs.
 
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,9 +7,9 @@ import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { KiB, MiB } from "../../../../config/runtime/units.ts";
 import { type ConfigInput, configSchema } from "../../../../config/schema/schema.ts";
-import { withLocalShelves } from "../../../../control-plane/local/prepare/shelf-size.ts";
+import { withLocalDiskCaches } from "../../../../control-plane/local/prepare/disk-cache-size.ts";
 import { LOG_BYTES, LogFile } from "../../../../control-plane/local/state/log-file.node.ts";
-import { shrinkShelves } from "../../../../control-plane/local/state/shrink-shelves.node.ts";
+import { shrinkDiskCaches } from "../../../../control-plane/local/state/shrink-disk-caches.node.ts";
 
 let folder: string;
 beforeEach(() => {
@@ -17,7 +17,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-describe("the shelves of a local run", () => {
+describe("the disk caches of a local run", () => {
   const SITE = { origins: { site: { url: "https://site.example" } }, routes: [{ name: "all", origin: "site" }] };
 
   test.each<[Pick<ConfigInput, "regions" | "shelfMiB">, number]>([
@@ -29,7 +29,7 @@ describe("the shelves of a local run", () => {
     [{ regions: { weur: {} }, shelfMiB: 0 }, 0],
   ])("with %j have %i MiB each", (settings, shelfMiB) => {
     const written = { ...SITE, ...settings };
-    expect(withLocalShelves(configSchema.parse(written), written).shelfMiB).toBe(shelfMiB);
+    expect(withLocalDiskCaches(configSchema.parse(written), written).shelfMiB).toBe(shelfMiB);
   });
 });
 
@@ -57,31 +57,31 @@ describe("a shard's database at a start", () => {
     return { ...database.prepare(query).get() };
   }
 
-  test("shrinks on disk to its shelf's size, and keeps the newest responses and its other tables", () => {
+  test("shrinks on disk to its disk cache's size, and keeps the newest responses and its other tables", () => {
     const file = shard("a1");
-    expect(shrinkShelves([folder], 1)).toEqual([expect.stringMatching(/^freed 3 MiB .* 1 MiB \(shelfMiB\)$/)]);
+    expect(shrinkDiskCaches([folder], 1)).toEqual([expect.stringMatching(/^freed 3 MiB .* 1 MiB \(shelfMiB\)$/)]);
     expect(statSync(file).size).toBeLessThanOrEqual(MiB);
     expect(firstRow(file, "SELECT min(id) AS first, max(id) AS last FROM shelf")).toEqual({ first: 50, last: 63 });
     expect(firstRow(file, "SELECT value FROM other")).toEqual({ value: "kept" });
   });
 
-  test("stays as it is if its shelf is only full, and a new region has none", () => {
+  test("stays as it is if its disk cache is only full, and a new region has none", () => {
     const file = shard("a1");
     const before = readFileSync(file);
-    expect(shrinkShelves([folder, join(folder, "new")], 4)).toEqual([]);
+    expect(shrinkDiskCaches([folder, join(folder, "new")], 4)).toEqual([]);
     expect(readFileSync(file).equals(before)).toBe(true);
   });
 
-  test("returns the space of deleted rows and of a deleted shelf, and loses no row for that", () => {
+  test("returns the space of deleted rows and of a deleted disk cache, and loses no row for that", () => {
     const files = [shard("a1", "DELETE FROM shelf WHERE id > 15"), shard("a2", "DROP TABLE shelf")] as const;
-    shrinkShelves([folder], 1);
+    shrinkDiskCaches([folder], 1);
     for (const file of files) expect(statSync(file).size).toBeLessThanOrEqual(MiB);
     expect(firstRow(files[0], "SELECT count(*) AS count FROM shelf")).toEqual({ count: 15 });
   });
 
   test("that cannot be rewritten is reported, and the others shrink", () => {
     const [refusing, other] = [shard("a1", "ALTER TABLE shelf DROP COLUMN head"), shard("a2")];
-    expect(shrinkShelves([folder], 1)[0]).toContain(`${refusing} stays larger than 1 MiB`);
+    expect(shrinkDiskCaches([folder], 1)[0]).toContain(`${refusing} stays larger than 1 MiB`);
     expect(statSync(other).size).toBeLessThanOrEqual(MiB);
   });
 });

@@ -35,7 +35,7 @@ async function isHit(world: ShardWorld, path: string): Promise<boolean> {
 }
 
 function restarted(world: ShardWorld): ShardWorld {
-  world.shelf.write();
+  world.diskCache.write();
   return new ShardWorld(CONFIG, undefined, world);
 }
 
@@ -117,7 +117,7 @@ test("a file that is arriving during the purge is shared with later requests, an
 test("a file that a revalidation has found to be no longer immutable is purged, also from the disk", async () => {
   const world = new ShardWorld();
   await stored(world, "/file", { ...FILE, etag: '"a"' });
-  world.shelf.write();
+  world.diskCache.write();
   const reload = world.send("/file", { "cache-control": "no-cache" });
   (await world.only()).answer(304, { etag: '"a"', "cache-control": "public, max-age=31536000" });
   await reload;

@@ -1,4 +1,4 @@
-// The rows of a shelf after any order of writes, evictions and restarts: a request gets the newest response that it
+// The rows of a disk cache after any order of writes, evictions and restarts: a request gets the newest response that it
 // selects, or none. Ids are short enough to collide, which must cost no more than a response.
 
 import fc from "fast-check";
@@ -8,9 +8,9 @@ import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { policyOf } from "../../../edge/http/terms.ts";
 import { variantKey } from "../../../edge/http/vary.ts";
-import { Frequencies } from "../../../edge/shard/shelf/frequencies.ts";
-import { idsOfKey, type RowKey, rowId } from "../../../edge/shard/shelf/row.ts";
-import { Shelf } from "../../../edge/shard/shelf/shelf.ts";
+import { DiskCache } from "../../../edge/shard/disk-cache/disk-cache.ts";
+import { Frequencies } from "../../../edge/shard/disk-cache/frequencies.ts";
+import { idsOfKey, type RowKey, rowId } from "../../../edge/shard/disk-cache/row.ts";
 import type { Entry } from "../../../edge/store/entry.ts";
 import { MemoryRows } from "../../fixtures/memory-rows.ts";
 import { plainEntry } from "../../fixtures/plain-entry.ts";
@@ -42,21 +42,21 @@ const KEYS = ["a", firstWith((key) => idsOfKey({ key, url: URL }).first === idsO
 /** The first and the last have the same row. */
 const LANGUAGES = ["en", "de", firstWith((language) => idOf(language) === idOf("en"))];
 
-/** A shelf whose disk outlives it. */
+/** A disk cache whose disk outlives it. */
 class World {
   readonly rows = new MemoryRows();
   /** Where the responses were stored, in order. The body of each one is its index. */
   readonly stored: RowKey[] = [];
   #now = epochMillis(0);
-  #shelf = this.#start();
+  #diskCache = this.#start();
 
-  #start(): Shelf {
+  #start(): DiskCache {
     const ports = { now: () => this.#now, hold: () => undefined, frequencies: new Frequencies(2 ** 10) };
-    return new Shelf(this.rows, bytes(MiB), ports);
+    return new DiskCache(this.rows, bytes(MiB), ports);
   }
 
   restart(): void {
-    this.#shelf = this.#start();
+    this.#diskCache = this.#start();
   }
 
   /** A response is stored in memory and used again. */
@@ -64,13 +64,13 @@ class World {
     const plain = plainEntry(new Uint8Array([this.stored.push(rowKey) - 1]));
     const terms = { ...plain.response.terms, bornAt: this.#now, freshFor: millis(3_600_000) };
     const entry: Entry = { ...plain, response: { ...plain.response, terms } };
-    this.#shelf.stored(rowKey, entry, { policy: POLICY, tier: "shard" });
-    this.#shelf.used(rowKey, entry, POLICY);
+    this.#diskCache.stored(rowKey, entry, { policy: POLICY, tier: "shard" });
+    this.#diskCache.used(rowKey, entry, POLICY);
   }
 
   write(): void {
     this.#now = addMillis(this.#now, millis(1_000));
-    if (this.#shelf.isDue) this.#shelf.write();
+    if (this.#diskCache.isDue) this.#diskCache.write();
   }
 
   evict(index: number): void {
@@ -81,7 +81,7 @@ class World {
   /** The index of the response that a request gets. */
   find(key: string, language: string): number | undefined {
     const sought = { key, url: URL, fields: fieldsOf(language), policy: POLICY };
-    return this.#shelf.find(sought, KNOWLEDGE)?.entry.body?.[0];
+    return this.#diskCache.find(sought, KNOWLEDGE)?.entry.body?.[0];
   }
 }
 
@@ -130,7 +130,7 @@ test("each variant is one row, because each is billed, and does not depend on th
 test("an entry that still waited when its shard was restarted is written once it is used again", () => {
   const rows = new MemoryRows();
   const ports = { now: () => epochMillis(0), hold: () => undefined, frequencies: new Frequencies(2 ** 10) };
-  const started = () => new Shelf(rows, bytes(MiB), ports);
+  const started = () => new DiskCache(rows, bytes(MiB), ports);
   const plain = plainEntry(new Uint8Array(1));
   const terms = { ...plain.response.terms, bornAt: epochMillis(0), freshFor: millis(3_600_000) };
   // The isolate keeps it, although the platform has evicted the shard's object.
@@ -141,5 +141,5 @@ test("an entry that still waited when its shard was restarted is written once it
   again.used(rowKey, entry, POLICY);
   expect(again.isDue).toBe(true);
   again.write();
-  expect([rows.rows.size, entry.isShelved]).toEqual([1, true]);
+  expect([rows.rows.size, entry.isOnDisk]).toEqual([1, true]);
 });

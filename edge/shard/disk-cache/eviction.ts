@@ -5,12 +5,12 @@
 import type { Bytes } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import type { Frequencies } from "./frequencies.ts";
-import { keyHashOf, type ShelfRows } from "./row.ts";
+import { type DiskCacheRows, keyHashOf } from "./row.ts";
 
 /** The rows in a sample, the most that are evicted from it, and the most samples for one write. */
-const SHELF_SAMPLED_ROWS = 64;
-const SHELF_EVICTED_TOGETHER = 16;
-const SHELF_EVICTION_ROUNDS = 8;
+const DISK_CACHE_SAMPLED_ROWS = 64;
+const DISK_CACHE_EVICTED_TOGETHER = 16;
+const DISK_CACHE_EVICTION_ROUNDS = 8;
 
 /** `size`: bytes of the body. */
 interface SizedRow {
@@ -19,14 +19,14 @@ interface SizedRow {
 }
 
 export class Eviction {
-  readonly #rows: ShelfRows;
+  readonly #rows: DiskCacheRows;
   readonly #capacity: Bytes;
   readonly #frequencies: Frequencies;
   /** The id after the last sample. */
   #next = 0;
   evicted = 0;
 
-  constructor(rows: ShelfRows, capacity: Bytes, frequencies: Frequencies) {
+  constructor(rows: DiskCacheRows, capacity: Bytes, frequencies: Frequencies) {
     this.#rows = rows;
     this.#capacity = capacity;
     this.#frequencies = frequencies;
@@ -37,10 +37,10 @@ export class Eviction {
     if (needed > this.#capacity) return false;
     const fits = (): boolean => this.#rows.size + needed <= this.#capacity;
     const worth = this.#worthOf(row);
-    for (let round = 0; round < SHELF_EVICTION_ROUNDS && !fits(); round += 1) {
+    for (let round = 0; round < DISK_CACHE_EVICTION_ROUNDS && !fits(); round += 1) {
       const sample = this.#sample().map((one) => ({ id: one.id, worth: this.#worthOf(one) }));
       sample.sort((one, other) => one.worth - other.worth);
-      for (const { id, worth: min } of sample.slice(0, SHELF_EVICTED_TOGETHER)) {
+      for (const { id, worth: min } of sample.slice(0, DISK_CACHE_EVICTED_TOGETHER)) {
         if (fits() || min > worth) break;
         this.#rows.delete(id);
         this.evicted += 1;
@@ -54,8 +54,8 @@ export class Eviction {
   }
 
   #sample(): readonly SizedRow[] {
-    const next = this.#rows.rowsFrom(this.#next, SHELF_SAMPLED_ROWS);
-    const rows = next.length > 0 ? next : this.#rows.rowsFrom(0, SHELF_SAMPLED_ROWS);
+    const next = this.#rows.rowsFrom(this.#next, DISK_CACHE_SAMPLED_ROWS);
+    const rows = next.length > 0 ? next : this.#rows.rowsFrom(0, DISK_CACHE_SAMPLED_ROWS);
     this.#next = (rows.at(-1)?.id ?? 0) + 1;
     return rows;
   }

@@ -1,4 +1,4 @@
-// A shelf in the SQLite database of a shard's Durable Object. The platform carries out what one task of the event loop
+// A disk cache in the SQLite database of a shard's Durable Object. The platform carries out what one task of the event loop
 // writes as one transaction, and holds back responses until it is durable. If that fails, because a disk is full, it
 // resets the object and its responses fail. So a batch is written in the next pause between responses, and nothing for
 // a while after a failure. A shard without pauses writes once a second, and a full batch is written at once. No timer
@@ -8,23 +8,23 @@ import { log } from "../../../config/runtime/log.worker.ts";
 import type { Tally } from "../../../config/runtime/metrics/tally.ts";
 import type { After } from "../../../config/runtime/timers.ts";
 import { addMillis, type Bytes, bytes, type EpochMillis, MiB, millis } from "../../../config/runtime/units.ts";
-import type { ShelfRow, ShelfRows } from "./row.ts";
-import { Shelf, type ShelfPorts } from "./shelf.ts";
+import { DiskCache, type DiskCachePorts } from "./disk-cache.ts";
+import type { DiskCacheRow, DiskCacheRows } from "./row.ts";
 
 /** The pause between a response and a write. A failed write resets the shard, and breaks off bodies being sent. */
-export const SHELF_AFTER_MILLIS = 50;
+export const DISK_CACHE_AFTER_MILLIS = 50;
 /** How long a shard writes nothing after a failure. Its disk is probably full, and each attempt breaks responses. */
-export const SHELF_PAUSE_MILLIS = 600_000;
+export const DISK_CACHE_PAUSE_MILLIS = 600_000;
 
 /** The shards of this isolate that are writing, or whose last write has failed: when they may write again. */
 const pausedUntil = new Map<string, EpochMillis>();
 
-export class ShelfShell {
-  readonly shelf: Shelf;
+export class DiskCacheShell {
+  readonly diskCache: DiskCache;
   readonly #ctx: DurableObjectState;
   readonly #now: () => EpochMillis;
   readonly #after: After;
-  #counted: Shelf["counts"] = { hits: 0, misses: 0, written: 0, evicted: 0 };
+  #counted: DiskCache["counts"] = { hits: 0, misses: 0, written: 0, evicted: 0 };
   readonly #name: string;
   /** Nothing is written until then, because a write of this instance or an earlier one has failed. */
   #resumesAt: EpochMillis | undefined;
@@ -33,9 +33,9 @@ export class ShelfShell {
   #isWaiting = false;
   #answeredAt: EpochMillis | undefined;
 
-  constructor(ctx: DurableObjectState, megabytes: number, ports: ShelfPorts & { readonly after: After }) {
+  constructor(ctx: DurableObjectState, megabytes: number, ports: DiskCachePorts & { readonly after: After }) {
     const onOffer = (): void => this.#schedule();
-    this.shelf = new Shelf(shelfRows(ctx.storage), bytes(megabytes * MiB), { ...ports, onOffer });
+    this.diskCache = new DiskCache(diskCacheRows(ctx.storage), bytes(megabytes * MiB), { ...ports, onOffer });
     this.#ctx = ctx;
     this.#now = ports.now;
     this.#after = ports.after;
@@ -49,34 +49,34 @@ export class ShelfShell {
   }
 
   #schedule(): void {
-    if (this.#now() < (this.#resumesAt ?? 0)) this.shelf.dropBatch();
-    else if (this.shelf.batch === "full") this.#ctx.waitUntil(this.#write());
+    if (this.#now() < (this.#resumesAt ?? 0)) this.diskCache.dropBatch();
+    else if (this.diskCache.batch === "full") this.#ctx.waitUntil(this.#write());
     else if (!this.#isWaiting) this.#ctx.waitUntil(this.#writeInPause());
   }
 
   async #writeInPause(): Promise<void> {
     this.#isWaiting = true;
-    let left: number = SHELF_AFTER_MILLIS;
+    let left: number = DISK_CACHE_AFTER_MILLIS;
     do {
       await new Promise<void>((resolve) => this.#after(millis(left), resolve));
-      left = SHELF_AFTER_MILLIS - Math.abs(this.#now() - (this.#answeredAt ?? 0));
-    } while (left > 0 && this.shelf.batch === "open" && !this.shelf.isDue);
+      left = DISK_CACHE_AFTER_MILLIS - Math.abs(this.#now() - (this.#answeredAt ?? 0));
+    } while (left > 0 && this.diskCache.batch === "open" && !this.diskCache.isDue);
     this.#isWaiting = false;
-    if (this.shelf.batch !== "empty") await this.#write();
+    if (this.diskCache.batch !== "empty") await this.#write();
   }
 
   /** Never rejects. The pause is noted first, because a failure may end this instance before any code can run. */
   async #write(): Promise<void> {
-    const resumesAt = addMillis(this.#now(), millis(SHELF_PAUSE_MILLIS));
+    const resumesAt = addMillis(this.#now(), millis(DISK_CACHE_PAUSE_MILLIS));
     pausedUntil.set(this.#name, resumesAt);
     this.#unconfirmed += 1;
     try {
-      this.shelf.write();
+      this.diskCache.write();
       await this.#ctx.storage.sync();
       if (this.#unconfirmed === 1) pausedUntil.delete(this.#name);
     } catch (fault) {
       this.#resumesAt = resumesAt;
-      this.shelf.dropBatch();
+      this.diskCache.dropBatch();
       log("warn", "a shard could not write to its disk", { shard: this.#name, fault });
     } finally {
       this.#unconfirmed -= 1;
@@ -85,24 +85,24 @@ export class ShelfShell {
 
   /** Adds what has happened since the last call. */
   count(tally: Tally, shard: string): void {
-    const { hits, misses, written, evicted } = this.shelf.counts;
+    const { hits, misses, written, evicted } = this.diskCache.counts;
     const before = this.#counted;
     tally.count("meridian_shelf_lookups_total", { found: "yes" }, hits - before.hits);
     tally.count("meridian_shelf_lookups_total", { found: "no" }, misses - before.misses);
     tally.count("meridian_shelf_rows_total", { change: "written" }, written - before.written);
     tally.count("meridian_shelf_rows_total", { change: "evicted" }, evicted - before.evicted);
-    if (written !== before.written) tally.set("meridian_shelf_bytes", { shard }, this.shelf.size);
+    if (written !== before.written) tally.set("meridian_shelf_bytes", { shard }, this.diskCache.size);
     this.#counted = { hits, misses, written, evicted };
   }
 }
 
-/** Call it when the shelf is turned off. Its rows would miss invalidations, and be served if it is turned on again. */
-export const deleteShelf = ({ sql }: Pick<DurableObjectStorage, "sql">): void =>
+/** Call it when the disk cache is turned off. Its rows would miss invalidations, and be served if it is turned on again. */
+export const deleteDiskCache = ({ sql }: Pick<DurableObjectStorage, "sql">): void =>
   void sql.exec("DROP TABLE IF EXISTS shelf");
 
 type StoredHead = { id: number; head: string };
 
-function shelfRows({ sql }: Pick<DurableObjectStorage, "sql">): ShelfRows {
+function diskCacheRows({ sql }: Pick<DurableObjectStorage, "sql">): DiskCacheRows {
   // Rows are found by a whole number: with a text as key, every look-up would read pieces of other rows' bodies.
   sql.exec("CREATE TABLE IF NOT EXISTS shelf (id INTEGER PRIMARY KEY, head TEXT NOT NULL, body BLOB)");
   const bodyOf = (id: number): Uint8Array | undefined => {
@@ -115,7 +115,7 @@ function shelfRows({ sql }: Pick<DurableObjectStorage, "sql">): ShelfRows {
         ...row,
         body: () => bodyOf(row.id),
       })),
-    write(rows: readonly ShelfRow[]) {
+    write(rows: readonly DiskCacheRow[]) {
       for (const { id, head, body } of rows) {
         sql.exec("INSERT OR REPLACE INTO shelf (id, head, body) VALUES (?, ?, ?)", id, head, body ?? null);
       }

@@ -21,7 +21,7 @@ import type { SegmentSet } from "../../tier/wire.ts";
 /** Where an entry belongs in its shard. */
 export type RowKey = Omit<ItemKey, "shard">;
 
-export interface ShelfRow {
+export interface DiskCacheRow {
   readonly id: number;
   readonly head: string;
   readonly body: Uint8Array | undefined;
@@ -41,10 +41,10 @@ export interface IdRange {
 }
 
 /** The rows, in a storage that outlives the shard. All functions are synchronous and throw if the storage fails. */
-export interface ShelfRows {
+export interface DiskCacheRows {
   rowsIn(ids: IdRange): readonly FoundRow[];
   /** Writes all of them, or none. */
-  write(rows: readonly ShelfRow[]): void;
+  write(rows: readonly DiskCacheRow[]): void;
   /** The next rows from `id` on, in ascending order, at most `count`; `size` in bytes of the body. */
   rowsFrom(id: number, count: number): readonly { readonly id: number; readonly size: number }[];
   delete(id: number): void;
@@ -53,7 +53,7 @@ export interface ShelfRows {
   readonly size: Bytes;
 }
 
-/** The JSON in `ShelfRow.head`. */
+/** The JSON in `DiskCacheRow.head`. */
 export interface RowHead extends RowKey {
   readonly v: 2;
   readonly otherAddresses?: Policy["otherAddresses"];
@@ -105,7 +105,7 @@ function versionOf(policy: Policy): string {
 }
 
 /** An entry as a row, under the policy by which it was stored. */
-export function rowOf({ key, url, vary, variant }: RowKey, entry: Entry, policy: Policy): ShelfRow {
+export function rowOf({ key, url, vary, variant }: RowKey, entry: Entry, policy: Policy): DiskCacheRow {
   const { response, body, seen, storedAt, segments, objectBytes } = entry;
   const { status, fields, terms } = response;
   const form = { segments, objectBytes };
@@ -164,6 +164,6 @@ export function entryOf(
     storedAt,
     checkedVersion: -1,
     uses: 1,
-    isShelved: true,
+    isOnDisk: true,
   };
 }

@@ -3,12 +3,12 @@
 
 import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 
-/** What the shelves of one region hold together. It is enough for the most shards that a region can have, at 1 MiB. */
-const REGION_SHELVES_MIB = 256;
+/** What the disk caches of one region hold together. It is enough for the most shards that a region can have, at 1 MiB. */
+const REGION_DISK_CACHES_MIB = 256;
 
 /** The configuration with the local default. Without `written`, all of its values count as the user's. */
-export function withLocalShelves(config: Config, written: Pick<ConfigInput, "shelfMiB"> = config): Config {
+export function withLocalDiskCaches(config: Config, written: Pick<ConfigInput, "shelfMiB"> = config): Config {
   if (written.shelfMiB !== undefined) return config;
   const counts = Object.values(config.regions).map(({ shards }) => (Array.isArray(shards) ? shards.length : shards));
-  return { ...config, shelfMiB: Math.floor(REGION_SHELVES_MIB / Math.max(...counts)) };
+  return { ...config, shelfMiB: Math.floor(REGION_DISK_CACHES_MIB / Math.max(...counts)) };
 }

@@ -1,6 +1,6 @@
-// The *shelf* is a shard's disk cache. An entry is normally written at its second use, because most URLs are requested
+// The *disk cache* is a shard's disk cache. An entry is normally written at its second use, because most URLs are requested
 // only once. A large object is written at once, because memory cannot hold it. An entry that is read goes back to
-// memory. Writes are batched, and shelf.worker.ts schedules them. Invariant: a POST to /a is answered only after the
+// memory. Writes are batched, and disk-cache.worker.ts schedules them. Invariant: a POST to /a is answered only after the
 // rows of /a are deleted. Otherwise the old page could come back after a restart.
 
 import type { MemoryOnly } from "../../../config/runtime/explanation.ts";
@@ -24,6 +24,8 @@ import type { Knowledge } from "../purges/purge-knowledge.ts";
 import { Eviction } from "./eviction.ts";
 import type { Frequencies } from "./frequencies.ts";
 import {
+  type DiskCacheRow,
+  type DiskCacheRows,
   entryOf,
   type FoundRow,
   headOf,
@@ -36,30 +38,28 @@ import {
   type RowKey,
   rowId,
   rowOf,
-  type ShelfRow,
-  type ShelfRows,
 } from "./row.ts";
 import { ScoutNotes } from "./scout-notes.ts";
 
 /** The rate limit for writing entries. The platform bills every row, so a flood of URLs must not be written. */
-export const SHELF_WRITE_BURST = 1_000;
-export const SHELF_WRITES_PER_SECOND = 5;
+export const DISK_CACHE_WRITE_BURST = 1_000;
+export const DISK_CACHE_WRITES_PER_SECOND = 5;
 /** The limit for segments: a burst fills a disk of the default size, and the rate takes a fifth of the shard's time. */
-export const SHELF_SEGMENT_BURST = 1_024;
-const SHELF_SEGMENTS_PER_SECOND = 10;
+export const DISK_CACHE_SEGMENT_BURST = 1_024;
+const DISK_CACHE_SEGMENTS_PER_SECOND = 10;
 /** The limit for writes that only a quiet shard needs: entries that were requested once, and the new age after a 304. */
-export const SHELF_FIRST_WRITE_BURST = 60;
-export const SHELF_FIRST_WRITES_PER_SECOND = 0.1;
+export const DISK_CACHE_FIRST_WRITE_BURST = 60;
+export const DISK_CACHE_FIRST_WRITES_PER_SECOND = 0.1;
 /** How often a busy shard writes: while it does, its responses wait until the disk has confirmed it. */
-const SHELF_WRITE_MILLIS = 1_000;
+const DISK_CACHE_WRITE_MILLIS = 1_000;
 /** A batch of this size is written at once, in 5 to 15 ms. Each shard may hold this much besides its entries. */
-export const SHELF_BATCH_BYTES = 1 * MiB;
+export const DISK_CACHE_BATCH_BYTES = 1 * MiB;
 /** An entry that becomes unusable sooner is not written. */
-export const SHELF_LIFE_MILLIS = 60_000;
+export const DISK_CACHE_LIFE_MILLIS = 60_000;
 /** Keys for which the last request's id is remembered: more than a shard has scouts in progress. */
-const SHELF_USERS = 256;
+const DISK_CACHE_USERS = 256;
 /** Keys that are remembered to have no rows: more than there are requests in progress. */
-const SHELF_ABSENT_ROWS = 4_096;
+const DISK_CACHE_ABSENT_ROWS = 4_096;
 
 export interface Sought extends Pick<CacheKey, "key" | "url"> {
   /** The request's headers, which select a variant. */
@@ -90,7 +90,7 @@ interface Offer {
   readonly size: number;
 }
 
-export interface ShelfPorts {
+export interface DiskCachePorts {
   readonly now: () => EpochMillis;
   /** Counts the memory of what waits to be written. */
   readonly hold: Hold;
@@ -102,10 +102,10 @@ export interface ShelfPorts {
 
 /** Segments have a budget of their own, so that a download does not use up that of pages. */
 const RATES = {
-  response: { burst: SHELF_WRITE_BURST, perSecond: SHELF_WRITES_PER_SECOND },
-  segment: { burst: SHELF_SEGMENT_BURST, perSecond: SHELF_SEGMENTS_PER_SECOND },
+  response: { burst: DISK_CACHE_WRITE_BURST, perSecond: DISK_CACHE_WRITES_PER_SECOND },
+  segment: { burst: DISK_CACHE_SEGMENT_BURST, perSecond: DISK_CACHE_SEGMENTS_PER_SECOND },
 } as const;
-const FIRST_RATE = { burst: SHELF_FIRST_WRITE_BURST, perSecond: SHELF_FIRST_WRITES_PER_SECOND };
+const FIRST_RATE = { burst: DISK_CACHE_FIRST_WRITE_BURST, perSecond: DISK_CACHE_FIRST_WRITES_PER_SECOND };
 
 type RowKind = keyof typeof RATES;
 const kindOf = ({ objectBytes }: Entry): RowKind => (objectBytes === undefined ? "response" : "segment");
@@ -113,11 +113,11 @@ const kindOf = ({ objectBytes }: Entry): RowKind => (objectBytes === undefined ?
 /** Whether an entry is the manifest or a segment of a large object. */
 const isLarge = (entry: Entry): boolean => kindOf(entry) === "segment" || isManifest(entry);
 
-export class Shelf {
-  readonly #rows: ShelfRows;
+export class DiskCache {
+  readonly #rows: DiskCacheRows;
   readonly #eviction: Eviction;
   readonly #notes: ScoutNotes;
-  readonly #ports: ShelfPorts;
+  readonly #ports: DiskCachePorts;
   readonly #offers = new Map<number, Offer>();
   /** By the hash of a key, the request that has used it last. */
   readonly #usedBy = new Map<number, string>();
@@ -130,7 +130,7 @@ export class Shelf {
   readonly #counts = { hits: 0, misses: 0, written: 0 };
 
   /** `capacity`: bytes that the rows may take on disk. */
-  constructor(rows: ShelfRows, capacity: Bytes, ports: ShelfPorts) {
+  constructor(rows: DiskCacheRows, capacity: Bytes, ports: DiskCachePorts) {
     this.#rows = rememberAbsent(rows);
     this.#eviction = new Eviction(rows, capacity, ports.frequencies);
     this.#notes = new ScoutNotes(rows, capacity);
@@ -153,7 +153,7 @@ export class Shelf {
       const row = this.#rowFor(sought);
       return row && { rowKey: row.head, entry: entryOf(row.head, row.body(), sought.target) };
     });
-    // mutant: shelf-ignores-purges
+    // mutant: disk-cache-ignores-purges
     const verdict = found === undefined ? "hard" : purges.verdict(found.entry.target, found.entry.seen);
     if (found === undefined || verdict === "hard") {
       this.#counts.misses += 1;
@@ -223,7 +223,7 @@ export class Shelf {
    */
   stored(rowKey: RowKey, entry: Entry, { policy, tier, isFromOrigin, followsScout }: FetchedFor): void {
     this.#notes.withdraw(rowKey.key);
-    if (entry.isShelved) {
+    if (entry.isOnDisk) {
       this.#renew(rowKey, entry, policy);
       return;
     }
@@ -239,8 +239,8 @@ export class Shelf {
   /** After a 304, the row still has the old age. Each new isolate would find it expired, and revalidate it again. */
   #renew(rowKey: RowKey, entry: Entry, policy: Policy): void {
     const { freshFor, alwaysRevalidate } = entry.response.terms;
-    if (alwaysRevalidate || freshFor <= SHELF_LIFE_MILLIS || !this.#mayWriteFirst()) return;
-    entry.isShelved = false;
+    if (alwaysRevalidate || freshFor <= DISK_CACHE_LIFE_MILLIS || !this.#mayWriteFirst()) return;
+    entry.isOnDisk = false;
     this.#offer(rowKey, entry, policy);
   }
 
@@ -261,7 +261,7 @@ export class Shelf {
     const hash = keyHash(rowKey);
     if (by !== undefined) {
       if (this.#usedBy.get(hash) === by) return "repeated";
-      setLatest(this.#usedBy, hash, by, SHELF_USERS);
+      setLatest(this.#usedBy, hash, by, DISK_CACHE_USERS);
     }
     this.#ports.frequencies.add(hash);
     return "counted";
@@ -270,7 +270,7 @@ export class Shelf {
   /** Adds an entry to the batch, if the rate limit allows writing the whole batch. */
   #offer(rowKey: RowKey, entry: Entry, policy: Policy): void {
     const now = this.#ports.now();
-    if (entry.isShelved || this.batch === "full" || whyMemoryOnly(entry, now) !== undefined) return;
+    if (entry.isOnDisk || this.batch === "full" || whyMemoryOnly(entry, now) !== undefined) return;
     const kind = kindOf(entry);
     if (takeFrom(this.#budgets[kind], RATES[kind], now, this.#offers.size + 1).kind === "refused") return;
     const size = bytesHeld(entry, rowKey, rowKey.variant);
@@ -285,25 +285,27 @@ export class Shelf {
   /** The entries that wait to be written. A full batch takes no more. */
   get batch(): "empty" | "open" | "full" {
     if (this.#offers.size === 0 && !this.#notes.hasUnwritten) return "empty";
-    return this.#offeredBytes < SHELF_BATCH_BYTES ? "open" : "full";
+    return this.#offeredBytes < DISK_CACHE_BATCH_BYTES ? "open" : "full";
   }
 
   /** Whether even a busy shard should write: the batch is full, or none was written in the last second. */
   get isDue(): boolean {
     if (this.batch !== "open") return this.batch === "full";
-    return this.#writtenAt === undefined || Math.abs(between(this.#writtenAt, this.#ports.now())) >= SHELF_WRITE_MILLIS;
+    return (
+      this.#writtenAt === undefined || Math.abs(between(this.#writtenAt, this.#ports.now())) >= DISK_CACHE_WRITE_MILLIS
+    );
   }
 
   /** Writes the batch, as far as the disk has room. */
   write(): void {
     const now = this.#ports.now();
     this.#writtenAt = now;
-    const batch: ShelfRow[] = [];
+    const batch: DiskCacheRow[] = [];
     let total = 0;
     for (const [id, { rowKey, entry, policy, size }] of this.#offers) {
       this.#withdraw(id);
       // Set only now: if the platform evicts this object, the entry survives in the isolate, but the batch does not.
-      entry.isShelved = true;
+      entry.isOnDisk = true;
       if (!this.#eviction.makeRoomFor({ id, size: entry.body?.byteLength ?? 0 }, total + size)) continue;
       const kind = kindOf(entry);
       this.#budgets[kind] = takeFrom(this.#budgets[kind], RATES[kind], now).bucket;
@@ -366,18 +368,18 @@ export function whyMemoryOnly(entry: Entry, now: EpochMillis): MemoryOnly | unde
   if ((body?.byteLength ?? 0) > WHOLE_BYTES) return "large";
   if (fields.has("cache-groups")) return "groups";
   const usableFor = terms.freshFor + Math.max(terms.staleWhileRevalidateFor, terms.staleIfErrorFor);
-  const isUsable = !terms.alwaysRevalidate && usableFor - between(terms.bornAt, now) >= SHELF_LIFE_MILLIS;
+  const isUsable = !terms.alwaysRevalidate && usableFor - between(terms.bornAt, now) >= DISK_CACHE_LIFE_MILLIS;
   return isLarge(entry) || isUsable || fields.has(DROPPED_AT_FIELD) ? undefined : "short-lived";
 }
 
 /** Remembers keys without rows, because each miss looks twice and SQLite is slow. All writes must go through it. */
-export function rememberAbsent(rows: ShelfRows): ShelfRows {
+export function rememberAbsent(rows: DiskCacheRows): DiskCacheRows {
   const absent = new Map<number, true>();
   return {
     rowsIn(ids) {
       if (absent.has(keyHashOf(ids.first))) return [];
       const found = rows.rowsIn(ids);
-      if (found.length === 0) setLatest(absent, keyHashOf(ids.first), true, SHELF_ABSENT_ROWS);
+      if (found.length === 0) setLatest(absent, keyHashOf(ids.first), true, DISK_CACHE_ABSENT_ROWS);
       return found;
     },
     write(written) {

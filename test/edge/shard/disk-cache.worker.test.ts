@@ -3,9 +3,13 @@
 import { expect, test } from "vitest";
 import { epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
 import { policyOf } from "../../../edge/http/terms.ts";
-import { Frequencies } from "../../../edge/shard/shelf/frequencies.ts";
-import { SHELF_SEGMENT_BURST } from "../../../edge/shard/shelf/shelf.ts";
-import { SHELF_AFTER_MILLIS, SHELF_PAUSE_MILLIS, ShelfShell } from "../../../edge/shard/shelf/shelf.worker.ts";
+import { DISK_CACHE_SEGMENT_BURST } from "../../../edge/shard/disk-cache/disk-cache.ts";
+import {
+  DISK_CACHE_AFTER_MILLIS,
+  DISK_CACHE_PAUSE_MILLIS,
+  DiskCacheShell,
+} from "../../../edge/shard/disk-cache/disk-cache.worker.ts";
+import { Frequencies } from "../../../edge/shard/disk-cache/frequencies.ts";
 import { plainEntry } from "../../fixtures/plain-entry.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";
 
@@ -14,7 +18,7 @@ if (ROUTE === undefined) throw new Error("no route");
 const POLICY = policyOf(ROUTE, 3_600);
 const SEGMENT = new Uint8Array(MiB);
 
-/** A shelf on a disk that counts, with a controlled clock. */
+/** A disk cache on a disk that counts, with a controlled clock. */
 class Disk {
   rows = 0;
   transactions = 0;
@@ -24,9 +28,9 @@ class Disk {
   readonly #name = crypto.randomUUID();
   #now = epochMillis(1_000);
   #keys = 0;
-  shell: ShelfShell = this.newInstance();
+  shell: DiskCacheShell = this.newInstance();
 
-  newInstance(): ShelfShell {
+  newInstance(): DiskCacheShell {
     const exec = (statement: string): never[] => {
       if (statement.startsWith("INSERT")) this.rows += 1;
       return [];
@@ -37,7 +41,7 @@ class Disk {
     };
     const storage = { sql: { exec, databaseSize: 0 }, sync };
     const ctx = { id: { name: this.#name }, storage, waitUntil: () => undefined };
-    return new ShelfShell(ctx as unknown as DurableObjectState, 8, {
+    return new DiskCacheShell(ctx as unknown as DurableObjectState, 8, {
       now: () => this.#now,
       hold: (byteLength) => {
         this.held += byteLength;
@@ -58,7 +62,7 @@ class Disk {
       const terms = { ...plain.response.terms, bornAt: this.#now, freshFor: millis(3_600_000) };
       const objectBytes = kind === "segment" ? 100 * MiB : undefined;
       const rowKey = { key: `${this.#keys}`, url: `http://site.test/${this.#keys}`, vary: [], variant: "" };
-      this.shell.shelf.used(rowKey, { ...plain, response: { ...plain.response, terms }, objectBytes }, POLICY);
+      this.shell.diskCache.used(rowKey, { ...plain, response: { ...plain.response, terms }, objectBytes }, POLICY);
     }
   }
 
@@ -75,7 +79,7 @@ test("a shard writes only once the response before it has had time to arrive", a
   const disk = new Disk();
   disk.offer("page");
   disk.shell.answered();
-  await disk.pass(SHELF_AFTER_MILLIS - 1);
+  await disk.pass(DISK_CACHE_AFTER_MILLIS - 1);
   expect(disk.rows).toBe(0);
   await disk.pass(1);
   expect(disk.rows).toBe(1);
@@ -85,7 +89,7 @@ test.each([4_000, 300_000])("a burst of pages of %i bytes is written though no r
   const disk = new Disk();
   for (const rows of [201, 402]) {
     disk.offer("page", 201, new Uint8Array(size));
-    await disk.pass(SHELF_AFTER_MILLIS);
+    await disk.pass(DISK_CACHE_AFTER_MILLIS);
     expect(disk).toMatchObject({ rows, held: 0, timers: [] });
   }
 });
@@ -98,17 +102,17 @@ test("a busy shard writes once a second, and the rest in its first pause", async
     await disk.pass(10);
   }
   expect(disk.transactions).toBe(3);
-  await disk.pass(SHELF_AFTER_MILLIS);
+  await disk.pass(DISK_CACHE_AFTER_MILLIS);
   expect(disk).toMatchObject({ transactions: 4, rows: 250, timers: [] });
 });
 
 test("segments are written as they arrive, up to a budget that pages do not share", async () => {
   const disk = new Disk();
-  disk.offer("segment", SHELF_SEGMENT_BURST + 10);
-  expect(disk).toMatchObject({ rows: SHELF_SEGMENT_BURST, held: 0, timers: [] });
+  disk.offer("segment", DISK_CACHE_SEGMENT_BURST + 10);
+  expect(disk).toMatchObject({ rows: DISK_CACHE_SEGMENT_BURST, held: 0, timers: [] });
   disk.offer("page");
-  await disk.pass(SHELF_AFTER_MILLIS);
-  expect(disk.rows).toBe(SHELF_SEGMENT_BURST + 1);
+  await disk.pass(DISK_CACHE_AFTER_MILLIS);
+  expect(disk.rows).toBe(DISK_CACHE_SEGMENT_BURST + 1);
 });
 
 test.each(["an error", "a reset"])("after a write has ended in %s, the shard pauses its writes", async (failure) => {
@@ -116,7 +120,7 @@ test.each(["an error", "a reset"])("after a write has ended in %s, the shard pau
   disk.offer("segment");
   disk.confirm = () => (failure === "a reset" ? new Promise(() => undefined) : Promise.reject(new Error("disk full")));
   disk.offer("segment");
-  await disk.pass(SHELF_PAUSE_MILLIS - 1);
+  await disk.pass(DISK_CACHE_PAUSE_MILLIS - 1);
   if (failure === "a reset") disk.shell = disk.newInstance();
   disk.offer("segment");
   disk.offer("page");

@@ -1,15 +1,15 @@
 // Shrinks shards' databases that are larger than `shelfMiB`, before their regions start. A shard would evict rows by
 // itself, but only while it writes, and SQLite would keep the file's size. The responses that were stored last stay.
-// Only rows of the shelf are deleted, which cost one fetch each. A failure never prevents a start.
+// Only rows of the disk cache are deleted, which cost one fetch each. A failure never prevents a start.
 
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { MiB } from "../../../config/runtime/units.ts";
 
-/** A full shelf exceeds its size by a part of its last batch, which is no reason to rewrite it at every start. */
+/** A full disk cache exceeds its size by a part of its last batch, which is no reason to rewrite it at every start. */
 const TOLERATED_BYTES = 2 * MiB;
-/** The part of a shelf's size that is kept. Rows differ in how well they fill pages. */
+/** The part of a disk cache's size that is kept. Rows differ in how well they fill pages. */
 const KEPT_PART = 0.9;
 
 const USED_BYTES = `
@@ -27,8 +27,8 @@ const DELETE_OLDEST = `
   )
   DELETE FROM shelf WHERE id IN (SELECT id FROM summed WHERE newer > total * ?)`;
 
-/** Shrinks the shelves in regions' folders, which no process may be using. Returns notices for the user. */
-export function shrinkShelves(regionFolders: readonly string[], shelfMiB: number): readonly string[] {
+/** Shrinks the disk caches in regions' folders, which no process may be using. Returns notices for the user. */
+export function shrinkDiskCaches(regionFolders: readonly string[], shelfMiB: number): readonly string[] {
   const capacity = shelfMiB * MiB;
   const tooLarge = regionFolders.flatMap(shardFiles).filter((file) => sizeOf(file) > capacity + TOLERATED_BYTES);
   const notices: string[] = [];
@@ -60,8 +60,8 @@ function shrink(file: string, capacity: number): void {
   const database = new DatabaseSync(file);
   try {
     const used = Number(database.prepare(USED_BYTES).get()?.used);
-    const hasShelf = database.prepare("PRAGMA table_info(shelf)").get() !== undefined;
-    if (hasShelf && used > capacity) database.prepare(DELETE_OLDEST).run((KEPT_PART * capacity) / used);
+    const hasDiskCache = database.prepare("PRAGMA table_info(shelf)").get() !== undefined;
+    if (hasDiskCache && used > capacity) database.prepare(DELETE_OLDEST).run((KEPT_PART * capacity) / used);
     database.exec("VACUUM");
   } finally {
     database.close();

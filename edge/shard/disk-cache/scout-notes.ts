@@ -7,7 +7,7 @@ import { hash32, shortHash } from "../../../config/runtime/hash.ts";
 import { type Bucket, takeFrom } from "../../../config/runtime/token-bucket.ts";
 import { type Bytes, type EpochMillis, KiB } from "../../../config/runtime/units.ts";
 import type { ScoutNote } from "../../sharing/predictor.ts";
-import type { ShelfRow, ShelfRows } from "./row.ts";
+import type { DiskCacheRow, DiskCacheRows } from "./row.ts";
 
 const MAX_NOTES = 16_384;
 /** A note has about 400 characters, and more if its response has many tags. */
@@ -19,7 +19,7 @@ export const NOTE_RATE = { burst: 100, perSecond: 0.05 } as const;
 /** After a week, the page has probably changed. */
 export const NOTE_MILLIS = 7 * 86_400_000;
 
-/** The JSON in `ShelfRow.head`. */
+/** The JSON in `DiskCacheRow.head`. */
 interface NoteHead {
   readonly keyHash: string;
   readonly at: EpochMillis;
@@ -27,13 +27,13 @@ interface NoteHead {
 }
 
 export class ScoutNotes {
-  readonly #rows: ShelfRows;
+  readonly #rows: DiskCacheRows;
   readonly #slots: number;
-  /** By id, the rows that wait for the shelf's next batch. */
-  readonly #unwritten = new Map<number, ShelfRow>();
+  /** By id, the rows that wait for the disk cache's next batch. */
+  readonly #unwritten = new Map<number, DiskCacheRow>();
   #budget: Bucket | undefined;
 
-  constructor(rows: ShelfRows, capacity: Bytes) {
+  constructor(rows: DiskCacheRows, capacity: Bytes) {
     this.#rows = rows;
     this.#slots = Math.min(MAX_NOTES, Math.ceil((capacity * SHARE_OF_DISK) / NOTE_BYTES));
   }
@@ -59,7 +59,7 @@ export class ScoutNotes {
     this.#unwritten.delete(this.#idOf(key));
   }
 
-  takeUnwritten(): ShelfRow[] {
+  takeUnwritten(): DiskCacheRow[] {
     const rows = [...this.#unwritten.values()];
     this.#unwritten.clear();
     return rows;

@@ -7,15 +7,15 @@ import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { policyOf } from "../../../edge/http/terms.ts";
-import { idsOfKey, rowId } from "../../../edge/shard/shelf/row.ts";
 import {
+  DISK_CACHE_BATCH_BYTES,
+  DISK_CACHE_FIRST_WRITE_BURST,
+  DISK_CACHE_FIRST_WRITES_PER_SECOND,
+  DISK_CACHE_WRITE_BURST,
+  DISK_CACHE_WRITES_PER_SECOND,
   rememberAbsent,
-  SHELF_BATCH_BYTES,
-  SHELF_FIRST_WRITE_BURST,
-  SHELF_FIRST_WRITES_PER_SECOND,
-  SHELF_WRITE_BURST,
-  SHELF_WRITES_PER_SECOND,
-} from "../../../edge/shard/shelf/shelf.ts";
+} from "../../../edge/shard/disk-cache/disk-cache.ts";
+import { idsOfKey, rowId } from "../../../edge/shard/disk-cache/row.ts";
 import type { TierResponse } from "../../../edge/tier/tier.ts";
 import { MemoryRows } from "../../fixtures/memory-rows.ts";
 import { CONFIG, ShardWorld, textOf } from "../../fixtures/shard-world.ts";
@@ -58,7 +58,7 @@ describe("after a restart", () => {
     await written(world, "/guest", "guest", { "cache-control": "s-maxage=600", "set-cookie": "guest=1" });
     await written(world, "/plain", "plain");
     await world.pass(1_000);
-    world.shelf.write();
+    world.diskCache.write();
     expect(await stored(restarted(world, earlier), "/guest")).toBe("guest");
     expect(await stored(restarted(world), "/guest")).toBe("fetch");
     expect(await stored(restarted(world), "/plain")).toBe("plain");
@@ -223,8 +223,8 @@ describe("after a restart", () => {
     if (route === undefined) throw new Error("no route");
     const url = "http://site.test/a";
     const segment = { key: "a", url, target: purgeTarget(url, []), fields: new Fields(), policy: policyOf(route, 60) };
-    expect(again.shelf.has(segment, again.knowledge)).toBe(false);
-    expect(again.shelf.variantsOf(segment)).toEqual([]);
+    expect(again.diskCache.has(segment, again.knowledge)).toBe(false);
+    expect(again.diskCache.variantsOf(segment)).toEqual([]);
   });
 });
 
@@ -298,7 +298,7 @@ describe("an older response does not return", () => {
     await reload;
     await world.pass(1_000);
     await world.send("/a");
-    expect([await stored(restarted(world), "/a"), world.shelf.counts.written]).toEqual(["one", 1]);
+    expect([await stored(restarted(world), "/a"), world.diskCache.counts.written]).toEqual(["one", 1]);
   });
 });
 
@@ -324,7 +324,7 @@ describe("more than memory holds", () => {
     await round();
     await round();
     expect(await round()).toBe(0);
-    expect(world.shelf.counts.hits).toBeGreaterThan(1);
+    expect(world.diskCache.counts.hits).toBeGreaterThan(1);
   });
 });
 
@@ -337,7 +337,7 @@ describe("limits", () => {
     (await world.only()).answer(200, FRESH, "x".repeat(1.1 * MiB));
     await answer;
     await world.pass(1_000);
-    expect(world.shelf.counts).toMatchObject({ written: 1, evicted: 0 });
+    expect(world.diskCache.counts).toMatchObject({ written: 1, evicted: 0 });
   });
 
   test("rows are evicted before the disk is full, but not for what is requested less", async () => {
@@ -349,7 +349,7 @@ describe("limits", () => {
       await written(world, `/${index}`, page);
       expect(world.rows.size).toBeLessThanOrEqual(MiB);
     }
-    expect(world.shelf.counts).toMatchObject({ written: 13, evicted: 13 - world.rows.rows.size });
+    expect(world.diskCache.counts).toMatchObject({ written: 13, evicted: 13 - world.rows.rows.size });
     expect(await stored(restarted(world, { ...CONFIG, shelfMiB: 1 }), "/popular")).toBe(page);
   });
 
@@ -361,9 +361,9 @@ describe("limits", () => {
       await answer;
       await world.pass(100);
     }
-    expect(world.shelf.counts.written).toBeGreaterThan(SHELF_FIRST_WRITE_BURST / 2);
-    expect(world.shelf.counts.written).toBeLessThanOrEqual(
-      SHELF_FIRST_WRITE_BURST + 30 * SHELF_FIRST_WRITES_PER_SECOND,
+    expect(world.diskCache.counts.written).toBeGreaterThan(DISK_CACHE_FIRST_WRITE_BURST / 2);
+    expect(world.diskCache.counts.written).toBeLessThanOrEqual(
+      DISK_CACHE_FIRST_WRITE_BURST + 30 * DISK_CACHE_FIRST_WRITES_PER_SECOND,
     );
   });
 
@@ -377,7 +377,7 @@ describe("limits", () => {
         for (const asked of world.asked.splice(0)) asked.answer(200, FRESH, "page");
         await answer;
       };
-      for (let index = 0; index < SHELF_FIRST_WRITE_BURST; index += 1) await ask(`/${index}`, "earlier");
+      for (let index = 0; index < DISK_CACHE_FIRST_WRITE_BURST; index += 1) await ask(`/${index}`, "earlier");
       await world.pass(1_000);
       await ask("/page", "first");
       await world.pass(1_000);
@@ -411,8 +411,10 @@ describe("limits", () => {
       await world.send(`/${index}`);
       await world.pass(20);
     }
-    expect(world.shelf.counts.written).toBeGreaterThan(SHELF_WRITE_BURST);
-    expect(world.shelf.counts.written).toBeLessThanOrEqual(SHELF_WRITE_BURST + 30 * SHELF_WRITES_PER_SECOND);
+    expect(world.diskCache.counts.written).toBeGreaterThan(DISK_CACHE_WRITE_BURST);
+    expect(world.diskCache.counts.written).toBeLessThanOrEqual(
+      DISK_CACHE_WRITE_BURST + 30 * DISK_CACHE_WRITES_PER_SECOND,
+    );
   });
 });
 
@@ -422,10 +424,10 @@ test("what waits to be written is limited in bytes, URLs included, because clien
     const path = `/?${index}${"x".repeat(8 * KiB)}`;
     await textOf(await fetched(world, path, "page"));
     await world.send(path);
-    expect(world.offered).toBeLessThan(SHELF_BATCH_BYTES);
+    expect(world.offered).toBeLessThan(DISK_CACHE_BATCH_BYTES);
   }
   // The clock stands still, so only full batches were written.
-  expect(world.shelf.counts.written).toBeGreaterThan(100);
+  expect(world.diskCache.counts.written).toBeGreaterThan(100);
 });
 
 test("a change that the disk does not take is reported, because the older response is still there", async () => {
