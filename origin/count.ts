@@ -57,10 +57,10 @@ export function countFailure(tally: Tally, origin: string, error: OriginError): 
   if (failure !== undefined) tally.count("meridian_origin_failures_total", { origin, failure });
 }
 
-/** Nobody minds a shorter wait at the gate. */
+/** Nobody minds a shorter wait at the limiter. */
 const HELD_MILLIS = 1_000;
 
-/** Counts a request that the gate has held back. */
+/** Counts a request that the limiter has held back. */
 export function countWait(tally: Tally, origin: string, wait: Millis, wants: OriginRequest<unknown>["wants"]): void {
   if (wait < HELD_MILLIS) return;
   const labels = { origin, crawler: wants === "crawl" ? "yes" : "no" } as const;

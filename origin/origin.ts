@@ -1,4 +1,4 @@
-// One request to an origin: breaker, a slot at the gate, sending, header within the timeout, at most one retry. It
+// One request to an origin: breaker, a slot at the limiter, sending, header within the timeout, at most one retry. It
 // decides which responses count as failures. It never reads a body, caches or follows a redirect. Invariants: a slot is
 // always released once, and a permit is always settled once. Each attempt, including the retry, consults the breaker;
 // both share one timeout for the header. There is one client per origin and per isolate or object.
@@ -97,7 +97,7 @@ export class OriginClient<Body, Socket = never> {
     this.#budget = new RetryBudget(origin.retryBudget);
   }
 
-  /** The load of the origin's gate, its current limit, and the breaker's state. */
+  /** The load of the origin's limiter, its current limit, and the breaker's state. */
   get state(): OriginState {
     return { ...this.#admission.load, breaker: this.#breakers.state };
   }
@@ -165,7 +165,7 @@ export class OriginClient<Body, Socket = never> {
         const lent = urgency?.().lendsSlot ? this.#connections?.lent.lend(this.name) : undefined;
         // mutant: lent-slots-uncounted
         if (lent !== undefined) holder = lent.returned;
-        // mutant: gate-ignores-lent-slots
+        // mutant: limiter-ignores-lent-slots
         if (lent !== undefined) void this.#measureLent(lent, turn);
         return { ...originFailure("no-free-connection"), slot: lent };
       }

@@ -1,4 +1,4 @@
-// One request to an origin's port 80, for a visitor on plain HTTP (edge/request/plain-http.ts). It has no gate, breaker
+// One request to an origin's port 80, for a visitor on plain HTTP (edge/request/plain-http.ts). It has no limiter, breaker
 // or retry, so it leaves no state: a closed port says nothing about the origin's https port. Invariant: the request
 // has nothing secret, neither `secretHeader`, nor the mark of own-host.worker.ts, nor anything from a team's
 // `fetchOrigin`. Only edges send it. They are in the zone, so it needs no mark.

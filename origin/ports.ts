@@ -32,10 +32,10 @@ export interface Urgency {
 
 export type ResponseHeader = Pick<OriginResponse<never>, "status" | "fields">;
 
-/** A slot at the gate that an edge uses. */
+/** A slot at the limiter that an edge uses. */
 export interface LentSlot {
   readonly id: string;
-  /** The name of the origin whose gate it is. */
+  /** The name of the origin whose limiter it is. */
   readonly origin: string;
   /** Returns a slot that no edge has got. */
   readonly cancel: () => void;
@@ -172,7 +172,7 @@ export interface OriginPorts<Body, Socket> {
   readonly after: After;
   /** Counts one event, for metrics. */
   count(metric: OriginMetric): void;
-  /** Takes a request's time at the gate, whether it was admitted, was refused or left. Absent without a queue. */
+  /** Takes a request's time at the limiter, whether it was admitted, was refused or left. Absent without a queue. */
   waited?(wait: Millis, wants: OriginRequest<Body>["wants"]): void;
 }
 

@@ -1,7 +1,7 @@
 // Sends one request and waits for the header of its response: for a limited time, until the caller cancels, or until
-// the origin turns out to answer nothing at all. Then it aborts the request. It does not know the breaker or the gate.
+// the origin turns out to answer nothing at all. Then it aborts the request. It does not know the breaker or the limiter.
 // **Decided: a cancelled fetch still waits for its header.** A worker goes on after its client has gone. If an abort
-// freed the slot, impatient clients would drain the gate's whole queue into the origin. But a long poll has no worker.
+// freed the slot, impatient clients would drain the limiter's whole queue into the origin. But a long poll has no worker.
 
 import { addMillis, between, epochMillis, type Millis, millis } from "../config/runtime/units.ts";
 import { errorOfReply, type OriginError } from "./failure.ts";

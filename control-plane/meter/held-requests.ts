@@ -1,4 +1,4 @@
-// Finds origins whose requests are held back, by the waits that the shards' gates have measured (origin/count.ts). That
+// Finds origins whose requests are held back, by the waits that the shards' limiters have measured (origin/count.ts). That
 // needs no usual time, and so covers any kind of request, and an origin that was overloaded from the start. Each meter
 // keeps the last minute, and all regions are judged together.
 

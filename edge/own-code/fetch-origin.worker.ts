@@ -1,4 +1,4 @@
-// Runs a team's `fetchOrigin` around one attempt at an origin, inside that origin's gate and timeout. The hook sees
+// Runs a team's `fetchOrigin` around one attempt at an origin, inside that origin's limiter and timeout. The hook sees
 // whole, plain responses (whole.worker.ts, decoded.worker.ts). If it changes only headers, the origin's 304, range or
 // compressed body goes on. If it needs a body that the origin has not sent, it runs again without conditions and range.
 // Invariants: only a failure of `next` counts against the origin, and every unused response is cancelled.
@@ -11,7 +11,7 @@ import { assertResponse, logFault } from "./fault.worker.ts";
 import { dropValidators, withMadeBody } from "./made-body.worker.ts";
 import { asWhole, CONDITIONS, keepOriginal, originalOf, RANGE, wholeFields } from "./whole.worker.ts";
 
-/** Calls of `next` in one run. They share one slot at the gate, so a loop by mistake must end. */
+/** Calls of `next` in one run. They share one slot at the limiter, so a loop by mistake must end. */
 const MAX_CALLS = 50;
 
 /** The hook's result. Rejects with the origin's failure, or with `HookFailed`. */

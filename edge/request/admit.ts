@@ -258,7 +258,7 @@ function sizeOf(fields: Fields): number {
 
 /**
  * Whether this opens a WebSocket (RFC 6455 section 4.1). Upgrade alone does not: it is ignored (RFC 9110 section 7.8).
- * Otherwise one field would lead any request past cache and gate, and a POST would lose its method and content.
+ * Otherwise one field would lead any request past cache and limiter, and a POST would lose its method and content.
  */
 const isHandshake = (method: string, fields: Fields): boolean =>
   method === "GET" && fields.get("upgrade")?.trim().toLowerCase() === "websocket" && fields.has("sec-websocket-key");

@@ -1,7 +1,7 @@
 // Joins the segments of a large object, or of a range of it, into one body. Segments are requested ahead of the reader:
 // one at first, and twice as many each time the reader had to wait. So a fast client gets the full bandwidth, and a
 // slow one costs little more than it reads. Segments that are far away can begin with the whole window instead. At the
-// origin's gate, read-ahead requests yield to others. If a segment belongs to another version, or fails twice, the body
+// origin's limiter, read-ahead requests yield to others. If a segment belongs to another version, or fails twice, the body
 // fails: it never mixes versions and never ends early without an error.
 
 import { flightMemory } from "../body/flight-memory.ts";

@@ -49,7 +49,7 @@ export function segmentRequest(
     fields: withoutOwnFields(request.fields),
     context: {
       ...context,
-      // The origin's gate admits a request that nobody waits for only when no other is queued.
+      // The origin's limiter admits a request that nobody waits for only when no other is queued.
       ...(need === "ahead" && { demand: { uses: context.demand?.uses ?? 0, waits: false } }),
       budgetMillis: millis(LIMITS.requestBudgetMillis),
       vector: join(context.vector, facts.vector ?? EMPTY_VECTOR),

@@ -1,6 +1,6 @@
 // Connects a WebSocket from the edge directly to the origin. It belongs to one client, no cache takes part, and a
 // Durable Object in between would be billed for its whole duration. The handshake is sent like any other request that
-// no cache can answer (direct.ts): with the same fields, gate and breaker, and to another origin of the site if
+// no cache can answer (direct.ts): with the same fields, limiter and breaker, and to another origin of the site if
 // the first one fails. A handshake for a URL that may be a stored page first waits for an attempt
 // (request/handshakes.ts). Open connections are not counted: the platform carries them without this code, and the
 // origin, which accepts each one, has its own limit.

@@ -1,6 +1,6 @@
 // The edge's own clients of origins, for requests in which no cache takes part (direct.ts). **Decided: each isolate has
-// a gate and a breaker of its own for these requests.** The platform may end a Worker's request at any time, so the
-// gate has no queue: it only bounds the isolate. The origin's `maxConcurrent` limits what shields send.
+// a limiter and a breaker of its own for these requests.** The platform may end a Worker's request at any time, so the
+// limiter has no queue: it only bounds the isolate. The origin's `maxConcurrent` limits what shields send.
 
 import type { Environment } from "../../config/node/environment.worker.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
@@ -19,7 +19,7 @@ import { noteTransition } from "../upstream/ask-origin.worker.ts";
  */
 const DIRECT_REQUESTS = 3_072;
 /**
- * After this time an isolate's gate and breaker for an origin start anew. A request that the platform ends never
+ * After this time an isolate's limiter and breaker for an origin start anew. A request that the platform ends never
  * returns its slot, and only few can end like that within a minute.
  */
 const DIRECT_CLIENT_MILLIS = 60_000;

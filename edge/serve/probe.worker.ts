@@ -305,7 +305,7 @@ export class ProbeObject {
     return { ...seen, override: { with: [first, await ask(open)], without } };
   }
 
-  /** Sends a request as a shard does, but past its gate and breaker, and reads only the response's header. */
+  /** Sends a request as a shard does, but past its limiter and breaker, and reads only the response's header. */
   async #send(
     { origin, settings, path, clientHost, fields }: ProbeTarget,
     request: { readonly method: string; readonly fields: ProbeTarget["fields"] },

@@ -44,8 +44,8 @@ import {
 import { needsWholeBody } from "../sharing/agreement.ts";
 import { clearanceOf } from "../sharing/comparisons.ts";
 import { mayWaitFor, type SharingDecision, type Wait } from "../sharing/decide.ts";
-import { needsGate } from "../sharing/gated.ts";
 import type { Known } from "../sharing/known.ts";
+import { needsLimiter } from "../sharing/limited.ts";
 import type { PrivateReason } from "../sharing/reasons.ts";
 import type { Entry } from "../store/entry.ts";
 import { FAILURES } from "../tier/failures.ts";
@@ -398,7 +398,7 @@ export class CachedRequest {
     // An edge cannot report that a page has lost its token, so one request at a time stays here.
     if (reason === "form-token" && !this.#parts.flights.isFetching(key)) return false;
     // mutant: crawled-paths-predicted
-    if (needsGate(this.#known, visitor, request.fields, arrivedAt)) return false;
+    if (needsLimiter(this.#known, visitor, request.fields, arrivedAt)) return false;
     // A shield refers nothing, because the shard below must see the response to learn from it. A request with a
     // standby stays here too: if the origin fails, the edge would have nothing to serve.
     return request.context.referable === true && request.context.tier === "shard" && !this.#hasStandby(round);

@@ -34,7 +34,7 @@ export function guessFrom(
     return { ...NOTHING_KNOWN, fills: { kind: "scouted", scout: path.outline } };
   }
   if (path.kind !== "private" || path.urls < PRIVATE_URLS_OF_PATH) return NOTHING_KNOWN;
-  // A crawler with a browser's headers and cookies looks like a member (gated.ts). As a scout, it waits at the gate.
+  // A crawler with a browser's headers and cookies looks like a member (limited.ts). As a scout, it waits at the limiter.
   if (path.isHtml && hasOwnCookie && fields.get("sec-fetch-site") !== "same-origin") return NOTHING_KNOWN;
   const { reason, at, isHtml } = path;
   return {

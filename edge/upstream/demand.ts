@@ -28,7 +28,7 @@ export const inheritedUses = (demand: Demand | undefined): number => Math.floor(
 const VISITOR_RANK = 0.25;
 
 /**
- * The rank of a request for a connection, and at its origin's gate: 0 or more if a client waits, negative if none does;
+ * The rank of a request for a connection, and at its origin's limiter: 0 or more if a client waits, negative if none does;
  * higher for what is used more.
  */
 export function rankOf(request: UpstreamRequest): number {
@@ -40,7 +40,7 @@ export function rankOf(request: UpstreamRequest): number {
   return demand.waits ? min + demand.uses : -1 / (1 + demand.uses);
 }
 
-/** The kind of a fetch at its origin's gate. */
+/** The kind of a fetch at its origin's limiter. */
 export function wantedBy({ fields, context, stored }: UpstreamRequest): OriginRequest<never>["wants"] {
   if (context.passes) return undefined;
   // Crawlers avoid the whole site while they cannot read this file (RFC 9309 section 2.3.1.4).

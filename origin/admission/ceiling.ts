@@ -26,7 +26,7 @@ const SLOW_PAGES = 5;
 const POLL_MILLIS = 10_000;
 /** The round times of trials: at first, after one that has helped, and after one that has not. Each divides the next. */
 const TRIAL_EVERY_MILLIS = { open: 10_000, helps: 30_000, useless: 300_000 } as const;
-/** How long the gate's queue must have lasted for a trial, and for all other shards to be taking part. */
+/** How long the limiter's queue must have lasted for a trial, and for all other shards to be taking part. */
 const QUEUED_MILLIS = { forTrial: 3_000, forAll: 10_000 } as const;
 /** A trial sends a quarter of the earlier requests, and at most so many. */
 const TRIAL_MAX = 4;
@@ -73,10 +73,10 @@ export class Ceiling {
     return this.#trial !== undefined;
   }
 
-  /** The most requests at a time, or infinity. Call it several times a second while requests are `waiting` at the gate. */
+  /** The most requests at a time, or infinity. Call it several times a second while requests are `waiting` at the limiter. */
   update(now: EpochMillis, { waiting, running }: { readonly waiting: number; readonly running: number }): number {
     this.#queuedSince = waiting > 0 ? (this.#queuedSince ?? now) : undefined;
-    // A ceiling lasts while the gate has a queue, or all of that would go at once.
+    // A ceiling lasts while the limiter has a queue, or all of that would go at once.
     if ((waiting > 0 && this.isBehind(now)) || this.#isSilent(now)) this.#behindUntil = now + SILENCE_MILLIS;
     if (this.#verdict === "helps" && !this.isBehind(now)) this.#verdict = "open";
     this.#advanceTrial(now, running);

@@ -1,4 +1,4 @@
-// Slots of an origin's gate that a shard has lent to edges. A shard without a free connection lets the visitor's edge
+// Slots of an origin's limiter that a shard has lent to edges. A shard without a free connection lets the visitor's edge
 // send the request. That request keeps its slot, so `maxConcurrent` still limits what the origin gets. The platform may
 // end an edge's request at any time, so a slot lapses unless the edge renews it. Invariant: each slot is returned once.
 
@@ -21,7 +21,7 @@ export interface SlotReport {
 
 type Clock = Pick<OriginPorts<never, never>, "now" | "after">;
 
-/** The lent slots of one shard. Its origins' gates limit their number. */
+/** The lent slots of one shard. Its origins' limiters limit their number. */
 export class LentSlots {
   readonly #clock: Clock;
   readonly #listeners = new Map<string, (report: Pick<SlotReport, "state" | "header">) => void>();
@@ -31,7 +31,7 @@ export class LentSlots {
     this.#clock = clock;
   }
 
-  /** Begins a loan. The caller leaves the gate once the slot is `returned`. */
+  /** Begins a loan. The caller leaves the limiter once the slot is `returned`. */
   lend(origin: string): LentSlot {
     const { now, after } = this.#clock;
     // The time keeps a restarted shard from taking reports that are meant for its predecessor.

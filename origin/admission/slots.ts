@@ -1,9 +1,9 @@
-// Lets requests wait for the gate's decisions: a promise for each request, one timer for the queue, and a way to
+// Lets requests wait for the limiter's decisions: a promise for each request, one timer for the queue, and a way to
 // cancel. It decides nothing itself. Invariant: an admitted request returns its slot exactly once.
 
 import { between, millis } from "../../config/runtime/units.ts";
 import type { CancelSignal, OriginPorts } from "../ports.ts";
-import { Gate, type GateEvent, type GateLimits, type Rank, type Share } from "./gate.ts";
+import { Limiter, type LimiterEvent, type LimiterLimits, type Rank, type Share } from "./limiter.ts";
 
 export type SlotOutcome =
   /** `leave` returns the slot, and `release` only some of its shares. */
@@ -13,19 +13,19 @@ export type SlotOutcome =
 /** A request that has asked for a slot. */
 export interface Place {
   readonly outcome: Promise<SlotOutcome>;
-  /** Whether the gate has not decided at once. */
+  /** Whether the limiter has not decided at once. */
   readonly isWaiting: boolean;
-  /** Cancels the request, unless the gate has decided. */
+  /** Cancels the request, unless the limiter has decided. */
   readonly withdraw: () => void;
 }
 
-export class Slots extends Gate {
+export class Slots extends Limiter {
   readonly #ports: Pick<OriginPorts<never, never>, "now" | "after" | "count">;
   readonly #waiters = new Map<number, (decided: SlotOutcome["kind"]) => void>();
   #lastId = 0;
   #cancelWake: (() => void) | undefined;
 
-  constructor(limits: GateLimits, ports: Pick<OriginPorts<never, never>, "now" | "after" | "count">) {
+  constructor(limits: LimiterLimits, ports: Pick<OriginPorts<never, never>, "now" | "after" | "count">) {
     super(limits);
     this.#ports = ports;
   }
@@ -45,7 +45,7 @@ export class Slots extends Gate {
     const id = ++this.#lastId;
     const { promise: outcome, resolve } = Promise.withResolvers<SlotOutcome>();
     const withdraw = (): void => {
-      // The gate decides first: if this waiter has also timed out, the gate reports that, and the next line finds none.
+      // The limiter decides first: if this waiter has also timed out, the limiter reports that, and the next line finds none.
       this.#apply({ kind: "cancel", id });
       this.#waiters.get(id)?.("cancelled");
     };
@@ -66,10 +66,10 @@ export class Slots extends Gate {
     return { outcome, isWaiting, withdraw };
   }
 
-  #apply(event: GateEvent): void {
+  #apply(event: LimiterEvent): void {
     for (const effect of this.step(event, this.#ports.now())) {
       const waiter = this.#waiters.get(effect.id);
-      if (waiter === undefined) throw new Error("the gate decided about a request that is not waiting");
+      if (waiter === undefined) throw new Error("the limiter decided about a request that is not waiting");
       waiter(effect.kind === "admit" ? "admitted" : effect.reason);
     }
     this.#cancelWake?.();

@@ -327,8 +327,8 @@ export const MECHANISMS: readonly Mechanism[] = [
     },
   },
   {
-    name: "the adaptive gate",
-    mutant: "gate-ignores-lent-slots",
+    name: "the adaptive limiter",
+    mutant: "limiter-ignores-lent-slots",
     situation: "an origin loses four of its eight workers, under 50 new URLs a second",
     counts: "the number of its requests at a time after half a minute",
     atMost: 80,

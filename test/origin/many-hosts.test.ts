@@ -189,7 +189,7 @@ describe("a slow host", () => {
     expect(await ask(site, [])).toEqual([...times(4, "slow"), "b", "b"]);
   });
 
-  test("keeps no other host's fill from an edge by its queue at the gate", async () => {
+  test("keeps no other host's fill from an edge by its queue at the limiter", async () => {
     const site = platform(() => undefined);
     await ask(site, times(100, "slow"), { path: "/", urgency: () => ({ priority: "high" }) });
     expect(site.client.state.waiting).toBeGreaterThan(0);

@@ -1,4 +1,4 @@
-// What an origin's client reports of the waits at its gate.
+// What an origin's client reports of the waits at its limiter.
 
 import { expect, test, vi } from "vitest";
 import { get, setUp, start } from "./one-origin.ts";

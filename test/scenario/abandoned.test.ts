@@ -115,7 +115,7 @@ test("a visitor who waits for a scout gets the page, although the scout's client
 test.each([
   ["shared page, by a close at the front door", "front", "page", "destroy", 3],
   ["shared page, by a reset at an edge", "weur", "page", "resetAndDestroy", 3],
-  // It goes straight from the edge to the origin, where no shield's gate limits it.
+  // It goes straight from the edge to the origin, where no shield's limiter limits it.
   ["page of a route without a cache, by a close at the front door", "front", "own", "destroy", 8],
 ] as const)(
   "a %s, is given up at the origin, and the next client has its turn",

@@ -1,6 +1,6 @@
 // Who shares a response (docs/reference/caching.md), in three regions of real processes. test/edge/sharing/visitors.test.ts has
 // the rules. These tests need what it lacks: several shards behind one shield, an edge that takes referrals and holds
-// copies, the origin's gate, and a disk.
+// copies, the origin's limiter, and a disk.
 
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
@@ -188,7 +188,7 @@ describe("private requests", () => {
   test.each<[string, string, Asking]>([
     ["for a page", "/basket", {}],
     ["by a POST that the route caches", "/search", { method: "POST", body: '{"q":"red"}' }],
-  ])("%s reach the origin all at once and whole, although its gate admits one", async (_, path, asking) => {
+  ])("%s reach the origin all at once and whole, although its limiter admits one", async (_, path, asking) => {
     const visitors = 12;
     const askingOf = (visitor: number): Asking => ({
       ...asking,

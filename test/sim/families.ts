@@ -27,7 +27,7 @@ import { replicaPurges, replicaWrites } from "./replicas.ts";
 import { idle, ringChanges, unaware } from "./ring-changes.ts";
 import { rollbacks } from "./rollbacks.ts";
 import { sameForAll } from "./same-for-all.ts";
-import { fullGates, scarceConnections, withScarceConnections } from "./scarce-connections.ts";
+import { fullLimiters, scarceConnections, withScarceConnections } from "./scarce-connections.ts";
 import { sharedLeases } from "./shared-leases.ts";
 import { apart, asks, BEGINS, FAR, inOrder, NEAR, NOTHING_HERE, purges, regionOf, several } from "./steps.ts";
 import { changedCopies, lateLeases, slowLeases, storedCopies, unstoredCopies } from "./stored-copies.ts";
@@ -88,7 +88,7 @@ export const FAMILIES = [
   "closed-paths",
   "overload",
   "scarce-connections",
-  "full-gates",
+  "full-limiters",
   "scarce-mixed",
   "slow-objects",
   "expired-pages",
@@ -142,7 +142,7 @@ export const FAMILIES = [
  * `repeated-fills`: one fill fails while a crowd waits, or the page is edited after its scout (repeated-fills.ts).
  * `lost-regions`, `closed-paths`, `overload`: no shard can help, and the origin is well (fallbacks.ts).
  * `slow-objects`: calls to objects take up to seconds longer, and none fails (fallbacks.ts).
- * `scarce-connections`, `full-gates`, `scarce-mixed`: slow requests take a shard's connections (scarce-connections.ts).
+ * `scarce-connections`, `full-limiters`, `scarce-mixed`: slow requests take a shard's connections (scarce-connections.ts).
  * `expired-pages`: shards and shields serve pages while they refresh them (expired-pages.ts).
  * `frequent-edits`, `webhooks`: purges overtake every fetch, or come before the origin has the change (edits.ts).
  * `typing`: saves share a purge, and their hub may restart before it (edits.ts).
@@ -174,7 +174,7 @@ const AMONG_MIXED: Readonly<Record<number, Family>> = {
   36: "repeated-fills",
   38: "replica-purges",
   40: "replica-writes",
-  42: "full-gates",
+  42: "full-limiters",
   44: "folded-tags",
   46: "scarce-mixed",
   48: "slow-objects",
@@ -231,7 +231,7 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed" | "scarce-mixed">, Sit
   overload,
   "slow-objects": slowObjects,
   "scarce-connections": scarceConnections,
-  "full-gates": fullGates,
+  "full-limiters": fullLimiters,
   "expired-pages": expiredPages,
   "frequent-edits": frequentEdits,
   webhooks,

@@ -1750,11 +1750,11 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "any-error-falls-back",
-    breaks: "edges go round a full gate or an open breaker",
+    breaks: "edges go round a full limiter or an open breaker",
     check: "origin-unprotected",
     change: { part: "value" },
     caughtWithin: 100,
-    family: "full-gates",
+    family: "full-limiters",
   },
   {
     name: "lent-slots-uncounted",
@@ -1762,7 +1762,7 @@ export const MUTANTS: readonly Mutant[] = [
     check: "above-max-concurrent",
     change: { part: "condition", to: "false" },
     caughtWithin: 100,
-    family: "full-gates",
+    family: "full-limiters",
   },
   {
     name: "overload-falls-back",
@@ -1822,7 +1822,7 @@ export const SPEED_MUTANTS: readonly Mutation[] = [
   { name: "earlier-owners-unasked", change: { part: "value", to: "$1 ? $2 : undefined" } },
   { name: "no-guest-cookies", change: { part: "condition", to: "true" } },
   { name: "head-as-head", change: { part: "condition", to: "true" } },
-  { name: "gate-ignores-lent-slots", change: { part: "condition", to: "false" } },
+  { name: "limiter-ignores-lent-slots", change: { part: "condition", to: "false" } },
   { name: "no-ceiling", change: { part: "value" } },
   { name: "crawled-paths-predicted", change: { part: "condition", to: "false" } },
   { name: "crawlers-take-the-connections", change: { part: "value" } },

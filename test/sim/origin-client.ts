@@ -1,4 +1,4 @@
-// The production client of the origin in a simulated shard: its breaker, its gate, and the platform's six connections.
+// The production client of the origin in a simulated shard: its breaker, its limiter, and the platform's six connections.
 // Like `edge/upstream/ask-origin.worker.ts`, this file only translates between a tier's requests and the client's.
 // The checks learn when the origin is busy with a request, and which slots the shard lends.
 
@@ -22,7 +22,7 @@ type Send = (ended: () => void) => Promise<UpstreamResult>;
 const SOME_BODY = { read: async () => undefined, cancel: () => undefined };
 
 /** The client of one instance of a shard. */
-export class GatedOrigin {
+export class LimitedOrigin {
   readonly connections: Connections;
   readonly #client: OriginClient<never, UpstreamAnswer>;
   readonly #life: Life;

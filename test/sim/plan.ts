@@ -215,7 +215,11 @@ export interface Plan extends OriginPlan {
   /** `at`: when a step applies the version that closes them. Without it, the deployed configuration does. */
   readonly closed?: ClosedPaths & { readonly at?: number };
   /** Shards have six connections, and the production client of the origin with these settings. */
-  readonly gate?: { readonly maxConcurrent?: number; readonly maxQueued?: number; readonly breakerFailures?: number };
+  readonly limiter?: {
+    readonly maxConcurrent?: number;
+    readonly maxQueued?: number;
+    readonly breakerFailures?: number;
+  };
   /** The most milliseconds that a client waits for a header, beyond the time of a slow page. */
   readonly maxDelay?: number;
   /** How long new owners of keys ask the earlier ones, in milliseconds; as in production if absent. */

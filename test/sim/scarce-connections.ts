@@ -46,7 +46,7 @@ function coldCrowd(chance: Chance): Partial<Plan> {
   return {
     ...calm(chance),
     ...slow,
-    gate: {},
+    limiter: {},
     answersAll: true,
     maxFetches: { firstObject: 2 },
     maxDelay: 3_000,
@@ -82,7 +82,7 @@ function stalePage(chance: Chance): Partial<Plan> {
   return {
     ...calm(chance),
     ...slow,
-    gate: {},
+    limiter: {},
     encodes: false,
     maxDelay: 3_000,
     steps: inOrder([...slow.steps, errors, ...visits]),
@@ -93,8 +93,8 @@ function stalePage(chance: Chance): Partial<Plan> {
 export const scarceConnections = (chance: Chance): Partial<Plan> =>
   chance.pick([coldCrowd, coldCrowd, coldCrowd, slowCrowds, stalePage])(chance);
 
-/** The family `full-gates`: more slow requests than `maxConcurrent` and its queue hold, or an origin whose breaker opens. */
-export function fullGates(chance: Chance): Partial<Plan> {
+/** The family `full-limiters`: more slow requests than `maxConcurrent` and its queue hold, or an origin whose breaker opens. */
+export function fullLimiters(chance: Chance): Partial<Plan> {
   const fails = chance.is(0.4);
   const at = (): number => BEGINS + chance.between(0, 4_000);
   const slow = withSlowPages(["tagged"], { count: 14, takes: chance.pick([1_500, 7_000]), at }, chance);
@@ -104,7 +104,7 @@ export function fullGates(chance: Chance): Partial<Plan> {
     ...slow,
     // The origin's client repeats a request whose connection was refused.
     isCalm: !fails,
-    gate: { maxConcurrent: chance.between(3, 7), maxQueued: chance.pick([2, 100]), breakerFailures: 2 },
+    limiter: { maxConcurrent: chance.between(3, 7), maxQueued: chance.pick([2, 100]), breakerFailures: 2 },
     lasts: 60_000,
     steps: inOrder([...slow.steps, ...failure]),
   };
@@ -115,6 +115,6 @@ export function withScarceConnections(plan: Plan): Plan {
   const chance = new Chance(plan.seed + SLOW);
   const pages = { count: 8, takes: chance.pick([6_000, 16_000]), at: () => chance.between(1_000, 4_000) };
   const slow = withSlowPages(plan.objects, pages, chance);
-  const gate = chance.is(0.3) ? { maxConcurrent: 8, maxQueued: 100 } : {};
-  return { ...plan, ...slow, gate, steps: inOrder([...plan.steps, ...slow.steps]) };
+  const limiter = chance.is(0.3) ? { maxConcurrent: 8, maxQueued: 100 } : {};
+  return { ...plan, ...slow, limiter, steps: inOrder([...plan.steps, ...slow.steps]) };
 }

@@ -74,7 +74,7 @@ import { Disk } from "./disk.ts";
 import { BUSY_CODERS, CODERS } from "./encodings.ts";
 import { Life, type Target } from "./links.ts";
 import { Arriving, digester, type Fetch, type Origin, type OriginAnswer, objectAt, pathOf } from "./origin.ts";
-import { GatedOrigin } from "./origin-client.ts";
+import { LimitedOrigin } from "./origin-client.ts";
 import type { ListsPlan, Plan } from "./plan.ts";
 import { inTurn } from "./replicas.ts";
 import { asSent, letGo, ORIGIN_DOWN, received, type Sent, type ShardAnswer } from "./sent.ts";
@@ -220,7 +220,7 @@ export class ShardNode {
 
   reportSlot(report: SlotReport): Target<void> {
     const message = copy(report);
-    return this.#target(async ({ gated }) => gated?.connections.lent.take(message));
+    return this.#target(async ({ limited }) => limited?.connections.lent.take(message));
   }
 
   learn({ request, ...finding }: SharingReport): Target<void> {
@@ -285,7 +285,7 @@ export class Instance {
   readonly core: ShardCore;
   readonly versions: ShardVersions<Handler>;
   readonly diskCache: DiskCache;
-  readonly gated: GatedOrigin | undefined;
+  readonly limited: LimitedOrigin | undefined;
   readonly memory = new ObjectMemory();
   readonly #site: Site;
   readonly #clock: NodeClock;
@@ -307,8 +307,8 @@ export class Instance {
     this.life = new Life(region, `shard:${region}:${index}`);
     this.#clock = site.clockOf(this.life);
     const { now, after } = this.#clock;
-    this.gated =
-      around.load && new GatedOrigin(config.origins.shop as OriginConfig, this.life, this.#clock, around.load);
+    this.limited =
+      around.load && new LimitedOrigin(config.origins.shop as OriginConfig, this.life, this.#clock, around.load);
     const isolate = around.isolate(region, index);
     this.#isolate = isolate;
     const limits = { records: around.purgeRecords, bytes: PURGE_LIMITS.purgeSetBytes };
@@ -401,7 +401,7 @@ export class Instance {
     const shieldPorts: Omit<ShieldPorts, "config"> = {
       region,
       shard: index,
-      connections: this.gated?.connections,
+      connections: this.limited?.connections,
       now,
       newsSince: (vector) => this.knowledge.purges.newsSince(vector),
       isUnshielded: (url) => this.knowledge.isUnshielded(url),
@@ -608,7 +608,7 @@ export class Instance {
       return askNearest(asked, { route, config }, readerOf, ask);
     }
     const send = (ended: () => void) => this.#fetch(asked, route, ended);
-    return this.gated?.ask(asked, send) ?? send(() => undefined);
+    return this.limited?.ask(asked, send) ?? send(() => undefined);
   }
 
   /** Every fetch ends with a response or a failure. `bodyEnded` is called after a response's last byte. */

@@ -2,7 +2,7 @@
 // faults. A run has three phases: safety, with faults; then all faults end; then liveness, when every client must have
 // been answered, all hubs have the same events, and nothing is pending.
 // Not simulated: half-written appends (an append is one transaction) and segments. Imitated, not run: how
-// a call is cancelled, the shard's Durable Object, and the origin's client unless the plan has a `gate`.
+// a call is cancelled, the shard's Durable Object, and the origin's client unless the plan has a `limiter`.
 
 import { LIMITS } from "../../config/limits.ts";
 import { millis, seconds } from "../../config/runtime/units.ts";
@@ -219,7 +219,7 @@ class World {
       purgeRecords: this.#plan.purgeRecords,
       releases: this.#releases,
       fetches: this.#fetches,
-      load: this.#plan.gate && this.#load,
+      load: this.#plan.limiter && this.#load,
       recentScopes: this.#plan.lists?.recentScopes,
       encodes: this.#plan.encodes,
       hasFaithfulDisk: this.#plan.keepsFile !== undefined,
@@ -647,7 +647,7 @@ const EDITORS: ConfigInput["routes"][number] = {
 
 function configOf(plan: Plan, ring: "whole" | "smaller" = "whole", headers: readonly string[] = []): Config {
   const { regions, shields, whenCutOff, edgeCache, edgeLease = 1, residency, keyCookie, bypassed = [] } = plan;
-  const { ringOverlap, forward, selector, formsIn, closed, gate, germanShields } = plan;
+  const { ringOverlap, forward, selector, formsIn, closed, limiter, germanShields } = plan;
   const weights = (shards: number): number[] =>
     Array.from({ length: shards }, (_, index) => (ring === "smaller" && index > 0 && index === shards - 1 ? 0 : 1));
   // The rules of the key decide which shard owns an object, and ring-changes.ts counts on the default's owners.
@@ -656,7 +656,7 @@ function configOf(plan: Plan, ring: "whole" | "smaller" = "whole", headers: read
     plan.replicaLag === undefined ? undefined : { place: "enam" as const, replicas: Object.keys(REPLICAS) };
   const input: ConfigInput = {
     origins: {
-      shop: { url: "http://origin.test", shield: [...shields], ...gate, ...primary },
+      shop: { url: "http://origin.test", shield: [...shields], ...limiter, ...primary },
       ...(primary && REPLICAS),
       ...(germanShields && { german: { url: "http://german.test", shield: [...germanShields] } }),
     },

@@ -118,7 +118,7 @@ describe("imports between runtimes", () => {
     ["control-plane/dashboard/app.browser.ts", "browser"],
     ["control-plane/client/client.web.ts", "web"],
     ["control-plane/dashboard/view/map.tsx", "pure"],
-    ["test/origin/gate.test.ts", "test"],
+    ["test/origin/limiter.test.ts", "test"],
   ])("take %s to run as %s", (path, runtime) => {
     expect(runtimeOf(path)).toBe(runtime);
   });

@@ -131,7 +131,7 @@ export interface PageWaits {
   readonly usual: { readonly meanMillis: number; readonly pages: number; readonly at: EpochMillis };
 }
 
-/** Requests that a region's gates held back, and the sum of their waits (control-plane/meter/held-requests.ts). */
+/** Requests that a region's limiters held back, and the sum of their waits (control-plane/meter/held-requests.ts). */
 export interface HeldSpan {
   readonly at: EpochMillis;
   readonly origin: string;

@@ -91,7 +91,7 @@ test.each([
   ["BAN", {}, "405 purge-not-here"],
   ["PURGEKEYS", {}, "405 purge-not-here"],
   ["GET", HANDSHAKE, "pipe"],
-  // `Upgrade` alone bypasses neither cache nor gate, and a POST keeps its method and content.
+  // `Upgrade` alone bypasses neither cache nor limiter, and a POST keeps its method and content.
   ["GET", { upgrade: "websocket" }, "lookup"],
   ["GET", { upgrade: "h2c" }, "lookup"],
   ["POST", HANDSHAKE, "pass-at-edge"],

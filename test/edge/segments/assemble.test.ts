@@ -129,7 +129,7 @@ describe("segments are requested", () => {
     body.cancel();
   });
 
-  test("far ahead with the mark that no reader waits, for the origin's gate", async () => {
+  test("far ahead with the mark that no reader waits, for the origin's limiter", async () => {
     const line = new Line();
     const body = bodyOf(line, 100);
     for (let index = 0; index < 8; index += 1) await waitFor(body, line, index);

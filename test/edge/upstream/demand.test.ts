@@ -1,5 +1,5 @@
-// After a purge of everything, the most requested pages return first: the shard counts requests, and the gate in front
-// of the origin orders its queue by them. Shard and gate are production code. The origin answers by hand, one request
+// After a purge of everything, the most requested pages return first: the shard counts requests, and the limiter in front
+// of the origin orders its queue by them. Shard and limiter are production code. The origin answers by hand, one request
 // at a time.
 
 import { describe, expect, test } from "vitest";
@@ -14,20 +14,20 @@ import { ShardWorld } from "../../fixtures/shard-world.ts";
 const FRESH = { "cache-control": "max-age=600, stale-while-revalidate=60" };
 
 /** A shard directly in front of an origin that takes one request at a time. */
-function worldBeforeGate(): ShardWorld {
+function worldBeforeLimiter(): ShardWorld {
   const world = new ShardWorld();
   const slots = new Slots(
     { maxConcurrent: 1, maxQueued: 100, queueTimeout: millis(60_000) },
     { now: () => world.now, after: (delay, act) => world.after(delay, act), count: () => undefined },
   );
-  const gated: Upstream = async (request) => {
+  const limited: Upstream = async (request) => {
     const admission = await slots.take(undefined, rankOf(request));
     if (admission.kind !== "admitted") throw new Error(admission.kind);
     const answer = await world.asking(request);
     admission.leave();
     return answer;
   };
-  world.upstream = gated;
+  world.upstream = limited;
   return world;
 }
 
@@ -44,7 +44,7 @@ async function answerAll(world: ShardWorld): Promise<string[]> {
 
 describe("after a purge of everything", () => {
   test("the origin gets one request at a time, the most used first, and every fourth time the longest waiting", async () => {
-    const world = worldBeforeGate();
+    const world = worldBeforeLimiter();
     const pages = ["/a", "/b", "/c", "/d", "/e", "/f"];
     const visits = [1, 2, 30, 4, 50, 6];
     for (const [index, page] of pages.entries()) {
@@ -91,7 +91,7 @@ describe("after a purge of everything", () => {
 });
 
 test("after a soft purge the background refresh ranks below requests that a client waits for", async () => {
-  const world = worldBeforeGate();
+  const world = worldBeforeLimiter();
   const first = world.send("/page");
   await answerAll(world);
   await first;
@@ -139,7 +139,7 @@ test.each([
   ["an image", "file", "/picture", subresourceFields("image"), undefined],
   ["a script's call", "data", "/poll", fetchFields(), undefined],
   ["the fill of an API's response", "data", "/api", {}, "application/json"],
-])("at the gate, %s is of the kind %s", (_, wanted, path, fields, type) => {
+])("at the limiter, %s is of the kind %s", (_, wanted, path, fields, type) => {
   const context = { url: `https://shop.example${path}`, fill: type && { like: { type } } };
   expect(wantedBy({ fields: Fields.from(Object.entries(fields)), context })).toBe(wanted);
 });

@@ -1,7 +1,7 @@
-// Random origins behind the gates of four shards, on virtual time. Every request is a miss. After a calm minute the traffic
+// Random origins behind the limiters of four shards, on virtual time. Every request is a miss. After a calm minute the traffic
 // rises, or moves to the slowest endpoint, or a service behind the origin slows down. A healthy origin has a worker for
-// every request, so any wait at the gate is Meridian's own harm. A small one gets more than it can answer, and must still
-// answer checkouts, which do not pass the gate. There are no scouts or connections: test/cost/bad-day.node.ts has those.
+// every request, so any wait at the limiter is Meridian's own harm. A small one gets more than it can answer, and must still
+// answer checkouts, which do not pass the limiter. There are no scouts or connections: test/cost/bad-day.node.ts has those.
 
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { Admission } from "../../../origin/admission/admission.ts";
@@ -105,24 +105,24 @@ function serverOf(time, { server, workers }) {
   return (left) => new Promise((done) => (server === "healthy" ? time.at(left, done) : advance({ left, done })));
 }
 
-/** Plays an origin. Gives each request's wait at the gate since the change, and the percentage of late checkouts. */
+/** Plays an origin. Gives each request's wait at the limiter since the change, and the percentage of late checkouts. */
 export async function play(origin) {
   const [time, chance] = [new VirtualTime(), new Chance(origin.seed + 1)];
   const sleep = (millis) => new Promise((done) => time.at(millis, done));
   const start = 1e12 + chance.between(0, 600_000);
   const clock = { now: () => start + time.now, after: (delay, act) => time.at(delay, act), count: () => undefined };
-  const gates = Array.from({ length: 4 }, () => new Admission(SETTINGS, clock));
+  const limiters = Array.from({ length: 4 }, () => new Admission(SETTINGS, clock));
   const work = serverOf(time, origin);
   const [waits, checkouts] = [[], []];
   let asked = 0;
 
-  async function ask(endpoint, path, gate, factor) {
+  async function ask(endpoint, path, limiter, factor) {
     const { wants, millis, bodyMillis, takesNoWorker, site, hosts } = endpoint;
     const ownName = ++asked % APEX_EVERY === 0 ? "apex" : "www";
     const clientHost = `${hosts ? `site-${Math.floor(hosts ** chance.number())}` : (site ?? ownName)}.example`;
     const [at, gone] = [time.now, new AbortController()];
     const stay = time.at(LEAVES_MILLIS, () => gone.abort("left"));
-    const turn = await gate.enter({ path, clientHost, wants, signal: gone.signal });
+    const turn = await limiter.enter({ path, clientHost, wants, signal: gone.signal });
     stay();
     const waited = turn.kind === "admitted" ? time.now - at : LEAVES_MILLIS;
     if (at >= CHANGE_AT) waits.push({ endpoint, at: at - CHANGE_AT, waited });
@@ -137,8 +137,8 @@ export async function play(origin) {
   function arrive(endpoint, folder, from, to) {
     const gap = () => (-1_000 * Math.log(1 - chance.number())) / endpoint.rate;
     for (let at = from + gap(); at < to; at += gap()) {
-      const [gate, factor] = [chance.pick(gates), 1 + (endpoint.spread ?? 0.4) * (2 * chance.number() - 1)];
-      time.at(at, () => ask(endpoint, `/${endpoint.folder ?? folder}/${at}`, gate, factor));
+      const [limiter, factor] = [chance.pick(limiters), 1 + (endpoint.spread ?? 0.4) * (2 * chance.number() - 1)];
+      time.at(at, () => ask(endpoint, `/${endpoint.folder ?? folder}/${at}`, limiter, factor));
     }
   }
 
@@ -154,7 +154,7 @@ export async function play(origin) {
 
 const percent = (all, test) => (100 * all.filter(test).length) / all.length;
 
-/** The percentage of requests that waited at the gate for over a second. */
+/** The percentage of requests that waited at the limiter for over a second. */
 export const heldBack = (waits) => percent(waits, ({ waited }) => waited > 1_000);
 
 /** Whether a healthy origin is left alone, or a small one is protected. */

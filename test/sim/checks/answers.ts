@@ -3,7 +3,7 @@
 // The edge's way to the origin must open nothing and flood nothing:
 // - a route with `residency` never takes it, and one that refuses when cut off takes it only if a shard has answered;
 // - a path with an access rule or a full waiting room stays closed;
-// - no request goes round a full gate or an open breaker, and no cacheable page goes round an overloaded shard.
+// - no request goes round a full limiter or an open breaker, and no cacheable page goes round an overloaded shard.
 // Assumed: a connection that has lost a request for a page, or its response, is reset within 15 seconds.
 
 import { LIMITS } from "../../../config/limits.ts";
@@ -55,7 +55,7 @@ const NO_SHARD = [
   "purged-while-filling",
 ];
 const OVERLOADED = ["overloaded", "region-overloaded", "shield-overloaded"];
-const FULL_GATE = ["origin-queue-full", "origin-connection-limit-reached"];
+const FULL_LIMITER = ["origin-queue-full", "origin-connection-limit-reached"];
 const OPEN_BREAKER = "origin-breaker-open";
 const CLOSED = { access: "not-allowed", "waiting-room": "waiting-room" } as const;
 /** The simulator's own reasons for ending a body (origin.ts, links.ts, shard-node.ts). */
@@ -125,7 +125,7 @@ export class AnswerChecks {
     if (isUncached(journey)) return;
     const isCutOff = ["lost", "late", "refused", "cut-off", ...NO_SHARD].includes(lastReply);
     if (this.#plan.whenCutOff === "refuse" && isCutOff) report("refusal-ignored");
-    if (FULL_GATE.includes(lastReply) || lastReply === OPEN_BREAKER) report("origin-unprotected");
+    if (FULL_LIMITER.includes(lastReply) || lastReply === OPEN_BREAKER) report("origin-unprotected");
     const mayBePrivate = hasCredentials(journey) || this.#origin.kindOf(journey.object) === "private";
     if (OVERLOADED.includes(lastReply) && !mayBePrivate) report("overload-passed-on");
   }
@@ -140,7 +140,7 @@ export class AnswerChecks {
         this.#origin.fetches.some((one) => one.object === object && one.breaks)
       );
     if (code === OPEN_BREAKER) return this.#load?.wasFailingSince(askedAt - TRAVEL_MILLIS) === true;
-    if (FULL_GATE.includes(code)) return this.#load !== undefined && askedAt - this.#load.fullAt <= TRAVEL_MILLIS;
+    if (FULL_LIMITER.includes(code)) return this.#load !== undefined && askedAt - this.#load.fullAt <= TRAVEL_MILLIS;
     if (code === "purge-unknown") return journey.demandsPurge;
     // The origin would not deliver a file that it has dropped either (docs/reference/consistency.md#files-that-are-not-kept).
     if (code === "cut-off") return whenCutOff === "refuse" || this.#origin.dropped.has(object);

@@ -24,13 +24,13 @@ export class LoadChecks {
   /** For each shard that the origin has refused: when it first answered a request that was sent after that. */
   readonly #outages = new Map<Life, { until: number }>();
 
-  /** When a gate last refused a request while the share of one page, or more, was in use. */
+  /** When a limiter last refused a request while the share of one page, or more, was in use. */
   fullAt = Number.NEGATIVE_INFINITY;
 
-  constructor(findings: Findings, scheduler: Scheduler, { gate, isCalm }: Pick<Plan, "gate" | "isCalm">) {
+  constructor(findings: Findings, scheduler: Scheduler, { limiter, isCalm }: Pick<Plan, "limiter" | "isCalm">) {
     this.#findings = findings;
     this.#scheduler = scheduler;
-    this.#max = gate?.maxConcurrent ?? Number.POSITIVE_INFINITY;
+    this.#max = limiter?.maxConcurrent ?? Number.POSITIVE_INFINITY;
     this.#lentFor = isCalm ? Number.POSITIVE_INFINITY : LENT_SLOT_LAPSES_MILLIS * (1 - MAX_DRIFT);
   }
 

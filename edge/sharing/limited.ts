@@ -1,7 +1,7 @@
-// Decides which private requests wait at the origin's gate. The edge forwards the others itself (referral.ts), so no
+// Decides which private requests wait at the origin's limiter. The edge forwards the others itself (referral.ts), so no
 // limit applies to them. That suits a checkout, which must not wait behind a crowd, and a long poll, which would occupy
 // a slot. But a crawler of /search would overload the origin that way, and it may look like any guest.
-// It differs from a crowd in that it rarely repeats a URL. So the guests of a popular URL skip the gate. They cannot share
+// It differs from a crowd in that it rarely repeats a URL. So the guests of a popular URL skip the limiter. They cannot share
 // a request, and would all queue for the slots of that URL's one shard, however idle the origin is.
 // Only credentials skip it at a 404, which may become a costly page while a crowd reloads it.
 // A client with a login cookie counts as a member, whatever its name: its pages reach no shard (request/cookies.ts).
@@ -14,7 +14,7 @@ import type { Known } from "./known.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
 /** Whether a private request with these fields is for a missing page, a crawler's, or a guest's for a page that is not popular. */
-export function needsGate(known: Known, visitor: VisitorFacts, fields: Fields, arrivedAt: EpochMillis): boolean {
+export function needsLimiter(known: Known, visitor: VisitorFacts, fields: Fields, arrivedAt: EpochMillis): boolean {
   if (visitor.wants === "events" || visitor.unkeyed === "credentials") return false;
   const markers = markersFor(known.markers, visitor);
   if (markers.length > 0 && markers.every(({ isMissing }) => isMissing)) return true;

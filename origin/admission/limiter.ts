@@ -8,8 +8,8 @@
 
 import { addMillis, type EpochMillis, epochMillis, type Millis } from "../../config/runtime/units.ts";
 
-/** The limits of a gate; `maxQueued` may be 0. */
-export interface GateLimits {
+/** The limits of a limiter; `maxQueued` may be 0. */
+export interface LimiterLimits {
   readonly maxConcurrent: number;
   readonly maxQueued: number;
   readonly queueTimeout: Millis;
@@ -20,7 +20,7 @@ export interface GateLimits {
 /** After this many slots the longest waiter gets one, regardless of rank. */
 const SLOTS_BY_RANK = 3;
 
-/** A property that several requests share, and how much of the gate they may use together: at least one slot, by default all. */
+/** A property that several requests share, and how much of the limiter they may use together: at least one slot, by default all. */
 export interface Share {
   readonly name: string;
   readonly owner?: string | undefined;
@@ -42,14 +42,14 @@ const present = (rank: Rank): number => (typeof rank === "number" ? rank : rank(
  * `cancel` removes a waiting request and ignores any other id. `release` returns some shares of a request that keeps
  * its slot; it admits nobody.
  */
-export type GateEvent =
+export type LimiterEvent =
   | { readonly kind: "arrive"; readonly id: number; readonly rank?: Rank; readonly shares?: readonly Share[] }
   | { readonly kind: "leave"; readonly id: number }
   | { readonly kind: "cancel"; readonly id: number }
   | { readonly kind: "release"; readonly id: number; readonly shares: readonly Share[] }
   | { readonly kind: "recheck" | "tick" };
 
-export type GateEffect =
+export type LimiterEffect =
   | { readonly kind: "admit"; readonly id: number }
   | { readonly kind: "refuse"; readonly id: number; readonly reason: "queue-full" | "queue-timeout" };
 
@@ -61,7 +61,7 @@ interface Waiting {
 }
 
 /** How many requests hold each share. Unused names are removed. */
-class GateTally {
+class LimiterTally {
   readonly #held = new Map<string, number>();
 
   of(share: Share): number {
@@ -78,20 +78,20 @@ class GateTally {
 }
 
 /** A limit on concurrent requests, with a queue. Each id is used for one arrival only. */
-export class Gate {
-  readonly #limits: GateLimits;
+export class Limiter {
+  readonly #limits: LimiterLimits;
   readonly #running = new Map<number, readonly Share[]>();
   /** A Map keeps the order of arrival and removes a cancelled waiter at once. */
   readonly #waiting = new Map<number, Waiting>();
-  readonly #turnsHeld = new GateTally();
-  readonly #waitingByShare = new GateTally();
+  readonly #turnsHeld = new LimiterTally();
+  readonly #waitingByShare = new LimiterTally();
   /** Consecutive slots that were decided by rank. */
   #byRank = 0;
   #latestDeadline = epochMillis(0);
   /** No waiter times out before this, because the queue has moved. */
   #movingUntil = epochMillis(0);
 
-  constructor(limits: GateLimits) {
+  constructor(limits: LimiterLimits) {
     this.#limits = limits;
   }
 
@@ -127,7 +127,7 @@ export class Gate {
   }
 
   /** Processes one event at the time `now` and returns its effects. Throws if a request without a slot leaves. */
-  step(event: GateEvent, now: EpochMillis): GateEffect[] {
+  step(event: LimiterEvent, now: EpochMillis): LimiterEffect[] {
     // Waiters that timed out before this event are refused first, so that a late timer cannot admit them.
     const effects = this.#expire(now);
     switch (event.kind) {
@@ -159,13 +159,13 @@ export class Gate {
     return effects;
   }
 
-  #arrive(id: number, rank: Rank, shares: readonly Share[], now: EpochMillis): GateEffect[] {
+  #arrive(id: number, rank: Rank, shares: readonly Share[], now: EpochMillis): LimiterEffect[] {
     const hasSlot = this.#running.size < this.#limits.maxConcurrent;
     if (hasSlot && shares.every((share) => this.#hasRoom(share))) return [this.#admit(id, shares)];
-    const refused: GateEffect = { kind: "refuse", id, reason: "queue-full" };
+    const refused: LimiterEffect = { kind: "refuse", id, reason: "queue-full" };
     if (shares.some((share) => this.#waitingByShare.of(share) >= (share.maxWaiting ?? Number.POSITIVE_INFINITY)))
       return [refused];
-    const effects: GateEffect[] = [];
+    const effects: LimiterEffect[] = [];
     if (this.#waiting.size >= this.#limits.maxQueued) {
       let lowest = { id, rank: Number.POSITIVE_INFINITY };
       for (const [id, waiter] of this.#waiting) {
@@ -197,7 +197,7 @@ export class Gate {
   }
 
   /** The waiter that gets the slot that has become free, if one may have it. */
-  #next(): GateEffect[] {
+  #next(): LimiterEffect[] {
     if (this.#running.size >= this.#limits.maxConcurrent) return [];
     let chosen: { readonly id: number; readonly rank: number; readonly shares: readonly Share[] } | undefined;
     const isByAge = this.#byRank >= SLOTS_BY_RANK;
@@ -218,14 +218,14 @@ export class Gate {
     return [this.#admit(chosen.id, chosen.shares), ...this.#next()];
   }
 
-  #admit(id: number, shares: readonly Share[]): GateEffect {
+  #admit(id: number, shares: readonly Share[]): LimiterEffect {
     this.#running.set(id, shares);
     this.#turnsHeld.add(shares, 1);
     return { kind: "admit", id };
   }
 
-  #expire(now: EpochMillis): GateEffect[] {
-    const effects: GateEffect[] = [];
+  #expire(now: EpochMillis): LimiterEffect[] {
+    const effects: LimiterEffect[] = [];
     for (const [id, { until }] of this.#waiting) {
       if (until > now || this.#movingUntil > now) break;
       this.#forget(id);
