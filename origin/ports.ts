@@ -99,8 +99,8 @@ export interface OriginRequest<Body> {
   /** Requests that wait for a slot are admitted by rank, highest first; 0 if absent. */
   readonly rank?: number | undefined;
   /**
-   * Its kind, so that no other kind blocks it under the origin's ceiling (admission/places.ts). `data`: the call of a
-   * script or an app. `crawl`: a crawler's request. Absent if the ceiling does not apply, as for a checkout.
+   * Its kind, so that no other kind blocks it under the origin's adaptive limit (admission/places.ts). `data`: the call of a
+   * script or an app. `crawl`: a crawler's request. Absent if the adaptive limit does not apply, as for a checkout.
    */
   readonly wants?: "page" | "data" | "file" | "crawl" | undefined;
   /** The caller takes a response whose header arrives after `signal` has fired, to store it. It reads or cancels the body. */

@@ -1,6 +1,6 @@
 // How long pages have lately waited in an origin's own queue. A page's fill may then as well wait for one of its shard's
 // connections, so that its response is stored. A wrong guess only delays a fill, so this needs less evidence than a
-// ceiling does. It reads no clock.
+// adaptive limit does. It reads no clock.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 

@@ -2,7 +2,7 @@
 // that after a purge of everything the most wanted responses return soonest; but every fourth slot goes to the longest
 // waiter, so that no request starves. A full queue refuses the lowest rank. Requests with a common property (client,
 // page, upload) are limited to a share of the slots and of the queue, so that one slow page, one client or many uploads
-// leave slots for all others. A share may also have a condition, such as room under a ceiling.
+// leave slots for all others. A share may also have a condition, such as room under an adaptive limit.
 // It does not look at requests, keeps no timer and reads no clock. Invariants: the limit and the shares are never exceeded; a
 // request waits only while all slots, or one of its shares, are taken; every arrival is admitted, refused or cancelled, once.
 

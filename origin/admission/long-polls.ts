@@ -1,5 +1,5 @@
 // Remembers the endpoints at which an origin has held a call while it answered later requests in time. Such long polls
-// wait for no worker. So they neither show how the origin does, nor take a place under its ceiling. One prompt answer
+// wait for no worker. So they neither show how the origin does, nor take a place under its adaptive limit. One prompt answer
 // ends that, and an overload begins with prompt answers.
 
 import { hash32 } from "../../config/runtime/hash.ts";

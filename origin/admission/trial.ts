@@ -39,7 +39,7 @@ export class Trial<Sent> {
     if (this.#timed.delete(request)) this.slowest = Math.max(this.slowest, took);
   }
 
-  /** It waits for every timed request, because the quick ones alone would always speak for a ceiling. */
+  /** It waits for every timed request, because the quick ones alone would always speak for an adaptive limit. */
   isOver(now: EpochMillis): boolean {
     return now >= this.#timesUntil + LINGER_MILLIS && this.#timed.size === 0;
   }

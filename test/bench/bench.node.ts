@@ -22,7 +22,7 @@ const HELP = `Usage: npm run bench -- [part] [options]
   crowd       ten thousand clients on one cold page in one region: answers, origin requests, memory
   healthy-origin  cold pages, cold images and a private page, as multiples of the time without Meridian
   bad-days    a small origin under a viral post, a crawler or a purge, in virtual time
-  generated-origins  whom the ceiling throttles or fails to protect, in virtual time
+  generated-origins  whom the adaptive limit throttles or fails to protect, in virtual time
   new-urls    how long visitors wait for a slow origin under the limit of six connections, in virtual time
   locality    the share of requests that are answered in their data centre, in virtual time
   cookies     origin requests for visitors with cookies that no list knows, in virtual time

@@ -1,4 +1,4 @@
-// `npm run bench -- generated-origins`: how many generated origins the ceiling serves badly, and for how long it holds back
+// `npm run bench -- generated-origins`: how many generated origins the adaptive limit serves badly, and for how long it holds back
 // an origin that suddenly takes ten seconds longer. It is simulated, reports and never judges.
 
 import { parseArgs } from "node:util";

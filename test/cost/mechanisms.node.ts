@@ -335,15 +335,15 @@ export const MECHANISMS: readonly Mechanism[] = [
     play: async (script) => (await overload(script, SLOWDOWN, 1)).atOnce,
   },
   {
-    name: "the ceiling",
-    mutant: "no-ceiling",
+    name: "the adaptive limit",
+    mutant: "no-adaptive-limit",
     situation: "a crawler asks five workers for 30 new URLs a second, and waits for no answer",
     counts: "the most requests at the origin",
     atMost: 80,
     play: async (script) => (await shortDay(script, { crawls: 30, seconds: 6, leavesMillis: 300 })).mostAtOnce,
   },
   {
-    name: "a ceiling for private pages with new queries",
+    name: "an adaptive limit for private pages with new queries",
     mutant: "crawled-paths-predicted",
     situation: "a crawler asks five workers for 20 searches a second, which forbid caching",
     counts: "the most requests at the origin",

@@ -1823,7 +1823,7 @@ export const SPEED_MUTANTS: readonly Mutation[] = [
   { name: "no-guest-cookies", change: { part: "condition", to: "true" } },
   { name: "head-as-head", change: { part: "condition", to: "true" } },
   { name: "limiter-ignores-lent-slots", change: { part: "condition", to: "false" } },
-  { name: "no-ceiling", change: { part: "value" } },
+  { name: "no-adaptive-limit", change: { part: "value" } },
   { name: "crawled-paths-predicted", change: { part: "condition", to: "false" } },
   { name: "crawlers-take-the-connections", change: { part: "value" } },
   { name: "hanging-pages-count", change: { part: "value" } },

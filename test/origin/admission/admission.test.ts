@@ -54,7 +54,7 @@ test.each([
   expect(site.sent()).toHaveLength(6);
 });
 
-test("a ceiling ends after five seconds without a late answer or a queue", async () => {
+test("an adaptive limit ends after five seconds without a late answer or a queue", async () => {
   const site = await behind();
   await site.world.advance(5_000);
   await site.burst(60, "/shop");
@@ -119,7 +119,7 @@ test("a few slow pages of a quiet site hold back no others", async () => {
 });
 
 test.each([
-  ["ends the ceiling that silence has caused", 0, 10, 35],
+  ["ends the adaptive limit that silence has caused", 0, 10, 35],
   ["frees the places of the pages that it has overtaken", 2, 0, 27],
 ])("a prompt answer %s", async (_, before, after, count) => {
   const site = siteWith();

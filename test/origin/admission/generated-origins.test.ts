@@ -1,4 +1,4 @@
-// The ceiling before generated origins. No rule can tell every slowdown from a queue at once, so one origin in twenty may
+// The adaptive limit before generated origins. No rule can tell every slowdown from a queue at once, so one origin in twenty may
 // fall short. `npm run bench -- generated-origins` plays more seeds.
 
 import { expect, test } from "vitest";

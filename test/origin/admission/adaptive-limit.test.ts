@@ -1,4 +1,4 @@
-// The ceiling and the queue, with default settings and in virtual time: they leave a healthy origin alone,
+// The adaptive limit and the queue, with default settings and in virtual time: they leave a healthy origin alone,
 // however slow its pages are, and relieve an overloaded one.
 
 import { describe, expect, test } from "vitest";

@@ -1,8 +1,8 @@
-// How many of a shard's requests may wait for an origin's headers at a time. An origin that keeps up has no ceiling. It is
+// How many of a shard's requests may wait for an origin's headers at a time. An origin that keeps up has no adaptive limit. It is
 // *behind* when its headers take much longer than its own time (own-time.ts). It then gets a few requests, and as many
 // more as it has answered in the last seconds. By Little's law its queue stays that many seconds long, whatever its size.
 // While requests wait, trials (trial.ts) check the diagnosis. If fewer requests are answered sooner, the origin's queue
-// is shortened further. If they take as long, that time is its own, and the ceiling grows until nobody waits.
+// is shortened further. If they take as long, that time is its own, and the adaptive limit grows until nobody waits.
 // It keeps no timer and reads no clock.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -12,13 +12,13 @@ import { Trial } from "./trial.ts";
 
 /** An answer is late if it takes this many times the own time, and so much longer. One late answer shows nothing. */
 const LATE = { times: 1.5, millis: 300, answers: 2 } as const;
-/** No ceiling begins while even the late answers take less. */
+/** No adaptive limit begins while even the late answers take less. */
 const HARMLESS_MILLIS = 2_000;
-/** The stay at the origin that a ceiling aims at: so many own times, and a least time, which is long until a trial has helped. */
+/** The stay at the origin that an adaptive limit aims at: so many own times, and a least time, which is long until a trial has helped. */
 const STAY = { times: 2, millis: 300, unprovenMillis: 5_000 } as const;
 /** An answer counts for at most this many times its own duration, so quick files make no room for slow pages. */
 const GROWTH = 4;
-/** An origin that answers nothing for so long is behind. A ceiling also outlasts its queue by this time. */
+/** An origin that answers nothing for so long is behind. An adaptive limit also outlasts its queue by this time. */
 export const SILENCE_MILLIS = 5_000;
 /** Silence shows nothing up to so many requests, because a quiet site may just have some slow pages. */
 const SLOW_PAGES = 5;
@@ -47,8 +47,8 @@ interface Running {
 /** Ends the measurement of a request. Only the first call counts. */
 export type EndWait = (result: "answered" | "abandoned", now: EpochMillis) => void;
 
-/** One shard's ceiling for one origin. */
-export class Ceiling {
+/** One shard's adaptive limit for one origin. */
+export class AdaptiveLimit {
   readonly #answers = new Answers();
   /** Oldest first. */
   readonly #pending = new Set<Sent>();
@@ -76,7 +76,7 @@ export class Ceiling {
   /** The most requests at a time, or infinity. Call it several times a second while requests are `waiting` at the limiter. */
   update(now: EpochMillis, { waiting, running }: { readonly waiting: number; readonly running: number }): number {
     this.#queuedSince = waiting > 0 ? (this.#queuedSince ?? now) : undefined;
-    // A ceiling lasts while the limiter has a queue, or all of that would go at once.
+    // An adaptive limit lasts while the limiter has a queue, or all of that would go at once.
     if ((waiting > 0 && this.isBehind(now)) || this.#isSilent(now)) this.#behindUntil = now + SILENCE_MILLIS;
     if (this.#verdict === "helps" && !this.isBehind(now)) this.#verdict = "open";
     this.#advanceTrial(now, running);
@@ -88,7 +88,7 @@ export class Ceiling {
   /** Records that a request is sent. */
   begin(request: Sent): EndWait {
     const among = this.#pending.add(request).size;
-    // A shard under its ceiling may have few requests, while the other shards fill the origin's queue.
+    // A shard under its adaptive limit may have few requests, while the other shards fill the origin's queue.
     const shownAbove = this.isBehind(request.at)
       ? Number.POSITIVE_INFINITY
       : this.#own.shownAbove(among, this.#answers.slowest);
@@ -122,7 +122,7 @@ export class Ceiling {
     const answers = this.#answers;
     answers.add(answer);
     this.#own.add(answer, { shownAbove, slowest: answers.slowest });
-    // A ceiling that only silence has caused ends with an answer in time.
+    // An adaptive limit that only silence has caused ends with an answer in time.
     const isCalm = answers.slowest <= this.#lateAbove && this.#queuedSince === undefined;
     if (isCalm && this.#verdict !== "helps") this.#behindUntil = 0;
     if (took <= this.#lateAbove || answers.slowerThan(this.#lateAbove) < LATE.answers) return;
@@ -179,7 +179,7 @@ export class Ceiling {
   /** An origin that shares its cores delays the first requests of a burst like the others. Only a lasting queue shows that. */
   #newTrial(queuedFor: number, running: number, now: EpochMillis): Running | undefined {
     const isJoint = queuedFor >= QUEUED_MILLIS.forAll;
-    // Slots that downloads hold, and a ceiling that is still growing, explain a queue without an overload.
+    // Slots that downloads hold, and an adaptive limit that is still growing, explain a queue without an overload.
     const { size } = this.#pending;
     const isBusy = size > Math.max(TRIAL_MAX, running / 2) && this.#byAnswers(now) > size + FEW;
     const isLate = this.isBehind(now) && (this.#verdict === "helps" || this.#answers.slowest > this.#lateAbove);
