@@ -54,7 +54,7 @@ import type { Clearance, Handover } from "../tier/wire.ts";
 import { withDemand } from "../upstream/demand.ts";
 import { underConditions } from "./answer/conditions.ts";
 import { type CopyPorts, confirmation, grantCopy, recallIfReplaced } from "./answer/copy-grant.ts";
-import type { Releaser } from "./answer/releaser.ts";
+import type { Responder } from "./answer/responder.ts";
 import { withShare } from "./answer/share-grant.ts";
 import { COMPARED_FILE_BYTES } from "./fetch/compared-bodies.ts";
 import { restoreFirstVisit } from "./fetch/first-visits.ts";
@@ -164,7 +164,7 @@ export interface CacheParts {
   readonly ports: JudgePorts & CopyPorts & { readonly after: After };
   readonly judge: Judge;
   readonly flights: Flights;
-  readonly releaser: Releaser;
+  readonly responder: Responder;
 }
 
 const NO_ROUNDS: Rounds = { learned: [], attemptsLeft: MAX.attempts, unsentFills: 0, overtaken: 0 };
@@ -269,7 +269,7 @@ export class CachedRequest {
 
   /** The response from a fresh entry. An edge that has it gets only a confirmation. */
   #hit(entry: Entry, from: Hit["from"], ttl: Millis): TierResponse {
-    const { ports, releaser } = this.#parts;
+    const { ports, responder } = this.#parts;
     const shardRequest = this.#request;
     const { askedAs, has } = shardRequest.request.context;
     this.#parts.flights.observer.ofHit(shardRequest);
@@ -279,7 +279,7 @@ export class CachedRequest {
     const source = askedAs === "earlier-owner" ? askedAs : from;
     const how = source !== "memory" ? source : isConfirmed ? "confirmed" : undefined;
     const detail = shardRequest.leaseState.kind === "cut-off" ? "cut-off" : how;
-    const answer = releaser.stored(shardRequest, entry, { kind: "hit", ttl, detail });
+    const answer = responder.stored(shardRequest, entry, { kind: "hit", ttl, detail });
     const isWhole = answer.body.kind === "bytes" ? answer.body.bytes === entry.body : answer.facts.head !== undefined;
     if (copy === undefined || !(isWhole || isConfirmed)) return answer;
     const granted = { ...answer, facts: { ...answer.facts, copyable: copy } };
@@ -361,7 +361,7 @@ export class CachedRequest {
   /** Joins a flight or starts one, unless the edge can forward the request itself. */
   #fetch(phase: Fetching): Phase {
     const { round, found, flightKind, sharing } = phase;
-    const { ports, judge, flights, releaser } = this.#parts;
+    const { ports, judge, flights, responder } = this.#parts;
     const shardRequest = this.#request;
     const { context } = shardRequest.request;
     if (wantsOnlyStored(shardRequest)) return this.#fail(FAILURES.notCached);
@@ -371,7 +371,7 @@ export class CachedRequest {
       if (isReferable || this.#known.markers.length > 0)
         flights.observer.observe(shardRequest, { kind: "passed", visitor, arrivedAt, hasWaited: waits.length > 0 });
       // mutant: no-referrals
-      if (isReferable) return done(releaser.referral(shardRequest, sharing.reason));
+      if (isReferable) return done(responder.referral(shardRequest, sharing.reason));
     }
     const left = timeLeft(shardRequest, ports.now());
     const stored = round.standby ?? found;
@@ -445,7 +445,7 @@ export class CachedRequest {
   ): Phase {
     if (isLeader) {
       const hasStale = this.#mayServeStale(round.standby ?? found) || undefined;
-      return done(this.#parts.releaser.referral(this.#request, "no-free-connection", { ...handover, hasStale }));
+      return done(this.#parts.responder.referral(this.#request, "no-free-connection", { ...handover, hasStale }));
     }
     // The edge reports the scout's response to the shard that lent the slot. If that is the shield, the others wait
     // there.
@@ -506,7 +506,7 @@ export class CachedRequest {
 
   /** The response is being stored. */
   #kept(phase: Arrived, result: Kept): Phase {
-    const { judge, releaser } = this.#parts;
+    const { judge, responder } = this.#parts;
     const { flight, isLeader } = phase.joined;
     if (isLeader && result.answer.facts?.answered.outcome === "stale") void this.#followShield(result);
     const isRefused = !judge.mayRelease(this.#request, result);
@@ -525,7 +525,9 @@ export class CachedRequest {
       return this.#miss({ round: phase.round, sharing, found: OTHER_VARIANT });
     if (result.isUnconfirmed && !isLeader) return this.#lookAfter("fill", phase.round);
     const why = whyForwarded(phase);
-    const own = isRefused ? releaser.overtaken(this.#request, result, why) : releaser.kept(this.#request, result, why);
+    const own = isRefused
+      ? responder.overtaken(this.#request, result, why)
+      : responder.kept(this.#request, result, why);
     let ending = done(own);
     if (result.isUnconfirmed) ending = done({ ...own, facts: { ...own.facts, isUnconfirmed: true } });
     else if (flight.shared) ending = this.#shared(phase.round, own, result.entry, result.vary);
@@ -610,14 +612,14 @@ export class CachedRequest {
 
   /** Ends with a response that is not stored. */
   #passOn(phase: Arrived, result: Unkept): Done {
-    const { ports, releaser } = this.#parts;
+    const { ports, responder } = this.#parts;
     const { flight, isLeader } = phase.joined;
     const { method, context } = this.#request.request;
     const isHeadFill = method === "HEAD" && !phase.isHeadAsGet && isLeader && !flight.isWhole;
     if (isHeadFill && !flight.invalidated) applyHead(ports, this.#request, result);
     const known = result.reason === "scout" ? this.#known : undefined;
     const detail = known && whyForwardedWhole(known, phase.sharing, result.answer.facts?.cacheStatus);
-    let answer = releaser.passedOn(this.#request, result, whyForwarded(phase), detail);
+    let answer = responder.passedOn(this.#request, result, whyForwarded(phase), detail);
     if (context.tier === "shield" && known?.fills.kind === "refused")
       answer = { ...answer, facts: { ...answer.facts, refused: known.fills.reason } };
     const { failedFor, learned } = phase.round;
@@ -644,7 +646,7 @@ export class CachedRequest {
   /** Ends with a failure. If it is that of a shared fill, the followers at the edge get it too. */
   #failAfter({ round, joined, result }: Arrived, failure: UpstreamFailure): Phase {
     discardUnused({ joined, result });
-    const answer = this.#parts.releaser.failed(this.#request, failure);
+    const answer = this.#parts.responder.failed(this.#request, failure);
     const isOfFill = isSharedFill(joined.flight) && result?.kind === "failed" && result.failure === failure;
     return isOfFill ? this.#shared(round, answer, undefined) : done(answer);
   }
@@ -688,7 +690,7 @@ export class CachedRequest {
   ): Phase {
     return this.#shared(
       round,
-      this.#parts.releaser.stored(this.#request, entry, { kind: "stale", ttl, detail }),
+      this.#parts.responder.stored(this.#request, entry, { kind: "stale", ttl, detail }),
       entry,
     );
   }
@@ -702,7 +704,7 @@ export class CachedRequest {
   }
 
   #fail(failure: UpstreamFailure): Phase {
-    return done(this.#parts.releaser.failed(this.#request, failure));
+    return done(this.#parts.responder.failed(this.#request, failure));
   }
 }
 

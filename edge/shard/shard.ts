@@ -38,7 +38,7 @@ import { normalizeAnswers } from "../upstream/origin-answer.ts";
 import { pass } from "../upstream/passed-request.ts";
 import type { CopyPorts } from "./answer/copy-grant.ts";
 import { grantLease, isFromEdge } from "./answer/lease-grant.ts";
-import { Releaser, type ShardArrival } from "./answer/releaser.ts";
+import { Responder, type ShardArrival } from "./answer/responder.ts";
 import { CachedRequest } from "./cached-request.ts";
 import { restoreFirstVisit } from "./fetch/first-visits.ts";
 import { Flights } from "./fetch/flights.ts";
@@ -88,7 +88,7 @@ export class ShardCore {
   readonly #changes: Changes;
   readonly #large: LargeObjects;
   readonly #judge: Judge;
-  readonly #releaser: Releaser;
+  readonly #responder: Responder;
   readonly #reloads: Reloads;
   readonly #renditions: RenditionWaits;
   readonly #hotKeys = new HotKeys();
@@ -114,7 +114,7 @@ export class ShardCore {
       this.#judge,
     );
     this.#changes = new Changes(ports, ports.config.routes);
-    this.#releaser = new Releaser(ports, this.#judge, this.#large);
+    this.#responder = new Responder(ports, this.#judge, this.#large);
   }
 
   get flights(): number {
@@ -153,7 +153,7 @@ export class ShardCore {
     const { context } = request;
     const { config, knowledge, now, others } = this.#ports;
     const route = routeOfRequest(config, context);
-    if (route === undefined) return this.#releaser.failed(arrival, FAILURES.unknownRoute);
+    if (route === undefined) return this.#responder.failed(arrival, FAILURES.unknownRoute);
     // A route that refuses must know its lease before it contacts the origin, and a segment is usually stored.
     const needsLease = route.whenCutOff === "refuse" || context.segment !== undefined;
     const leaseState = await (needsLease
@@ -161,22 +161,22 @@ export class ShardCore {
       : knowledge.consult(context.vector, route));
     if (leaseState.kind === "behind") {
       if (context.tier === "shield") return { v: 1, vector: knowledge.vector };
-      return this.#releaser.failed(arrival, FAILURES.unknownPurge);
+      return this.#responder.failed(arrival, FAILURES.unknownPurge);
     }
     if (trustOf(leaseState, route, context.tier, now()) === "refuse") {
-      return this.#releaser.failed(arrival, FAILURES.cutOff);
+      return this.#responder.failed(arrival, FAILURES.cutOff);
     }
     const shardRequest = shardRequestOf(config, { ...arrival, route, leaseState });
     if (context.segment !== undefined) {
       const answer = await this.#large.answer(shardRequest, context.segment);
       return segmentResponse(answer, request, knowledge.purges, (outcome, upstream) =>
-        this.#releaser.releasing(shardRequest, outcome, upstream && { answer: upstream }),
+        this.#responder.releasing(shardRequest, outcome, upstream && { answer: upstream }),
       );
     }
     if (context.passes) return this.#pass(shardRequest, signal);
     const isAsked = context.askedAs !== undefined;
     const forwarded = isAsked || others === undefined ? undefined : await askOwner(others, shardRequest, signal);
-    if (forwarded === "overloaded") return this.#releaser.failed(shardRequest, FAILURES.overloaded);
+    if (forwarded === "overloaded") return this.#responder.failed(shardRequest, FAILURES.overloaded);
     if (forwarded !== undefined) return forwarded;
     if (context.tier === "shard" && request.fields.has("range") && this.#large.unsteady.has(shardRequest.url)) {
       const passing = { ...request, context: { ...context, passes: true, privateBy: "etag-differs" } };
@@ -185,7 +185,7 @@ export class ShardCore {
     const answer = await (renditionIn(request.fields, route) === undefined
       ? this.#cached(shardRequest, signal)
       : this.#renditions.inTime(shardRequest.key, (overdue) => this.#cached(shardRequest, overdue)));
-    return answer ? this.#spread(shardRequest, answer) : this.#releaser.failed(shardRequest, FAILURES.tooLate);
+    return answer ? this.#spread(shardRequest, answer) : this.#responder.failed(shardRequest, FAILURES.tooLate);
   }
 
   /** What the rules of sharing know of an image's original. It releases nothing, so it needs no lease. */
@@ -283,7 +283,7 @@ export class ShardCore {
   }
 
   #cached(shardRequest: ShardRequest, signal: CancelSignal | undefined): Promise<TierResponse> {
-    const parts = { ports: this.#ports, judge: this.#judge, flights: this.#flights, releaser: this.#releaser };
+    const parts = { ports: this.#ports, judge: this.#judge, flights: this.#flights, responder: this.#responder };
     const answer = (asked: ShardRequest): Promise<TierResponse> => new CachedRequest(parts, asked, signal).answer();
     const reload = reloadOf(this.#judge, shardRequest);
     // Without memory no request may wait, neither for a round nor for a flight.
@@ -301,7 +301,7 @@ export class ShardCore {
   /** Forwards a request in which no cache takes part, and invalidates what it changes (passed-request.ts). */
   async #pass(shardRequest: ShardRequest, signal: CancelSignal | undefined): Promise<TierResponse> {
     const { request, route } = shardRequest;
-    if (flightMemory.isFull) return this.#releaser.failed(shardRequest, FAILURES.overloaded);
+    if (flightMemory.isFull) return this.#responder.failed(shardRequest, FAILURES.overloaded);
     const { context, method } = request;
     const { config, knowledge, upstream, region } = this.#ports;
     const vector = knowledge.joined(context.vector);
@@ -315,7 +315,7 @@ export class ShardCore {
       invalidate: (change, extent, { facts }) =>
         this.#changes.apply({ ...change, route: route.name, extent: facts === undefined ? extent : "region" }),
     });
-    if (passed.kind === "failure") return this.#releaser.failed(shardRequest, passed);
+    if (passed.kind === "failure") return this.#responder.failed(shardRequest, passed);
     const { answer } = passed;
     const { status, upgrade } = answer;
     const terms = termsOfPost(shardRequest, answer, config.routes);
@@ -323,7 +323,7 @@ export class ShardCore {
     const body = kept?.buffer === undefined ? answer.body : bodyFrom(kept.buffer, answer);
     const stored = kept?.settling === false;
     const outcome: Outcome = { ...passed.outcome, stored };
-    const facts = factsOf(context.tier, this.#releaser.releasing(shardRequest, outcome, { answer }));
+    const facts = factsOf(context.tier, this.#responder.releasing(shardRequest, outcome, { answer }));
     const above = answer.facts?.keptIn;
     const keptIn = stored && region !== undefined ? [...(above ?? []), region] : above;
     return { status, fields: answer.fields, body, facts: { ...facts, personal: true, keptIn }, upgrade };

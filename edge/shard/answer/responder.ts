@@ -36,7 +36,7 @@ interface ReleasePorts extends JudgePorts {
   readonly others?: Pick<OtherShards, "ring">;
 }
 
-export class Releaser {
+export class Responder {
   readonly #ports: ReleasePorts;
   readonly #judge: Judge;
   readonly #large: LargeObjects;
