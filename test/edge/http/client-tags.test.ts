@@ -47,7 +47,8 @@ test.each([MARKED, '"v1"'])("a 304 names the client's copy %s, from the cache an
 test.each([
   [{ "if-match": MARKED }, "proceed"],
   [{ "if-match": 'W/"v0~meridian"' }, "precondition-failed"],
-  [{ "if-match": '"v1"', range: "bytes=5-" }, "precondition-failed"],
+  [{ "if-match": '"v1"', range: "bytes=5-" }, "proceed"],
+  [{ "if-match": '"v0"', range: "bytes=5-" }, "precondition-failed"],
   [{ "if-none-match": MARKED }, "not-modified"],
   [{ "if-none-match": 'W/"v1"' }, "not-modified"],
 ])("a read of a compressed response with %j: %s", (asked, expected) => {

@@ -11,8 +11,8 @@ const change: QuantileChange = {
   percentile: 50,
   before: 60,
   after: 110,
-  min: null,
-  max: null,
+  least: null,
+  most: null,
   verdict: "unclear",
 };
 const textOf = (one: QuantileChange) => comparisonText({ changes: [one], lost: [] }, "before.json", processTerminal());
@@ -20,6 +20,6 @@ const textOf = (one: QuantileChange) => comparisonText({ changes: [one], lost: [
 test("runs with too few samples for any range are not called unchanged", () => {
   expect(textOf(change)).toContain("too few samples");
   expect(textOf(change)).not.toContain("No clear change");
-  const known = { ...change, min: { before: 60, after: 50 }, max: { before: 60, after: 130 } };
+  const known = { ...change, least: { before: 60, after: 50 }, most: { before: 60, after: 130 } };
   expect(textOf(known)).toContain("No clear change.");
 });
