@@ -198,15 +198,17 @@ describe("text that the origin sends plain", () => {
   });
 
   publish("/range", { body: TEXT, fields: { etag: '"v1"' } });
-  test("supports ranges if it is plain, and none if it is encoded", async () => {
+  test("answers a range with plain bytes, whatever encodings its client accepts", async () => {
     await get("/range", "br");
     await get("/range", "identity");
-    const encoded = await get("/range", "br", { range: "bytes=5-9" });
+    const encoded = await get("/range", "br");
     expect([encoded.status, encoded.headers["accept-ranges"]]).toEqual([200, "none"]);
     expect(brotliDecompressSync(encoded.bytes).equals(TEXT)).toBe(true);
-    const plain = await get("/range", "identity", { range: "bytes=5-9", "if-range": '"v1"' });
-    expect([plain.status, plain.headers["content-range"]]).toEqual([206, `bytes 5-9/${TEXT.byteLength}`]);
-    expect(plain.bytes.equals(TEXT.subarray(5, 10))).toBe(true);
+    for (const accepted of ["br", "identity"]) {
+      const plain = await get("/range", accepted, { range: "bytes=5-9", "if-range": '"v1"' });
+      expect([plain.status, plain.headers["content-range"]]).toEqual([206, `bytes 5-9/${TEXT.byteLength}`]);
+      expect(plain.bytes.equals(TEXT.subarray(5, 10))).toBe(true);
+    }
   });
 
   publish("/ranges", { body: TEXT, fields: { etag: '"v1"' } });
