@@ -143,10 +143,14 @@ test("files that the shield has take one trip there, however many they are, and 
   expect(second.took).toBeLessThan(TO_SYDNEY / 2);
 });
 
-test("a far visitor's new files wait at the shield while its queue moves, and reach the origin once each", async () => {
-  const view = await galleryWith(14, "max-age=86400");
-  expect(await view("SYD")).toMatchObject({ origin: 14, byEdges: 0 });
-});
+// Only the larger page has a queue that outlasts a lone visitor's usual wait.
+test.each([14, 40])(
+  "a far visitor's %i new files wait at the shield, and reach the origin once each",
+  async (count) => {
+    const view = await galleryWith(count, "max-age=86400");
+    expect(await view("SYD")).toMatchObject({ origin: count, byEdges: 0 });
+  },
+);
 
 test("a region does not fetch private files that it has handed over", async () => {
   const view = await galleryWith(14, "private");
