@@ -32,7 +32,7 @@ export const LABEL_VALUES = {
   /** The role in which a Durable Object was asked. */
   node: ["shard", "shield", "hub"],
   scope: ["url", "prefix", "tag", "host", "everything"],
-  /** Why the origin gave no usable answer. `rejected`: the limiter in front of it was full or open. */
+  /** Why the origin gave no usable answer. `rejected`: its limiter was full, or its circuit breaker open. */
   failure: ["connect", "timeout", "reset", "status", "malformed", "rejected"],
   /** What purged scopes were folded into when there were too many: a host, its subdomains, a kind of tag, or everything. */
   into: ["host", "subdomains", "tags", "everything"],

@@ -1,6 +1,6 @@
 // Runs a prefetch from its first sitemap to its last visit. Each URL is requested in each region along the path of
 // clients' requests, so it is coalesced with theirs and queues at the origin's limiter like any other; few visits run at
-// once, so that clients find the limiter open. It lasts as long as its HTTP request: URLs that it does not reach are
+// once, so that clients find free slots there. It lasts as long as its HTTP request: URLs that it does not reach are
 // returned.
 
 import { LIMITS } from "../../../config/limits.ts";
