@@ -2,8 +2,9 @@
 
 import { describe, expect, test } from "vitest";
 import { POPULAR_MILLIS } from "../../edge/sharing/hit-for-pass.ts";
+import { fetchFields, subresourceFields } from "../fixtures/browser-fields.ts";
 import { scriptOf } from "./isolate.node.ts";
-import { SlowSite, type Visited } from "./slow-site.node.ts";
+import { SlowSite, slowest, type Visited } from "./slow-site.node.ts";
 
 const TAKES = 1_000;
 const A_SECOND = 4;
@@ -13,8 +14,7 @@ async function popular(first: object, route: object = {}, origin: object = { max
   let page = first;
   const pageAt = (path: string) => (path === "/a" ? { takes: TAKES, ...page } : {});
   const site = await SlowSite.start(script, { origin, route, pageAt });
-  const guests = (count: number, apart = 1_000 / A_SECOND): Promise<Visited[]> =>
-    site.until(Promise.all(Array.from({ length: count }, (_, n) => site.visit("/a", { after: n * apart }))));
+  const guests = (count: number, apart = 1_000 / A_SECOND): Promise<Visited[]> => site.until(site.visits(count, apart));
   const publish = (): void => {
     page = {};
     site.asked.length = 0;
@@ -23,16 +23,17 @@ async function popular(first: object, route: object = {}, origin: object = { max
   return { site, guests, publish };
 }
 
-const slowest = (visits: readonly Visited[]): number => Math.max(...visits.map(({ took }) => took));
 const PRIVATE = { cacheControl: "private" };
 const MISSING = { cacheControl: "", status: 404 };
+const REDIRECT = { cacheControl: "", status: 302, headers: { location: "/b" } };
 const FORM = '<form method="post"><input type="hidden" name="csrf_token" value="4f9a1c7e2b8d4e6fa0c35d71"></form>';
 
 test.each<[string, object, object?, object?]>([
   ["private page", PRIVATE],
   ["page without a TTL", { cacheControl: "" }],
   ["404", MISSING, {}, {}],
-  ["redirect", { cacheControl: "", status: 302, headers: { location: "/b" } }, {}, {}],
+  ["redirect", REDIRECT],
+  ["403", { cacheControl: "", status: 403 }],
   ["form with a token", { cacheControl: "", body: FORM }, { ttl: { pageSeconds: 300 } }],
 ])("a popular %s takes only the origin's time, and gets hits once it is cacheable", async (_, page, route, origin) => {
   const { site, guests, publish } = await popular(page, route, origin);
@@ -40,6 +41,67 @@ test.each<[string, object, object?, object?]>([
   publish();
   expect((await guests(4 * A_SECOND)).at(-1)?.cacheStatus).toContain(";hit");
   expect(site.asked.length).toBeLessThanOrEqual(2 * A_SECOND);
+});
+
+test("a popular slow redirect waits for no scout", async () => {
+  const { guests } = await popular({ ...REDIRECT, takes: 3_000 }, {}, {});
+  expect(slowest((await guests(60, 500)).slice(20))).toBeLessThan(3_500);
+});
+
+describe("the limiter", () => {
+  const origin = { maxConcurrent: 4 };
+
+  test("holds back a crowd at a slow 404, which leaves workers for a checkout", async () => {
+    const pageAt = (path) => (path === "/a.png" ? { ...MISSING, takes: TAKES } : {});
+    const site = await SlowSite.start(script, { origin, workers: 8, pageAt });
+    void site.visits(80, 60, (n) => ({ path: "/a.png", fields: subresourceFields("image", n) }));
+    expect((await site.until(site.visit("/pay", { method: "POST", after: 5_000 }))).took).toBeLessThan(TAKES / 2);
+  });
+
+  test("puts no customer behind a crawler at a URL that has redirected a guest", async () => {
+    function pageAt(path, { headers }) {
+      if (path !== "/a") return { takes: 2 * TAKES };
+      return headers.get("cookie") === "cart=1" ? PRIVATE : REDIRECT;
+    }
+    const site = await SlowSite.start(script, { origin, pageAt });
+    const customer = () => ({ fields: { cookie: "cart=1" } });
+    await site.until(site.visit("/a"));
+    await site.until(site.visits(3, 200, customer));
+    void site.visits(50, 250, (n) => ({ path: `/crawled/${n}` }));
+    expect(slowest(await site.until(site.visits(3, 6_000, customer)))).toBeLessThan(TAKES / 2);
+  });
+
+  test("holds back no long poll at a URL that has refused a request without a token", async () => {
+    function pageAt(_, { headers }) {
+      if (!headers.has("authorization")) return { cacheControl: "", status: 401 };
+      return { ...PRIVATE, takes: 20_000, headers: { "content-type": "application/json" } };
+    }
+    const site = await SlowSite.start(script, { origin, pageAt });
+    const polls = (more) =>
+      site.until(site.visits(6, 10, (n) => ({ path: `/poll/${n}`, fields: { ...fetchFields(n), ...more } })));
+    const token = { authorization: "Bearer app" };
+    for (const more of [{}, token, token]) await polls(more);
+    expect((await polls(token)).filter(({ status, took }) => status !== 200 || took > 21_000)).toEqual([]);
+  });
+});
+
+describe("a fill that gets another status than guests is not repeated", () => {
+  test("so a language keeps its redirect without Vary", async () => {
+    const toGerman = { ...REDIRECT, cacheControl: "max-age=600" };
+    const pageAt = (_, { headers }) => ({ takes: 350, ...(headers.get("accept-language") === "de" && toGerman) });
+    const site = await SlowSite.start(script, { pageAt });
+    const visitor = (n) => ({ fields: n === 2 ? { cookie: "notice=1" } : { "accept-language": "de" } });
+    const visits = await site.until(site.visits(6, 450, visitor));
+    expect(visits.map(({ status }) => status)).toEqual([302, 302, 200, 302, 302, 302]);
+  });
+
+  test("so a crowd does not wait for one refusal after another", async () => {
+    const refusal = { cacheControl: "", status: 403 };
+    const pageAt = (_, { headers }) => ({ takes: 2_000, ...(!headers.has("accept-language") && refusal) });
+    const site = await SlowSite.start(script, { pageAt });
+    const visits = await site.until(site.visits(20, 400));
+    expect(visits.filter(({ status, took }) => status !== 200 || took > 8_500)).toEqual([]);
+  });
 });
 
 describe("after a pause, a sudden crowd", () => {

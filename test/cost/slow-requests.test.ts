@@ -1,38 +1,43 @@
-// One request is slow or hangs at the origin, on virtual time. It holds up nobody who could do without it.
+// One request is slow or hangs at the origin, on virtual time. It is not multiplied, it holds up no other page, and
+// its late response replaces no newer one.
 
-import { expect, test } from "vitest";
-import { navigationFields } from "../fixtures/browser-fields.ts";
+import { describe, expect, test } from "vitest";
+import { fetchFields } from "../fixtures/browser-fields.ts";
 import { scriptOf } from "./isolate.node.ts";
 import { SlowSite } from "./slow-site.node.ts";
 
 const script = await scriptOf();
-const inTurn = (site, count, visitor) =>
-  site.until(
-    Promise.all(Array.from({ length: count }, (_, n) => site.visit("/a", { after: 1_000 * n, ...visitor(n) }))),
-  );
 
-test.each([
-  ["a new URL", "private", 0],
-  ["a URL that guests share", "public, max-age=3600", 3],
-])("at %s, other tokens soon stop waiting for a slow one's response", async (_, cacheControl, guests) => {
-  const pageAt = (_, { headers }) => {
-    const token = headers.get("authorization") ?? "guest";
-    return { cacheControl, body: token, takes: /t[0-2]$/.test(token) ? 60_000 : 100 };
-  };
-  const site = await SlowSite.start(script, { pageAt });
-  await inTurn(site, guests, () => ({}));
-  const visits = await inTurn(site, 12, (n) => ({ fields: { authorization: `Bearer t${n}` } }));
-  expect(visits.map(({ text }) => text)).toEqual(visits.map((_, n) => `Bearer t${n}`));
-  expect(Math.max(...visits.slice(3).map(({ took }) => took))).toBeLessThan(6_000);
+describe("apps with tokens at a new URL", () => {
+  const headers = { "content-type": "application/json" };
+  const app = (n) => ({ fields: { ...fetchFields(n), authorization: `Bearer t${n}` } });
+  const failed = (visits) => visits.filter(({ status }) => status !== 200);
+
+  test("share a slow public response, and leave workers for a checkout", async () => {
+    const pageAt = (path) => (path === "/a" ? { takes: 6_000, cacheControl: "public, max-age=600", headers } : {});
+    const site = await SlowSite.start(script, { workers: 4, pageAt });
+    const checkout = site.visit("/pay", { method: "POST", after: 15_000 });
+    expect(failed(await site.until(site.visits(40, 400, app)))).toEqual([]);
+    expect(site.asked.filter((path) => path === "/a").length).toBeLessThanOrEqual(5);
+    expect((await site.until(checkout)).took).toBeLessThan(1_000);
+  });
+
+  test("do not fill a small origin's limiter with long polls", async () => {
+    const pageAt = (path) => (path.startsWith("/poll") ? { takes: 50_000, cacheControl: "private", headers } : {});
+    const site = await SlowSite.start(script, { origin: { maxConcurrent: 4 }, pageAt });
+    const polls = site.visits(20, 200, (n) => ({ ...app(n), path: `/poll/${n % 2}` }));
+    expect(failed(await site.until(site.visits(6, 4_000, (n) => ({ path: `/page/${n}` }))))).toEqual([]);
+    expect(failed(await site.until(polls))).toEqual([]);
+  });
 });
 
 test("once a refresh is overdue, visitors get the expired page at once", async () => {
   let takes = 100;
   const site = await SlowSite.start(script, { pageAt: () => ({ takes, cacheControl: "max-age=60" }) });
-  await inTurn(site, 3, () => ({}));
+  await site.until(site.visits(3, 1_000));
   await site.pass(61_000);
   takes = 300_000;
-  const visits = await inTurn(site, 20, () => ({}));
+  const visits = await site.until(site.visits(20, 1_000));
   expect(visits.slice(11).filter(({ took, status }) => took > 500 || status !== 200)).toEqual([]);
 });
 
@@ -40,12 +45,67 @@ test.each(["IAD", "AMS"])("a slow page whose clients in %s give up is cached for
   let takes = 0;
   const site = await SlowSite.start(script, { pageAt: () => ({ takes }) });
   takes = 8_000;
-  for (let attempt = 0; attempt < 3; attempt++) {
-    const client = new AbortController();
-    void site.platform.serve(site.edge(from, 0), "a", { fields: navigationFields(attempt), signal: client.signal });
-    await site.pass(5_000);
-    client.abort();
-    await site.pass(10_000);
-  }
+  void site.visits(3, 15_000, () => ({ from, leavesAfter: 5_000 }));
+  await site.pass(45_000);
   expect((await site.until(site.visit("/a", { from }))).took).toBeLessThan(1_000);
+});
+
+describe("a purged page whose next fetch takes 20 seconds", () => {
+  const HIT = expect.stringContaining(";hit");
+
+  /** A test changes `page` to change the origin's later responses. */
+  async function purged(headers = {}, route = { compress: "off" }) {
+    const page = { takes: 0, body: "old", headers };
+    const site = await SlowSite.start(script, { route, pageAt: () => page });
+    await site.until(site.visits(3, 1_000));
+    await site.until(site.platform.purge("enam", { kind: "everything" }));
+    await site.pass(3_000);
+    page.takes = 20_000;
+    site.asked.length = 0;
+    return { site, page };
+  }
+
+  /** The page changes during the `first` visitor's fetch, and the `second` gets the new one before that fetch ends. */
+  async function overtake({ site, page }, first, second) {
+    void site.visit("/a", first);
+    await site.pass(5_500);
+    Object.assign(page, { takes: 0, body: "new" });
+    const { text, took } = await site.until(site.visit("/a", second));
+    expect(text).toBe("new");
+    expect(took).toBeLessThan(1_000);
+    await site.pass(20_000);
+    return site;
+  }
+
+  test("is rendered once for a client that keeps giving up and retrying", async () => {
+    const { site } = await purged({}, {});
+    await site.until(site.visits(4, 5_000, () => ({ leavesAfter: 3_000 })));
+    expect(site.asked).toHaveLength(1);
+  });
+
+  test.each([{}, { compress: "off" }])("is stored although its visitor has left, with %j", async (route) => {
+    const { site } = await purged({}, route);
+    void site.visit("/a", { leavesAfter: 3_000 });
+    expect(await site.until(site.visit("/a", { after: 25_000 }))).toMatchObject({ cacheStatus: HIT });
+    expect(site.asked).toHaveLength(1);
+  });
+
+  test.each([
+    ["after its visitor has left", { leavesAfter: 3_000 }, {}],
+    ["for a reload", {}, { fields: { "cache-control": "no-cache" } }],
+    ["for another encoding", {}, { fields: { "accept-encoding": "identity" } }],
+  ])("keeps a newer response that was fetched %s", async (_, first, second) => {
+    const site = await overtake(await purged(), first, second);
+    expect(await site.until(site.visit("/a"))).toMatchObject({ text: "new", cacheStatus: HIT });
+  });
+
+  test.each([{}, { leavesAfter: 3_000 }])(
+    "is stored beside another variant's newer response, with %j",
+    async (first) => {
+      const german = { fields: { "accept-language": "de" } };
+      const site = await overtake(await purged({ vary: "Accept-Language" }), first, german);
+      expect(await site.until(site.visit("/a"))).toMatchObject({ text: "old", cacheStatus: HIT });
+      expect(await site.until(site.visit("/a", german))).toMatchObject({ text: "new", cacheStatus: HIT });
+    },
+  );
 });

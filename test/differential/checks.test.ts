@@ -358,11 +358,12 @@ describe("downloads", () => {
   });
 
   test.each(["range", "if-match", "if-none-match", "if-modified-since", "if-unmodified-since", "if-range"])(
-    "a cache that ignores %s gives wrong answers",
+    "a cache whose hits ignore %s gives wrong answers",
     async (name) => {
       const ignoring: Policy = (request, origin) => {
         const { [name]: _ignored, ...fields } = request.fields;
-        return origin.answer({ ...request, fields });
+        const response = origin.answer({ ...request, fields });
+        return { ...response, fields: { ...response.fields, "cache-status": "cache;hit" } };
       };
       expect(await failuresOf(ignoring)).not.toEqual([]);
     },

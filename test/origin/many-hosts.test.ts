@@ -39,7 +39,7 @@ function platform(statusOf) {
 const goneWith = (status) => (host) => (host.startsWith("gone") ? status : 200);
 
 describe("a failing host", () => {
-  test.each([520, 525])("closes only itself with %i, and stays closed while others answer", async (status) => {
+  test.each([520, 522, 525])("closes only itself with %i, and stays closed while others answer", async (status) => {
     const { visit, client } = platform(goneWith(status));
     expect(await visit(times(50, "gone"))).toBe(10);
     expect(await visit(names(20))).toBe(20);

@@ -51,13 +51,18 @@ export function differenceIn(run: Run, exchange: Exchange): Difference | undefin
 }
 
 /**
- * A download must get the origin's own answer, with two choices. If the origin compresses, a cache may hold either
- * representation. If the origin sends no length, a cache may ignore a range, because `Content-Range` needs one.
+ * A download must get the origin's own answer, with three choices. If the origin compresses, a cache may hold either
+ * representation. If the origin sends no length, a cache may ignore a range, because `Content-Range` needs one. If it
+ * asks the origin, it may ignore `If-Modified-Since`, because a date does not say whose response the client has.
  */
 function differenceInDownload(site: Site, { request, answer }: Exchange, whole: Response): Difference | undefined {
-  const { range: _range, ...unranged } = request.fields;
-  const rights = [serve(request, negotiate(site, request, whole)), serve(request, whole)];
-  if (site.framing === "chunks") rights.push(serve({ ...request, fields: unranged }, whole));
+  const { "if-modified-since": _date, ...undated } = request.fields;
+  const isHit = /;hit/.test(answer.fields["cache-status"] ?? "");
+  const rights = (isHit ? [request.fields] : [request.fields, undated]).flatMap((fields) => {
+    const { range: _range, ...unranged } = fields;
+    const served = [negotiate(site, request, whole), whole].map((held) => serve({ ...request, fields }, held));
+    return site.framing === "chunks" ? [...served, serve({ ...request, fields: unranged }, whole)] : served;
+  });
   const details = rights.map((right) => firstDifference(answer, right));
   const [detail] = details;
   return detail === undefined || details.includes(undefined) ? undefined : { kind: "wrong", detail };

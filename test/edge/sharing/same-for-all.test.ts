@@ -96,6 +96,38 @@ test.each([
   expect(world.seen).toHaveLength(1);
 });
 
+describe("a known balancer's cookie", () => {
+  const BALANCER = "ARRAffinity=1";
+
+  /** Sets `cookies` for each request that has none. */
+  function balanced(type: string, cookies: string[], route = {}) {
+    const fields = { ...PAGE, "content-type": type };
+    return new TwoTiers({ ...WORD, ...route }, (seen) => ({
+      fields,
+      cookies: seen.fields.has("cookie") ? [] : cookies,
+      body: senderOf(seen),
+    }));
+  }
+
+  test.each(["application/dash+xml", "application/json"])("costs %s no hit", async (type) => {
+    const world = balanced(type, [BALANCER]);
+    await inTurn(world, ...Array(4).fill({ ...GUEST, cookie: BALANCER }));
+    expect(world.seen).toHaveLength(1);
+  });
+
+  test("does not hide a session that begins beside it", async () => {
+    const world = balanced("application/json", [BALANCER, "id=new"]);
+    const cookies = ["ann", "bob", "eve"].map((name) => `${BALANCER}; id=${name}`);
+    expect(await inTurn(world, ...cookies.map((cookie) => ({ ...GUEST, cookie })))).toEqual(cookies);
+  });
+
+  test("is not any cookie in ignoreCookies, which may list a session", async () => {
+    const world = balanced("application/json", ["id=new"], { ignoreCookies: ["id"] });
+    for (const cookie of ["id=ann", "id=bob", "id=eve"])
+      expect((await world.get("/a", { ...GUEST, cookie })).isOwn).toBe(true);
+  });
+});
+
 test("bypassCookies still hold", async () => {
   const world = siteWith({}, { bypassCookies: ["session"] });
   expect(await inTurn(world, member("ann"), GUEST, member("bob"))).toEqual(["session=ann", "guest", "session=bob"]);

@@ -1,4 +1,4 @@
-// A client's conditions come before its unsatisfiable range, also if nothing is stored.
+// A client's `If-None-Match` comes before its unsatisfiable range, also if nothing is stored. Its date is then ignored.
 
 import { expect, test } from "vitest";
 import { ShardWorld } from "../../../fixtures/shard-world.ts";
@@ -6,7 +6,7 @@ import { ShardWorld } from "../../../fixtures/shard-world.ts";
 test.each([
   [{ "if-none-match": '"a"' }, 304],
   [{ "if-none-match": '"old"' }, 416],
-  [{ "if-modified-since": "Wed, 31 Dec 2025 00:00:00 GMT" }, 304],
+  [{ "if-modified-since": "Wed, 31 Dec 2025 00:00:00 GMT" }, 416],
 ])("a range beyond the end with %o gets %i", async (condition, status) => {
   const world = new ShardWorld();
   const answer = world.send("/a", { range: "bytes=9000000-", ...condition });
