@@ -4,7 +4,7 @@
 import { expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
-import { ShardWorld, statusOf, textOf } from "../../fixtures/shard-world.ts";
+import { type Pipe, ShardWorld, statusOf, textOf } from "../../fixtures/shard-world.ts";
 
 const FRESH = { "cache-control": "max-age=600" };
 const PRIVATE = { "cache-control": "private" };
@@ -64,6 +64,47 @@ test("if a purge overtakes the repetition too, only a request from before it tak
   expect(await textOf(await late)).toBe("new");
   expect([await textOf(await earlyAtEdge), await textOf(await lateAtEdge)]).toEqual(["old", "new"]);
   expect(await textOf(await world.send("/a"))).toBe("new");
+});
+
+/** A fill with the tag `news` has answered its request, and the end of its body is yet to come. */
+async function arrivingFill(world: ShardWorld): Promise<Pipe> {
+  const first = world.send("/a");
+  const body = (await world.only()).stream(200, { ...FRESH, "cache-tag": "news" });
+  body.write("first");
+  await first;
+  return body;
+}
+
+test("a request keeps its repetition if it comes after a tag's purge, while the purged body still arrives", async () => {
+  const world = new ShardWorld();
+  await arrivingFill(world);
+  world.purge({ kind: "tag", tag: "news" });
+  world.push();
+  const sent = world.send("/a");
+  await world.pass(100);
+  await purgeFill(world);
+  (await world.only()).answer(200, FRESH, "new");
+  expect(await textOf(await sent)).toBe("new");
+});
+
+test("a shield fetches again for a request that comes after a tag's purge, while the purged body still arrives", async () => {
+  const shield = new ShardWorld();
+  await arrivingFill(shield);
+  shield.purge({ kind: "tag", tag: "news" });
+  shield.push();
+  const sent = shield.send("/a", {}, { tier: "shield", takesOvertaken: true });
+  (await shield.only()).answer(200, FRESH, "new");
+  expect([(await sent).facts.overtaken, await textOf(await sent)]).toEqual([undefined, "new"]);
+});
+
+test("a request still shares an arriving body after the purge of another tag", async () => {
+  const world = new ShardWorld();
+  const body = await arrivingFill(world);
+  world.purge({ kind: "tag", tag: "sports" });
+  world.push();
+  const response = await world.send("/a");
+  body.end();
+  expect([statusOf(response), await textOf(response)]).toEqual([expect.stringContaining("collapsed"), "first"]);
 });
 
 test("a response that a purge has overtaken at the shield is not stored by a shard that lacks the purge", async () => {
