@@ -3,6 +3,8 @@
 // coming from its own page, so that it passes checks against request forgery. Bodies are never rewritten. Invariants:
 // an `Origin` or `Referer` of another site is never changed. The results depend only on the configuration and on the
 // request that the origin gets, so they may be stored.
+// The origins' names are the `url` and `host` of each server of the route, unless a route's `match.hosts` has them.
+// A redirect to HTTPS stays one, and one that would point to itself is not changed.
 
 import { withoutAlias, withoutPort } from "../../config/runtime/spelling/host-aliases.ts";
 import { originGroup } from "../../config/schema/origin-group.ts";
