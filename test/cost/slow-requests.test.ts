@@ -99,6 +99,14 @@ describe("a purged page whose next fetch takes 20 seconds", () => {
     expect(await site.until(site.visit("/a"))).toMatchObject({ text: "new", cacheStatus: HIT });
   });
 
+  test("keeps a newer response from an origin that sends Age", async () => {
+    const slow = await purged();
+    await slow.site.pass(120_000);
+    slow.page.headers = { age: "10" };
+    const site = await overtake(slow, { leavesAfter: 3_000 }, {});
+    expect(await site.until(site.visit("/a"))).toMatchObject({ text: "new", cacheStatus: HIT });
+  });
+
   test.each([{}, { leavesAfter: 3_000 }])(
     "is stored beside another variant's newer response, with %j",
     async (first) => {
