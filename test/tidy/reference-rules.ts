@@ -1,4 +1,4 @@
-// References in documents and comments: named files, folders and documents exist, and links have a target.
+// References in documents, comments and messages: named files, folders and headings exist, and links have a target.
 
 import { matchesGlob } from "node:path";
 import type { Rule, SourceFile } from "./source-tree.ts";
@@ -44,6 +44,40 @@ export const deadReferences =
     });
   };
 
+/** A page, with an anchor or a quoted heading if it has one: `PAGE#tags`, `PAGE, "Tags"` or `"Tags" in PAGE`. */
+const CITATION =
+  /(?:"(?<before>[A-Z][^"\n]+)" in )?(?<![\w-])(?<page>(?:\.?[\w-]+\/)*[\w-]+\.md)\b(?:#(?<anchor>[\w-]+)|[,:] "(?<after>[A-Z][^"\n]+)")?/g;
+
+/** Pages and headings that the messages and comments of code cite, and that none of `pages` has. */
+export const deadCitations =
+  (pages: readonly SourceFile[]): Rule =>
+  (files) => {
+    const targets = new Set(pages.flatMap(targetsIn));
+    return files.flatMap((file) =>
+      citationsIn(file)
+        .filter((target) => !targets.has(target))
+        .map((target) => `${file.path} cites ${target}, which does not exist`),
+    );
+  };
+
+/** Every name of a page, alone and with each of its anchors. */
+function targetsIn({ path, text }: SourceFile): string[] {
+  const anchors = [...anchorsOf(text)];
+  const names = suffixesOf(`node_modules/meridian/${path}`);
+  return names.flatMap((name) => [name, ...anchors.map((anchor) => `${name}#${anchor}`)]);
+}
+
+function citationsIn(file: SourceFile): string[] {
+  // A test's strings name made-up pages.
+  const text = file.path.endsWith(".test.ts") ? prose(file) : file.text;
+  if (!text.includes(".md")) return [];
+  const unwrapped = text.replaceAll(/\n *(?:\/\/|\*) /g, " ");
+  return [...unwrapped.matchAll(CITATION)].map(({ groups: { page = "", anchor, before, after } = {} }) => {
+    const heading = anchor ?? before ?? after;
+    return heading === undefined ? page : `${page}#${anchorOf(heading)}`;
+  });
+}
+
 /** Links that are dead in the installed package. `patterns`: `files` of package.json. npm adds three files by itself. */
 export const unshippedLinks =
   (paths: readonly string[], patterns: readonly string[]): Rule =>
@@ -85,11 +119,10 @@ function deadLinks(
 
 /** The anchors that GitHub creates for a document's headings. */
 const anchorsOf = (text: string): ReadonlySet<string> =>
-  new Set(
-    [...text.matchAll(/^#{1,6} (.+)$/gm)].map(([, heading = ""]) =>
-      heading
-        .toLowerCase()
-        .replaceAll(/[^\w\- ]/g, "")
-        .replaceAll(" ", "-"),
-    ),
-  );
+  new Set([...text.matchAll(/^#{1,6} (.+)$/gm)].map(([, heading = ""]) => anchorOf(heading)));
+
+const anchorOf = (heading: string): string =>
+  heading
+    .toLowerCase()
+    .replaceAll(/[^\w\- ]/g, "")
+    .replaceAll(" ", "-");

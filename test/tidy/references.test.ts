@@ -1,8 +1,8 @@
-// Everything that documents and comments name is in the repository, and what shipped pages link to is in the package.
+// Everything that documents, comments and messages name is in the repository, and what shipped pages link to is in the package.
 
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { deadReferences, unshippedLinks } from "./reference-rules.ts";
+import { deadCitations, deadReferences, unshippedLinks } from "./reference-rules.ts";
 import { filePaths, ROOT, readTree } from "./source-tree.ts";
 
 describe("references", () => {
@@ -27,6 +27,27 @@ describe("references", () => {
     ["a code block, which shows a user's files", "README.md", "```\ncat gone.ts\n```", 0],
   ])("are read in %s", (_what, path, text, count) => {
     expect(dead([{ path, text }])).toHaveLength(count);
+  });
+});
+
+describe("messages and comments", () => {
+  test("cite only pages and headings that exist", () => {
+    const code = readTree(".ts", ".tsx", ".mjs", ".php", ".toml", ".yaml", ".yml");
+    expect(deadCitations(readTree(".md"))(code)).toEqual([]);
+  });
+
+  const dead = deadCitations([{ path: "docs/a.md", text: "## Host names\n" }]);
+  test.each([
+    ['say("See docs/a.md#host-names.")', 0],
+    ['say("See docs/b.md.")', 1],
+    ['say("See docs/a.md#hosts.")', 1],
+    [`say('See "Host names" in docs/a.md.')`, 0],
+    [`say('See "Hosts" in docs/a.md.')`, 1],
+    ['// a.md, "Host\n// names"', 0],
+    ['// a.md,\n// "Hosts"', 1],
+    ["# See node_modules/meridian/docs/a.md", 0],
+  ])("such as %j have %i dead citations", (text, count) => {
+    expect(dead([{ path: "edge/a.ts", text }])).toHaveLength(count);
   });
 });
 
