@@ -34,6 +34,24 @@ test("a 403 becomes a cached 404, with each visitor's own country", async (t) =>
   }
 });
 
+test("a cached page gets each visitor's country, and a missing picture a placeholder that its tag purges", async (t) => {
+  const both = 'import a from "./example-4.mts"; import b from "./example-5.mts"; export default { ...a, ...b };';
+  writeFileSync("both.mjs", both);
+  const files = { "/shipping": '<b id="country"></b>', "/placeholder.png": "grey" };
+  const cdn = await startExample(t, "both.mjs", ({ url }, response) => {
+    const type = url.endsWith(".png") ? "image/png" : "text/html";
+    response.writeHead(url in files ? 200 : 404, { "Content-Type": type, "Cache-Control": "max-age=600" });
+    response.end(files[url]);
+  });
+  for (const from of ["JP", "DE"]) {
+    assert.equal(await (await cdn.cached("/shipping", { from })).text(), `<b id="country">${from}</b>`);
+  }
+  assert.equal(await (await cdn.cached("/tea.png", { status: 200 })).text(), "grey");
+  files["/placeholder.png"] = "green";
+  await cdn.purge({ tags: "placeholder" });
+  assert.equal(await (await cdn.fetch("/tea.png")).text(), "green");
+});
+
 /** A shop with carts, a form with a token, and affiliates. `credited` lists the affiliate of each order. */
 function openShop() {
   const [carts, credited] = [new Map(), []];
