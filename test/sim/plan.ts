@@ -230,6 +230,8 @@ export interface Plan extends OriginPlan {
   readonly capacity: number;
   /** The largest number of scopes in a shard's purge set. */
   readonly purgeRecords: number;
+  /** Hashes of folded scopes in a purge set, and when hubs forget them. If absent: the square of `purgeRecords`. */
+  readonly hashes?: { readonly max: number; readonly retentionSeconds: number | undefined };
   /** Events that a hub's log keeps at most. */
   readonly logEvents: number;
   /** Whether the origin is behind a cache of its own, which no purge reaches. */

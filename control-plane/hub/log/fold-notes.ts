@@ -1,5 +1,5 @@
-// Tells the operator and their authors which purges made the purge set fold scopes into coarser ones.
-// Shards fold the same ones.
+// Tells the operator and their authors which purges made the purge set widen older ones, because its hashes overflowed.
+// Shards widen the same ones.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";

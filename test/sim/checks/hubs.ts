@@ -106,7 +106,7 @@ export class HubChecks {
     disk.restore(log.snapshot());
     const { purges: known, vector } = new Ledger({ log: disk, now: site.now, random: () => 0 }, site.region);
     const purges = new PurgeSet();
-    purges.merge({ v: 1, vector, records: known.records });
+    purges.merge({ v: 1, vector, records: known.snapshot() });
     this.#condemns(`the disk of ${site.region}`, purges, objects);
   }
 

@@ -1,0 +1,100 @@
+// An immutable map from 32-bit hashes to their greatest counters, in eight bytes each. A `Map` would take several times
+// that, and a hub would have to fill it at every start. This is one sorted array, which is stored and sent as it is:
+// in base64, and little-endian like every machine that runs workerd.
+
+declare const atob: (text: string) => string;
+declare const btoa: (binary: string) => string;
+
+/** What one hash takes, with its counter. */
+export const HASH_BYTES = 8;
+/** The greatest counter that fits. */
+export const MAX_COUNTER = 2 ** 32 - 1;
+/** Few enough for the arguments of a call. A multiple of three needs no padding in base64. */
+const ENCODED_AT_ONCE = 3 * 4_096;
+
+export class HashCounters {
+  static readonly EMPTY: HashCounters = new HashCounters(new Uint32Array());
+
+  /** A hash and its counter in turn, in the order of the hashes. */
+  readonly #pairs: Uint32Array;
+
+  private constructor(pairs: Uint32Array) {
+    this.#pairs = pairs;
+  }
+
+  static of(counters: ReadonlyMap<number, number>): HashCounters {
+    const hashes = [...Uint32Array.from(counters.keys()).sort()];
+    return new HashCounters(Uint32Array.from(hashes.flatMap((hash) => [hash, counters.get(hash) as number])));
+  }
+
+  /** Reverses `encode`. */
+  static decode(text: string): HashCounters {
+    const binary = atob(text);
+    const bytes = new Uint8Array(binary.length);
+    for (let at = 0; at < bytes.length; at++) bytes[at] = binary.charCodeAt(at);
+    return new HashCounters(new Uint32Array(bytes.buffer));
+  }
+
+  encode(): string {
+    const bytes = new Uint8Array(this.#pairs.buffer);
+    let text = "";
+    for (let at = 0; at < bytes.length; at += ENCODED_AT_ONCE) {
+      text += btoa(Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + ENCODED_AT_ONCE)));
+    }
+    return text;
+  }
+
+  get size(): number {
+    return this.#pairs.length / 2;
+  }
+
+  /** The counter of a hash; 0 if it is absent. */
+  get(hash: number): number {
+    let [low, high] = [0, this.size];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#hashAt(middle) < hash) low = middle + 1;
+      else high = middle;
+    }
+    return this.#hashAt(low) === hash ? this.#counterAt(low) : 0;
+  }
+
+  /** The hashes of both, each with the greater counter. */
+  join(other: HashCounters): HashCounters {
+    if (this.size === 0) return other;
+    const pairs = new Uint32Array(2 * (this.size + other.size));
+    let end = 0;
+    for (let here = 0, there = 0; here < this.size || there < other.size; ) {
+      const hash = Math.min(this.#hashAt(here), other.#hashAt(there));
+      const ours = this.#hashAt(here) === hash ? this.#counterAt(here++) : 0;
+      const theirs = other.#hashAt(there) === hash ? other.#counterAt(there++) : 0;
+      pairs[end++] = hash;
+      // mutant: a-hash-keeps-its-first-counter, with ours || theirs
+      pairs[end++] = Math.max(ours, theirs);
+    }
+    return new HashCounters(end === pairs.length ? pairs : pairs.slice(0, end));
+  }
+
+  /** The hashes with a greater counter than this. */
+  beyond(counter: number): HashCounters {
+    let kept = 0;
+    for (let index = 0; index < this.size; index++) if (this.#counterAt(index) > counter) kept++;
+    if (kept === this.size) return this;
+    const pairs = new Uint32Array(2 * kept);
+    for (let index = 0, end = 0; end < pairs.length; index++) {
+      if (this.#counterAt(index) <= counter) continue;
+      pairs[end++] = this.#hashAt(index);
+      pairs[end++] = this.#counterAt(index);
+    }
+    return new HashCounters(pairs);
+  }
+
+  /** Beyond the end, it is greater than any hash. */
+  #hashAt(index: number): number {
+    return index < this.size ? (this.#pairs[2 * index] as number) : Number.POSITIVE_INFINITY;
+  }
+
+  #counterAt(index: number): number {
+    return this.#pairs[2 * index + 1] as number;
+  }
+}
