@@ -53,6 +53,14 @@ export function parseUrlScope(text: string): ParsedScope {
   return { kind: "scope", scope: { kind: "url", url: result.url } };
 }
 
+/** The remedy for a URL that looks like a pattern, such as `/app*`; undefined for any other. */
+export function whyPattern(url: string): string | undefined {
+  const [path = "", query] = url.split("?", 2);
+  if (!path.includes("*") && query !== "*") return undefined;
+  const folder = path.slice(0, path.lastIndexOf("/", `${path}*`.indexOf("*")) + 1);
+  return `a URL names one page, and * is no pattern. Purge the prefix ${query === "*" ? path : folder}, or write %2A for a real asterisk`;
+}
+
 /**
  * A URL or `//host/path` without query, whose path ends a segment: `https://h/a` covers `/a`, `/a/b` and `/a?x`, not
  * `/ab`.
