@@ -30,9 +30,15 @@ export interface TokenRecord {
   readonly id?: string;
   readonly prefixes?: readonly string[];
   readonly tags?: readonly string[];
+  readonly createdAt?: EpochMillis;
+  readonly firstCreatedAt?: EpochMillis;
   readonly validFrom?: EpochMillis;
   readonly expiresAt?: EpochMillis;
 }
+
+/** Since when a token has had its name, through all rotations. Unknown unless it was created at run time. */
+export const namedAt = (token: Pick<TokenRecord, "createdAt" | "firstCreatedAt">): EpochMillis | undefined =>
+  token.firstCreatedAt ?? token.createdAt;
 
 /** A created token, or its rights, as authorization sees them. Scopes that this version does not know give none. */
 export const recordOf = <Token extends TokenRights>(

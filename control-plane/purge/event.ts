@@ -100,6 +100,8 @@ export interface TokenGrant extends TokenRights {
   readonly name: string;
   /** The lower-case hex SHA-256 of the token's text, which is stored nowhere. */
   readonly sha256: string;
+  /** After a rotation: when the token's first secret was created. Releases up to 0.20 do not record it. */
+  readonly firstCreatedAt?: EpochMillis;
   /** Absent: at once. */
   readonly validFrom?: EpochMillis;
   readonly expiresAt: EpochMillis;

@@ -113,7 +113,7 @@ describe("an invalid body names the field", () => {
 
 test("a settle time and a minimum version are passed on, dates in either spelling", () => {
   const at = Date.UTC(2026, 10, 20, 10, 15);
-  for (const lastModified of ["2026-11-20T10:15:00Z", "Fri, 20 Nov 2026 10:15:00 GMT"]) {
+  for (const lastModified of ["2026-11-20T10:15:00Z", "2026-11-20T05:15:00-05:00", "Fri, 20 Nov 2026 10:15:00 GMT"]) {
     const { command } = purgeOf({
       tags: ["a"],
       settleSeconds: 5,
