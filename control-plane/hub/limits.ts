@@ -7,8 +7,7 @@ export const HUB_LIMITS = {
   // --- a shard
   /**
    * Added when waiting for other nodes' leases to expire. Two clocks may drift apart by 60 ms over a lease. The rest is
-   * for computing: a clock stands still until the node's next input or output, at the hub that waits as at the shard
-   * with the lease.
+   * for a clock that is set, and for an edge that computes before it sends (leases/lease-times.ts).
    */
   leaseMarginMillis: 400,
   /** Added to longer times, as a share of them: two clocks may drift apart by 3 %. */

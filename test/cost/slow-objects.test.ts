@@ -113,3 +113,44 @@ test("a region that is lost without a sign delays a cached page by two seconds, 
   ]);
   expect(site.asked).toEqual(["/verify/1"]);
 });
+
+// On the platform, a node's clock stands still while it computes, as in a long fold of purges. So it decides by the time
+// of its last input, and its answer leaves later. A delay on the way back is the same.
+describe("a node computes for longer than any margin", () => {
+  const COMPUTES_MILLIS = 1_400;
+
+  /** A site with a cached page. `publish` changes the page, and ends when its purge is complete. */
+  async function siteWithPage() {
+    let body = "old";
+    const site = await SlowSite.start(start, { pageAt: () => ({ body }), route: { edgeCache: "never" } });
+    for (const _ of ["scout", "fill"]) await site.until(site.visit("/a"));
+    await site.pass(5_000);
+    const purge = { v: 1, scopes: [{ kind: "everything" }], severity: "hard", by: "test", timeoutSeconds: 30 };
+    const publish = () => {
+      body = "new";
+      return site.until(site.platform.command("enam", "/purges", { ...purge, wait: "complete" }));
+    };
+    return { site, publish };
+  }
+
+  test("a shard's late hit is not served after its purge is complete", async () => {
+    const { site, publish } = await siteWithPage();
+    site.platform.delays = (name) => [0, name.startsWith("shard") ? COMPUTES_MILLIS : 0];
+    const visit = site.visit("/a");
+    await site.pass(50);
+    site.platform.delays = () => [0, 0];
+    await publish();
+    expect((await site.until(visit)).text).toBe("new");
+  });
+
+  test("a hub's late lease does not outlast a purge that the shard has missed", async () => {
+    const { site, publish } = await siteWithPage();
+    site.platform.delays = (name) => [0, name === "hub:enam" ? COMPUTES_MILLIS : 0];
+    void site.visit("/a");
+    await site.pass(50);
+    site.platform.delays = (name) => [name.startsWith("shard:enam") ? 3_600_000 : 0, 0];
+    await publish();
+    site.platform.delays = () => [0, 0];
+    expect((await site.until(site.visit("/a"))).text).toBe("new");
+  });
+});

@@ -1,5 +1,17 @@
 // How long after it stored a purge a hub is certain that no earlier lease remains, and how long for an unreachable
-// region.
+// region. These times assume the following of clocks:
+// - They run at the same rate, to 3 %, and none is set by more than 400 ms within a lease.
+// - While a cache waits for a slow fetch, its clock loses less than 60 ms against the next tier's. That is 0.2 % in 30
+//   seconds, and quartz clocks keep to about 0.01 %.
+// - Those of a hub's successive machines differ by less than 5 seconds. So do those of a data centre, for long leases.
+//   With a cache in front of the origin, those of hubs and shards differ by less than 4.
+// - Only an overdue timer holds one back: at its due time, until the next event after it or until it is cleared. This is
+//   from workerd's source, because the deployed clock is not public.
+//
+// A clock stands still while its node computes, and a fold of purges can take longer than any margin. That prolongs no
+// lease. A hub dates the purge by its last input, but every lease without the purge was requested before that input, and
+// counts from its request. A shard may send late, but the edge counts `validFor` from its own request, on its own clock.
+// Only a hit that is served while cut off has no `validFor`. It can leave as much later as its shard has computed.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
