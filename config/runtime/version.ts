@@ -2,6 +2,11 @@
 // shards and secrets need a deployment. The compiled configuration is version 0. Every other version is an event in the
 // hubs' logs, and never changes. docs/reference/operating.md explains how versions spread, and what happens to
 // stored responses.
+//
+// An edge that has not heard from a shard for `versionHeldMillis` asks one before it redirects, refuses or bypasses. If it
+// reaches none, it keeps its version. A shard that restarts while its hub is down cannot read an applied version, so other
+// regions answer. A rollback gets new keys, because the earlier responses may have missed changes. A failed canary returns
+// to the earlier keys, which the other regions have used all along.
 
 import type { RegionId } from "./world/regions.ts";
 
