@@ -27,9 +27,11 @@ const at = epochMillis(0);
 const tags = (stem: string, length: number): Scope[] =>
   Array.from({ length }, (_, index) => ({ kind: "tag", tag: stem + `${index}`.padStart(1_000, "0") }));
 
-/** For a product, an article and a response without tags. */
+/** For a purged product, an article and a response without tags. */
 const verdicts = (set: PurgeSet): Verdict[] =>
-  [["product-1"], ["article-1"], []].map((own) => set.verdict(purgeTarget("https://shop.example/", own), {}));
+  [[`product-${"1".padStart(1_000, "0")}`], ["article-1"], []].map((own) =>
+    set.verdict(purgeTarget("https://shop.example/", own), {}),
+  );
 const ONLY_PRODUCTS = ["hard", "alive", "alive"];
 const ALL = ["hard", "hard", "hard"];
 
@@ -45,6 +47,15 @@ function told(receiver: PurgeSet, ...senders: PurgeSet[]): PurgeSet {
 }
 
 const products = folded("weur.aaaa", tags("product-", 10));
+
+test("an earlier node drops the hashes, and its folds then apply in full at every node", () => {
+  const withHashes = new PurgeSet(undefined, { records: 8, bytes: 1e9, hashes: 100 });
+  withHashes.apply({ ...PURGE, v: 1, dot: { hub: "weur.aaaa", counter: 1 }, at, scopes: tags("product-", 10) });
+  const old = told(new earlier.PurgeSet(), withHashes);
+  const sets = [told(new PurgeSet(), withHashes), old, told(new PurgeSet(), old, withHashes)];
+  const unnamed = purgeTarget("https://shop.example/", ["product-other"]);
+  expect(sets.map((set) => set.verdict(unnamed, {}))).toEqual(["alive", "hard", "hard"]);
+});
 
 test("an earlier node reads folded tags as a purge of everything, and passes them on as one", () => {
   expect(verdicts(told(new PurgeSet(), products))).toEqual(ONLY_PRODUCTS);

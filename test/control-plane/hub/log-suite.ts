@@ -5,6 +5,8 @@ import { epochMillis } from "../../../config/runtime/units.ts";
 import type { EventLog, LogBase } from "../../../control-plane/hub/log/log.ts";
 import { purgeTimes } from "../../../control-plane/hub/receipts/purge-list.ts";
 import type { ControlEvent, JoinEvent, PurgeEvent } from "../../../control-plane/purge/event.ts";
+import { HASH_BYTES } from "../../../control-plane/purge/hash-counters.ts";
+import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 
 export interface LogCase {
@@ -282,6 +284,22 @@ export const LOG_SUITE: readonly LogCase[] = [
       }
       log.compact(baseOf({ "oc.aaaa": 2 }, 1));
       equal([reopen().bytes() < 1_000, reopen().base()], [true, baseOf({ "oc.aaaa": 2 }, 1)], "after it is dropped");
+    },
+  },
+  {
+    name: "a base and a checkpoint hold a full table of hashes, which is longer than a row",
+    run(log, reopen) {
+      const table = "AAAA".repeat(Math.ceil((PURGE_LIMITS.foldedHashes * HASH_BYTES) / 3));
+      const hashed = { spelling: 1, hard: { "oc.aaaa": table }, soft: {}, floor: {}, marks: [] };
+      const base = baseOf({ "oc.aaaa": 1 }, 1);
+      const records = base.records.map((record) => ({ ...record, hashed }));
+      log.begin("oc.aaaa");
+      log.append([joinEvent("oc.aaaa")]);
+      log.compact({ ...base, records });
+      log.saveCheckpoint({ vector: log.vector(), standing: base.standing, records });
+      for (const stored of [reopen().base(), reopen().checkpoint()]) {
+        equal(stored?.records[0]?.hashed?.hard["oc.aaaa"] === table, true, "the table");
+      }
     },
   },
   {

@@ -6,7 +6,7 @@
 //              on any machine.
 //   silent     a region's meter fails after a request for a page with `?meter=fails`, until one with `?meter=works`.
 //   broken     shards fail every request for a page with `?shard=fails`.
-//   small      nodes keep 1,000 purged scopes apart, instead of 32,768.
+//   small      nodes keep 1,000 purged scopes apart, instead of 32,768, and no hashes of folded ones.
 
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { PURGE_SET_LIMITS } from "../../../control-plane/purge/room.ts";
@@ -21,7 +21,7 @@ export * from "../../../edge/local/local.worker.ts";
 export { default } from "../../../edge/local/local.worker.ts";
 
 Object.assign(EDGE_LIMITS, { selfCheckMillis: 1_000 });
-Object.assign(PURGE_SET_LIMITS, { records: 1_000 });
+Object.assign(PURGE_SET_LIMITS, { records: 1_000, hashes: 0 });
 
 const merge = PurgeSet.prototype.merge;
 PurgeSet.prototype.merge = function (this: PurgeSet, news: PurgeNews, ...rest) {
