@@ -58,6 +58,10 @@ export function scopesOf({ scopes }: Purge): readonly { readonly kind: string; r
   ];
 }
 
+/** How many scopes a purge has besides its first, with those that a brief list leaves out. */
+export const furtherScopesOf = (purge: Purge): number =>
+  Object.values(purge.omittedScopes ?? {}).reduce((sum, count) => sum + count, scopesOf(purge).length - 1);
+
 /** A failed request, as an RFC 9457 problem. `status` 0: no answer came. */
 export interface PageProblem {
   readonly status: number;

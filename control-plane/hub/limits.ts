@@ -19,7 +19,7 @@ export const HUB_LIMITS = {
 
   // --- a hub
   /**
-   * Scopes of a purge that a list with `scopes=few` includes: those of a hundred purges are then less than a megabyte.
+   * Scopes of a purge that lists read whole (purge-summary.ts): those of a hundred purges are then less than a megabyte.
    */
   fewScopes: 100,
   /**

@@ -98,8 +98,11 @@ describe("hubs as objects", () => {
     }
     const many = Array.from({ length: 101 }, (_, index) => ({ kind: "tag", tag: `tag-${index}` }));
     await ask("weur", "purges", command({ scopes: many }));
-    const few = (await ask("weur", "purges?limit=2&scopes=few")).answer as ReceiptPage;
-    expect(few.purges.map(({ scopes }) => scopes.length)).toEqual([0, 1]);
+    for (const [query, count] of Object.entries({ "scopes=few": 0, "brief=true": 10, "scopes=all": 101 })) {
+      const { purges } = (await ask("weur", `purges?limit=2&${query}`)).answer as ReceiptPage;
+      expect(purges.map(({ scopes }) => scopes.length)).toEqual([count, 1]);
+      expect(purges[0]?.omittedScopes?.tags).toBe(query === "brief=true" ? 91 : undefined);
+    }
     expect((await ask("apac", "dry-run", { v: 1, scopes: [] })).answer).toEqual({ v: 1, entries: 12, bytes: 1200 });
   });
 

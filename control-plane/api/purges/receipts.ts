@@ -30,6 +30,7 @@ export function receiptAnswer(receipt: Receipt, wait?: PurgeCommand["wait"]): Un
     soft: severity === "soft",
     keepImmutable: receipt.keepImmutable,
     scopes: groupScopes(receipt.scopes),
+    omittedScopes: receipt.omittedScopes,
     by: receipt.by,
     acceptedAt: instant(receipt.acceptedAt),
     hub: receipt.hub,

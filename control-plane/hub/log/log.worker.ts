@@ -14,6 +14,7 @@ import { covers, coversAll, type Dot, EMPTY_VECTOR, type HubId, type Vector } fr
 import type { PurgeRecord } from "../../purge/wire.ts";
 import { type AuditedEvent, ENTRY_KINDS, entryKind, isAudited } from "../audit/entry.ts";
 import type { HeldBy } from "../gossip/peer-vectors.ts";
+import { type PurgeSummary, summaryOf } from "../purge-summary.ts";
 import type { Checkpoint, EventLog, LogBase, Remembered } from "./log.ts";
 import { TextParts } from "./parts.worker.ts";
 
@@ -29,6 +30,8 @@ const GROUP_CHARACTERS = 256 * KiB;
 const HEAD = 0;
 /** Names of texts in parts. The second is also that of a fact, the `LogCounts` at the checkpoint. */
 const [BASE, CHECKPOINT] = ["base", "checkpoint"];
+/** The name of the texts that summarize a hub's large purges. */
+const summariesOf = (hub: HubId): string => `summaries ${hub}`;
 /** The stand-in for a base's text. An earlier release does not start with it, and so cannot misread it. */
 const LATER_BASE = { v: 2 };
 
@@ -148,6 +151,7 @@ export class SqlLog implements EventLog {
         this.#sql.exec("DELETE FROM events WHERE hub = ? AND counter <= ?", hub, counter);
         this.#sql.exec("DELETE FROM completions WHERE hub = ? AND counter <= ?", hub, counter);
         this.#parts.delete(hub, counter);
+        this.#parts.delete(summariesOf(hub), counter);
       }
       this.#sql.exec("DELETE FROM base");
       this.#sql.exec("DELETE FROM facts WHERE name = ?", CHECKPOINT);
@@ -188,7 +192,9 @@ export class SqlLog implements EventLog {
           by,
           key,
         );
-        if (event.kind !== "purge" && isAudited(event)) this.#trail.add(event, audited);
+        if (!isAudited(event)) continue;
+        if (event.kind === "purge") this.#summarize(event);
+        else this.#trail.add(event, audited);
       }
     });
     this.#vector = vector;
@@ -212,11 +218,15 @@ export class SqlLog implements EventLog {
     return this.#events<PurgeEvent>("by = ? AND key = ? ORDER BY at, hub, counter LIMIT 1", by, key)[0];
   }
 
-  newestPurges(limit: number, position?: LogPosition): readonly PurgeEvent[] {
-    const order = "ORDER BY at DESC, hub DESC, counter DESC LIMIT ?";
-    if (position === undefined) return this.#events(`kind = 'purge' ${order}`, limit);
-    const { at, dot } = position;
-    return this.#events(`kind = 'purge' AND (at, hub, counter) < (?, ?, ?) ${order}`, at, dot.hub, dot.counter, limit);
+  newestPurges(limit: number, { at, dot }: LogPosition | typeof END = END): readonly PurgeSummary[] {
+    // The index alone answers this query.
+    const query = `SELECT hub, counter FROM events WHERE kind = 'purge' AND (at, hub, counter) < (?, ?, ?) ${NEWEST_FIRST} LIMIT ?`;
+    const dots = this.#sql.exec<{ hub: HubId; counter: number }>(query, at, dot.hub, dot.counter, limit).toArray();
+    return dots.map((listed) => {
+      const stored = this.#parts.read([summariesOf(listed.hub), listed.counter]);
+      // A small purge has no stored summary. Neither has one that release 0.20.0 or earlier has logged.
+      return stored === "" ? this.#summarize(this.find(listed) as PurgeEvent) : parse<PurgeSummary>(stored);
+    });
   }
 
   trail(limit: number, position?: LogPosition): readonly AuditedEvent[] {
@@ -281,6 +291,13 @@ export class SqlLog implements EventLog {
   remember(name: Remembered, value: string): void {
     this.#sql.exec("INSERT OR REPLACE INTO facts (name, value) VALUES (?, ?)", name, value);
     this.#facts.set(name, value);
+  }
+
+  /** Returns a purge's summary, and stores it if the purge is large. */
+  #summarize(event: PurgeEvent): PurgeSummary {
+    const summary = summaryOf(event);
+    if (summary !== event) this.#parts.write([summariesOf(event.dot.hub), event.dot.counter], JSON.stringify(summary));
+    return summary;
   }
 
   /** The events that a query's `WHERE` selects. */

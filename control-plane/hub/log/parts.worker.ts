@@ -6,7 +6,7 @@
 /** The text or value in one row. The platform allows 2 MB, with the row's other columns. */
 export const ROW_BYTES = 1_900_000;
 
-/** Whose text it is: an event's hub and counter, or a name without a dot and a number. */
+/** Whose text it is: an event's hub and counter, or a name that no hub has and a number. */
 export type PartsOwner = readonly [name: string, number: number];
 
 /** How a stand-in begins, and no other row. */

@@ -89,7 +89,11 @@ export class AppliedPurges {
     if (this.#pending.size > 0 && this.#context.now() >= this.#nextChangeAt) this.mark();
     if (this.#pending.has(name)) return undefined;
     const known = this.#appliedAt.get(name) ?? this.#context.log.appliedAt(dot);
-    if (known !== undefined) return known;
+    if (known !== undefined) {
+      // The log keeps the instant in the purge's row, behind all of its scopes.
+      this.#remember([dot], known);
+      return known;
+    }
     if (!this.#context.log.has(dot)) {
       const isPending = [...this.#pending.values()].some(
         ({ hub, counter }) => hub === dot.hub && counter >= dot.counter,

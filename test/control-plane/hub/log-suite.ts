@@ -2,6 +2,7 @@
 // in SQLite inside workerd. `fresh` returns an empty log, `reopen` the same log as a restarted hub reads it.
 
 import { epochMillis } from "../../../config/runtime/units.ts";
+import { readAudit } from "../../../control-plane/hub/audit/entry.ts";
 import type { EventLog, LogBase } from "../../../control-plane/hub/log/log.ts";
 import { purgeTimes } from "../../../control-plane/hub/receipts/purge-list.ts";
 import type { ControlEvent, JoinEvent, PurgeEvent } from "../../../control-plane/purge/event.ts";
@@ -66,6 +67,28 @@ function throws(act: () => void, what: string): void {
 const ids = (events: readonly ControlEvent[]): string[] => events.map(({ dot }) => `${dot.hub}.${dot.counter}`);
 
 export const LOG_SUITE: readonly LogCase[] = [
+  {
+    name: "a large purge is listed by its first scopes of each kind, without being read",
+    run(log, reopen) {
+      const tags = Array.from({ length: 100 }, (_, index) => ({ kind: "tag", tag: `t${index}` }) as const);
+      const host = { kind: "host", host: "a.example" } as const;
+      const [small, large] = [
+        purge("oc.aaaa", 1, 1, { scopes: tags }),
+        purge("oc.aaaa", 2, 2, { scopes: [...tags, host] }),
+      ];
+      log.append([small, large]);
+      const restarted = reopen();
+      equal([restarted.find(large.dot), restarted.newestPurges(1, large)], [large, [small]], "whole purges");
+      restarted.find = () => undefined;
+      const omittedScopes = { urls: 0, prefixes: 0, tags: 90, hosts: 0 };
+      equal(restarted.newestPurges(1), [{ ...large, scopes: [...tags.slice(0, 10), host], omittedScopes }], "summary");
+      equal(
+        readAudit(restarted, 1, {}).entries.map(({ about, of }) => [about.length, of]),
+        [[10, 101]],
+        "audit",
+      );
+    },
+  },
   {
     name: "a version that is longer than a row is read back whole",
     run(log, reopen) {

@@ -7,6 +7,7 @@ import { type AuditedEvent, ENTRY_KINDS, entryKind, isAudited } from "../../../c
 import type { HeldBy } from "../../../control-plane/hub/gossip/peer-vectors.ts";
 import type { Checkpoint, EventLog, LogBase, Remembered } from "../../../control-plane/hub/log/log.ts";
 import { AUDIT_ENTRIES } from "../../../control-plane/hub/log/log.worker.ts";
+import { type PurgeSummary, summaryOf } from "../../../control-plane/hub/purge-summary.ts";
 import type { ControlEvent, PurgeEvent } from "../../../control-plane/purge/event.ts";
 import { type LogPosition, newestFirst } from "../../../control-plane/purge/log-order.ts";
 import { covers, type Dot, formatDot, type HubId, type Vector } from "../../../control-plane/purge/vector.ts";
@@ -131,9 +132,12 @@ export class MemoryLog implements EventLog {
     return this.#purges().findLast((event) => event.by === by && event.idempotencyKey === key);
   }
 
-  newestPurges(limit: number, position?: LogPosition): readonly PurgeEvent[] {
+  newestPurges(limit: number, position?: LogPosition): readonly PurgeSummary[] {
     const purges = this.#purges();
-    return purges.filter((event) => position === undefined || newestFirst(event, position) > 0).slice(0, limit);
+    return purges
+      .filter((event) => position === undefined || newestFirst(event, position) > 0)
+      .slice(0, limit)
+      .map(summaryOf);
   }
 
   trail(limit: number, position?: LogPosition): readonly AuditedEvent[] {

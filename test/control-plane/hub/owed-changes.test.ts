@@ -23,7 +23,11 @@ async function take(network: Network, paths: readonly string[], more: Partial<Ow
   return (await network.finish(network.hub("weur").owedChanges.take(owed))).state;
 }
 const many = (count: number, folder: string): string[] => Array.from({ length: count }, (_, n) => `${folder}${n}`);
-const purges = (network: Network) => network.site("weur").log.newestPurges(10_000);
+
+function purges(network: Network) {
+  const { log } = network.site("weur");
+  return log.newestPurges(10_000).map((summary) => log.find(summary.dot) as typeof summary);
+}
 
 /** Those of the paths whose old responses a shard of the region would still serve. */
 function alive(network: Network, region: RegionId, paths: readonly string[]): string[] {

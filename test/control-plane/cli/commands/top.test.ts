@@ -142,3 +142,10 @@ it.each([
   const { out } = await runCommand(register, ["top", "--api", address]);
   expect(/3 attempts.*transformations are spent\. Raise images\.perDay/.test(out)).toBe(isSaid);
 });
+
+it("says that purges were widened, and what to do", async () => {
+  const bodies = [TOPS, EXAMPLES.traffic, { ...EXAMPLES.stats, purgesWidenedAt: EXAMPLES.stats.at }];
+  const address = await api.start((_, count) => ({ status: 200, body: bodies[count - 1] }));
+  const { out } = await runCommand(register, ["top", "--api", address]);
+  expect(out).toMatch(/Purges were widened.*a prefix or a shared tag/);
+});
