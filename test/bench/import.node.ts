@@ -1,6 +1,6 @@
 // `npm run bench -- import`: what an import that purges many scopes costs a site without folders. The deployed script
 // runs on virtual time (test/cost/) with one hub and one shard. The scopes are purged at the rate that a token may, and
-// nobody requests the site's other pages meanwhile. Times are Node's processor time, so other programs barely change them.
+// nobody requests the site's other pages meanwhile. Times are Node's processor time, which leaves out waiting for a core.
 // A shard's start is the first request in a new isolate, with the hub's work for it. The longest fold is the longest event of
 // the import, at hub or shard. The run fails if a purged page is served, and never because of a time.
 
