@@ -1,5 +1,5 @@
 // `npm run bench -- pages`: how long whole pages of a generated site take, and how many requests its origin gets: without
-// a CDN, behind a model of an ordinary CDN, and behind the deployed script. It runs on virtual time, reads no file of
+// a CDN, behind models of two ordinary CDNs, and behind the deployed script. It runs on virtual time, reads no file of
 // traffic, and nothing leaves the process. The run fails if a request gets anything but the origin's response.
 
 import { reportOf } from "./pages/report.ts";
@@ -19,7 +19,7 @@ async function print(rows: readonly Row[]): Promise<void> {
     "A generated site, simulated from empty caches. A page view lasts until the first byte of its last file.",
   );
   for (const row of rows) {
-    const comparison = await compare(row);
+    const comparison = await compare(...row.sites);
     console.log(`\n${reportOf(row, comparison)}`);
     const { wrong, refused } = comparison.verdict;
     if (wrong.size + refused === 0) continue;

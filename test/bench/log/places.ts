@@ -27,6 +27,6 @@ export function coordinatesOf(name: string): Coordinates {
 export const tripBetween = (from: string, to: string): number =>
   2 * Math.ceil(roundTrip(coordinatesOf(from), coordinatesOf(to)) / 2);
 
-/** The region that `place` should name for an origin there. */
-export const regionNearest = (name: string): RegionId =>
-  REGION_IDS.reduce((nearest, id) => (tripBetween(name, id) < tripBetween(name, nearest) ? id : nearest));
+/** The nearest of some regions. Among all, it is the one that `place` should name for an origin there. */
+export const regionNearest = (name: string, among: readonly RegionId[] = REGION_IDS): RegionId =>
+  among.reduce((nearest, id) => (tripBetween(name, id) < tripBetween(name, nearest) ? id : nearest));

@@ -54,7 +54,9 @@ export async function reportWaits(requests: readonly Logged[], options: WaitOpti
   if (ours === undefined || theirs === undefined) console.log("There are no page views to compare.");
   else console.log(`Meridian's mean page view takes ${(ours.mean / theirs.mean).toFixed(2)} times the ordinary CDN's.`);
   if (ours !== undefined && options.cachesPages) {
-    const alike = of("page view", await waitsBehindOrdinaryCdn(traffic, options.origin, PAGE_STALE_SECONDS)) ?? ours;
+    const alike =
+      of("page view", await waitsBehindOrdinaryCdn(traffic, options.origin, { staleSeconds: PAGE_STALE_SECONDS })) ??
+      ours;
     console.log(
       `If that also serves expired pages while it refreshes them, ${(ours.mean / alike.mean).toFixed(2)} times.`,
     );
@@ -73,6 +75,6 @@ function assumptionsOf(options: WaitOptions, visits: number): string {
 - Visitors are ${audience.description}. Visits, by address and agent: ${visits}${density}.
 - A visit opens one connection, and is ${LAST_MILE_MILLIS} ms from its data centre. Robots and the log's first fifth only warm the caches.
 - Of the visits that begin with a page, a quarter get a private page added, and a quarter a POST.
-- The ordinary CDN has a cache in each data centre and one beside the origin. Neither CDN evicts, or takes time to compute.
+- The ordinary CDN has a cache in each data centre and one beside the origin. Neither CDN evicts, or takes time to compute or to read a cache.
 - An isolate ends after ${idleSeconds} idle seconds (an edge's after ${IDLE_SECONDS.edge}), and a new one takes ${startMillis} ms to start.`;
 }

@@ -75,16 +75,16 @@ test("without a CDN, a visit's first request takes three round trips, and later 
   expect(figuresOf("page view", played.steps, waits, waits)).toMatchObject({ count: 1, mean: page + 50 + file });
 });
 
-/** A new visit's connection, and a look into the data centre's cache. */
-const HIT = 3 * 10 + 5;
-/** A look into the upper cache, and a request to the origin next to it. */
-const [UPPER, FETCH, HANDSHAKES] = [5, 2 + 100, 2 * 2];
-const MISS = HIT + ATLANTIC + UPPER + FETCH;
+/** A new visit's connection. */
+const HIT = 3 * 10;
+/** A request from the upper cache to the origin next to it. */
+const [FETCH, HANDSHAKES] = [2 + 100, 2 * 2];
+const MISS = HIT + ATLANTIC + FETCH;
 
 test.each([
   ["hits in the data centre", get(59, "IAD2"), HIT],
   ["ignores a campaign's parameters", get(1, "IAD2", "/?utm_source=a"), HIT],
-  ["hits in the upper cache", get(1, "FRA"), HIT + 2 + UPPER],
+  ["hits in the upper cache", get(1, "FRA"), HIT + 2],
   ["joins equal requests", get(0.05, "IAD2"), MISS + HANDSHAKES - 50],
   ["keeps its connection to the origin", get(1, "IAD2", "/other"), MISS],
   ["fetches an expired page again", get(90, "IAD2"), MISS + HANDSHAKES],
@@ -94,10 +94,19 @@ test.each([
   expect(inOrder(log, await waitsBehindOrdinaryCdn(traffic(log), ORIGIN))).toEqual([MISS + HANDSHAKES, millis]);
 });
 
+test("with three tiers, the ordinary CDN answers from the visitor's region, but makes no detour in the origin's", async () => {
+  const log = [get(0, "IAD"), get(1, "ORD"), get(2, "MUC")];
+  expect(inOrder(log, await waitsBehindOrdinaryCdn(traffic(log), ORIGIN, { tiers: 3 }))).toEqual([
+    HIT + tripBetween("IAD", "enam") + tripBetween("enam", "FRA") + FETCH + HANDSHAKES,
+    HIT + tripBetween("ORD", "enam"),
+    HIT + tripBetween("MUC", "FRA"),
+  ]);
+});
+
 test("with a window, the ordinary CDN answers at once for an expired page", async () => {
   const log = [get(0, "IAD1"), get(90, "IAD2"), get(400, "IAD3")];
   const played = trafficOf(log, { ttlSeconds: 60, cachesPages: true, audience: BY_NAME, denser: 1 });
-  const waits = await waitsBehindOrdinaryCdn(played, ORIGIN, 100);
+  const waits = await waitsBehindOrdinaryCdn(played, ORIGIN, { staleSeconds: 100 });
   expect(inOrder(log, waits)).toEqual([MISS + HANDSHAKES, HIT, MISS + HANDSHAKES]);
 });
 

@@ -13,8 +13,6 @@ const PAGES = 60;
 const IMAGES_OF_A_PAGE = 12;
 const IMAGES_OF_THE_NEW_PAGE = 30;
 const PAGE_TTL_SECONDS = 3_600;
-/** The mean time between the beginnings of two visits. */
-const VISITS_APART_MILLIS = 15_000;
 const VIEWS_APART_MILLIS = 25_000;
 /** Bodies take no time in the models, so small ones only make the run faster. */
 const BODY_BYTES = 100;
@@ -38,12 +36,12 @@ interface View extends Pick<Step, "at" | "colo" | "isFirst" | "isCounted"> {
   readonly files: readonly string[];
 }
 
-/** That many visits from `audience`. The first third only warms the caches. */
-export function generatedVisits(visits: number, audience: Audience, seed: number): Traffic {
+/** That many visits from `audience`, `apartSeconds` apart on average. The first third only warms the caches. */
+export function generatedVisits(visits: number, audience: Audience, seed: number, apartSeconds: number): Traffic {
   const chance = new Chances(seed).of("visits");
   let beganAt = 0;
   const views = listOf(visits, (visit): View[] => {
-    beganAt += chance.between(0, 1_999) * (VISITS_APART_MILLIS / 1_000);
+    beganAt += chance.between(0, 1_999) * apartSeconds;
     const client = `visitor-${visit}`;
     const colo = audience.dataCentreOf(client, chance);
     const pages = new Set(listOf(chance.pick([1, 1, 2, 3]), () => chance.pick(BY_POPULARITY)));

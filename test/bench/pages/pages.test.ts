@@ -1,13 +1,14 @@
-// The benchmark of whole pages: the generated traffic, the options, and the smallest row through all three models.
+// The benchmark of whole pages: the generated traffic, the options, and the smallest row on all four sides.
 // Meridian's times are reported and never asserted here.
 
 import { expect, test } from "vitest";
 import { tripBetween } from "../log/places.ts";
 import { reportOf } from "./report.ts";
-import { compare, type Row, rowsOf } from "./rows.node.ts";
+import { compare, type Row, rowsOf, type Site } from "./rows.node.ts";
 
 const rowOf = (name: string, ...args: string[]): Row => (rowsOf(["--only", name, ...args]) as Row[])[0] as Row;
-const stepsOf = (name: string, ...args: string[]) => rowOf(name, "--visits", "30", ...args).traffic.steps;
+const siteOf = (name: string, ...args: string[]): Site => rowOf(name, ...args).sites[0] as Site;
+const stepsOf = (name: string, ...args: string[]) => siteOf(name, "--visits", "30", ...args).traffic.steps;
 
 test("a visit's first view has 32 files and later ones have 12, and the first third of the visits is not counted", () => {
   const steps = stepsOf("world");
@@ -22,31 +23,39 @@ test("the same seed gives the same visits, and another seed gives others", () =>
   expect(stepsOf("world", "--seed", "2")).not.toEqual(stepsOf("world"));
 });
 
+test("a worldwide row has three sites with their own places and visits, and the long one outlasts its pages", () => {
+  const { sites } = rowOf("hours");
+  expect(sites.map(({ origin }) => origin.at)).toEqual(["IAD", "LHR", "FRA"]);
+  const hours = sites.map(({ traffic }) => (traffic.steps.at(-1)?.at ?? 0) / 3_600_000);
+  expect(new Set(hours).size).toBe(3);
+  expect(Math.min(...hours)).toBeGreaterThan(5);
+});
+
 test("the national site's visitors move with its origin", () => {
-  expect(rowOf("national", "--origin-at", "nrt").origin.at).toBe("NRT");
+  expect(siteOf("national", "--origin-at", "nrt").origin.at).toBe("NRT");
   const steps = stepsOf("national", "--origin-at", "nrt");
   const near = steps.filter(({ colo }) => tripBetween(colo, "NRT") < 20);
   expect(near.length).toBeGreaterThan(steps.length / 2);
 });
 
-test("a new page's first view costs the origin each of its 31 URLs, and Meridian answers all of them", async () => {
+test("two sites' first views of a new page are pooled, and Meridian answers all 31 URLs of each", async () => {
   const row = rowOf("new-page");
-  const comparison = await compare(row);
-  const { direct, ordinary, meridian, verdict } = comparison;
-  const trip = 10 + tripBetween("SYD", "IAD");
-  expect(direct).toMatchObject({ count: 1, mean: 3 * trip + 100 + 50 + trip + 5, originRequests: 31 });
-  expect(ordinary.originRequests).toBe(31);
-  expect(meridian.originRequests).toBeGreaterThanOrEqual(31);
+  const comparison = await compare(...row.sites, siteOf("new-page", "--origin-at", "FRA"));
+  const { direct, twoTiers, threeTiers, meridian, verdict } = comparison;
+  const trip = 10 + (tripBetween("SYD", "IAD") + tripBetween("SYD", "FRA")) / 2;
+  expect(direct).toMatchObject({ count: 2, mean: 3 * trip + 100 + 50 + trip + 5, originRequests: 62 });
+  expect([twoTiers.originRequests, threeTiers.originRequests]).toEqual([62, 62]);
+  expect(meridian.originRequests).toBeGreaterThanOrEqual(62);
   expect([verdict.refused, ...verdict.wrong.values()]).toEqual([0]);
   const report = reportOf(row, comparison);
-  expect(report).toMatch(new RegExp(`Meridian\\D+${meridian.mean}\\D`));
-  expect(report).toMatch(new RegExp(`to the ordinary CDN\\D+${(meridian.mean / ordinary.mean).toFixed(2)}`));
+  expect(report).toMatch(new RegExp(`Meridian\\D+${meridian.mean.toFixed(0)}\\D`));
+  expect(report).toMatch(new RegExp(`to two tiers\\D+${(meridian.mean / twoTiers.mean).toFixed(2)}`));
 });
 
 test("with sameForAll, two visits cost the origin what they cost behind the ordinary CDN", async () => {
-  const { direct, ordinary, meridian } = await compare(rowOf("same-for-all", "--visits", "2"));
-  expect(ordinary.originRequests).toBeLessThan(direct.originRequests);
-  expect(meridian.originRequests).toBe(ordinary.originRequests);
+  const { direct, twoTiers, meridian } = await compare(siteOf("same-for-all", "--visits", "2"));
+  expect(twoTiers.originRequests).toBeLessThan(direct.originRequests);
+  expect(meridian.originRequests).toBe(twoTiers.originRequests);
 });
 
 test.each([
