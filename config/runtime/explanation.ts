@@ -66,6 +66,7 @@ export type MemoryOnly = (typeof MEMORY_ONLY)[number];
 export interface StoredVariant {
   readonly tiers: readonly ("memory" | "disk")[];
   readonly memoryOnly?: MemoryOnly;
+  readonly notWarmed?: NotWarmed;
   /** Whether it is the variant for the request's fields. */
   readonly matches: boolean;
   /** The request fields that select it, with their normalized values; empty if it answers every request. */
@@ -236,3 +237,16 @@ export interface Explanation {
 export type Explained =
   | { readonly kind: "explained"; readonly explanation: Explanation }
   | { readonly kind: "invalid"; readonly parameter: "url" | "from" | "method" | "fields"; readonly detail: string };
+
+/** Why other regions do not fetch a stored response, although its route has `warmRegions` (edge/shard/warming.ts). */
+export const NOT_WARMED = [
+  "replicas",
+  "resized",
+  "status",
+  "no-file",
+  "short-lived",
+  "served-stale",
+  "large",
+  "selected",
+] as const;
+export type NotWarmed = (typeof NOT_WARMED)[number];

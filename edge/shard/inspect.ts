@@ -29,6 +29,7 @@ import type { Trust } from "./purges/cut-off.ts";
 import type { ReplicaLag } from "./purges/replica-lag.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
 import type { HeldVariant } from "./store/shard-store.ts";
+import { whyNotWarmed } from "./warming.ts";
 
 /**
  * The result of a lookup. `fresh`, `stale`: answers at once; `expired`, `soft-purged`, `unproven` (without a lease),
@@ -68,11 +69,16 @@ export interface Inspection {
 }
 
 export function inspect(
-  ports: JudgePorts & { readonly canonicalUrls: (url: string) => readonly string[]; readonly copyList: CopyList },
+  ports: JudgePorts & {
+    readonly config: Config;
+    readonly canonicalUrls: (url: string) => readonly string[];
+    readonly copyList: CopyList;
+  },
   judge: Judge,
   shardRequest: ShardRequest,
 ): Inspection {
   const { store, knowledge, now, canonicalUrls } = ports;
+  const { route } = shardRequest;
   const { fields } = shardRequest.request;
   const candidates = store.variantsOf(shardRequest);
   const matches = ({ vary, variant }: HeldVariant): boolean => variantKey(vary, fields) === variant;
@@ -83,6 +89,7 @@ export function inspect(
     return {
       tiers: candidate.tiers,
       memoryOnly: candidate.tiers.includes("disk") ? undefined : whyMemoryOnly(candidate.entry, now()),
+      notWarmed: route.warmRegions && matches(candidate) ? whyNotWarmed(ports, shardRequest, candidate) : undefined,
       matches: matches(candidate),
       selectedBy: selectedBy(candidate.variant),
       status,

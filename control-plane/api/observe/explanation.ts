@@ -1,7 +1,7 @@
 // The answer of `GET /v1/explain`: where and how a request would be served, and what each region has stored for it.
 
 import * as z from "zod";
-import { COUNTRY_RULES, MEMORY_ONLY, NOT_COPIED_BECAUSE } from "../../../config/runtime/explanation.ts";
+import { COUNTRY_RULES, MEMORY_ONLY, NOT_COPIED_BECAUSE, NOT_WARMED } from "../../../config/runtime/explanation.ts";
 import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { EXAMPLES } from "../examples.ts";
 import { adviceListSchema } from "./advice-schema.ts";
@@ -14,6 +14,7 @@ const namedOrigin = z.strictObject({ name: z.string(), url: z.string() });
 const storedVariantSchema = z.strictObject({
   tiers: z.array(z.enum(["memory", "disk"])),
   memoryOnly: z.enum(MEMORY_ONLY).optional().meta({ description: "Why it will not be written to disk" }),
+  notWarmed: z.enum(NOT_WARMED).optional().meta({ description: "Why `warmRegions` does not apply to it" }),
   matches: z.boolean().meta({ description: "Whether it is the variant for the request's fields" }),
   selectedBy: z.record(z.string(), z.string()).meta({
     description: "The request fields that select it, with normalized values; empty if it answers every request",

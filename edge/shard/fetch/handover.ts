@@ -48,8 +48,12 @@ const STALLED_SHARE = 1 / 6;
 /** A shard with this many flights does not fetch what it has handed over. They take a far shield about a second. */
 export const MAX_FLIGHTS_TO_CATCH_UP = 16;
 /** A shard fetches this many of those files in a burst, and then one in each interval. */
-const CATCH_UP_BURST = 16;
-const CATCH_UP_INTERVAL_MILLIS = 30_000;
+const CATCH_UP_PACE: Pace = { burst: 16, intervalMillis: 30_000 };
+
+interface Pace {
+  readonly burst: number;
+  readonly intervalMillis: number;
+}
 
 /** `own`: for one visitor. `for-later`: may also give later visitors hits, as a comparison. `spare`: spare-fills.ts. */
 export type FetchPurpose = "own" | "for-later" | "fill" | "spare";
@@ -188,12 +192,18 @@ export class RecentHandovers {
  * them all would add a fifth to the bill. Its popular files are stored anyway, through `RecentHandovers`.
  */
 export class CatchUpAllowance {
+  readonly #pace: Pace;
   #fullAt = 0;
+
+  constructor(pace: Pace = CATCH_UP_PACE) {
+    this.#pace = pace;
+  }
 
   /** Whether a fill may begin, which then counts. */
   take(now: EpochMillis): boolean {
-    const fullAt = Math.max(this.#fullAt, now) + CATCH_UP_INTERVAL_MILLIS;
-    if (fullAt - now > CATCH_UP_BURST * CATCH_UP_INTERVAL_MILLIS) return false;
+    const { burst, intervalMillis } = this.#pace;
+    const fullAt = Math.max(this.#fullAt, now) + intervalMillis;
+    if (fullAt - now > burst * intervalMillis) return false;
     this.#fullAt = fullAt;
     return true;
   }

@@ -1,0 +1,40 @@
+// Reports a newly stored response to the route's other regions, which then fetch it from the shield (shard/warming.ts).
+// The edge sends these reports because a shard needs its few connections for visitors. A lost one is not repeated.
+
+import { LIMITS } from "../../config/limits.ts";
+import { millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { shieldOf } from "../regions/known-regions.ts";
+import type { AdmittedRequest } from "../request/admit.ts";
+import { contextOf } from "../request/context.ts";
+import { asWarming } from "../shard/warming.ts";
+import type { CacheKey } from "../tier/tier.ts";
+import type { Finding } from "../tier/wire.ts";
+import type { EdgeIsolate } from "./edge-isolate.ts";
+import type { EdgePorts } from "./edge-ports.ts";
+
+/** Time for the rest of the body to reach the shield, which passes on only a complete one. */
+const DELAY_MILLIS = 500;
+/** The receiver learns all else from the shield's response. */
+const FINDING: Finding = { kind: "cacheable", outline: { status: 200, allowsOrigins: false, vary: [] } };
+
+/** `source` has answered the request. Regions that are lost, drained or outside the residency get no report. */
+export async function reportNews(
+  { serving, keyed }: { readonly serving: AdmittedRequest; readonly keyed: CacheKey },
+  source: RegionId,
+  { regions, now }: EdgeIsolate,
+  ports: EdgePorts,
+): Promise<void> {
+  const { admitted, fields } = serving;
+  await new Promise<void>((resolve) => ports.after(millis(DELAY_MILLIS), resolve));
+  const skipped = new Set([source, shieldOf(admitted), ...regions.health.unhealthy(now())]);
+  const others = regions.choicesFor(admitted).filter(({ region }) => !skipped.has(region));
+  await Promise.all(
+    others.map(({ region }) => {
+      const ring = regions.rings.of(admitted.config, region);
+      const context = contextOf(serving, ring.version, millis(LIMITS.requestBudgetMillis));
+      const request = asWarming({ fields, context });
+      return ports.reportSharing({ region, shard: ring.owner(keyed.key) }, { ...FINDING, request });
+    }),
+  );
+}
