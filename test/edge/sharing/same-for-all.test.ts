@@ -121,6 +121,13 @@ describe("a known balancer's cookie", () => {
     expect(await inTurn(world, ...cookies.map((cookie) => ({ ...GUEST, cookie })))).toEqual(cookies);
   });
 
+  test.each(["ajs_anonymous_id", "MATOMO_SESSID"])("is not %s, whose value a page may contain", async (name) => {
+    const world = balanced("text/html", [`${name}=new`]);
+    const cookies = ["ann", "bob", "eve", "dan"].map((value) => `${name}=${value}`);
+    await inTurn(world, ...cookies.map((cookie) => ({ ...GUEST, cookie })));
+    expect(world.seen.length).toBeGreaterThanOrEqual(cookies.length);
+  });
+
   test("is not any cookie in ignoreCookies, which may list a session", async () => {
     const world = balanced("application/json", ["id=new"], { ignoreCookies: ["id"] });
     for (const cookie of ["id=ann", "id=bob", "id=eve"])
