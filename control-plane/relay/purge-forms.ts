@@ -63,7 +63,7 @@ export function translate(head: RequestHead, sites: Sites): Translation {
     if (method === "BAN" && pattern !== ALL) return unknownPattern(name, pattern);
   }
   // Magento's deployments purge all pages of a pool of servers. Responses are not stored by pool, so any may be meant.
-  if (method === "PURGE" && fields.has("x-pool")) return hard(wholeCache(sites));
+  if (method === "PURGE" && head.target === "/" && fields.has("x-pool")) return hard(wholeCache(sites));
   const lists = [...fields].filter(([name]) => isKnown(name));
   if (lists.length > 0) return byTags(method, lists, sites);
   if (method === "PURGEKEYS" || method === "PURGETAGS") return refused("no header lists any tags");
