@@ -123,6 +123,8 @@ export const objectAt = (path: string): number => Number(path.slice(path.lastInd
 /** The origin's part of a run's plan. */
 export interface OriginPlan {
   readonly objects: readonly ObjectKind[];
+  /** The route has this setting. Long-lived responses then lack stale-while-revalidate, which would exclude them. */
+  readonly warmRegions?: "all";
   /** How long the origin returns old responses after a change. */
   readonly lag: number;
   /** The origin has replicas, which are so many milliseconds behind (replicas.ts). */
@@ -306,7 +308,11 @@ export class Origin {
     const isPrivate =
       kind === "private" || (kind === "fickle" && isOdd) || ((kind === "members" || kind === "club") && isPersonal);
     if (isPrivate) fetch.recipients = "one";
-    fields.set("cache-control", cacheControlOf(kind, isPrivate));
+    const directives = cacheControlOf(kind, isPrivate);
+    fields.set(
+      "cache-control",
+      this.#plan.warmRegions ? directives.replace(", stale-while-revalidate=30", "") : directives,
+    );
     fields.set("cache-tag", tagsOf(object).join(","));
     // Text is negotiated, so its response may come from a variant in another encoding.
     if (object % 2 === 0)

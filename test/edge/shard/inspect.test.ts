@@ -39,6 +39,18 @@ async function inspected(world: ShardWorld, path: string, fields: Record<string,
 }
 
 test.each([
+  [undefined, "max-age=60", undefined],
+  ["all", "max-age=600", undefined],
+  ["all", "max-age=60", "short-lived"],
+  ["all", "max-age=600, stale-while-revalidate=9", "served-stale"],
+  ["files", "max-age=600", "no-file"],
+] as const)("with warmRegions %s and %s, the reason against warming is %s", async (warmRegions, directives, reason) => {
+  const world = new ShardWorld({ ...CONFIG, routes: [{ name: "pages", origin: "shop", warmRegions }] });
+  await stored(world, "/a", { "cache-control": directives, "content-type": "text/html" });
+  expect((await inspected(world, "/a")).stored.map(({ notWarmed }) => notWarmed)).toEqual([reason]);
+});
+
+test.each([
   [EDGE_LIMITS.copyBytes, undefined],
   [EDGE_LIMITS.copyBytes + 1, "large"],
 ])("of a body of %i bytes, the reason against copies is %s", async (length, notCopied) => {
