@@ -1,0 +1,54 @@
+// Shards that start together after an import, with the real hub and the shards' real knowledge.
+
+import { expect, test } from "vitest";
+import { LIMITS } from "../../../config/limits.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
+import { LOG_LIMITS } from "../../../control-plane/hub/log/compaction.ts";
+import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
+import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import { PURGE_SET_LIMITS } from "../../../control-plane/purge/room.ts";
+import { IsolateKnowledge } from "../../../edge/shard/purges/isolate-knowledge.ts";
+import { type AskHub, Knowledge } from "../../../edge/shard/purges/purge-knowledge.ts";
+import { Network } from "./network.ts";
+
+const TRANSFER_MILLIS = 450;
+
+/** A region after the purge of `count` tags. Answers with hashes are slow, and the first `lost` of them never arrive. */
+async function imported(count: number, lost = 0) {
+  const network = new Network(["weur"], 1, 4, { ...LOG_LIMITS, purges: { ...PURGE_SET_LIMITS, records: 100 } });
+  const scopes = Array.from({ length: count }, (_, index) => ({ kind: "tag", tag: `p-${index}` }) as const);
+  await network.purge("weur", { scopes });
+  const isolates = { a: new IsolateKnowledge(new PurgeSet()), b: new IsolateKnowledge(new PurgeSet()) };
+  const tablesTo: number[] = [];
+
+  /** Starts a shard. Returns its verdict on a purged response, or why it has no lease. */
+  async function start(isolate: keyof typeof isolates, shard: number): Promise<string> {
+    const ask: AskHub = async (vector) => {
+      const news = await network.hub("weur").sync({ v: 1, shard, isolate, vector });
+      if (!news.records.some(({ hashed }) => hashed)) return news;
+      if (tablesTo.push(shard) <= lost) throw new Error("no answer");
+      return new Promise((resolve) => network.at(TRANSFER_MILLIS, () => resolve(news)));
+    };
+    const knowledge = new Knowledge(ask, () => epochMillis(network.now), isolates[isolate]);
+    const { kind } = await knowledge.ensure({});
+    return kind === "leased" ? knowledge.purges.verdict(purgeTarget("https://a.test/", ["p-7"]), {}) : kind;
+  }
+  return { network, tablesTo, start };
+}
+
+test.each([
+  ["a large table is sent once to each isolate", 6_500, [0, 3]],
+  ["a small table is sent to each shard", 200, [0, 1, 2, 3]],
+])("%s, and no shard serves without it", async (_, count, receivers) => {
+  const { network, tablesTo, start } = await imported(count);
+  const verdicts = await network.finish(Promise.all((["a", "a", "a", "b"] as const).map(start)));
+  expect(verdicts).toEqual(["hard", "hard", "hard", "hard"]);
+  expect(tablesTo).toEqual(receivers);
+});
+
+test("if a large table is lost, the other shards stop waiting, and get it later", async () => {
+  const { network, start } = await imported(6_500, 1);
+  expect(await network.finish(Promise.all([start("a", 0), start("a", 1)]))).toEqual(["cut-off", "cut-off"]);
+  await network.run(LIMITS.leaseMillis);
+  expect(await network.finish(start("a", 1))).toBe("hard");
+});
