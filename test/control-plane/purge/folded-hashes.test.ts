@@ -7,6 +7,7 @@ import { remembered } from "../../../config/runtime/memoized.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { configSchema } from "../../../config/schema/schema.ts";
 import type { PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
+import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
 import { matchingPurges } from "../../../control-plane/purge/matching-purges.ts";
 import { PurgeSet, type Verdict } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
@@ -53,6 +54,20 @@ test("a full table widens the oldest purges, and reports that", () => {
   expect([verdictOf(set, "logo", 80), verdictOf(set, "logo", 110)]).toEqual(["hard", "alive"]);
   expect([set.isFading({ [HUB]: 130 }), set.isFading({ [HUB]: 160 })]).toEqual([true, false]);
   expect(set.widenedTo).toEqual([{ kind: "host", host: "a.test" }]);
+});
+
+test.each([
+  [5, false],
+  [10, false],
+  [20, true],
+])("a table that fills as fast as at %i new scopes a second reports widening: %s", (perSecond, isReported) => {
+  const set = small(300);
+  const apartMillis = (1_000 * PURGE_LIMITS.foldedHashes) / 300 / perSecond;
+  for (let counter = 1; counter <= 900; counter++) {
+    const at = epochMillis(Math.round(counter * apartMillis));
+    set.apply({ ...PURGE, dot: { hub: HUB, counter }, at, scopes: [url(`//a.test/${counter}`)] });
+  }
+  expect([verdictOf(set, "7", 6), set.folds.host > 0]).toEqual(["hard", isReported]);
 });
 
 test("expired hashes take no room, and their purges still hold", () => {
