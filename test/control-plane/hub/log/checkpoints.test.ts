@@ -27,3 +27,15 @@ test("a hub's start repeats no import, and loads its hashes only until the reten
   expect(verdicts(start(RETENTION + 1))).toEqual(["hard", "hard"]);
   expect(log.checkpoint()?.records.find(({ hashed }) => hashed)?.hashed?.hard).toEqual({});
 });
+
+test("a hub's start repeats no fold, however small the purge that caused it", () => {
+  const log = new MemoryLog();
+  const limits = { ...LIMITS, purges: { ...LIMITS.purges, records: 3_000 } };
+  const start = () => new Ledger({ log, now: () => epochMillis(0), random: () => 0 }, "weur", limits);
+  const busy = start();
+  for (const length of [2_500, 501]) {
+    const scopes = Array.from({ length }, (_, index) => ({ kind: "url", url: `//a.test/${length}-${index}` }) as const);
+    busy.append<PurgeEvent>({ kind: "purge", severity: "hard", scopes, by: "test", requestDigest: "" });
+  }
+  expect([busy.purges.foldWork, start().purges.foldWork]).toEqual([3_001, 0]);
+});
