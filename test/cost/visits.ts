@@ -17,8 +17,6 @@ export interface VisitRequest {
   /** Its number in the data centre. */
   readonly isolate: number;
   readonly isDocument: boolean;
-  /** It is the document with which its visit begins. */
-  readonly isFirstPage: boolean;
 }
 
 /** Draws ranks below `count`, each with a weight of (rank + 1) ^ -slope. */
@@ -48,8 +46,7 @@ function* byVisit(rate: number, duration: number, chance: Chance): Generator<Vis
       for (let index = 0; index < VISIT.requestsPerPage; index++) {
         const isDocument = index === 0;
         const at = Math.round(begin) + page * VISIT.pageMillis + (isDocument ? 0 : chance.between(200, 1_200));
-        const kind = { isDocument, isFirstPage: isDocument && page === 0 };
-        if (at >= 0 && at < duration) yield { at, visit, centre, isolate, object: drawObject(chance), ...kind };
+        if (at >= 0 && at < duration) yield { at, visit, centre, isolate, object: drawObject(chance), isDocument };
       }
     }
   }
@@ -59,26 +56,15 @@ function* byVisit(rate: number, duration: number, chance: Chance): Generator<Vis
 export const requestsOfVisits = (rate: number, duration: number, chance: Chance): VisitRequest[] =>
   [...byVisit(rate, duration, chance)].sort((one, other) => one.at - other.at);
 
-/** The best that data centres can do: their stores need no lease, and have an object from its first request on. */
-export class IdealStores {
-  readonly #storedAt = new Map<number, number>();
-
-  /** Whether the request's data centre has its object, which was last purged at `purgedAt`. Afterwards it has. */
-  answers({ at, centre, object }: VisitRequest, purgedAt = Number.NEGATIVE_INFINITY): boolean {
-    const key = centre * SITE.objects + object;
-    const isStored = (this.#storedAt.get(key) ?? Number.NEGATIVE_INFINITY) > Math.max(purgedAt, at - SITE.keptMillis);
-    if (!isStored) this.#storedAt.set(key, at);
-    return isStored;
-  }
-}
-
 /** The share of requests whose data centre has their object, at `rate` requests a second, in the second hour. */
 export function storedShare(rate: number, chance: Chance): number {
-  const stores = new IdealStores();
+  const storedAt = new Map<number, number>();
   let [requests, stored] = [0, 0];
-  for (const request of byVisit(rate, 2 * SITE.keptMillis, chance)) {
-    const isStored = stores.answers(request);
-    if (request.at < SITE.keptMillis) continue;
+  for (const { at, centre, object } of byVisit(rate, 2 * SITE.keptMillis, chance)) {
+    const key = centre * SITE.objects + object;
+    const isStored = (storedAt.get(key) ?? Number.NEGATIVE_INFINITY) > at - SITE.keptMillis;
+    if (!isStored) storedAt.set(key, at);
+    if (at < SITE.keptMillis) continue;
     requests += 1;
     if (isStored) stored += 1;
   }
