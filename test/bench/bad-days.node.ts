@@ -8,6 +8,7 @@ import { scriptOf } from "../cost/isolate.node.ts";
 
 const LARGE: Day = { workers: 64, workMillis: [1_000, 2_000], seconds: 30 };
 const DAYS: Readonly<Record<string, Day>> = {
+  usual: {},
   viral: { views: 40, onPost: 0.75, consent: 1 / 3 },
   published: { views: 50, onPost: 0.9, seconds: 30, publishedAfter: 10_000 },
   crawler: { crawls: 20 },
@@ -40,8 +41,9 @@ if (values.help || !isValid) {
 }
 
 const percent = (value: number): string => (Number.isNaN(value) ? "-" : `${Math.round(value)} %`);
-const cellOf = ({ goodViews, checkouts, mostAtOnce, requests }: DayResult): string =>
-  `${percent(goodViews)}, ${percent(checkouts)}, ${mostAtOnce} of ${requests}`;
+const within = (seconds: number): string => (Number.isNaN(seconds) ? "" : ` in ${seconds.toFixed(1)} s`);
+const cellOf = ({ goodViews, checkouts, checkoutSeconds, mostAtOnce, requests }: DayResult): string =>
+  `${percent(goodViews)}, ${percent(checkouts)}${within(checkoutSeconds)}, ${mostAtOnce} of ${requests}`;
 
 const fronts = { "no CDN": noCdn, "a model of Varnish": varnish, Meridian: meridian(await scriptOf()) };
 const table = new Table({ head: ["day", ...Object.keys(fronts)], style: { head: [], compact: true } });
@@ -51,5 +53,5 @@ for (const name of names) {
   table.push(row);
 }
 console.log(
-  `Simulated: views within 3 s, checkouts that succeed, and the origin's most requests at once, of all.\n${table}`,
+  `Simulated: views within 3 s, checkouts that succeed and their median time, and the origin's most requests at once, of all.\n${table}`,
 );
