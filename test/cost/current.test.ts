@@ -1,25 +1,44 @@
-// The table of `npx meridian cost` is that of this code. If this fails after a change that is meant, `npm run cost`
-// measures again.
+// The table of `npx meridian cost` is that of this code, judged at the README's traffic. That load lies between the
+// table's rows, so its own figures are noted here. If this fails after a change that is meant, measure the table again
+// with `npm run cost`, and then note the new figures.
 
 import { expect, test } from "vitest";
+import { billOf, MONTH_SECONDS } from "../../control-plane/cost/bill.ts";
 import { MEASURED } from "../../control-plane/cost/measured.generated.ts";
 import type { Ratios } from "../../control-plane/cost/ratios.ts";
 import { scriptOf } from "./isolate.node.ts";
 import { measure } from "./measure.node.ts";
+import { README_TRAFFIC } from "./readme-traffic.ts";
 
-/** By how much a figure may differ: another order of the same work moves it by a few per cent. */
-const TOLERANCE = 0.1;
+const NOTED: Ratios = {
+  edgeHits: 355.8,
+  shard: 661.7,
+  confirmations: 22.9,
+  lease: 0.6,
+  shield: 329,
+  hub: 242,
+  meter: 116.7,
+  alarm: 23.8,
+  subrequests: 1764.1,
+  activeSeconds: 95.1,
+  rowsWritten: 506.5,
+  rowsRead: 649.4,
+};
 
-test("the checked-in figures are within a tenth of what this code causes at 100 million requests a month", async () => {
-  const noted = MEASURED.find(
-    ({ load }) => load.regions === 3 && load.shards === 1 && load.perRegion === 12.68 && load.hits === 0.4,
-  );
-  if (noted === undefined) throw new Error("the table lacks this load");
-  const ratios = await measure(await scriptOf(), noted.load);
-  for (const [name, value] of Object.entries(noted.ratios)) {
-    const found = ratios[name as keyof Ratios];
-    expect(Math.abs(found - value), `${name}: ${value} in the table, ${found} now`).toBeLessThanOrEqual(
-      Math.max(5, TOLERANCE * value),
-    );
+/** By how much the bill and each figure may differ: another order of the same work moves them by a few per cent. */
+const TOLERANCE = { dollars: 2.5, share: 0.1 } as const;
+
+test("the README's traffic costs what was noted, and no more than the estimate", async () => {
+  const { requests, regions, shards, hits } = README_TRAFFIC;
+  const load = { regions, shards, hits, perRegion: requests / MONTH_SECONDS / regions };
+  const dollarsOf = (ratios: Ratios): number => billOf(README_TRAFFIC, [{ load, ratios }]).total;
+  const found = await measure(await scriptOf(), load);
+  const [before, now] = [dollarsOf(NOTED), dollarsOf(found)];
+  const change = `${before} dollars before, and ${now} now, with ${JSON.stringify(found)}`;
+  expect(Math.abs(now - before), change).toBeLessThanOrEqual(TOLERANCE.dollars);
+  expect(now, change).toBeLessThanOrEqual(billOf(README_TRAFFIC, MEASURED).total + TOLERANCE.dollars);
+  for (const [name, noted] of Object.entries(NOTED)) {
+    const difference = Math.abs(found[name as keyof Ratios] - noted);
+    expect(difference, `${name} has changed: ${change}`).toBeLessThanOrEqual(Math.max(5, TOLERANCE.share * noted));
   }
 });
