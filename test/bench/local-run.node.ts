@@ -25,6 +25,14 @@ export interface LocalRun {
   stop(): Promise<void>;
 }
 
+/** Which checkout's code runs, and where the search for free ports begins. */
+export interface Placement {
+  readonly checkout?: string | undefined;
+  readonly firstPort?: number | undefined;
+}
+
+const MAIN = "control-plane/cli/main.node.ts";
+
 /** A configuration as a file of this name has it. */
 export const configText = (input: ConfigInput, name: string): string =>
   name.endsWith(".json")
@@ -36,16 +44,18 @@ export async function startLocalRun(
   options: readonly string[],
   input?: ConfigInput,
   name = "config.json",
+  { checkout, firstPort = 19_420 }: Placement = {},
 ): Promise<LocalRun> {
   if (process.platform !== "linux") throw new Error("this benchmark needs Linux");
   const folder = await mkdtemp(join(tmpdir(), "meridian-bench-"));
-  const ports = portPlan(await freeFrontDoor(19_420));
+  const ports = portPlan(await freeFrontDoor(firstPort));
   const config = input === undefined ? moduleFile("config/example.config.ts") : join(folder, name);
   if (input !== undefined) await writeFile(config, configText(input, name));
   const state = join(folder, "state");
   const own = ["--port", `${ports.frontDoor}`, "--state", state, "--config", config];
+  const main = checkout === undefined ? moduleFile(MAIN) : join(checkout, MAIN);
   const startedAt = performance.now();
-  const launcher = spawn(process.execPath, [moduleFile("control-plane/cli/main.node.ts"), "up", ...own, ...options], {
+  const launcher = spawn(process.execPath, [main, "up", ...own, ...options], {
     stdio: ["ignore", "pipe", "inherit"],
   });
   const ended = once(launcher, "exit");

@@ -14,15 +14,19 @@ import type { Server } from "./server.node.ts";
 /** The program, if it is installed. Debian keeps it outside a user's PATH. */
 export const NGINX = ["nginx", "/usr/sbin/nginx"].find((program) => spawnSync(program, ["-v"]).status === 0);
 
-const configuration = (port: number, originUrl: string): string => `
+const configuration = (servers: string): string => `
   daemon off;
   master_process off;
   pid nginx.pid;
-  events {}
+  events { worker_connections 8192; }
   http {
     access_log off;
     keepalive_requests 1000000;
     ${["client_body", "proxy", "fastcgi", "scgi", "uwsgi"].map((kind) => `${kind}_temp_path ${kind};`).join(" ")}
+    ${servers}
+  }`;
+
+const oneCache = (port: number, originUrl: string): string => `
     proxy_cache_path cache keys_zone=bench:16m max_size=256m;
     upstream origin { server ${new URL(originUrl).host}; keepalive 64; }
     server {
@@ -34,14 +38,17 @@ const configuration = (port: number, originUrl: string): string => `
         proxy_cache bench;
         add_header Cache-Status "nginx; $upstream_cache_status";
       }
-    }
-  }`;
+    }`;
 
-/** Starts `program`, and waits until it answers. Throws if it exits before. */
-export async function startNginx(program: string, originUrl: string): Promise<Server> {
+/** Starts `program` as one cache. */
+export const startNginx = (program: string, originUrl: string): Promise<Server> =>
+  startNginxWith(program, (port) => oneCache(port, originUrl));
+
+/** Starts `program` with these servers, and waits until the one at `port` answers. Throws if it exits before. */
+export async function startNginxWith(program: string, serversAt: (port: number) => string): Promise<Server> {
   const folder = mkdtempSync(join(tmpdir(), "meridian-nginx-"));
   const port = await freePort(new Set());
-  writeFileSync(join(folder, "nginx.conf"), configuration(port, originUrl));
+  writeFileSync(join(folder, "nginx.conf"), configuration(serversAt(port)));
   const child = spawn(program, ["-p", folder, "-c", "nginx.conf", "-e", "stderr"], { stdio: ["ignore", 2, 2] });
   const ended = once(child, "exit").then(() => rmSync(folder, { recursive: true, force: true }));
   const url = `http://127.0.0.1:${port}`;

@@ -11,7 +11,7 @@ import type { Step } from "./traffic.ts";
 /** The round trip between a visitor and the visitor's data centre. */
 export const LAST_MILE_MILLIS = 10;
 /** From a page's first byte to the requests for its files. */
-const PARSE_MILLIS = 50;
+export const PARSE_MILLIS = 50;
 
 /** The other end of the visitors' connections. */
 export interface Server {

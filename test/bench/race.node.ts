@@ -1,0 +1,104 @@
+// `npm run bench -- race`: whole pages by the clock, through the local run and through real nginx with two and three
+// tiers. Unlike `pages`, it counts the time for computing. Distances are emulated, and caches begin empty. All CDNs get
+// the same visits during the same minutes, so all meet the same load of the machine. A wrong answer fails the run.
+
+import { existsSync } from "node:fs";
+import { availableParallelism, loadavg } from "node:os";
+import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { quantile } from "../../control-plane/latency/compare/quantiles.ts";
+import { WORLDWIDE } from "./log/audience.node.ts";
+import type { Step } from "./log/traffic.ts";
+import { NGINX } from "./nginx.node.ts";
+import { generatedVisits } from "./pages/generated-site.ts";
+import { load, view } from "./race/browser.node.ts";
+import { type Contestant, startMeridian, startNginxTiers, threeTiers, twoTiers } from "./race/contestants.node.ts";
+
+const HELP = `Usage: npm run bench -- race [options]
+
+  --visits N      visits, 1.25 s apart on average; the first third only warms the caches (160)
+  --seed N        selects the visits (1)
+  --checkout DIR  runs another checkout's Meridian
+  --port N        the first port that the local run tries`;
+
+/** Visits are generated 5 s apart, and played so many times faster. */
+const [APART_SECONDS, SPEED] = [5, 4];
+/** Each CDN begins this much after the one before, so that they do not compute the same view at the same time. */
+const STAGGER_MILLIS = 2_000;
+/** Time for the regions to find each other. */
+const SETTLE_MILLIS = 3_000;
+
+function wholeNumber(name: string, text: string, min: number): number {
+  if (!/^\d+$/.test(text) || Number(text) < min) throw new Error(`--${name} takes a whole number from ${min} up`);
+  return Number(text);
+}
+
+function readOptions() {
+  const text = { type: "string" } as const;
+  try {
+    const { values } = parseArgs({ options: { visits: text, seed: text, checkout: text, port: text } });
+    const { visits = "160", seed = "1", checkout, port } = values;
+    if (NGINX === undefined) throw new Error("This benchmark needs nginx.");
+    if (checkout !== undefined && !existsSync(join(checkout, "control-plane")))
+      throw new Error(`${checkout} is no checkout`);
+    return {
+      nginx: NGINX,
+      visits: wholeNumber("visits", visits, 2),
+      seed: wholeNumber("seed", seed, 0),
+      placement: { checkout, firstPort: port === undefined ? undefined : wholeNumber("port", port, 1_025) },
+    };
+  } catch (error) {
+    console.error(`${(error as Error).message}\n${HELP}`);
+    process.exit(2);
+  }
+}
+
+const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
+
+function summary(times: readonly number[]): string {
+  const sorted = times.toSorted((one, other) => one - other);
+  return [sum(times) / times.length, quantile(sorted, 0.5), quantile(sorted, 0.95)].map(Math.round).join(" / ");
+}
+
+/** Plays the visits, and returns the CDN's row of the table. */
+async function play(cdn: Contestant, steps: readonly Step[]): Promise<Record<string, string | number>> {
+  const originLoad = Object.assign(cdn.origin.load, { requests: 0, bytes: 0 });
+  const before = cdn.cpuMicros();
+  const views = await Promise.all(steps.map((step) => setTimeout(step.at / SPEED).then(() => view(cdn, step))));
+  const counted = views.filter((_, index) => steps[index]?.isCounted);
+  const requests = sum(steps.map(({ files }) => 1 + files.length));
+  const wrong = sum(views.map((one) => one.wrong));
+  if (wrong > 0) process.exitCode = 1;
+  return {
+    "by the clock": summary(counted.map(({ clockMillis }) => clockMillis)),
+    "by its trips": summary(counted.map(({ tripMillis }) => tripMillis)),
+    "beyond them": summary(counted.map(({ clockMillis, tripMillis }) => clockMillis - tripMillis)),
+    "origin requests": `${originLoad.requests} of ${requests}`,
+    "origin MB": Number((originLoad.bytes / 1e6).toFixed(1)),
+    "processor ms a request": Object.entries(cdn.cpuMicros())
+      .map(([program, micros]) => `${program} ${((micros - (before[program] ?? 0)) / 1_000 / requests).toFixed(1)}`)
+      .join(", "),
+    wrong,
+  };
+}
+
+const { nginx, visits, seed, placement } = readOptions();
+const { steps } = generatedVisits(visits, WORLDWIDE, seed, APART_SECONDS);
+const colos = [...new Set(steps.map(({ colo }) => colo))];
+const cdns = new Map<string, Contestant>();
+try {
+  cdns.set("Meridian", await startMeridian(placement));
+  cdns.set("nginx, two tiers", await startNginxTiers(nginx, twoTiers, colos));
+  cdns.set("nginx, three tiers", await startNginxTiers(nginx, threeTiers, colos));
+  await Promise.all([...cdns.values()].flatMap((cdn) => colos.map((colo) => load(cdn, colo, "/before-the-visits"))));
+  console.log(`${steps.length} page views at emulated distances. A view's times are mean / median / p95, in ms.`);
+  const rows = [...cdns].map(async ([name, cdn], index) => {
+    await setTimeout(SETTLE_MILLIS + index * STAGGER_MILLIS);
+    return [name, await play(cdn, steps)];
+  });
+  console.table(Object.fromEntries(await Promise.all(rows)));
+  console.log(`The machine's load was ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} cores.`);
+} finally {
+  await Promise.all([...cdns.values()].map((cdn) => cdn.stop()));
+}
