@@ -40,6 +40,8 @@ export interface Environment {
   readonly MERIDIAN_DATA_CENTRE?: string;
   /** Local: a folder on disk with the address database, `addresses.mmdb`. */
   readonly GEO?: Fetcher;
+  /** Local: a folder on disk for the data centres' stores, in place of the Cache API. */
+  readonly MERIDIAN_STORE?: Fetcher;
   /** Local, and only in the process with a team's own Durable Objects: the front door. */
   readonly MERIDIAN_DOOR?: Fetcher;
 }

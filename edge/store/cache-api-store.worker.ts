@@ -4,7 +4,6 @@
 // A call cannot be aborted, and occupies one of its request's six connections until the cache answers. So a request
 // waits for one read's header and one write at a time, and a call that hangs is its last of that kind.
 
-import { LRUCache } from "lru-cache";
 import type { Environment } from "../../config/node/environment.worker.ts";
 import type { LABEL_VALUES } from "../../config/runtime/metrics/metric-catalogue.ts";
 import type { After } from "../../config/runtime/timers.ts";
@@ -15,6 +14,7 @@ import { waitFor } from "../body/in-flight.ts";
 import { MemoryPool } from "../body/memory-pool.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { type DataCentreStore, STORE_RECORD_BYTES, type StoreRecord } from "./data-centre-store.ts";
+import { FolderCache, type RecordCache, SIZE_FIELD } from "./folder-cache.worker.ts";
 import { type Seal, sealed, sealedSize, sealOf, unsealed } from "./record-seal.worker.ts";
 import { StoreHealth } from "./store-health.ts";
 
@@ -24,8 +24,6 @@ export const STORE_TRANSIT_BYTES = 8 * MiB;
 const STORE_CALL_BYTES = 16 * KiB;
 /** Calls of the Cache API for one response. The platform allows a request 1,000, and its self-check needs a few. */
 export const STORE_CALLS = 980;
-/** What a region of the local run keeps on disk for its data centres. The oldest records are deleted first. */
-export const LOCAL_STORE = { records: 10_000, bytes: 256 * MiB };
 
 /** How a call ended. */
 export type StoreOutcome = (typeof LABEL_VALUES.result)[number];
@@ -41,7 +39,7 @@ export interface StoreSetup {
 
 /** What the requests of an isolate share. */
 export interface StoreIsolate {
-  readonly open: () => Promise<Cache>;
+  readonly open: (env: Environment) => Promise<RecordCache>;
   readonly now: () => EpochMillis;
   readonly after: After;
   readonly health: StoreHealth;
@@ -50,23 +48,23 @@ export interface StoreIsolate {
   readonly writing: MemoryPool;
 }
 
-/** The platform does not promise to return a `Content-Length`. */
-const SIZE_FIELD = "meridian-record-bytes";
-
 const transitMemory = (): MemoryPool =>
   new MemoryPool(STORE_TRANSIT_BYTES, millis(2 * EDGE_LIMITS.storeWriteMillis), flightMemory.hold);
 
+let folderCache: FolderCache | undefined;
+
 const isolate: StoreIsolate = {
-  open: () => caches.open("meridian-store"),
+  async open({ MERIDIAN_STORE: folder }) {
+    if (folder === undefined) return caches.open("meridian-store");
+    folderCache ??= new FolderCache(folder, () => performance.now());
+    return folderCache;
+  },
   now,
   after,
   health: new StoreHealth(),
   reading: transitMemory(),
   writing: transitMemory(),
 };
-
-/** The sizes of the local run's records by URL. Its cache evicts nothing, and has no other writer than this isolate. */
-let localRecords: LRUCache<string, number> | undefined;
 
 /**
  * The store for one request, which must not pass it to another. Undefined if the script does not know its version,
@@ -138,7 +136,6 @@ class CacheApiStore implements DataCentreStore {
     const outcome = await this.#write(async (cache) => {
       const seal = await this.#sealOf(name);
       const [url, bytes] = [this.#urlOf(seal), await sealed(seal, record)];
-      if (this.#env.MERIDIAN_STARTED_AT !== undefined) await makeRoom(cache, url, bytes.byteLength);
       const headers = { "cache-control": `max-age=${seconds}`, [SIZE_FIELD]: `${bytes.byteLength}` };
       await cache.put(url, new Response(bytes, { headers }));
     });
@@ -177,7 +174,7 @@ class CacheApiStore implements DataCentreStore {
     const { open, after } = this.#isolate;
     const seal = await this.#sealOf(name);
     this.#reads ??= new Lane();
-    const matching = async (): Promise<Response | undefined> => (await open()).match(this.#urlOf(seal));
+    const matching = async (): Promise<Response | undefined> => (await open(this.#env)).match(this.#urlOf(seal));
     let matched: Promise<Response | undefined> | undefined;
     const response = await this.#reads.run(() => (matched = matching()), EDGE_LIMITS.storeReadMillis, after);
     if (response === "late") void matched?.then((late) => late?.body?.cancel()).catch(noLongerNeeded);
@@ -212,9 +209,9 @@ class CacheApiStore implements DataCentreStore {
     }
   }
 
-  #write(call: (cache: Cache) => Promise<unknown>): Promise<StoreOutcome> {
+  #write(call: (cache: RecordCache) => Promise<unknown>): Promise<StoreOutcome> {
     const { open, after } = this.#isolate;
-    const writing = async (): Promise<"written"> => call(await open()).then(() => "written");
+    const writing = async (): Promise<"written"> => call(await open(this.#env)).then(() => "written");
     this.#writes ??= new Lane();
     return this.#writes.run(writing, EDGE_LIMITS.storeWriteMillis, after).catch(() => "failed");
   }
@@ -234,16 +231,4 @@ async function readUpTo(reader: ReadableStreamBYOBReader, size: number): Promise
     if (done) return new Uint8Array(buffer, 0, length);
   }
   return new Uint8Array(buffer);
-}
-
-/** Deletes the local run's oldest records, until one of `size` bytes fits. */
-async function makeRoom(cache: Cache, url: string, size: number): Promise<void> {
-  const { records, bytes } = LOCAL_STORE;
-  localRecords ??= new LRUCache<string, number>({ maxSize: Number.MAX_SAFE_INTEGER, sizeCalculation: (one) => one });
-  localRecords.set(url, size);
-  while (localRecords.size > records || localRecords.calculatedSize > bytes) {
-    const oldest = localRecords.rkeys().next().value as string;
-    localRecords.delete(oldest);
-    await cache.delete(oldest);
-  }
 }

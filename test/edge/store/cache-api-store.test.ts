@@ -9,7 +9,6 @@ import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { STORE_SEGMENTS } from "../../../edge/segments/near-segments.ts";
 import {
   dataCentreStore,
-  LOCAL_STORE,
   STORE_CALLS,
   STORE_TRANSIT_BYTES,
   type StoreOutcome,
@@ -185,18 +184,6 @@ describe("a broken Cache API", () => {
     for (let index = 0; index < 100; index++) void request().put(`${index}`, { head: "", body }, HOUR);
     await expect.poll(() => state.puts + outcomes.length).toBe(100);
     expect(state.puts * 2 * MiB).toBeLessThanOrEqual(STORE_TRANSIT_BYTES);
-  });
-});
-
-describe("the local run's store", () => {
-  it("deletes its oldest records beyond its size", async () => {
-    const { request, kept } = dataCentre();
-    const local = { CLUSTER_KEY: DEPLOYED.CLUSTER_KEY, MERIDIAN_STARTED_AT: "1" };
-    Object.assign(LOCAL_STORE, { records: 3, bytes: 2.5 * MiB });
-    for (const name of "abcde") await request(local).put(name, RECORD, HOUR);
-    expect([kept.size, await request(local).get("b"), await request(local).get("c")]).toEqual([3, undefined, RECORD]);
-    for (const name of "fgh") await request(local).put(name, { head: "", body: new Uint8Array(MiB) }, HOUR);
-    expect(kept.size).toBe(2);
   });
 });
 

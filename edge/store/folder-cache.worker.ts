@@ -1,0 +1,86 @@
+// What the local run has in place of the Cache API: a file for each sealed record, in a folder that the runtime serves.
+// The folder is empty when the process starts, and this isolate is its only writer. So the index is in memory, and a
+// miss costs no call. The runtime replaces a file at once, so a reader gets a whole record or none.
+// **Decided: not Miniflare's Cache API.** It leads each call through two more isolates, and blocks the region's process
+// until each write is durable, although no later process reads it. test/platform/ runs the store on the Cache API.
+
+import { MiB } from "../../config/runtime/units.ts";
+
+/** What a region of the local run keeps on disk for its data centres. The oldest records are deleted first. */
+export const LOCAL_STORE = { records: 10_000, bytes: 256 * MiB };
+
+/** The header with a record's size. The platform does not promise to return a `Content-Length`. */
+export const SIZE_FIELD = "meridian-record-bytes";
+
+/** The part of the Cache API that a store uses. A response has `SIZE_FIELD` and a `max-age`. */
+export interface RecordCache {
+  match(url: string): Promise<Response | undefined>;
+  put(url: string, response: Response): Promise<void>;
+  delete(url: string): Promise<unknown>;
+}
+
+interface RecordFile {
+  readonly address: string;
+  readonly size: number;
+  readonly expiresAt: number;
+}
+
+/** The records of all data centres of one process. */
+export class FolderCache implements RecordCache {
+  readonly #folder: Pick<Fetcher, "fetch">;
+  readonly #now: () => number;
+  /** By URL, oldest first. */
+  readonly #files = new Map<string, RecordFile>();
+  #bytes = 0;
+  #named = 0;
+
+  /** `now` counts milliseconds. */
+  constructor(folder: Pick<Fetcher, "fetch">, now: () => number) {
+    this.#folder = folder;
+    this.#now = now;
+  }
+
+  async match(url: string): Promise<Response | undefined> {
+    const file = this.#files.get(url);
+    if (file === undefined || file.expiresAt <= this.#now()) return undefined;
+    const { ok, body, headers } = await this.#folder.fetch(file.address);
+    // The index is ahead of the folder during a write, and after one that has failed.
+    if (ok) return new Response(body, { headers: { [SIZE_FIELD]: headers.get("content-length") ?? "" } });
+    await body?.cancel();
+    return undefined;
+  }
+
+  /** Rejects if the file cannot be written. */
+  async put(url: string, { body, headers }: Response): Promise<void> {
+    const size = Number(headers.get(SIZE_FIELD));
+    const seconds = Number(headers.get("cache-control")?.replace("max-age=", ""));
+    const address = this.#forget(url)?.address ?? `http://folder/${this.#named++}`;
+    this.#files.set(url, { address, size, expiresAt: this.#now() + 1_000 * seconds });
+    this.#bytes += size;
+    for (const oldest of this.#files.keys()) {
+      if (this.#files.size <= LOCAL_STORE.records && this.#bytes <= LOCAL_STORE.bytes) break;
+      await this.delete(oldest);
+    }
+    const { ok, status } = await this.#folder.fetch(address, { method: "PUT", body });
+    // A record that was deleted meanwhile must leave no file, because nothing would count it.
+    if (this.#files.get(url)?.address !== address) await this.#remove(address);
+    if (!ok) throw new Error(`the store's folder answered ${status}`);
+  }
+
+  async delete(url: string): Promise<void> {
+    const file = this.#forget(url);
+    if (file !== undefined) await this.#remove(file.address);
+  }
+
+  async #remove(address: string): Promise<void> {
+    const { body } = await this.#folder.fetch(address, { method: "DELETE" });
+    await body?.cancel();
+  }
+
+  #forget(url: string): RecordFile | undefined {
+    const file = this.#files.get(url);
+    this.#files.delete(url);
+    this.#bytes -= file?.size ?? 0;
+    return file;
+  }
+}
