@@ -113,8 +113,7 @@ export const actionsSchema = z.strictObject({
   access: z.strictObject({ allow: clients.optional(), deny: clients.optional() }).optional(),
   /**
    * How many requests a client (for IPv6, a /64) may send in a burst, and the time in which that allowance is refilled.
-   * Each running instance of the Worker counts by itself, so the limit is approximate. `binding` names a
-   * `[[ratelimits]]` binding of wrangler.toml, whose limit applies as well: it counts for a whole data centre.
+   * The limit is approximate. See docs/reference/routes.md#rate-limits.
    */
   rateLimit: z
     .strictObject({

@@ -21,24 +21,23 @@ export const ttlSchema = z.strictObject({
    */
   defaultSeconds: durationSeconds.optional(),
   /**
-   * The lifetime of static files if neither the origin nor `defaultSeconds` gives one. Without it, a file with
-   * `Last-Modified` is fresh for a tenth of its age: at most five minutes, or a day for images, fonts and video. A
-   * stream's segment gets a second. For playlists, it applies as `defaultSeconds` does.
+   * The lifetime of static files if neither the origin nor `defaultSeconds` gives one. Playlists are treated as with
+   * `defaultSeconds`. See docs/reference/caching.md#which-ttl-applies.
    */
   fileSeconds: durationSeconds.optional(),
   /**
-   * The lifetime of scripts, images and other files if the origin gives none, or `max-age=0`. Unlike `fileSeconds`, it
-   * needs a file server's `ETag` or `Last-Modified`, and never applies to HTML, JSON, XML or a playlist.
+   * The lifetime of a file server's scripts, images and the like, if the origin gives none or `max-age=0`. See
+   * docs/reference/caching-rules.md#what-counts-as-a-static-file.
    */
   assetSeconds: durationSeconds.optional(),
   /**
-   * The lifetime of HTML pages if the origin gives none, or `max-age=0`. It leaves out pages with a form's token or a
-   * nonce, previews, and paths such as `/cart`, `/account` and `/health`.
+   * The lifetime of most HTML pages, if the origin gives none or `max-age=0`. See
+   * docs/reference/caching-rules.md#pages-that-pageseconds-leaves-out.
    */
   pageSeconds: durationSeconds.optional(),
   /**
-   * How long a page whose `pageSeconds` have passed is still served while it is refreshed in the background, also by the
-   * shield. A hard purge ends that at once. It never applies to JSON, or to a lifetime that the origin gives.
+   * How long a page is still served after its `pageSeconds`, while it is refreshed. It never extends a lifetime that
+   * the origin gives.
    */
   pageStaleSeconds: durationSeconds.optional(),
   /** Lifetimes by status, for errors to which the origin gives none (`{ 404: 5 }`). */
@@ -89,9 +88,8 @@ export const keySchema = z.strictObject({
     ])
     .default("all"),
   /**
-   * `keep`: the order of parameters matters, and the origin gets the client's order. `sort`: they are sorted by name
-   * (those of one name keep their order), in the key and in the origin's request, so that all orders share one cached
-   * response. Not for origins that sign their queries or read `a[][x]`. A purge of a URL always covers every order.
+   * With `sort`, `?b=2&a=1` is cached and fetched as `?a=1&b=2`. Do not use it if the origin signs its queries or reads
+   * `a[][x]`. A purge always covers every order.
    */
   queryOrder: z.enum(["keep", "sort"]).default("keep"),
   /** Request headers in the key. With `Authorization`, each token has its own cached responses. */
@@ -138,9 +136,8 @@ export const matchSchema = z.strictObject({
     .min(1)
     .optional(),
   /**
-   * Conditions beyond the URL: `{ fields: { "User-Agent": ["*GPTBot*"] }, cookies: { beta: ["1"] }, countries: ["DE"],
-   * devices: ["bot"], share: { test: "checkout", cookie: "uid", to: 10 } }`. All must hold; `share` is a percentage of
-   * the visitors, who are told apart by a cookie. Each route has cached responses of its own.
+   * Conditions beyond the URL, which must all hold: `{ cookies: { beta: ["1"] }, devices: ["bot"] }`. See
+   * docs/reference/routes.md#matching.
    */
   when: conditionsSchema.optional(),
 });

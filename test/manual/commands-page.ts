@@ -62,6 +62,11 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
   group("token create", "--hosts --prefixes --tags", "limit [what it may purge and see](api.md#tokens)"),
 ];
 
+/** Subcommands that need only a line each, so they share a table under this heading. */
+const TABLES: Readonly<Record<string, { readonly heading: string; readonly names: readonly string[] }>> = {
+  region: { heading: "Regions of the local run", names: ["list", "stop", "start", "isolate", "rejoin", "cut", "heal"] },
+};
+
 const VARIABLES: Readonly<Record<string, string>> = {
   MERIDIAN_API: "The control API's URL, if `--api` is not given. An empty value is an error.",
   MERIDIAN_TOKEN: "The API token, if `--token` is not given. An empty value is an error.",
@@ -98,7 +103,7 @@ const help = new Help();
 const COMMON = addCommonOptions(new Command()).options;
 
 const INTRODUCTION = `Run each command as \`npx meridian COMMAND\`; \`--help\` has all defaults, examples and notes, and \`npx meridian --version\` prints the
-version. Results go to standard output and messages to standard error. In a terminal, text wraps and a wide table hides its optional columns. A pipe gets every column, unwrapped.
+version. Results go to standard output and messages to standard error. A narrow terminal hides a table's optional columns, but a pipe gets them all.
 
 A repeated list adds up: \`--places JP --places DE\`. If an option takes one value and gets two, the last one counts, with
 a warning. An option that subcommands share is explained at the first of them.`;
@@ -141,7 +146,7 @@ function without(program: Command, flag: string): string {
 /** The paragraphs about a command and the commands below it. `above`: the names of the commands above it. */
 function sectionsOf(command: Command, above: readonly string[], section: Section): string[] {
   const names = [...above, command.name()];
-  const own = command.options.filter((option) => !option.hidden && !isCommon(option));
+  const own = ownOptions(command);
   const groups = section.groups.filter((one) => one.command === names.join(" "));
   const rowOf = (option: Option): string[] => {
     const shared = groups.find(({ flags }) => flags.includes(option.long ?? ""));
@@ -150,18 +155,9 @@ function sectionsOf(command: Command, above: readonly string[], section: Section
   };
   const { described } = section;
   const repeated = own.filter((option) => described.has(rowOf(option).join()));
-  const all = [
-    ...command.registeredArguments
-      .filter(({ description }) => description !== "")
-      .map((argument) => [code(argument.name()), prose(help.argumentDescription(argument))]),
-    ...own.map(rowOf),
-  ];
-  const rows = [...new Map(all.map((row) => [row.join(), row])).values()].filter((row) => !described.has(row.join()));
+  const rows = unexplained([...argumentRows(command), ...own.map(rowOf)], section);
   for (const row of rows) described.add(row.join());
-  const rest = [
-    ...repeated.map(({ long }) => `[${long}]`),
-    ...(command.usage().match(/[<[](?!options|command)\S+/g) ?? []),
-  ];
+  const rest = [...repeated.map(({ long }) => `[${long}]`), ...argumentsOf(command)];
   const aliases = command.aliases().map((alias) => `Also called ${code(alias)}.`);
   return [
     `${"#".repeat(names.length + 1)} ${names.join(" ")}`,
@@ -169,9 +165,41 @@ function sectionsOf(command: Command, above: readonly string[], section: Section
     [sentence(prose(command.description())), ...aliases].join(" "),
     ...(rows.length > 0 ? [list(rows)] : []),
     ...notesOf(command),
-    ...command.commands.flatMap((below) => sectionsOf(below, names, section)),
+    ...subcommandsOf(command, names, section),
   ];
 }
+
+/** A section for each subcommand, and then the table of those that share one. */
+function subcommandsOf({ commands }: Command, names: readonly string[], section: Section): string[] {
+  const shared = TABLES[names.join(" ")];
+  const tabled = commands.filter((one) => shared?.names.includes(one.name()));
+  const sections = commands.filter((one) => !tabled.includes(one)).flatMap((one) => sectionsOf(one, names, section));
+  if (shared === undefined) return sections;
+  const rows = tabled.map((one) => [
+    code([...names, one.name(), ...argumentsOf(one)].join(" ")),
+    sentence(prose(one.description())),
+  ]);
+  const inputs = [...tabled.flatMap(argumentRows), ...tabled.flatMap(ownOptions).map(optionRow)];
+  return [
+    ...sections,
+    `### ${shared.heading}`,
+    table(["command", "meaning"], rows),
+    list(unexplained(inputs, section)),
+  ];
+}
+
+/** Each of the rows that the section does not have yet, once. */
+const unexplained = (rows: readonly string[][], { described }: Section): string[][] =>
+  [...new Map(rows.map((row) => [row.join(), row])).values()].filter((row) => !described.has(row.join()));
+
+const ownOptions = ({ options }: Command): Option[] => options.filter((option) => !option.hidden && !isCommon(option));
+
+const argumentsOf = (command: Command): string[] => command.usage().match(/[<[](?!options|command)\S+/g) ?? [];
+
+const argumentRows = (command: Command): string[][] =>
+  command.registeredArguments
+    .filter(({ description }) => description !== "")
+    .map((argument) => [code(argument.name()), prose(help.argumentDescription(argument))]);
 
 /** What a command and its subcommands share. */
 interface Section {

@@ -11,6 +11,10 @@ describe("the page of errors", () => {
     expect(readFileSync(ROOT + ERRORS_PAGE, "utf8")).toBe(errorsPage());
   });
 
+  test("links to the pages that its texts name", () => {
+    expect(errorsPage()).not.toContain("docs/");
+  });
+
   test("has each code and status of the source once, and no other (add it to config/runtime/errors.ts)", () => {
     const sent = new Set([...errorsIn(readTree(".ts")), ...originErrors()]);
     const listed = Object.values(ERROR_SECTIONS).flatMap((texts) =>

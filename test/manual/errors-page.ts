@@ -59,7 +59,7 @@ const INTRODUCTION = `Look up the \`code\` of an [error](#errors), or the cause 
 
 const ERRORS = `Meridian's own errors have \`Content-Type: application/problem+json\`, a stable \`code\` in the body, and a
 \`Proxy-Status\` header. They are never cached. An error without these is your origin's own. A route's
-[\`errorPages\`](routes.md#error-pages) replace the body. Without those, a person who opens a page in a browser gets a 403, 429 or 5xx as a short page with its code.`;
+[\`errorPages\`](routes.md#error-pages) replace the body. Otherwise, browsers show a 403, 429 or 5xx as a short page with its code.`;
 
 const CAUSES = `\`npx meridian top\` counts misses by these causes. In \`Cache-Status\`, a cause is the value of \`detail\`, or else of
 \`fwd\`; \`new\` and \`query\` are both \`fwd=uri-miss\`. A few, such as \`at-shield\` and \`origin-error\`, are only in \`top\`. The
@@ -79,12 +79,12 @@ const STALE = `If Meridian [serves an expired response](caching.md#lifetimes), \
 
 /** Commands, the names of settings, and paths. */
 const CODE_IN_TEXT =
-  /npx meridian (?:region \w+|purge list|\w+)(?: URL| --\w+ [\w.:]*\w)?|(?<![\w-])(?:[a-z]+(?:\.[a-zA-Z]+)+|[a-z]+[A-Z]\w*)(?:: "\w+")?|\.meridian\/\w+|\*/g;
+  /npx meridian (?:region \w+|purge list|\w+)(?: URL| --\w+ [\w.:]*\w)?|(?<![\w/-])(?:[a-z]+(?:\.[a-zA-Z]+)+|[a-z]+[A-Z]\w*)(?:: "\w+")?|\.meridian\/\w+|\*/g;
 
 /** A text for the terminal as Markdown. A reference to the manual at its end becomes a link. */
 function marked(text: string): string {
-  const [before = "", heading, page] = text.split(/See "(.+)" in docs\/(\w+\/[\w-]+\.md)\.$/);
-  const link = heading && `See [${heading}](../${page}#${heading.toLowerCase().replaceAll(" ", "-")}).`;
+  const [before = "", see, heading, page] = text.split(/([Ss]ee) "(.+)" in docs\/(\w+\/[\w-]+\.md)\.$/);
+  const link = heading && `${see} [${heading}](../${page}#${heading.toLowerCase().replaceAll(" ", "-")}).`;
   return linked(before.replaceAll(CODE_IN_TEXT, code)) + (link ?? "");
 }
 

@@ -15,4 +15,5 @@ export function table(head: readonly string[], rows: readonly (readonly string[]
 }
 
 /** A text for a page of the reference, in which the paths of the other pages there become links. */
-export const linked = (text: string): string => text.replaceAll(/docs\/reference\/([\w-]+\.md)/g, "[$1]($1)");
+export const linked = (text: string): string =>
+  text.replaceAll(/docs\/reference\/([\w-]+\.md)(#[\w-]+)?/g, "[$1]($1$2)");

@@ -26,6 +26,11 @@ describe("settings", () => {
     expect(rows).toContain('| `b` | `"x"`, `"y"` | `"x"` | One or two. |\n| `c` | 1 to 2,000 | required | Three. |');
   });
 
+  test("link to the section that their comment names", () => {
+    const rows = page(z.strictObject({ b: z.string() }), "  /** See docs/reference/caching.md#cookies. */", "  b: 1,");
+    expect(rows).toContain("See [caching.md](caching.md#cookies).");
+  });
+
   test("without bounds in the schema are listed without a range", () => {
     const rows = page(z.strictObject({ b: z.number() }), "  /** One. */", "  b: 1,");
     expect(rows).toContain("| `b` | number | required | One. |");

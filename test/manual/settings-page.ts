@@ -5,6 +5,7 @@
 import type { z } from "zod";
 import { REGION_IDS } from "../../config/runtime/world/regions.ts";
 import { actionsSchema, ownActionsSchema } from "../../config/schema/action-schema.ts";
+import { imagesSchema } from "../../config/schema/image-schema.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { keySchema, matchSchema, ttlSchema } from "../../config/schema/route-parts.ts";
 import { durationSeconds } from "../../config/schema/rules.ts";
@@ -99,6 +100,13 @@ routes: [{ name: "all", origin: "shop" }],`,
     constant: "ttlSchema",
     schema: ttlSchema,
     example: 'routes: [{ name: "all", origin: "shop", ttl: { pageSeconds: 3600, byStatus: { 404: 60 } } }],',
+  },
+  {
+    title: "`routes[].images`",
+    constant: "imagesSchema",
+    schema: imagesSchema,
+    example:
+      'routes: [{ name: "all", origin: "shop", key: { query: "none" }, images: { formats: ["avif", "webp"] } }],',
   },
   {
     title: "`actions`",
