@@ -5,6 +5,8 @@
 // **Decided**: changes for regions whose hubs are silent are held, and move far more slowly. Such a region cannot get
 // the purge yet, and a widened one would only empty the healthy regions. They still move, because a queue is on one
 // disk.
+// After the first ten, a purge is sent once a second, and a widened one once a minute. For a silent region, that is
+// once a minute and once an hour, and also when it returns.
 
 import { storageFault } from "../../config/runtime/storage-fault.ts";
 import { type Bucket, takeFrom } from "../../config/runtime/token-bucket.ts";

@@ -1,6 +1,7 @@
 // The last step of a deployment: gives Meridian the traffic of hosts that it did not have. The new version is live, and
 // its control host is set up. Invariant: unless the check of these hosts passes, every route that this step has added is
 // removed before anything else is done or printed, or the user is told which one is left.
+// An unexpected status in the rehearsal is only a warning, because the rehearsal skips the zone's rules.
 
 import {
   entrancesOf,
