@@ -25,10 +25,12 @@ import { type RuntimeLine, whyNotStarted } from "./supervision/runtime-lines.ts"
 export const HOST = "127.0.0.1";
 
 /**
- * The JavaScript heap of a runtime: an isolate's on the platform. V8 otherwise lets it grow with the
+ * A runtime's heap for old objects: an isolate's memory on the platform. V8 otherwise lets it grow with the
  * machine's memory.
  */
 const HEAP_MIB = 128;
+/** Room for new objects. V8 would give a small heap less, and collect them while their requests still need them. */
+const YOUNG_MIB = 4;
 /**
  * The size at which V8 first collects an isolate's old objects. Miniflare emulates the Cache API in two more isolates,
  * where each call leaves 16 KB of garbage. Most of it is native memory, which V8 does not count. By default, they
@@ -240,8 +242,13 @@ function moduleAt(url: string, script: string): Response {
  * Limits the JavaScript heap of the runtimes that this process starts. Beyond the limit, the runtime's process exits.
  * Miniflare takes V8's options only from the environment.
  */
-export function limitHeap(): void {
-  process.env.MINIFLARE_WORKERD_V8_FLAGS ??= `--max-heap-size=${HEAP_MIB} --initial-old-space-size=${FIRST_COLLECTION_MIB}`;
+function limitHeap(): void {
+  process.env.MINIFLARE_WORKERD_V8_FLAGS ??= [
+    `--max-old-space-size=${HEAP_MIB}`,
+    `--initial-old-space-size=${FIRST_COLLECTION_MIB}`,
+    `--min-semi-space-size=${YOUNG_MIB}`,
+    `--max-semi-space-size=${YOUNG_MIB}`,
+  ].join(" ");
 }
 
 /**

@@ -9,7 +9,6 @@ import { Pool } from "undici";
 import { KiB, MiB } from "../../../config/runtime/units.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { COMPATIBILITY } from "../../../control-plane/local/bundle/bundle.node.ts";
-import { limitHeap } from "../../../control-plane/local/runtime.node.ts";
 import { bundleOnce } from "../../fixtures/bundle-once.node.ts";
 import { answerFilm } from "../../fixtures/film-origin.node.ts";
 import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
@@ -80,7 +79,8 @@ export async function startIsolate(shards: number): Promise<Isolate> {
       { name: "all", origin: "site", edgeCache: "never" },
     ],
   };
-  limitHeap();
+  // As on the platform, new objects count towards the limit. The local run gives them extra room.
+  process.env.MINIFLARE_WORKERD_V8_FLAGS ??= "--max-heap-size=128 --initial-old-space-size=4";
   const miniflare = new Miniflare(
     convertV4MiniflareOptions({
       host: "127.0.0.1",
