@@ -11,8 +11,8 @@ import { type Measured, type Ratios, ratiosAt } from "./ratios.ts";
 export const MONTH_SECONDS = (365.25 / 12) * 86_400;
 
 /**
- * Processor time of the edge for one request, in milliseconds: an assumption on the safe side, because the platform's
- * processors cannot be measured here.
+ * Processor time of the edge for one request, in milliseconds. It is an estimate from the local run
+ * (docs/internals/measurements.md#pages-by-the-clock). The platform's processors may differ.
  */
 const EDGE_MILLIS = 2;
 
