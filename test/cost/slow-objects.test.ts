@@ -1,7 +1,6 @@
 // Durable Objects answer late, and none fails. Every visitor gets the page, and a link that works once reaches the origin
 // once. The deployed script runs on virtual time.
 
-import { hash } from "node:crypto";
 import { describe, expect, test } from "vitest";
 import { scriptOf } from "./isolate.node.ts";
 import { DATA_CENTRES, SlowSite } from "./slow-site.node.ts";
@@ -119,14 +118,11 @@ test("a region that is lost without a sign delays a cached page by two seconds, 
 // of its last input, and its answer leaves later. A delay on the way back is the same.
 describe("a node computes for longer than any margin", () => {
   const COMPUTES_MILLIS = 1_400;
-  // A hub hashes each purge. In another thread, that could outlast the late answer, which would then precede the purge.
-  const subtle = { digest: async (_, bytes) => new Uint8Array(hash("sha256", bytes, "buffer")).buffer };
-  const startHashingAtOnce = (around) => start({ ...around, subtle });
 
   /** A site with a cached page. `publish` changes the page, and ends when its purge is complete. */
   async function siteWithPage() {
     let body = "old";
-    const site = await SlowSite.start(startHashingAtOnce, { pageAt: () => ({ body }), route: { edgeCache: "never" } });
+    const site = await SlowSite.start(start, { pageAt: () => ({ body }), route: { edgeCache: "never" } });
     for (const _ of ["scout", "fill"]) await site.until(site.visit("/a"));
     await site.pass(5_000);
     const purge = { v: 1, scopes: [{ kind: "everything" }], severity: "hard", by: "test", timeoutSeconds: 30 };
