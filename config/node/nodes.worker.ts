@@ -72,6 +72,13 @@ export function parseObjectName(name: string | undefined): { readonly region: Re
   return { region, index: Number(index ?? 0) };
 }
 
+/**
+ * The deployment's name in metrics and traces. A Worker cannot read its own name. Unlike the variables of `deploy`, the
+ * control host outlasts a gradual deployment.
+ */
+export const deploymentName = (env: Environment): string =>
+  ownRegion(env) === undefined ? (env.MERIDIAN_CONTROL_HOST ?? configOf(env).controlHost ?? "unnamed") : "local";
+
 const CALLS = Symbol("the calls of an object");
 
 /** An object's own environment: the same bindings, and `calls` for every call to a node that is found with it. */

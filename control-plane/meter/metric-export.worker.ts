@@ -5,7 +5,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import { askNode } from "../../config/node/ask-node.worker.ts";
 import type { Environment } from "../../config/node/environment.worker.ts";
-import { configOf, nodesOf, ownRegion } from "../../config/node/nodes.worker.ts";
+import { configOf, deploymentName, nodesOf } from "../../config/node/nodes.worker.ts";
 import { post } from "../../config/node/telemetry-post.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import type { MeterTotals } from "../../config/runtime/metrics/tally.ts";
@@ -23,10 +23,6 @@ import { zeroSeries } from "./prometheus.ts";
 
 /** It belongs to the isolate, whose meters have one collector: the platform evicts an idle object after seconds. */
 const collectorBackoff = new Backoff();
-
-/** A Worker cannot read its own name. Unlike the variables of `deploy`, the control host outlasts a gradual deployment. */
-const deploymentName = (env: Environment): string =>
-  ownRegion(env) === undefined ? (env.MERIDIAN_CONTROL_HOST ?? configOf(env).controlHost ?? "unnamed") : "local";
 
 export class MetricExport {
   readonly #env: Environment;

@@ -5,6 +5,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { boundAs, type Environment } from "../../config/node/environment.worker.ts";
+import { deploymentName } from "../../config/node/nodes.worker.ts";
 import { type Delivery, gzip, post } from "../../config/node/telemetry-post.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import { Backoff } from "../../config/runtime/telemetry/backoff.ts";
@@ -122,7 +123,12 @@ export const traceExporter = new Exporter<TracesSettings>({
   name: "traces",
   metric: "meridian_traces_total",
   deliver: ({ lines }, settings, env) =>
-    post(settings, exportRequest(lines), { "content-type": "application/json" }, { env, protocol: OTLP, after }),
+    post(
+      settings,
+      exportRequest(lines, deploymentName(env)),
+      { "content-type": "application/json" },
+      { env, protocol: OTLP, after },
+    ),
 });
 
 /** Takes the lines of log-entry.ts. */

@@ -45,8 +45,9 @@ export function spansOf(record: RequestRecord, context: TraceContext, region: Re
 }
 
 /** The body of a request to a collector: `ExportTraceServiceRequest`. */
-export const exportRequest = (traces: readonly string[]): string => {
-  const resource = JSON.stringify({ attributes: attributesOf({ "service.name": "meridian" }) });
+export const exportRequest = (traces: readonly string[], deployment: string): string => {
+  const attributes = attributesOf({ "service.name": "meridian", "deployment.environment.name": deployment });
+  const resource = JSON.stringify({ attributes });
   return `{"resourceSpans":[{"resource":${resource},"scopeSpans":[{"scope":{"name":"meridian"},"spans":[${traces.join(",")}]}]}]}`;
 };
 

@@ -62,9 +62,14 @@ test("a batch is one request of spans, whose server span has the attributes of t
     kind: 2,
     attributes: Object.entries(attributes).map(([key, value]) => ({ key, value })),
   };
-  const resource = { attributes: [{ key: "service.name", value: { stringValue: "meridian" } }] };
+  const resource = {
+    attributes: [
+      { key: "service.name", value: { stringValue: "meridian" } },
+      { key: "deployment.environment.name", value: { stringValue: "staging.example" } },
+    ],
+  };
   const trace = traceOf();
-  expect(JSON.parse(exportRequest([trace, trace]))).toEqual({
+  expect(JSON.parse(exportRequest([trace, trace], "staging.example"))).toEqual({
     resourceSpans: [{ resource, scopeSpans: [{ scope: { name: "meridian" }, spans: [span, span] }] }],
   });
 });
