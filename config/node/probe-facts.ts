@@ -96,6 +96,8 @@ export interface ProbeFacts {
   readonly callsAtOnce: number | ProbeFault;
   /** When the responses to as many concurrent HEADs for the last URL arrived, in milliseconds. */
   readonly fetchMillis: number[] | ProbeFault;
+  /** Each of these two bursts was charged to two requests. Releases up to 0.20.0 charge one. */
+  readonly splitsBursts?: true;
   /** In the order of the request. */
   readonly urls: (UrlProbe | ProbeFault)[];
 }

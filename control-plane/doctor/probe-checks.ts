@@ -144,16 +144,20 @@ function checkDepth({ chain, roundTrips }: Probes): CheckResult {
 const MORE_SHARDS =
   "If cold pages are slow or stay uncached, give the origin's shield region more shards (docs/reference/origins.md)";
 const LIFT_LIMIT = 'Meridian uses more with vars.MERIDIAN_CONNECTIONS = "unlimited" in wrangler.toml';
+const ONE_REQUEST = "the CDN's probe cannot tell a limit for each request from one for the whole object";
 
-function checkCalls({ callsAtOnce }: Probes): CheckResult {
+function checkCalls({ callsAtOnce, splitsBursts }: Probes): CheckResult {
   const check = "connections to objects";
   if (typeof callsAtOnce !== "number") return unsettled(check, `a probe failed: ${callsAtOnce.fault}`);
-  if (callsAtOnce >= LIMITS.probeBurst) return ok(check, `calls to objects do not count: ${callsAtOnce} wait at once`);
+  if (callsAtOnce >= LIMITS.probeBurst)
+    return ok(check, `a whole object has more than 6: ${callsAtOnce} calls wait at once`);
+  if (!splitsBursts) return unsettled(check, ONE_REQUEST, OLDER_RELEASE);
+  if (callsAtOnce <= LIMITS.probeBurst / 2) return unsettled(check, "half of the calls may have been sent late");
   return warning(check, `calls to objects count, and a whole object has ${callsAtOnce} at once`, MORE_SHARDS);
 }
 
 /** A request that has waited for a connection takes about twice as long as the fastest one. */
-function checkFetches({ fetchMillis }: Probes): CheckResult {
+function checkFetches({ fetchMillis, splitsBursts }: Probes): CheckResult {
   const check = "connections to origins";
   if ("fault" in fetchMillis)
     return unsettled(check, `the requests were not timed: ${fetchMillis.fault}`, ANOTHER_PAGE);
@@ -170,6 +174,7 @@ function checkFetches({ fetchMillis }: Probes): CheckResult {
   const late = times.filter((time) => time >= 1.75 * fastest).length;
   if (prompt > 6) return ok(check, `a whole object has more than 6: ${took}. ${LIFT_LIMIT}`);
   if (prompt < 6 || prompt + late < times.length) return unsettled(check, `the origin's times vary: ${took}`);
+  if (!splitsBursts) return unsettled(check, ONE_REQUEST, OLDER_RELEASE);
   return warning(check, `a whole object has 6, unless the origin itself takes 6 at a time: ${took}`, MORE_SHARDS);
 }
 

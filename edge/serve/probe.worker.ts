@@ -26,7 +26,7 @@ import {
 import { signOfCache } from "../../config/runtime/sign-of-cache.ts";
 import type { After } from "../../config/runtime/timers.ts";
 import { after, now, timersOfObject } from "../../config/runtime/timers.worker.ts";
-import { millis } from "../../config/runtime/units.ts";
+import { type EpochMillis, millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { originBinding } from "../../config/schema/origin-binding.ts";
 import type { Origin } from "../../config/schema/schema.ts";
@@ -73,7 +73,7 @@ export async function probe(env: Environment, region: RegionId, urls: readonly P
   // Its computations would distort the times of the other probes.
   const clock = await newRun()<ProbedClock[]>(0, "/clock").catch(faultOf);
   const [calls, fetches] = await Promise.all([probeCalls(newRun()), probeFetches(env, newRun(), urls)]);
-  return { clock, ...calls, ...fetches };
+  return { clock, ...calls, ...fetches, splitsBursts: true };
 }
 
 /** Times an origin from a new object in a region. Never rejects. */
@@ -87,15 +87,17 @@ export const timeFrom = (env: Environment, region: RegionId, target: ProbeTarget
     .catch(faultOf)
     .then((times) => ({ region, ...times }));
 
-/** Two invocations send half of a burst each, so that a limit for each invocation is not taken for the object's. */
-const inHalves = (call: ProbeCall, path: string, message?: unknown): Promise<number[]> =>
-  Promise.all([0, 1].map(() => call<number[]>(0, path, message))).then((halves) => halves.flat());
+/** Concurrent calls to another object, or concurrent requests to an origin. */
+type Burst = { readonly kind: "calls" } | { readonly kind: "fetches"; readonly target: ProbeTarget };
+
+/** Object 0 sends the burst. Another object of its region asks for the halves, so that little time lies between them. */
+const sendBurst = (call: ProbeCall, burst: Burst): Promise<number[]> => call(2, "/burst", burst);
 
 async function probeCalls(call: ProbeCall): Promise<Pick<ProbeFacts, "chain" | "roundTrips" | "callsAtOnce">> {
   // The Worker is the first invocation.
   const chain = await call<ProbedCalls>(0, "/chain", 2).catch(faultOf);
   const roundTrips = await call<ProbedCalls>(0, "/round-trips").catch(faultOf);
-  const callsAtOnce = await inHalves(call, "/call-burst").then((counts) => Math.max(...counts), faultOf);
+  const callsAtOnce = await sendBurst(call, { kind: "calls" }).then((counts) => Math.max(...counts), faultOf);
   return { chain, roundTrips, callsAtOnce };
 }
 
@@ -121,7 +123,7 @@ async function probeFetches(
   if (target === undefined) return { urls, fetchMillis: { fault: "no origin was asked" } };
   if (target.settings.maxConcurrent < LIMITS.probeBurst)
     return { urls, fetchMillis: { fault: `the origin's maxConcurrent is below ${LIMITS.probeBurst}` } };
-  const burst = () => inHalves(call, "/fetch-burst", target);
+  const burst = () => sendBurst(call, { kind: "fetches", target });
   // The first burst opens the connections, which would otherwise look like waiting.
   return { urls, fetchMillis: await burst().then(burst).catch(faultOf) };
 }
@@ -159,8 +161,8 @@ export class ProbeObject {
   readonly #after = timersOfObject().after;
   readonly #call: ProbeCall;
   readonly #neighbour: Node;
-  readonly #halves = new Meeting(2, this.#after);
   readonly #held = new Meeting(LIMITS.probeBurst, this.#after);
+  #firstHalf: { readonly sentAt: EpochMillis; readonly results: Promise<number[] | ProbeFault> } | undefined;
   /** Takes the call that ends a round trip, and resolves when that call may be answered. */
   #takeReturn: (() => Promise<void>) | undefined;
 
@@ -193,12 +195,14 @@ export class ProbeObject {
         return this.#call(0, "/return");
       case "/return":
         return this.#takeReturn?.();
-      case "/call-burst":
-        return this.#half(() => this.#call(1, "/hold"));
+      case "/burst":
+        return this.#askForHalves(message as Burst);
+      case "/first-half":
+        return this.#startBurst(message as Burst);
+      case "/second-half":
+        return this.#finishBurst(message as Burst);
       case "/hold":
         return this.#held.arrive();
-      case "/fetch-burst":
-        return this.#half(() => this.#timeHead(message as ProbeTarget));
       case "/url":
         return this.#probeUrl(message as ProbeTarget);
       case "/times":
@@ -248,13 +252,36 @@ export class ProbeObject {
     }
   }
 
-  async #half(send: () => Promise<number>): Promise<number[]> {
-    if ((await this.#halves.arrive()) < 2) throw new Error("the two halves of a burst did not arrive together");
+  /**
+   * Two requests send half of a burst each, so that a limit for each request is not taken for the object's. The runtime
+   * charges an object's newest request, so the second must not arrive before the first half is sent.
+   */
+  async #askForHalves(burst: Burst): Promise<number[]> {
+    await this.#call(0, "/first-half", burst);
+    return this.#call(0, "/second-half", burst);
+  }
+
+  #startBurst(burst: Burst): undefined {
+    const sentAt = now();
+    this.#firstHalf = { sentAt, results: this.#sendHalf(burst, sentAt).catch(faultOf) };
+  }
+
+  /** Both halves are timed from the first. Otherwise a late half could use freed connections, and hide a limit. */
+  async #finishBurst(burst: Burst): Promise<number[]> {
+    if (this.#firstHalf === undefined) throw new Error("the object was restarted during a burst");
+    const { sentAt, results } = this.#firstHalf;
+    const [first, second] = await Promise.all([results, this.#sendHalf(burst, sentAt)]);
+    if ("fault" in first) throw new Error(first.fault);
+    return [...first, ...second];
+  }
+
+  #sendHalf(burst: Burst, sentAt: EpochMillis): Promise<number[]> {
+    const send = (): Promise<number> =>
+      burst.kind === "calls" ? this.#call(1, "/hold") : this.#timeHead(burst.target, sentAt);
     return Promise.all(Array.from({ length: LIMITS.probeBurst / 2 }, send));
   }
 
-  async #timeHead(target: ProbeTarget): Promise<number> {
-    const sentAt = now();
+  async #timeHead(target: ProbeTarget, sentAt: EpochMillis): Promise<number> {
     const reply = await this.#send(target, { method: "HEAD", fields: {} });
     if ("fault" in reply) throw new Error(reply.fault);
     if (reply.status >= 500) throw new Error(`status ${reply.status}`);

@@ -92,12 +92,12 @@ describe.each<[string, Partial<Rules>, Record<string, RegExp>]>([
     },
   ],
   [
-    "without limits, and with another zone before the origin",
+    "with no limit but six connections for the newest request, and with another zone before the origin",
     {
       heldClock: false,
       compression: false,
       callDepth: false,
-      connections: false,
+      sharedConnections: false,
       acceptEncoding: false,
       removedFields: false,
       cacheBypass: false,
@@ -106,7 +106,7 @@ describe.each<[string, Partial<Rules>, Record<string, RegExp>]>([
     {
       "late timers": /^ok: do not hold/,
       "call depth": /^ok: no limit up to 40/,
-      "connections to objects": /^ok: calls to objects do not count/,
+      "connections to objects": /^ok: a whole object has more than 6/,
       "connections to origins": /^ok: a whole object has more than 6: .* vars.MERIDIAN_CONNECTIONS = "unlimited"/,
       "Accept-Encoding": /^ok: arrives as the client sent it/,
       "cache before site": /^problem: Cloudflare's cache takes part in fetches of \/style.css/,
@@ -117,7 +117,7 @@ describe.each<[string, Partial<Rules>, Record<string, RegExp>]>([
   ],
   [
     "with limits for each request of an object",
-    { newestRequest: false },
+    { newestRequest: false, sharedConnections: false },
     {
       "call depth": /^ok: a chain ends after 16 invocations, and depth does not add up/,
       "connections to objects": /^ok/,
@@ -128,7 +128,7 @@ describe.each<[string, Partial<Rules>, Record<string, RegExp>]>([
     "if calls are no connections, and the override is ignored",
     { callsAreConnections: false, resolveOverride: false },
     {
-      "connections to objects": /^ok: calls to objects do not count/,
+      "connections to objects": /^ok: a whole object has more than 6/,
       "host of site": /^problem: has no effect: requests, and any secret, go to the address of www.example.com/,
       "fetches from site": /^warning: could not be settled, because an object gets status 404 for \//,
     },

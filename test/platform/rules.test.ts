@@ -133,6 +133,7 @@ const OBSERVED: Record<keyof Rules, readonly [observe: () => Promise<unknown>, o
     undefined,
   ],
   connections: [fetchesAtOnce, 6, 7],
+  sharedConnections: [isCallAnsweredFirst, false, true],
   callsAreConnections: [isCallAnsweredFirst, false, true],
   separateMemory: [visitsInTwoObjects, 0, 1],
   heldClock: [
