@@ -43,11 +43,17 @@ const LABELS: Readonly<Record<OriginError, FailureLabel | undefined>> = {
 
 /**
  * Counts an answer of an origin, the bytes that its body announces, and whether a cache in front of the origin gave it.
+ * `bodyBytes` is 0 without a body, as after a HEAD, and undefined if the length is unknown.
  */
-export function countReply(tally: Tally, origin: string, status: number, fields: ReadableFields): void {
-  const contentLength = fields.get("content-length");
+export function countReply(
+  tally: Tally,
+  origin: string,
+  { status, fields }: { readonly status: number; readonly fields: ReadableFields },
+  bodyBytes: number | undefined,
+): void {
   tally.count("meridian_origin_requests_total", { origin, status: `${Math.floor(status / 100)}xx` as "2xx" });
-  if (contentLength !== undefined) tally.count("meridian_origin_bytes_total", { origin }, Number(contentLength));
+  if (bodyBytes === undefined) tally.count("meridian_origin_unsized_responses_total", { origin });
+  else if (bodyBytes > 0) tally.count("meridian_origin_bytes_total", { origin }, bodyBytes);
   if (signOfCache(fields) !== undefined) tally.count("meridian_origin_answers_from_a_cache_total", { origin });
 }
 

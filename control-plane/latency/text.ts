@@ -7,6 +7,9 @@ import { hitShare } from "./notes.ts";
 import type { ProbeKind } from "./plan.ts";
 import type { LatencyReport, Series } from "./report.ts";
 
+/** Stands beside all times of a local run. */
+export const EMULATED = "Distances are emulated on this machine, unless the run has --no-delay.";
+
 /** Safe as text and as a quoted attribute's value. */
 export const escapeHtml = (text: string): string =>
   text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);

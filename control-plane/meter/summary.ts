@@ -27,7 +27,6 @@ export interface Summary extends Required<SampleCounts> {
   /** Of the hits, those that an edge answered alone, and those whose shard only confirmed an edge's copy. */
   readonly edgeHits: number;
   readonly confirmedHits: number;
-  readonly originBytes: number;
   /** Responses that a cache in front of an origin gave. */
   readonly originCacheHits: number;
   /** Requests that another origin answered, because the first one failed. */
@@ -56,6 +55,7 @@ const OPTIONAL_COUNTS = [
   "files",
   "fileHits",
   "clientErrors",
+  "clientUnsized",
   "storedPages",
   "storedPageSeconds",
   "fetchedPages",
@@ -74,9 +74,21 @@ export function addSample(sample: MeterSample, more: SampleCounts): MeterSample 
     errors: sample.errors + more.errors,
     clientBytes: sample.clientBytes + more.clientBytes,
     originRequests: sample.originRequests + more.originRequests,
+    ...addOriginBytes(sample, more),
     ...Object.fromEntries(optional.filter(([, count]) => count > 0)),
     ...(timeToFirstByte.buckets.some((count) => count > 0) && { timeToFirstByte }),
   };
+}
+
+/** A sample of an earlier release has no `originBytes`, so the size of all its origin responses is unknown. */
+const originUnsizedIn = ({ originBytes, originRequests, originUnsized = 0 }: SampleCounts): number =>
+  originBytes === undefined ? originRequests : originUnsized;
+
+function addOriginBytes(one: SampleCounts, other: SampleCounts): Pick<SampleCounts, "originBytes" | "originUnsized"> {
+  const originBytes = (one.originBytes ?? 0) + (other.originBytes ?? 0);
+  const originUnsized = originUnsizedIn(one) + originUnsizedIn(other);
+  if (originUnsized > 0) return { originBytes, originUnsized };
+  return originBytes > 0 || one.originRequests + other.originRequests > 0 ? { originBytes } : {};
 }
 
 /** One sample for each span of this length that has any, oldest first. Spans begin at round times in every region. */
@@ -90,9 +102,11 @@ const SUMMED: Readonly<Partial<Record<MetricName, Exclude<keyof Summary, "timeTo
   meridian_requests_total: "requests",
   meridian_confirmed_hits_total: "confirmedHits",
   meridian_client_bytes_total: "clientBytes",
+  meridian_client_unsized_responses_total: "clientUnsized",
   meridian_origin_requests_total: "originRequests",
   meridian_origin_failures_total: "originFailures",
   meridian_origin_bytes_total: "originBytes",
+  meridian_origin_unsized_responses_total: "originUnsized",
   meridian_origin_answers_from_a_cache_total: "originCacheHits",
   meridian_origin_failovers_total: "originFailovers",
   meridian_coalesced_followers_total: "coalescedFollowers",
@@ -121,9 +135,11 @@ export function summarise(totals: Measurements): Summary {
     errors: 0,
     clientErrors: 0,
     clientBytes: 0,
+    clientUnsized: 0,
     originRequests: 0,
     originFailures: 0,
     originBytes: 0,
+    originUnsized: 0,
     originErrors: 0,
     originCacheHits: 0,
     originFailovers: 0,

@@ -47,6 +47,8 @@ interface RequestGroup {
   /** Those whose body was the edge's own copy. */
   confirmed: number;
   bytes: number;
+  /** Those whose length was unknown. */
+  unsized: number;
   /** The sum of their times to first byte. */
   millis: number;
 }
@@ -68,7 +70,7 @@ export class RequestSums {
   /** Counts a request. Its bytes are counted only if the length is announced. */
   add(record: RequestRecord): void {
     const { response, took } = record;
-    const { route, status, answered, bytes = 0, given } = response;
+    const { route, status, answered, bytes, given } = response;
     const content = contentOf(record);
     // Without a route, no residency applies.
     if (record.mayBeNamedIn(this.#tally.region) || response.code === "no-route") this.#paths.add(record, content);
@@ -86,12 +88,14 @@ export class RequestSums {
         requests: 0,
         confirmed: 0,
         bytes: 0,
+        unsized: 0,
         millis: 0,
       };
       this.#groups.set(name, group);
     }
     group.requests += 1;
-    group.bytes += bytes;
+    if (bytes === undefined) group.unsized += 1;
+    else group.bytes += bytes;
     group.millis += took;
     if (given?.facts?.confirmed) group.confirmed += 1;
     this.#tally.observe("meridian_time_to_first_byte_seconds", { tier: answered?.by ?? "none" }, toSeconds(took));
@@ -126,7 +130,7 @@ function hasWaitedForPage({ response: { status, answered, given }, took }: Reque
 }
 
 function count(tally: Tally, group: RequestGroup): void {
-  const { like, content, inSegments, waitedAt, requests, confirmed, bytes } = group;
+  const { like, content, inSegments, waitedAt, requests, confirmed, bytes, unsized } = group;
   const { route, status, answered } = like;
   const tier = answered?.by ?? "none";
   const outcome = answered?.outcome ?? "error";
@@ -136,6 +140,7 @@ function count(tally: Tally, group: RequestGroup): void {
   if (outcome === "collapsed") tally.count("meridian_coalesced_followers_total", { tier: waitedAt }, requests);
   if (confirmed > 0) tally.count("meridian_confirmed_hits_total", { route }, confirmed);
   tally.count("meridian_client_bytes_total", { route }, bytes);
+  if (unsized > 0) tally.count("meridian_client_unsized_responses_total", {}, unsized);
   const source = inSegments ? undefined : sourceOf(outcome);
   if (source !== undefined) tally.count("meridian_body_bytes_total", { route, source }, bytes);
   // A request that has waited for another's fetch, or got a shield's copy, is like neither kind.

@@ -76,8 +76,9 @@ function recordAll({ env, waitUntil }: Omit<Background, "region">): void {
 
 function recordOne(one: RequestRecord, { telemetry }: Config, background: Background): void {
   const { region, env } = background;
+  countRequest(region, one);
   if (ownRegion(env) === undefined || one.request.received.fields.get("user-agent") !== MEASURING_AGENT)
-    count(one, region);
+    addToLists(one, region);
   pushWhenQuiet(one.response.answeredAt, background);
   showRequest(one, background);
   const { requestLog, traces } = telemetry;
@@ -90,10 +91,9 @@ function recordOne(one: RequestRecord, { telemetry }: Config, background: Backgr
   checkPurges(one, background);
 }
 
-/** Adds a request to everything that travels to the region's meter. */
-function count(one: RequestRecord, region: RegionId): void {
+/** Adds a request to the lists for `top`, `explain`, advice and refills. */
+function addToLists(one: RequestRecord, region: RegionId): void {
   const tally = edgeTally(region);
-  countRequest(region, one);
   countTop(tally.tops, one, sampler);
   const requests = popularSampler.weigh(one);
   countHost(tally, one, requests);

@@ -39,10 +39,21 @@ test.each([
 test("a response from another cache's store is counted for its origin, and one that passed that cache is not", () => {
   const tally = new Tally("isolate", "enam");
   for (const said of ["HIT", "MISS"]) {
-    countReply(tally, "shop", 200, { get: (name) => (name === "x-cache" ? said : undefined) });
+    countReply(tally, "shop", { status: 200, fields: { get: (name) => (name === "x-cache" ? said : undefined) } }, 0);
   }
   expect(tally.takeDeltas()?.deltas.counters).toEqual({
     "meridian_origin_requests_total|shop|2xx": 2,
     "meridian_origin_answers_from_a_cache_total|shop": 1,
+  });
+});
+
+test("only bodies count as bytes, and one of unknown length is counted as such", () => {
+  const tally = new Tally("isolate", "enam");
+  const reply = { status: 200, fields: new Map([["content-length", "500"]]) };
+  for (const bodyBytes of [500, 0]) countReply(tally, "shop", reply, bodyBytes);
+  countReply(tally, "shop", { status: 200, fields: new Map() }, undefined);
+  expect(tally.takeDeltas()?.deltas.counters).toMatchObject({
+    "meridian_origin_bytes_total|shop": 500,
+    "meridian_origin_unsized_responses_total|shop": 1,
   });
 });

@@ -121,8 +121,11 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     const [hits, requests] = [sumOf("hits"), sumOf("requests")];
     expect(hits).toBeGreaterThan(300);
     expect(await summary.innerText()).toContain(
-      ` ${hits} of ${requests} requests (${percent(hits, requests)}) were edge or region hits; hits at the shield count as misses. Your origin got ${originRequests},`,
+      ` ${hits} of ${requests} requests (${percent(hits, requests)}) were edge or region hits; hits at the shield count as misses.`,
     );
+    // This origin sends no Content-Length.
+    expect(await summary.innerText()).toMatch(/sent at least [\d.]+ (Ki)?B, and fetched an unknown amount/);
+    expect(await summary.innerText()).toContain(` ${originRequests} fetched responses is unknown.`);
     expect(await summary.innerText()).toMatch(
       /Since .*, pages took .* m?s from the cache, and .* m?s from your origin\./,
     );

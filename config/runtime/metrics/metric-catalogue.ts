@@ -134,6 +134,11 @@ export const METRICS = {
     labels: ["route"],
     help: "Bytes of response bodies for clients, by Content-Length. Streamed responses without one are not counted.",
   },
+  meridian_client_unsized_responses_total: {
+    kind: "counter",
+    labels: [],
+    help: "Responses that meridian_client_bytes_total leaves out, because they were streamed without a Content-Length.",
+  },
   meridian_body_bytes_total: {
     kind: "counter",
     labels: ["route", "source"],
@@ -221,7 +226,12 @@ export const METRICS = {
   meridian_origin_bytes_total: {
     kind: "counter",
     labels: ["origin"],
-    help: "Bytes of response bodies read from an origin.",
+    help: "Bytes of response bodies from an origin, by Content-Length.",
+  },
+  meridian_origin_unsized_responses_total: {
+    kind: "counter",
+    labels: ["origin"],
+    help: "Responses that meridian_origin_bytes_total leaves out, because their body had no Content-Length.",
   },
   meridian_origin_answers_from_a_cache_total: {
     kind: "counter",

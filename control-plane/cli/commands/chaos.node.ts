@@ -18,6 +18,7 @@ import {
 import { parsePlaces } from "../../latency/places.ts";
 import { requestPath } from "../../latency/request-path.ts";
 import { defaultPlaces } from "../../latency/run-places.node.ts";
+import { EMULATED } from "../../latency/text.ts";
 import { findStateFolder, type LocalRun, localRun } from "../../local/installation.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { wholeNumber } from "../option-values.node.ts";
@@ -223,6 +224,7 @@ function chaosText(report: readonly PhaseReport[], terminal: Terminal): string {
   ]);
   return `${drawTable(COLUMNS, rows, terminal)}
 
+${EMULATED}
 Each row counts the requests from the start of its fault until the next one.
 RECOVERY is the time from that start until the last failed or slow (over 1 s) request ended.`;
 }

@@ -2,9 +2,9 @@
 
 import type { Command } from "commander";
 import { millis } from "../../../config/runtime/units.ts";
-import { type LatencyTrend, readHistory, trendsOf } from "../../latency/history/history.ts";
+import { isEmulated, type LatencyTrend, type PastRun, readHistory, trendsOf } from "../../latency/history/history.ts";
 import { historyFile, readHistoryFile } from "../../latency/history/history-file.node.ts";
-import { formatMillis, percent } from "../../latency/text.ts";
+import { EMULATED, formatMillis, percent } from "../../latency/text.ts";
 import type { CommonOptions } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { wholeNumber } from "../option-values.node.ts";
@@ -51,7 +51,7 @@ async function history({ url = "", last, json }: HistoryOptions, terminal: Termi
     last,
   );
   if (json) terminal.out(JSON.stringify({ v: 1, trends }));
-  else if (trends.length > 0) terminal.out(historyText(trends, terminal));
+  else if (trends.length > 0) terminal.out(historyText(trends, runs, terminal));
   if (trends.length > 0) return terminal.exit(skipped.length === 0 ? EXIT.done : EXIT.partial);
   terminal.err(`No run${url === "" ? "" : ` of ${url}`} is in the history yet. Measure with: npx meridian latency`);
   terminal.exit(EXIT.failed);
@@ -60,7 +60,7 @@ async function history({ url = "", last, json }: HistoryOptions, terminal: Termi
 /**
  * Formats the history of latency runs: for each URL one line per place and kind, with its latest p50 and a small chart.
  */
-function historyText(trends: readonly LatencyTrend[], terminal: Terminal): string {
+function historyText(trends: readonly LatencyTrend[], runs: readonly PastRun[], terminal: Terminal): string {
   const { colours } = terminal;
   const urls = Map.groupBy(trends, ({ url, perSecond }) =>
     perSecond === undefined ? url : `${url} at ${perSecond} requests a second`,
@@ -88,7 +88,8 @@ function historyText(trends: readonly LatencyTrend[], terminal: Terminal): strin
         optional(right("LATEST P90")),
         "P50 OF EACH RUN, FROM 0",
       ];
-      return `${colours.bold(url)}  time to first byte in milliseconds\n\n${drawTable(columns, rows, terminal)}`;
+      const note = runs.some((run) => run.url === series[0]?.url && isEmulated(run)) ? `\n\n${EMULATED}` : "";
+      return `${colours.bold(url)}  time to first byte in milliseconds\n\n${drawTable(columns, rows, terminal)}${note}`;
     })
     .join("\n\n");
 }

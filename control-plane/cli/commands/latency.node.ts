@@ -82,11 +82,16 @@ Examples:
   npx meridian latency --url https://cdn.example --probes globalping --places JP,DE,BR --samples 10
   npx meridian latency --every 10m                                      record a trend for npx meridian latency history
 
-The local run emulates each probe's place, and leaves probes out of its statistics, except for the origin's requests.
-A deployment counts them as traffic and routes them by IP address, so without --probes all come from this machine.
-"cold" probes add the query parameter meridian-probe, and may leave cache entries behind.
-"warm" probes repeat a cached URL, like the later requests of a page view.
-"first" probes come after a second's pause, like a visit's first request. Up to twelve per place are sent, if edges cache the URL.
+Rows:
+  cold    a URL never requested before, with the query parameter meridian-probe
+  warm    a cached URL again, like the later requests of a page view
+  first   that URL after a second's pause, like a visit's first request
+  direct  the origin without Meridian
+
+Times are measured on an open connection, so they exclude DNS, TCP and TLS.
+Each place sends up to twelve "first" probes, if edges cache the URL.
+Probes count as traffic, and "cold" ones may leave cache entries behind.
+The local run emulates each probe's place. A deployment routes by IP address, so without --probes all come from this machine.
 
 Exit codes: 0 done, 1 failed, 2 bad usage, 3 some probes failed or the history cannot be written, 4 slower than
 --fail-if allows, 5 nothing answers, 6 TLS fails, 7 the certificate is not valid, 8 the address only redirects.

@@ -4,7 +4,7 @@ import { millis } from "../../../config/runtime/units.ts";
 import { completeness } from "../../latency/notes.ts";
 import { PROBE_KINDS, type ProbeKind } from "../../latency/plan.ts";
 import type { ConnectionPhases, LatencyReport, PlaceReport } from "../../latency/report.ts";
-import { directTarget, formatHits, formatMillis, formatSources, formatTimings, middleOf } from "../../latency/text.ts";
+import { EMULATED, formatHits, formatMillis, formatSources, formatTimings, middleOf } from "../../latency/text.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { drawTable, optional, right } from "./table.node.ts";
 
@@ -25,9 +25,7 @@ export function latencyText(report: LatencyReport, terminal: Terminal): string {
     terminal,
   );
   const lines = [`${colours.bold(report.url)}  time to first byte in milliseconds`, "", table, ""];
-  if (report.clients === "placed") {
-    lines.push("All probes ran on this machine. A local run emulates the distances, unless it has --no-delay.");
-  }
+  if (report.clients === "placed") lines.push(EMULATED);
   const verdict = verdictOf(report);
   if (verdict !== undefined && completeness(report.places) !== "none") lines.push(verdict);
   const [first, rest] = [middleOf(report, "first"), middleOf(report, "warm")];
@@ -41,21 +39,11 @@ export function latencyText(report: LatencyReport, terminal: Terminal): string {
     const probes = "Each time is of one Globalping probe, from its request on a new connection to the first byte.";
     return [...lines, probes, ...report.notes.map((note) => colours.yellow(`Note: ${note}`))].join("\n");
   }
-  lines.push(
-    "cold: a URL never requested before; warm: the same URL again" +
-      (report.directUrl === undefined ? "." : `; direct: ${directTarget(report)} without Meridian.`),
-  );
-  if (first !== undefined) {
-    lines.push("first: the warm URL after a pause, like a visit's first request.");
-  }
-  lines.push(
-    report.perSecond === undefined
-      ? "Times are measured on an open connection, so they exclude DNS, TCP and TLS."
-      : `Times count from when the request was due, at ${report.perSecond} a second in all.`,
-  );
+  if (report.perSecond !== undefined)
+    lines.push(`Times count from when the request was due, at ${report.perSecond} a second in all.`);
   if (report.newConnection !== undefined) lines.push(phasesText(report.newConnection));
   for (const note of report.notes) lines.push(colours.yellow(`Note: ${note}`));
-  return lines.join("\n");
+  return [...lines, colours.dim("What the rows mean: npx meridian latency --help")].join("\n");
 }
 
 function rowsOf(place: PlaceReport, { colours }: Terminal): string[][] {

@@ -17,6 +17,8 @@ const pastRun = z.object({
   url: z.string(),
   /** Requests a second, if they were sent at a fixed rate: such times include waiting. */
   perSecond: z.number().optional(),
+  /** Whether a local run emulated the places. Releases up to 0.20.0 do not record that. */
+  emulated: z.boolean().optional(),
   places: z.array(
     z.object({
       name: z.string(),
@@ -29,12 +31,13 @@ const pastRun = z.object({
 export type PastRun = z.output<typeof pastRun>;
 
 /** A report's line in the history, without the line's end. Series without an answer are left out. */
-export function historyLine({ v, startedAt, url, perSecond, places }: LatencyReport): string {
+export function historyLine({ v, startedAt, url, perSecond, clients, places }: LatencyReport): string {
   const run: PastRun = {
     v,
     startedAt,
     url,
     perSecond,
+    emulated: clients === "placed",
     places: places.map(({ name, series }) => ({
       name,
       series: Object.fromEntries(
@@ -59,6 +62,10 @@ export function readHistory(text: string): { readonly runs: readonly PastRun[]; 
   }
   return { runs, skipped };
 }
+
+/** Whether a run's distances were emulated. Without a record of that, it goes by the address of a local run. */
+export const isEmulated = ({ emulated, url }: PastRun): boolean =>
+  emulated ?? /^https?:\/\/(127\.0\.0\.1|localhost)[:/]/.test(url);
 
 /** How one series of one URL developed. */
 export interface LatencyTrend {

@@ -4,48 +4,32 @@ import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { Environment } from "../../../config/node/environment.worker.ts";
 import { MEASURING_AGENT } from "../../../config/runtime/metrics/measuring-agent.ts";
 import type { MeterPush } from "../../../config/runtime/metrics/tally.ts";
-import { epochMillis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
-import { Fields } from "../../../edge/http/fields.ts";
 import { RECORD_MILLIS, record } from "../../../edge/observe/record.worker.ts";
-import { sendAlong } from "../../../edge/observe/tally.worker.ts";
+import { edgeTally, sendAlong } from "../../../edge/observe/tally.worker.ts";
 import { COUNTS_FIELD } from "../../../edge/tier/wire.ts";
+import { given, recorded } from "./recorded.ts";
 
 beforeAll(() => void vi.useFakeTimers());
 afterAll(() => void vi.useRealTimers());
 
-const NOW = epochMillis(1_000_000);
-
-/** How many requests the edge has counted for `region`, after one by this user agent. */
-async function countAfter(userAgent: string, region: RegionId, env: object): Promise<number> {
+test.each([
+  ["a local run counts a probe of `latency`, but keeps it out of the lists", MEASURING_AGENT, "weur", true, false],
+  ["a local run lists other requests", "curl/8", "apac", true, true],
+  ["a deployment lists every request, so that no client can hide", MEASURING_AGENT, "enam", false, true],
+] as const)("%s", async (_, userAgent, region, isLocal, isListed) => {
   const config = compiledText({
     origins: { shop: { url: "https://shop.example" } },
     regions: { [region]: {} },
     routes: [{ name: "all", origin: "shop" }],
   });
-  const request = {
-    env: { MERIDIAN_CONFIG: config, ...env } as unknown as Environment,
-    requestId: "1",
-    arrivedAt: NOW,
-    waitUntil: () => undefined,
-    received: { method: "GET", url: "https://shop.example/", fields: Fields.from([["user-agent", userAgent]]) },
-    admitted: { kind: "refused", status: 400, code: "bad-url", title: "Bad request", detail: "" },
-  } as const;
-  const response = { route: "all", status: 400, answered: undefined, bytes: 0 } as const;
-  record(request as never, { ...response, answeredAt: NOW, cacheStatus: undefined, region }, request);
+  const env = { MERIDIAN_CONFIG: config, ...(isLocal && { MERIDIAN_REGION: region }) } as unknown as Environment;
+  const { request, response } = recorded({ fields: { "user-agent": userAgent } }, { ...given({}), region });
+  record(request, response, { env, waitUntil: () => undefined });
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
+  expect(Object.keys(edgeTally(region).tops.urls ?? {})).toHaveLength(isListed ? 1 : 0);
   const { headers } = sendAlong({ region, shard: 0 }, {}).init;
-  const counts = new Headers(headers).get(COUNTS_FIELD);
-  const { counters = {} } = counts === null ? {} : (JSON.parse(counts) as MeterPush).deltas;
-  return Object.entries(counters).reduce((sum, [key, count]) => sum + (/^meridian_requests/.test(key) ? count : 0), 0);
-}
-
-test("a local run does not count the requests of `meridian latency` as clients' requests", async () => {
-  expect(await countAfter(MEASURING_AGENT, "weur", { MERIDIAN_REGION: "weur" })).toBe(0);
-  expect(await countAfter("curl/8", "weur", { MERIDIAN_REGION: "weur" })).toBe(1);
-});
-
-test("a deployment counts every request, so that no client can hide", async () => {
-  expect(await countAfter(MEASURING_AGENT, "enam", {})).toBe(1);
+  const { deltas } = JSON.parse(new Headers(headers).get(COUNTS_FIELD) ?? "") as MeterPush;
+  const requests = Object.entries(deltas.counters).filter(([key]) => key.startsWith("meridian_requests_total"));
+  expect(requests.map(([, count]) => count)).toEqual([1]);
 });

@@ -53,6 +53,7 @@ export const figuresPanel = (traffic: SiteTraffic | undefined): JSX.Element => (
   <section key="figures" class="panel figures" aria-label="History">
     {FIGURES.map((figure) => figureOf(figure, traffic))}
     <ul class="legend">
+      {traffic && <li>Origin requests include background fetches.</li>}
       {traffic && <li>{`Each bar is ${formatPlural(traffic.spanSeconds / 60, "minute")}.`}</li>}
       <li class="faint mark">purge</li>
       <li class="main mark">new version</li>

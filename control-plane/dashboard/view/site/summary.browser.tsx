@@ -2,8 +2,9 @@
 
 import type { JSX } from "preact";
 import { formatPlural } from "../../../../config/runtime/wording.ts";
+import { byteTexts } from "../../../api/observe/byte-texts.ts";
 import type { PageControls } from "../../controls.ts";
-import { formatCount, formatMoment } from "../../format.ts";
+import { formatBytes, formatCount, formatMoment } from "../../format.ts";
 import { instantOf, type SiteTraffic } from "../../model.ts";
 import { formatHits, speedOf } from "../../site.ts";
 import { nowOf, type PageState, trafficIn } from "../../state.ts";
@@ -30,7 +31,7 @@ export function summaryPanel(state: PageState, { choose }: PageControls): JSX.El
 }
 
 function savings(traffic: SiteTraffic, state: PageState): JSX.Element {
-  const { requests, hits, errors, clientErrors = 0, originRequests, pages, files } = traffic.total;
+  const { requests, hits, errors, clientErrors = 0, pages, files } = traffic.total;
   const since = `${traffic.missing.length > 0 ? `Without ${traffic.missing.join(", ")}, and since` : "Since"} ${formatMoment(instantOf(traffic.since), nowOf(state))}`;
   if (traffic.limited) {
     return (
@@ -41,12 +42,15 @@ function savings(traffic: SiteTraffic, state: PageState): JSX.Element {
     );
   }
   if (requests === 0) return <p>{`${since}, there were no requests. A new one appears within half a minute.`}</p>;
+  const [sums, omitted] = byteTexts(traffic.total, formatBytes);
   return (
     <>
-      <p>{`${since}, ${speedOf(traffic)}`}</p>
+      <p>
+        {`${since}, ${speedOf(traffic)}`} {sums}
+      </p>
       <p class="note">
+        {omitted && `${omitted} `}
         {`Times are averages until the first byte, without the visitor's network. ${formatCount(hits)} of ${formatCount(requests)} requests (${formatHits(traffic.total)}) were edge or region hits; hits at the shield count as misses. `}
-        {`Your origin got ${formatCount(originRequests)}, including any prefetches, revalidations and latency probes. `}
         File hit ratio: <strong>{formatHits(files)}</strong>. Page hit ratio: <strong>{formatHits(pages)}</strong>.{" "}
         {pages.hits < pages.requests / 2 && <a href="#caching">Why so few?</a>}
       </p>

@@ -28,6 +28,9 @@ test("regions are added up, pages and files stay apart, and an origin's 5xx are 
     "meridian_content_requests_total|page|no": 4,
     "meridian_origin_requests_total|site|5xx": 3,
     "meridian_origin_failures_total|site|connect": 1,
+    "meridian_client_bytes_total|all": 500,
+    "meridian_origin_bytes_total|site": 40,
+    "meridian_origin_unsized_responses_total|site": 1,
   };
   const causes = { "origin-error": 3, new: 1 };
   const tops = {
@@ -38,6 +41,7 @@ test("regions are added up, pages and files stay apart, and an origin's 5xx are 
   world.meter("apac").reachable = false;
   const answer = await traffic(world);
   expect(answer.total).toMatchObject({ requests: 20, hits: 12, errors: 8, originRequests: 8, originErrors: 8 });
+  expect(answer.total).toMatchObject({ clientBytes: 1_000, clientUnsized: 0, originBytes: 80, originUnsized: 2 });
   expect([answer.total.pages, answer.total.files]).toEqual([
     { requests: 8, hits: 0 },
     { requests: 12, hits: 12 },

@@ -311,3 +311,9 @@ it("a history with a damaged line is shown in part, and the line is named", asyn
     err: expect.stringContaining("line 1 is damaged"),
   });
 });
+
+it.each([true, false])("the history says whether distances were emulated: %s", async (places) => {
+  const { cdn } = await deployment.start({ places });
+  await latency(["--url", cdn, ...(places ? ["--places", "DE"] : [])]);
+  expect((await latency(["history"])).out.includes("are emulated")).toBe(places);
+});

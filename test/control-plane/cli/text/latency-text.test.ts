@@ -30,5 +30,5 @@ test.each([
   ["placed", true],
   ["here", false],
 ] as const)("a report of %s clients says that distances are emulated: %s", (clients, isSaid) => {
-  expect(latencyText({ ...report, clients }, processTerminal()).includes("emulates the distances")).toBe(isSaid);
+  expect(latencyText({ ...report, clients }, processTerminal()).includes("are emulated")).toBe(isSaid);
 });

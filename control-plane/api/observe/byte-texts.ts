@@ -1,0 +1,26 @@
+// What `status` and the dashboard say of the bytes that Meridian and the origin have sent. Bodies are counted by their
+// announced length. A sum that leaves some out is never shown as exact, because it would overstate what the cache saves.
+
+import { formatPlural } from "../../../config/runtime/wording.ts";
+
+/** Releases up to 0.20.0 do not say how many responses their sums leave out. */
+type ByteCounts = {
+  readonly [Name in "clientBytes" | "originBytes" | "clientUnsized" | "originUnsized"]?: number | undefined;
+};
+
+/** A sentence with both sums, and one with the responses that they leave out, if any. None without the sums. */
+export function byteTexts(counts: ByteCounts, format: (bytes: number) => string): readonly string[] {
+  const { clientBytes, originBytes, clientUnsized, originUnsized } = counts;
+  if (clientBytes === undefined || originBytes === undefined) return [];
+  const amount = (bytes: number, unsized: number | undefined): string => {
+    if (unsized === 0) return format(bytes);
+    return bytes === 0 ? "an unknown amount" : `at least ${format(bytes)}`;
+  };
+  const sums = `Meridian sent ${amount(clientBytes, clientUnsized)}, and fetched ${amount(originBytes, originUnsized)} from the origin.`;
+  if (clientUnsized === undefined || originUnsized === undefined)
+    return [sums, "Responses without a Content-Length are not counted."];
+  const omitted = Object.entries({ sent: clientUnsized, fetched: originUnsized })
+    .filter(([, count]) => count > 0)
+    .map(([way, count]) => formatPlural(count, `${way} response`));
+  return omitted.length === 0 ? [sums] : [sums, `The size of ${omitted.join(" and ")} is unknown.`];
+}
