@@ -5,13 +5,15 @@
 /** As in `Sec-Fetch-Dest`. */
 export type Destination = "document" | "image" | "style" | "script" | "font" | "empty";
 
-/** The distinct values of current Chrome, Safari and Firefox. Chrome's comes first. */
+/** The distinct values of current Chrome, of Chrome before it had JPEG XL, of Safari and of Firefox, in this order. */
 export const BROWSER_ACCEPT: Readonly<Record<Destination, readonly [string, ...string[]]>> = {
   document: [
+    "text/html,application/xhtml+xml,application/xml;q=0.9,image/jxl,image/avif,image/webp,image/apng,*/*;q=0.8,application/signed-exchange;v=b3;q=0.7",
     "text/html,application/xhtml+xml,application/xml;q=0.9,image/avif,image/webp,image/apng,*/*;q=0.8,application/signed-exchange;v=b3;q=0.7",
     "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8",
   ],
   image: [
+    "image/jxl,image/avif,image/webp,image/apng,image/svg+xml,image/*,*/*;q=0.8",
     "image/avif,image/webp,image/apng,image/svg+xml,image/*,*/*;q=0.8",
     "image/webp,image/avif,image/jxl,image/heic,image/heic-sequence,video/*;q=0.8,image/png,image/svg+xml,image/*;q=0.8,*/*;q=0.5",
     "image/avif,image/webp,image/png,image/svg+xml,image/*;q=0.8,*/*;q=0.5",

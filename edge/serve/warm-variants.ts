@@ -31,7 +31,7 @@ export function lacksLifetime(
 }
 
 export interface BrowserVariants {
-  /** The requests to send after the first one; at most six. */
+  /** The requests to send after the first one; at most eight. */
   readonly requests: readonly VariantFields[];
   /** The only language that they cover, if the URL varies by language. */
   readonly onlyLanguage: string | undefined;

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../config/runtime/browser-fields.ts";
 import { type PrefetchLine, type PrefetchResult, prefetchLineSchema } from "../../control-plane/api/prefetch/lines.ts";
 import { PREFETCH_CONCURRENCY } from "../../control-plane/api/prefetch.worker.ts";
+import { navigationFields, subresourceFields } from "../fixtures/browser-fields.ts";
 import { cacheStatusOf, HIT, opaqueTagOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 
 let cdn: Running;
@@ -208,9 +209,12 @@ describe("a prefetch", () => {
   });
 
   test.each([
-    ["/site/page?vary=Accept&content-type=text/html", BROWSER_ACCEPT.document],
+    ["/site/page?vary=Accept&content-type=text/html", [navigationFields().accept, ...BROWSER_ACCEPT.document]],
     ["/site/data?vary=Accept&content-type=application/json", ["*/*", ...BROWSER_ACCEPT.document]],
-    ["/site/picture?vary=Accept,Accept-Language&content-type=image/png", BROWSER_ACCEPT.image],
+    [
+      "/site/picture?vary=Accept,Accept-Language&content-type=image/png",
+      [subresourceFields("image").accept, ...BROWSER_ACCEPT.image],
+    ],
     ["/devices/page?vary=Accept&content-type=text/html", BROWSER_ACCEPT.document],
   ])("of %s makes a hit for each browser, on desktops and phones", async (path, accepts) => {
     await prefetch({ urls: [url(path)], regions: ["weur"] });
