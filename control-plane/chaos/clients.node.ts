@@ -7,6 +7,7 @@ import { coldPath } from "../../config/runtime/spelling/cold-path.ts";
 import { MiB, type Millis, millis } from "../../config/runtime/units.ts";
 import { observe } from "../latency/observation.ts";
 import type { ProbePlace } from "../latency/places.ts";
+import { LONG_HEADERS } from "../site/long-headers.ts";
 import { type ChaosSample, type Received, receivedOf } from "./timeline.ts";
 
 /** How long a client waits for a response before it gives up. */
@@ -42,6 +43,7 @@ export class SteadyClients {
     this.#options = options;
     const timeout = PATIENCE_MILLIS;
     this.#pool = new Pool(options.origin, {
+      ...LONG_HEADERS,
       connections: MAX_CONNECTIONS,
       headersTimeout: timeout,
       bodyTimeout: timeout,

@@ -6,6 +6,7 @@ import type { Config, Origin } from "../../config/schema/schema.ts";
 import { isExampleOrigin } from "../local/prepare/effective-config.ts";
 import { crawl, someOfEachKind } from "../site/crawl.ts";
 import { fetchResponse } from "../site/fetch-response.node.ts";
+import { DIRECT_HEADER_BYTES } from "../site/long-headers.ts";
 import { pathAndQuery, type SeenResponse } from "../site/response.ts";
 import { zoneSignsOf } from "../site/zone-signs.ts";
 import type { OriginFacts } from "./origin-checks.ts";
@@ -32,7 +33,11 @@ export const originFacts = (origins: Config["origins"]): Promise<OriginFacts[]> 
 const PROBED = ["/", "/favicon.ico"];
 
 async function askOrigin({ url, host = "client", s3 }: Origin): Promise<OriginFacts["answers"]> {
-  const ask = (path: string) => fetchResponse({ server: url, path, fields: host === "client" ? {} : { host } });
+  const ask = (path: string) =>
+    fetchResponse(
+      { server: url, path, fields: host === "client" ? {} : { host } },
+      { headerBytes: DIRECT_HEADER_BYTES },
+    );
   const site = new URL(host === "client" ? url : `${new URL(url).protocol}//${host}`);
   const responses: SeenResponse[] = [];
   const probed = new Map<string, SeenResponse>();

@@ -2,6 +2,7 @@
 // them go to the address that the user gave, whichever `Host` they have and wherever the site redirects.
 
 import { fetchResponse } from "../site/fetch-response.node.ts";
+import { DIRECT_HEADER_BYTES } from "../site/long-headers.ts";
 import { withoutZoneCache, zoneSignsOf } from "../site/zone-signs.ts";
 import type { AskSite, Seen } from "./seen.ts";
 
@@ -15,7 +16,7 @@ export const askerOf =
   (origin: string, signal: AbortSignal, bodyMillis: number = LOOK_BODY_MILLIS): AskSite =>
   async (path, sent = {}): Promise<Seen> => {
     const request = { server: origin, path, fields: { ...NAVIGATION, ...sent } };
-    const response = await fetchResponse(request, { signal, bodyMillis });
+    const response = await fetchResponse(request, { signal, bodyMillis, headerBytes: DIRECT_HEADER_BYTES });
     if ("status" in response)
       return { ...response, path, fields: withoutZoneCache(response), zoneSigns: zoneSignsOf(response) };
     throw new Error(response.clause, { cause: response });

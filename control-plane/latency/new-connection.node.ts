@@ -6,6 +6,7 @@ import http from "node:http";
 import https from "node:https";
 import { MEASURING_HEADERS } from "../../config/runtime/metrics/measuring-agent.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
+import { DELIVERED_HEADER_BYTES } from "../site/long-headers.ts";
 import { quantile } from "./compare/quantiles.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
 import type { ConnectionPhases } from "./report.ts";
@@ -58,6 +59,7 @@ function connectOnce(url: URL, headers: Readonly<Record<string, string>>): Promi
     const options = {
       // No agent: neither a connection nor a TLS session of an earlier request is used again.
       agent: false,
+      maxHeaderSize: DELIVERED_HEADER_BYTES,
       headers,
       timeout: LATENCY_LIMITS.probeTimeoutMillis,
     };

@@ -1,10 +1,10 @@
 // Limits of the local run: of its links, doors and processes.
 
-import { KiB } from "../../config/runtime/units.ts";
+import { DELIVERED_HEADER_BYTES } from "../site/long-headers.ts";
 
 export const LOCAL_LIMITS = {
   /** An answer's status line and fields: `ORIGIN_HEADER_BYTES`, and the fields that Meridian adds. */
-  doorAnswerHeadBytes: 160 * KiB,
+  doorAnswerHeadBytes: DELIVERED_HEADER_BYTES,
   /** How long the front door avoids an unresponsive edge, before one request tries it again. */
   silentEdgeMillis: 5_000,
   /**

@@ -63,6 +63,15 @@ const FAULTS: ReadonlyMap<string, ConnectionFault> = new Map([
     "HPE_INVALID_VERSION",
     { kind: "request", clause: "its answer is not HTTP", advice: NOT_PLAIN_ADVICE, sent: "perhaps" },
   ],
+  [
+    "UND_ERR_HEADERS_OVERFLOW",
+    {
+      kind: "request",
+      clause: "its headers are too long",
+      advice: "Let it send fewer tags, links or cookies.",
+      sent: "perhaps",
+    },
+  ],
   ["UND_ERR_INVALID_ARG", { kind: "request", clause: "this request cannot be sent", sent: "nothing" }],
 ]);
 

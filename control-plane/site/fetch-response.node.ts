@@ -11,6 +11,7 @@ import { MiB } from "../../config/runtime/units.ts";
 import { USER_AGENT } from "../../config/runtime/user-agent.ts";
 import { cutAfterFrames } from "../../config/runtime/zstd-frames.ts";
 import { connectionFault } from "./connection-faults.ts";
+import { LONG_HEADERS } from "./long-headers.ts";
 import { originAddress } from "./origin-address.node.ts";
 import type { NoResponse, SeenResponse, SiteRequest } from "./response.ts";
 
@@ -33,6 +34,8 @@ export interface FetchOptions {
   readonly signal?: AbortSignal;
   /** The part of the body that arrives within this time is enough. With 0, none is read. */
   readonly bodyMillis?: number;
+  /** Longer headers are a failure. A `dispatcher` has its own limit. */
+  readonly headerBytes?: number;
   /** Connects in another way, as through a proxy. It is destroyed afterwards. */
   readonly dispatcher?: Dispatcher;
 }
@@ -44,8 +47,10 @@ export async function fetchResponse(
 ): Promise<SeenResponse | NoResponse> {
   const timeout = AbortSignal.timeout(RESPONSE_MILLIS);
   const signal = options.signal === undefined ? timeout : AbortSignal.any([timeout, options.signal]);
+  const maxHeaderSize = options.headerBytes ?? LONG_HEADERS.maxHeaderSize;
   const dispatcher =
-    options.dispatcher ?? new Agent({ connect: originAddress({ url: server, host: sent.host }).tls ?? {} });
+    options.dispatcher ??
+    new Agent({ ...LONG_HEADERS, maxHeaderSize, connect: originAddress({ url: server, host: sent.host }).tls ?? {} });
   let lateCode = "UND_ERR_HEADERS_TIMEOUT";
   try {
     signal.throwIfAborted();

@@ -41,8 +41,11 @@ export interface Account {
 export const otherApi = (): string | undefined => process.env.CLOUDFLARE_API_BASE_URL ?? process.env.CF_API_BASE_URL;
 
 /** Connections through the proxy that wrangler uses, if there is one. */
-export const proxiedAgent = (): EnvHttpProxyAgent =>
-  new EnvHttpProxyAgent({ noProxy: process.env.no_proxy || process.env.NO_PROXY || "localhost,127.0.0.1,::1" });
+export const proxiedAgent = (options: EnvHttpProxyAgent.Options = {}): EnvHttpProxyAgent =>
+  new EnvHttpProxyAgent({
+    ...options,
+    noProxy: process.env.no_proxy || process.env.NO_PROXY || "localhost,127.0.0.1,::1",
+  });
 
 const credentialsShape = z.union([
   z.object({ token: z.string(), type: z.string().optional() }),

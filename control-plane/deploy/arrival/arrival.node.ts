@@ -3,9 +3,10 @@
 // proxy that is on this machine too.
 
 import { setTimeout } from "node:timers/promises";
-import { type Dispatcher, ProxyAgent } from "undici";
+import { type Dispatcher, Pool, ProxyAgent } from "undici";
 import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
 import { type FetchOptions, fetchResponse } from "../../site/fetch-response.node.ts";
+import { LONG_HEADERS } from "../../site/long-headers.ts";
 import { pathAndQuery } from "../../site/response.ts";
 import { otherApi, proxiedAgent } from "../account/account.node.ts";
 import type { ArrivalPorts } from "./arrival.ts";
@@ -14,11 +15,17 @@ import type { HostAnswer } from "./first-page.ts";
 /** Whether a URL names this machine. */
 export const isHere = (url: string | undefined): url is string => isLoopback(URL.parse(url ?? "")?.hostname ?? "");
 
+/** For plain HTTP, undici passes no options on to its connection to a proxy. The factory adds them. */
+const FOR_SITES = {
+  ...LONG_HEADERS,
+  factory: (origin: string | URL, options: object): Dispatcher => new Pool(origin, { ...options, ...LONG_HEADERS }),
+};
+
 /** Makes connections to the deployment's hosts; undefined if no request may leave this machine. */
 export function hostConnector(): (() => Dispatcher) | undefined {
   const proxy = process.env.https_proxy || process.env.HTTPS_PROXY;
-  const ofStandIn = isHere(proxy) ? () => new ProxyAgent(proxy) : undefined;
-  return isHere(otherApi()) ? ofStandIn : proxiedAgent;
+  const ofStandIn = isHere(proxy) ? () => new ProxyAgent({ uri: proxy, ...FOR_SITES }) : undefined;
+  return isHere(otherApi()) ? ofStandIn : () => proxiedAgent(FOR_SITES);
 }
 
 /** This machine's network and clock. */

@@ -1,0 +1,13 @@
+// How many bytes of response headers the commands read. Node's default of 16 KiB is too little for a page with a
+// thousand tags, which the cache accepts. Every client that requests a site takes its limit from here.
+
+import { KiB } from "../../config/runtime/units.ts";
+
+/** What the cache accepts from an origin (`ORIGIN_HEADER_BYTES`). A check of an origin must not accept more. */
+export const DIRECT_HEADER_BYTES = 96 * KiB;
+
+/** The same with the headers that Meridian adds. */
+export const DELIVERED_HEADER_BYTES = 160 * KiB;
+
+/** Options for undici's clients. Over HTTP/2 they ignore `maxHeaderSize`, and read at most 64 KiB. */
+export const LONG_HEADERS = { maxHeaderSize: DELIVERED_HEADER_BYTES, allowH2: false } as const;

@@ -1,0 +1,57 @@
+// Every client with which a command requests a site reads the longest headers that the cache accepts.
+
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { KiB } from "../../../config/runtime/units.ts";
+import { originSchema } from "../../../config/schema/origin-schema.ts";
+import { arrivalPorts } from "../../../control-plane/deploy/arrival/arrival.node.ts";
+import { checkOrigins } from "../../../control-plane/doctor/origin-checks.ts";
+import { originFacts } from "../../../control-plane/doctor/origin-facts.node.ts";
+import { askerOf } from "../../../control-plane/init/look.node.ts";
+import { measureNewConnections } from "../../../control-plane/latency/new-connection.node.ts";
+import { Prober } from "../../../control-plane/latency/probe.node.ts";
+import { DIRECT_HEADER_BYTES } from "../../../control-plane/site/long-headers.ts";
+import { ORIGIN_HEADER_BYTES } from "../../../origin/failure.ts";
+
+let url: string;
+const server = createServer(({ headers }, response) => {
+  const length = ORIGIN_HEADER_BYTES + (headers.host === "too-long.test" ? KiB : -KiB);
+  response.writeHead(200, { "cache-tags": "a".repeat(length) }).end();
+});
+beforeAll(async () => {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+});
+afterAll(() => void server.close());
+
+test("init accepts the headers that the cache accepts, and no longer ones", async () => {
+  expect(DIRECT_HEADER_BYTES).toBe(ORIGIN_HEADER_BYTES);
+  const ask = askerOf(url, new AbortController().signal);
+  expect((await ask("/")).status).toBe(200);
+  await expect(ask("/", { host: "too-long.test" })).rejects.toThrow("its headers are too long");
+});
+
+test("doctor accepts them too, and reports longer ones as a problem", async () => {
+  const origins = { good: originSchema.parse({ url }), bad: originSchema.parse({ url, host: "too-long.test" }) };
+  expect(checkOrigins(await originFacts(origins))).toMatchObject([
+    { severity: "ok" },
+    { severity: "problem", advice: expect.stringContaining("fewer tags") },
+  ]);
+});
+
+test("latency reads them on open and on new connections", async () => {
+  const prober = new Prober(url);
+  onTestFinished(() => prober.close());
+  expect(JSON.stringify(await prober.probe("/", {}))).toContain('"status":200');
+  expect(await measureNewConnections(new URL(url))).toBeDefined();
+});
+
+test.each(["directly", "through a proxy"])("deploy reads them %s", async (way) => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  vi.stubEnv("no_proxy", "127.0.0.1");
+  vi.stubEnv("https_proxy", url);
+  vi.stubEnv("CLOUDFLARE_API_BASE_URL", way === "directly" ? undefined : url);
+  expect(await arrivalPorts().ask?.(url, {})).toMatchObject({ status: 200 });
+});
