@@ -7,14 +7,16 @@ import { FRAMEWORKS, type Framework, withFramework } from "../../config/schema/f
 import { whyReserved } from "../../config/schema/reserved-fields.ts";
 import type { ConfigInput } from "../../config/schema/schema.ts";
 import { type Route, routeSchema } from "../../config/schema/schema.ts";
+import { routeOf } from "../../edge/advice/evidence.ts";
 import { hasFormToken } from "../../edge/advice/form-token.ts";
 import { NO_INDEX, saysNoIndex } from "../site/page-facts.ts";
 import { FILE_ENDINGS, isFile } from "../site/page-links.ts";
+import { QUIRKS } from "../site/quirks.ts";
 import { cookieNamesOf, htmlOf, pathOnly, variesBy } from "../site/response.ts";
 import { isFromZoneCache, ZONE_SIGNS } from "../site/zone-signs.ts";
 import { isAmongPages, patternsOf } from "./editors.ts";
 import { FILE_NOTES, fileSettingFor } from "./file-lifetime.ts";
-import { guessedSeconds, isPrivate, isPurgedByItself, purgeWarnings, saysHowLong } from "./lifetimes.ts";
+import { guessedSeconds, isPrivate, isPurgedByItself, lifetimeOn, purgeWarnings, saysHowLong } from "./lifetimes.ts";
 import type { MobileTheme } from "./mobile-theme.ts";
 import { type OriginAdvice, originAdvice } from "./origin-advice.ts";
 import { withImagesNote } from "./photographs.ts";
@@ -22,6 +24,7 @@ import { type Recognized, recognize } from "./programs.ts";
 import { type Answers, PRICE_OF_PAGES } from "./questions.ts";
 import { listed, type Seen } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
+import { withTagHeader } from "./tag-header.ts";
 import { type AdvisedRoute, wordPressFolderOf, wordPressFolders, wordPressRoutes } from "./wordpress.ts";
 
 type RouteInput = ConfigInput["routes"][number];
@@ -34,7 +37,7 @@ export interface Advice extends OriginAdvice, Pick<Recognized, "names"> {
 }
 
 /** The routes as the cache will have them. */
-export const routesInUse = ({ routes }: Advice): Route[] =>
+export const routesInUse = ({ routes }: Pick<Advice, "routes">): Route[] =>
   routes.map(({ route }) => withFramework(routeSchema.parse(route)));
 
 /** Short enough for a site that does not purge yet. */
@@ -76,15 +79,20 @@ export function adviceOn(survey: SiteSurvey, answers: Answers = {}, mobileTheme?
   const isRenewed = editors.length + folders.length > 0;
   const isHidden = seen.slice(0, 1).some(saysNoIndex);
   const removesNoIndex = isHidden && /\.(?:vercel|netlify)\.app(?::\d+)?$/.test(survey.host);
+  const advised = withTagHeader(
+    [...backOffice(offices), ...withImagesNote(isWiki ? routes.map(withSaves) : routes, seen)],
+    seen,
+  );
   return {
     ...origin,
     removesNoIndex,
-    routes: [...backOffice(offices), ...withImagesNote(isWiki ? routes.map(withSaves) : routes, seen)],
+    routes: advised,
     names: site.names,
     warnings: [
       ...origin.warnings,
       ...(isForge ? (cachePages ? [NO_PAGES_OF_FORGE] : []) : purgeWarnings(seen, site, isRenewed)),
       ...zoneWarnings(seen),
+      ...quirkWarnings(survey, routesInUse({ routes: advised })),
       ...(isHidden && !removesNoIndex ? [`${listed(seen.slice(0, 1))}: ${NO_INDEX.finding}. ${NO_INDEX.advice}.`] : []),
     ],
   };
@@ -121,6 +129,21 @@ function zoneWarnings(seen: readonly Seen[]): string[] {
   });
 }
 
+/** The quirks that only a change at the origin mends. `Vary` costs nothing on a response that is not cached. */
+function quirkWarnings({ quirks, door }: SiteSurvey, routes: readonly Route[]): string[] {
+  const losesHits = (one: Seen): boolean => {
+    const route = routeOf(routes, `http://${door}${one.path}`) as Route;
+    const knowsDevices = route.key.device || route.variantHeaders.includes("User-Agent");
+    return route.mode === "cache" && !knowsDevices && !isPrivate(one) && lifetimeOn(route, one).freshFor > 0;
+  };
+  const warningOn = (quirk: keyof typeof QUIRKS, found: readonly Seen[]): string[] =>
+    found.length === 0 ? [] : [`${listed(found)}: ${QUIRKS[quirk].finding}. ${QUIRKS[quirk].advice}.`];
+  return [
+    ...warningOn("uncompressed", quirks.uncompressed),
+    ...warningOn("needlessVary", quirks.needlessVary.filter(losesHits)),
+  ];
+}
+
 /** Gitea gives six hours to raw files, which no first page links to. */
 function routesForForge(): AdvisedRoute[] {
   const match = { paths: ["/assets/*", "/avatars/*"] };
@@ -139,7 +162,7 @@ interface Choices extends Pick<Answers, "cachePages"> {
 }
 
 function routesFor(
-  { seen, byLanguage, hasOnlyFiles }: SiteSurvey,
+  { seen, byLanguage, quirks, hasOnlyFiles }: SiteSurvey,
   framework: Framework | undefined,
   { cachePages, mobileTheme, ofWordPress }: Choices,
 ): AdvisedRoute[] {
@@ -156,14 +179,16 @@ function routesFor(
   const hasSilentFiles = framework === "wordpress" || onDisk.length > 0 || mayBeSilent.some(({ path }) => isFile(path));
   // A private response is made from the whole request anyway. Next.js's middleware also acts on pages that were not
   // seen.
-  const translated = byLanguage.filter(
-    (one) => framework === "next" || isSilentWordPress || cachePages || mayBeStored(one),
-  );
+  const needsVariants = (one: Seen): boolean =>
+    framework === "next" || isSilentWordPress || cachePages || mayBeStored(one);
+  const translated = byLanguage.filter(needsVariants);
+  const withMarkdown = quirks.markdown.filter(needsVariants);
   const varying = otherVariants(seen, framework);
   const cookies = hasOnlyFiles && ({ unknownCookies: "ignore" } as const);
   const common = { origin: "site", key: KEY, ...cookies, ...(varying.length > 0 && { detectVary: true }) };
   const preset = framework && { framework };
   const variantHeaders = [
+    ...(withMarkdown.length > 0 ? ["Accept"] : []),
     ...(translated.length > 0 ? ["Accept-Language"] : []),
     ...(mobileTheme === "by-browser" ? ["User-Agent"] : []),
   ];
@@ -182,7 +207,7 @@ function routesFor(
     );
   }
   const setting = fileSettingFor(seen, { cachePages, hasSilentFiles });
-  if (setting !== undefined || framework === "wordpress" || translated.length > 0 || mobileTheme !== undefined) {
+  if (setting !== undefined || framework === "wordpress" || variantHeaders.length > 0 || mobileTheme !== undefined) {
     const built = framework === "next" ? ["/_next/static/*", "/_next/image"] : [];
     const paths = [...built, ...FILE_ENDINGS.map((ending) => `*.${ending}`)];
     add(
@@ -195,6 +220,7 @@ function routesFor(
       },
       setting !== undefined && FILE_NOTES[setting],
       setting === undefined && framework === "wordpress" && "The rules for pages do not apply to files.",
+      withMarkdown.length > 0 && "Files are stored once, whatever a client accepts.",
       translated.length > 0 && "Files are stored once for all languages.",
       mobileTheme !== undefined && "Files are stored once for all devices.",
     );
@@ -225,10 +251,12 @@ function routesFor(
       "Next.js lets caches store static pages until they are purged. Install the cache handler (control-plane/client/README.md), or purge after each build and revalidation.",
     translated.length > 0 &&
       `Responses depend on Accept-Language without saying so in Vary: ${listed(translated)}. variantHeaders keeps the languages apart.`,
+    withMarkdown.length > 0 &&
+      `Pages are Markdown for clients that ask for it, without Accept in Vary: ${listed(withMarkdown)}. variantHeaders keeps Markdown and HTML apart.`,
     varying.length > 0 && `Responses vary by ${varying.join(", ")}: detectVary stores each variant.`,
     mobileTheme === undefined &&
       seen.some((one) => variesBy(one).includes("user-agent")) &&
-      "Responses vary by User-Agent, but Meridian stores one for all browsers. If phones get other pages, set key.device.",
+      "Responses vary by User-Agent, so browsers share one only after a comparison. If that header has to stay, set key.device for more hits.",
   );
   return routes;
 }

@@ -11,6 +11,7 @@ import { hasFormToken } from "../../edge/advice/form-token.ts";
 import { missOf } from "../../edge/advice/miss.ts";
 import type { Probe } from "../../edge/advice/probes.ts";
 import type { Lifetime } from "../../edge/http/freshness.ts";
+import { MAX_TAGS } from "../../edge/http/tags.ts";
 import { routeForUrl } from "../../edge/request/cache-key.ts";
 import { withoutPlatformCookies } from "../../edge/request/cookies.ts";
 import { cookiesSetBy } from "../../edge/sharing/guest-cookies.ts";
@@ -27,6 +28,7 @@ import { viteBaseOf } from "./programs.ts";
 import type { Answers } from "./questions.ts";
 import { listed, type Seen } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
+import { exceedsTags } from "./tag-header.ts";
 
 /** What to say first if no answer would give the site's pages hits. */
 export function whyNoHelp(survey: SiteSurvey): readonly string[] {
@@ -69,6 +71,8 @@ export function summaryOf(survey: SiteSurvey, advice: Advice): readonly string[]
       "those with Last-Modified are cached even without a TTL, for a tenth of their age at most",
     ),
     ...rowIf(variantHeaders.includes("Accept-Language"), "Languages", "each language of a page is cached apart"),
+    ...rowIf(variantHeaders.includes("Accept"), "Markdown", "agents can ask for it, and it is cached apart from HTML"),
+    ...rowIf(last?.tagHeader !== undefined, "Tags", `read from ${last?.tagHeader}, for purges by tag`),
     ...rowIf(variesByDevice, "Phones", "they get other pages, which are cached apart"),
     ...rowIf(hasOnlyFiles, "Cookies", "unknown ones are ignored, because the site serves only files"),
     ...rowIf(advice.removesNoIndex, "Search", "the host's X-Robots-Tag: noindex is removed"),
@@ -163,6 +167,7 @@ function treatmentOf(one: Seen, survey: SiteSurvey, routes: readonly Route[]): T
   // The last route matches everything.
   const route = routeOf(routes, first.url) as Route;
   if (route.mode === "bypass") return "Not cached: their route bypasses the cache";
+  if (exceedsTags(one, route)) return `Not cached: more than ${MAX_TAGS} tags`;
   const hidesTtl = one.zoneSigns?.includes("browser-ttl") && ownSeconds(one) === undefined;
   if (hidesTtl) return "Unknown: Cloudflare hides the server's TTL";
   if (lifetimeOn(route, one).source === "page") {

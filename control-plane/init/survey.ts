@@ -5,6 +5,7 @@ import { CookieJar } from "../site/cookie-jar.ts";
 import { crawl, someOfEachKind } from "../site/crawl.ts";
 import { elementsOf } from "../site/html.ts";
 import { languageOf } from "../site/page-facts.ts";
+import { findQuirks, type Quirks } from "../site/quirks.ts";
 import {
   cookieNamesOf,
   htmlOf,
@@ -22,7 +23,7 @@ import { fixedLoginHost, namingOf, type SiteNaming } from "./naming.ts";
 import { servesOnlyFiles } from "./only-files.ts";
 import { type AskSite, redirectOf, type Seen } from "./seen.ts";
 
-/** How many linked pages `init` requests, each up to four times: enough for a site's main navigation. */
+/** How many linked pages `init` requests, each a few times: enough for a site's main navigation. */
 const LOOKED_AT_PAGES = 12;
 /** All URLs of a look, with files and the targets of redirects. */
 const LOOKED_AT_URLS = 32;
@@ -42,6 +43,7 @@ export interface SiteSurvey extends SiteNaming {
   readonly seen: readonly Seen[];
   /** Responses that depend on `Accept-Language`, although their `Vary` does not say so. */
   readonly byLanguage: readonly Seen[];
+  readonly quirks: Quirks<Seen>;
   /** Whether everything shows that the site is a file server or a bucket. */
   readonly hasOnlyFiles: boolean;
   /** Whether programs get JSON at the first address. An API has no pages and no editors. */
@@ -88,7 +90,20 @@ export async function survey(ask: AskSite, start: URL, door: string, host?: stri
   // An API may show its JSON to browsers as a page. A site that also offers JSON prefers its page.
   const forPrograms = variesBy(page).includes("accept") ? await tryTo(page.path, { accept: "*/*" }) : undefined;
   const isApi = /[/+]json$/.test(mediaTypeOf(forPrograms?.status === 200 ? forPrograms : page));
-  return { kind: "survey", ...names, ...naming, start: start.href, seen, byLanguage, hasOnlyFiles, isApi, loginHost };
+  // These requests come last, because a slow site may use up the time of the look.
+  const quirks = await findQuirks(seen, visit.host, ({ path }, fields) => tryTo(path, fields));
+  return {
+    kind: "survey",
+    ...names,
+    ...naming,
+    start: start.href,
+    seen,
+    byLanguage,
+    quirks,
+    hasOnlyFiles,
+    isApi,
+    loginHost,
+  };
 }
 
 /** Like `AskSite`, for a request without which the look continues. */

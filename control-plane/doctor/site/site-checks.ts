@@ -45,6 +45,8 @@ export type SiteFacts =
       readonly login?: LoginFacts | undefined;
       /** The findings on logins and forms, which need requests of their own. */
       readonly forms: readonly CheckResult[];
+      /** Likewise for compression, Markdown and `Vary`. */
+      readonly quirks?: readonly CheckResult[];
     });
 
 /** Whether the origin has sent content for a URL, not a redirect or an error, and Meridian has answered too. */
@@ -69,9 +71,12 @@ const WITHOUT_COUNTRY = warning(
 export function whatWasNotCompared(facts: SiteFacts): "page" | "login" | undefined {
   if (facts.kind === "not-compared" || isServedElsewhere(facts.urls[0]) || isRefused(facts.urls[0])) return "page";
   if (lacksPassword(facts.urls[0])) return "page";
-  // Guests may well be refused the page that the user has named.
-  if (facts.login !== undefined) return isLoginCompared(facts.login) ? undefined : "login";
-  return facts.urls.some(isComparedPage) ? undefined : "page";
+  if (facts.login !== undefined && !isLoginCompared(facts.login)) return "login";
+  // A page that it links to is no substitute for the page that the user has named.
+  const named = facts.urls.find((observed) => lastTarget(observed) === undefined);
+  if (named !== undefined && !isComparable(named)) return "page";
+  // Guests may well be refused that page.
+  return facts.login !== undefined || facts.urls.some(isComparedPage) ? undefined : "page";
 }
 
 /** What would give the site more hits. */
@@ -81,7 +86,7 @@ export const adviceOnSite = (facts: SiteFacts): Advice[] =>
 /** A summary, advice against wrong pages, then each finding once, with the URLs that have it. */
 export function checkSite(facts: SiteFacts, advice: readonly Advice[] = adviceOnSite(facts)): CheckResult[] {
   if (facts.kind === "not-compared") return [warning("site", `nothing was compared: ${facts.reason}`, facts.advice)];
-  const { urls } = facts;
+  const { urls, quirks = [] } = facts;
   if (urls[0].through[0].some(isChallenged)) {
     const { finding, advice } = ZONE_SIGNS.challenge;
     return [warning("site", `nothing was compared: ${finding}`, advice)];
@@ -114,10 +119,11 @@ export function checkSite(facts: SiteFacts, advice: readonly Advice[] = adviceOn
     ...grouped(urls, (observed) => missesOf(observed, advice)),
   ];
   return [
-    summaryOf(urls, [...findings, ...login]),
+    summaryOf(urls, [...findings, ...login, ...quirks]),
     ...advice.filter((one) => one.preventsWrongPages).map(adviceResult),
     ...findings,
     ...login,
+    ...quirks,
     ...(findings.some(({ check }) => check === "site links") ? [] : unseenLinks(urls)),
     ...misses,
     ...([...findings, ...misses].every(({ severity }) => severity === "ok") ? withoutCachedPage(urls) : []),

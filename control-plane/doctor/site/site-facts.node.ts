@@ -26,6 +26,7 @@ import { withoutSecrets } from "./login-cookie.ts";
 import { checkForms } from "./login-origin.ts";
 import { ACCESS_ADVICE, ACCESS_REFUSALS, isServedElsewhere, type ObservedUrl, type UrlPlan } from "./observation.ts";
 import { passwordSecret } from "./password.ts";
+import { checkQuirks } from "./quirk-checks.ts";
 import type { SiteFacts } from "./site-checks.ts";
 import { visitorFieldsFor } from "./visitor-fields.ts";
 import { type WalkPorts, walkAsGuests, walkAsUser } from "./walk.ts";
@@ -88,7 +89,8 @@ export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
   const lastPurgeAt = purges.kind === "answer" ? purges.value.purges[0]?.acceptedAt : undefined;
   const differingCookies = sources.tops?.cookies?.filter(({ different }) => different > 0);
   const routes = settings.routes.map(withFramework);
-  return { kind: "observed", urls, login, routes, differingCookies, lastPurgeAt, forms, traffic: sources.tops };
+  const quirks = await checkQuirks(urls, routes, ports);
+  return { kind: "observed", urls, login, routes, differingCookies, lastPurgeAt, forms, quirks, traffic: sources.tops };
 }
 
 /** A country that the route admits, if it admits only some. */

@@ -8,7 +8,7 @@ import { differencesOf } from "../../../control-plane/doctor/site/differences.ts
 import { checkLogin } from "../../../control-plane/doctor/site/login-checks.ts";
 import { loginCookiesIn } from "../../../control-plane/doctor/site/login-cookie.ts";
 import { missCauseOf } from "../../../control-plane/doctor/site/misses.ts";
-import { checkSite } from "../../../control-plane/doctor/site/site-checks.ts";
+import { checkSite, whatWasNotCompared } from "../../../control-plane/doctor/site/site-checks.ts";
 import { whyNoCookie } from "../../../control-plane/doctor/site/site-facts.node.ts";
 import { CookieJar } from "../../../control-plane/site/cookie-jar.ts";
 import { departureFrom, wordsOf } from "../../../control-plane/site/stable-text.ts";
@@ -145,6 +145,23 @@ test.each([
   const urls = [{ ...page, direct: visits(direct), through: visits(through) }];
   const results = checkSite({ kind: "observed", urls, forms: [], routes: [route] }, []);
   expect(results.some(({ detail }) => detail.includes("search engines drop"))).toBe(isNamed);
+});
+
+test("a linked page is no substitute for the named one, but the target of its redirect is", () => {
+  const visits = (status: number, fields = {}) =>
+    Array(2).fill(Array(2).fill({ status, fields: { "meridian-request-id": "1", ...fields } }));
+  const good = {
+    url: new URL("https://a.example/"),
+    destination: "document",
+    faults: {},
+    direct: visits(200),
+    through: visits(200),
+  };
+  const failed = { ...good, direct: [[], []], faults: { direct: { clause: "it closed the connection" } } };
+  const moved = { ...good, direct: [[], []], through: visits(301, { location: "/new" }) };
+  const missing = (...urls: object[]) => whatWasNotCompared({ kind: "observed", urls, forms: [], routes: [] });
+  expect([missing(failed, good), missing(moved, failed, good)]).toEqual(["page", "page"]);
+  expect([missing(good, failed), missing(moved, good)]).toEqual([undefined, undefined]);
 });
 
 test("a converted image is a difference only on a route without images", () => {

@@ -695,3 +695,93 @@ test.each([
   expect(/^ {2}actions: .*remove: \["X-Robots-Tag"\]/m.test(text)).toBe(outcome === "removed");
   expect(advice.warnings.join().includes("noindex")).toBe(outcome === "named");
 });
+
+describe("an origin's quirks", () => {
+  const TEXT = "<p>Tea needs water.</p>".repeat(100);
+  const page = (fields: Seen["fields"] = {}, text = TEXT): Seen =>
+    seen(text, { "cache-control": "max-age=60", ...fields });
+  const GZIP = { "content-encoding": "gzip" };
+  const BY_AGENT = { vary: "User-Agent" };
+  const MARKDOWN = page({ "content-type": "text/markdown" });
+  const forAgents =
+    (theirs: Seen, usual = page()): Site =>
+    ({ accept }) =>
+      accept?.includes("markdown") ? theirs : usual;
+  /** A site that changes for good once it has been asked for Markdown. */
+  const turning = (after: Site): Site => {
+    let hasTurned = false;
+    return (fields, path) => {
+      hasTurned ||= fields.accept !== undefined;
+      return hasTurned ? after(fields, path) : page(BY_AGENT);
+    };
+  };
+  let count = 0;
+
+  test.each<[string, Site]>([
+    ["gzip_proxied any;", ({ via }) => page(via ? {} : GZIP)],
+    [
+      "/a.css: the origin stops compressing",
+      ({ via }, path) =>
+        path === "/"
+          ? page(GZIP, `<link rel=stylesheet href=/a.css>${TEXT}`)
+          : page({ "content-type": "text/css", ...(!via && GZIP) }),
+    ],
+    ["remove User-Agent from Vary", () => page(BY_AGENT, `<script nonce="n${count++}"></script>`)],
+  ])("get the warning %j", async (text, site) => {
+    expect((await advised(site)).warnings).toEqual([expect.stringContaining(text)]);
+  });
+
+  test.each([MARKDOWN, redirect("/docs.md")])(
+    "keep Markdown apart (status $status), but not for files",
+    async (theirs) => {
+      const first = page({}, ["a", "b", "c", "d", "docs"].map((name) => `<a href="/${name}">`).join(""));
+      const routes = await routesOf((fields, path) => (path === "/docs" ? forAgents(theirs)(fields, path) : first));
+      expect(routes.map(({ variantHeaders }) => variantHeaders)).toEqual([undefined, ["Accept"]]);
+    },
+  );
+
+  test.each<[string, Site]>([
+    ["always compresses", () => page(GZIP)],
+    ["never compresses", () => page()],
+    ["compresses on one of two servers", () => page(count++ % 2 ? GZIP : {})],
+    ["refuses proxies", ({ via }) => (via ? { ...page(), status: 403 } : page(GZIP))],
+    ["declares its Markdown", forAgents(MARKDOWN, page({ vary: "Accept" }))],
+    ["is private", forAgents(MARKDOWN, page({ ...BY_AGENT, "cache-control": "private" }))],
+    ["sends agents to a challenge", forAgents(redirect("/challenge"))],
+    ["raises a bot wall", turning(() => page({ ...BY_AGENT, "content-type": "text/plain" }, "Blocked"))],
+    ["has pages for phones", (fields) => page(BY_AGENT, /Mobi/.test(fields["user-agent"] ?? "") ? "narrow" : "wide")],
+    ["changes at each request", () => page(BY_AGENT, "news ".repeat(++count))],
+  ])("are not found in a site that %s", async (_, site) => {
+    const { warnings, routes } = await advised(site);
+    expect([warnings, routes.at(-1)?.route.variantHeaders]).toEqual([[], undefined]);
+  });
+
+  test.each(["rate limit", "timeout"])("are not looked for after a %s", async (fault) => {
+    let requests = 0;
+    const { warnings } = await advised(
+      turning(() => {
+        requests++;
+        if (fault === "timeout") throw new Error(fault);
+        return { ...refusal, status: 429 };
+      }),
+    );
+    expect([warnings, requests]).toEqual([[], 1]);
+  });
+
+  test.each<[Seen["fields"], string | undefined]>([
+    [{ "cache-tags": "a b" }, "Cache-Tags"],
+    [{ "x-magento-tags": "a,b" }, "X-Magento-Tags"],
+    [{ xkey: "a", "surrogate-key": "a" }, undefined],
+    [{ xkey: "" }, undefined],
+  ])("%j give the routes the tagHeader %s", async (fields, name) => {
+    expect((await routesOf(() => page(fields))).map(({ tagHeader }) => tagHeader)).toEqual([name]);
+  });
+
+  test.each([
+    [1000, "Cached: "],
+    [1001, "Not cached: / (more than 1000 tags)"],
+  ])("%i tags are summed up as %j", async (length, text) => {
+    const found = await surveyed(() => page({ xkey: Array.from({ length }, (_, index) => `t${index}`).join(" ") }));
+    expect(summaryOf(found, adviceOn(found)).join("\n")).toContain(text);
+  });
+});

@@ -110,6 +110,18 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
     body: `<input type=hidden name=nonce value=1a2b><input type=hidden name=lang value=${languageOf(headers)}>`,
   }),
   couch: ({ accept }) => ({ fields: { "content-type": accept === "application/json" ? accept : "text/plain" } }),
+  markdown: ({ accept }) => (accept?.includes("markdown") ? { fields: { "content-type": "text/markdown" } } : {}),
+  apache: () => ({ fields: { vary: "User-Agent" } }),
+  nginx: ({ via }) =>
+    via ? { body: "tea ".repeat(500) } : { fields: { "content-encoding": "gzip" }, body: gzipSync("tea ".repeat(500)) },
+  unshared: ({ accept }) => ({
+    fields: {
+      "cache-control": "private",
+      vary: "User-Agent",
+      ...(accept?.includes("markdown") && { "content-type": "text/markdown" }),
+    },
+  }),
+  tagged: () => ({ fields: { "cache-tags": "node:1 ".repeat(12_000) } }),
   trap: () => redirect("/logout"),
   portal: () => ({
     body: `<a href=/logout>Bye</a> <a href="http://localhost:1/foreign">Friend</a> <a href=/trap>More</a>
@@ -197,6 +209,8 @@ test.each([
   ["/blog", /^warning site links: \/feed: .*name the origin/],
   ["/loop", /problem site redirects: .*loop.*origins\.site\.host/],
   ["/untimed", /warning site cache: .*pageSeconds: 300.*variantHeaders: \["Accept-Language"\]/],
+  ["/markdown", /^warning site Markdown: .*"Accept" to variantHeaders on the route all$/],
+  ["/apache", /^warning site Vary: .*remove User-Agent from Vary.*key\.device on the route all$/],
   ["/lifeless", /warning site cache: .*sends no TTL.*ttl: \{ pageSeconds: 300,/],
 ])("the fault of %s is named, and the advised setting mends it", async (page, finding) => {
   expect(await findings(page)).toMatch(finding);
@@ -212,6 +226,7 @@ test.each([
   ["/trap", /^warning site: no page .* was compared.*\n.*redirects to \/logout, which was not requested/],
   ["/agent", /without a visitor's User-Agent.*User-Agent: Mozilla\/5.0 \(compatible; Meridian\)/],
   ["/rails", /^warning site cache: .*No setting helps.*Set-Cookie for _app_session, which counts as a login/],
+  ["/nginx", /^warning site compression: .*gzip_proxied any;.*$/],
   ["/limited", /warning site: .*not compared: a rate limit/],
 ])("the fault of %s is named", async (page, finding) => {
   expect(await findings(page)).toMatch(finding);
@@ -259,6 +274,14 @@ test("an API that answers scripts in another type gets the setting, and not the 
   const found = await findings("/couch");
   expect(found).toContain('variantHeaders: ["Accept"]');
   expect(found).not.toContain("meridian doctor");
+});
+
+test("Markdown and Vary are no findings on a page that is not cached", async () => {
+  expect(await findings("/unshared")).not.toMatch(/site (?:Markdown|Vary)/);
+});
+
+test("a page with long headers is compared", async () => {
+  expect((await report("/tagged"))[0]).toContain("no difference");
 });
 
 test("a private page with a session is a miss, but no difference", async () => {

@@ -1,0 +1,33 @@
+// Sets `tagHeader` for a site that lists its tags for Varnish, in a header that Meridian does not read by itself.
+// Without the setting, a purge by tag would succeed and remove nothing.
+
+import { tagsIn } from "../../config/runtime/tag-fields.ts";
+import type { Route } from "../../config/schema/schema.ts";
+import { adoptTags, hasTooManyTags } from "../../edge/http/tags.ts";
+import { fieldsOf } from "../site/response.ts";
+import type { Seen } from "./seen.ts";
+import type { AdvisedRoute } from "./wordpress.ts";
+
+/** Those of the programs in docs/reference/migration.md. */
+const TAG_HEADERS: readonly string[] = ["Purge-Cache-Tags", "Cache-Tags", "X-Cache-Tags", "X-Magento-Tags", "xkey"];
+
+const NOTE =
+  "With tagHeader, a purge by tag finds the site's responses. The site can send its purges to npx meridian relay (docs/reference/migration.md#setting-up-the-site).";
+
+/** The routes, with the header in which the site sends tags that would go unread. */
+export function withTagHeader(routes: readonly AdvisedRoute[], seen: readonly Seen[]): readonly AdvisedRoute[] {
+  const untagged = seen.filter((one) => tagsIn(fieldsOf(one)).length === 0);
+  const tagHeader = TAG_HEADERS.find((name) => untagged.some(({ fields }) => fields[name.toLowerCase()]));
+  if (tagHeader === undefined) return routes;
+  return routes.map(({ route, notes }) => ({
+    route: route.mode === "bypass" ? route : { ...route, tagHeader },
+    notes: route.match ? notes : [...notes, NOTE],
+  }));
+}
+
+/** Whether a route cannot store a response because of the number of its tags. */
+export function exceedsTags(one: Seen, { tagHeader }: Route): boolean {
+  const fields = fieldsOf(one);
+  adoptTags(fields, tagHeader);
+  return hasTooManyTags(fields);
+}

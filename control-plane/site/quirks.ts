@@ -1,0 +1,125 @@
+// Finds what an origin does that is harmless without a CDN, and costs bandwidth, hits or right answers behind one.
+// `init` and `doctor` repeat a few of their requests with one header changed. Only a positive sign is a finding: an error,
+// a bot wall or a page that changes by itself is none. A timeout or a rate limit ends the search.
+
+import { KiB } from "../../config/runtime/units.ts";
+import { via } from "../../edge/http/forwardable.ts";
+import { DESKTOP_AGENT, PHONE_AGENT } from "./agents.ts";
+import { htmlOf, isThrottled, mediaTypeOf, pathOnly, type SeenResponse, variesBy } from "./response.ts";
+import { wordsOf } from "./stable-text.ts";
+
+/** Each kind of quirk is looked for in at most so many responses. */
+const SAMPLES = 4;
+/** Compression saves little in a shorter text. */
+const COMPRESSED_CHARACTERS = 1 * KiB;
+
+/** A response of the origin to a guest. */
+export type QuirkSample = SeenResponse & { readonly path: string };
+
+/** Repeats a sample's request with these headers changed. Undefined if there is no response. */
+export type Repeat<Sample> = (
+  sample: Sample,
+  fields: Readonly<Record<string, string>>,
+) => Promise<SeenResponse | undefined>;
+
+/** For each quirk what it means and what to change at the origin, both without a final full stop. */
+export const QUIRKS = {
+  markdown: {
+    finding:
+      "the origin sends Markdown to clients that ask for it, but its HTML lacks Vary: Accept. So agents get cached HTML, or browsers lose their hits",
+    advice: "Let the origin send Vary: Accept",
+  },
+  uncompressed: {
+    finding: "the origin stops compressing if a request has a Via header, as all of Meridian's do",
+    advice: 'In nginx, add "gzip_proxied any;" beside "gzip on;". In another server, allow compression for proxies',
+  },
+  needlessVary: {
+    finding:
+      "the origin sends Vary: User-Agent, but a phone and a computer get the same content. Meridian must keep comparing browsers, which costs hits",
+    advice:
+      'Unless other pages need it, remove User-Agent from Vary. In Apache, look for "Header append Vary User-Agent"',
+  },
+} as const;
+
+/** The samples that have each quirk. */
+export type Quirks<Sample> = Readonly<Record<keyof typeof QUIRKS, readonly Sample[]>>;
+
+/** Looks for quirks in the responses of the site `host`, the first page first. It sends at most 24 requests. */
+export async function findQuirks<Sample extends QuirkSample>(
+  samples: readonly Sample[],
+  host: string,
+  repeat: Repeat<Sample>,
+): Promise<Quirks<Sample>> {
+  let hasEnded = samples.some(isThrottled);
+  const ask: Repeat<Sample> = async (sample, fields) => {
+    const response = hasEnded ? undefined : await repeat(sample, fields);
+    hasEnded = response === undefined || isThrottled(response);
+    return response;
+  };
+  const good = samples.filter(({ status }) => status === 200);
+  const pages = good.filter(isPage);
+  const files = good.filter((one) => /css|javascript|json/.test(mediaTypeOf(one)));
+  const markdown = await those(likelyMarkdown(pages), (page) => offersMarkdown(page, ask));
+  // Servers compress by type and by `Cache-Control`, so a page says nothing about the files.
+  const uncompressed = await those([pages, files].flatMap(longest), (one) => stopsCompressing(one, ask));
+  const varying = [...pages, ...files].filter((one) => variesBy(one).includes("user-agent")).slice(0, SAMPLES);
+  const alike = await those(varying, (one) => suitsAllDevices(one, host, ask));
+  // One line of the server usually sets the header for all responses.
+  return { markdown, uncompressed, needlessVary: alike.length === varying.length ? alike : [] };
+}
+
+async function those<Sample>(samples: readonly Sample[], has: (one: Sample) => Promise<boolean>): Promise<Sample[]> {
+  const found: Sample[] = [];
+  for (const one of samples) if (await has(one)) found.push(one);
+  return found;
+}
+
+const isPage = (response: SeenResponse | undefined): boolean => response?.status === 200 && htmlOf(response) !== "";
+
+const longest = <Sample extends QuirkSample>(samples: readonly Sample[]): Sample[] =>
+  samples
+    .filter(({ body }) => body.length >= COMPRESSED_CHARACTERS)
+    .sort((left, right) => right.body.length - left.body.length)
+    .slice(0, 1);
+
+/** Many sites have Markdown only for their manual or their articles. */
+function likelyMarkdown<Sample extends QuirkSample>(pages: readonly Sample[]): Sample[] {
+  const texts = pages.filter(({ path }) => /\/(?:doc|guide|manual|reference|blog)/i.test(path));
+  const ranked = new Set([...pages.slice(0, 1), ...texts, ...pages]);
+  return [...ranked].filter((page) => !variesBy(page).includes("accept")).slice(0, SAMPLES);
+}
+
+async function offersMarkdown<Sample>(page: Sample, ask: Repeat<Sample>): Promise<boolean> {
+  const response = await ask(page, { accept: "text/markdown, text/html;q=0.9" });
+  if (response === undefined) return false;
+  const isText = response.status === 200 && /^text\/(?:(?:x-)?markdown|plain)$/.test(mediaTypeOf(response));
+  const leadsToText = /\.mdx?$/.test(pathOnly(response.fields.location ?? ""));
+  // A bot wall may have begun to answer every request with a plain text.
+  return (isText || leadsToText) && isPage(await ask(page, {}));
+}
+
+/** In this order, neither two servers that take turns nor a cache that warms up look like an effect of `Via`. */
+const WITH_VIA: readonly boolean[] = [true, false, false, true];
+
+async function stopsCompressing<Sample>(sample: Sample, ask: Repeat<Sample>): Promise<boolean> {
+  for (const hasVia of WITH_VIA) {
+    const response = await ask(sample, { "accept-encoding": "gzip, br", ...(hasVia && { via: via(undefined) }) });
+    if (response?.status !== 200 || response.body.length < COMPRESSED_CHARACTERS) return false;
+    const isCompressed = /gzip|br/i.test(response.fields["content-encoding"] ?? "");
+    if (isCompressed === hasVia) return false;
+  }
+  return true;
+}
+
+async function suitsAllDevices<Sample extends QuirkSample>(
+  sample: Sample,
+  host: string,
+  ask: Repeat<Sample>,
+): Promise<boolean> {
+  const textOf = ({ body }: SeenResponse): string => wordsOf(body, [host]).join(" ");
+  for (const agent of [PHONE_AGENT, DESKTOP_AGENT]) {
+    const response = await ask(sample, { "user-agent": agent });
+    if (response?.status !== 200 || !response.isWhole || textOf(response) !== textOf(sample)) return false;
+  }
+  return true;
+}
