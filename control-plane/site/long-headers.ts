@@ -9,5 +9,5 @@ export const DIRECT_HEADER_BYTES = 96 * KiB;
 /** The same with the headers that Meridian adds. */
 export const DELIVERED_HEADER_BYTES = 160 * KiB;
 
-/** Options for undici's clients. Over HTTP/2 they ignore `maxHeaderSize`, and read at most 64 KiB. */
+/** Options for undici's clients. Over HTTP/2 they refuse a header of 95 kB, or 200 short ones, under any limit. */
 export const LONG_HEADERS = { maxHeaderSize: DELIVERED_HEADER_BYTES, allowH2: false } as const;
