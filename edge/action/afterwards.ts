@@ -6,7 +6,7 @@
 import type { FieldLine, Fields } from "../http/fields.ts";
 import { toClient } from "../request/field-rules.ts";
 import { addCorsFields } from "./cors.ts";
-import { rulesForError, rulesForOwn } from "./error-caching.ts";
+import { isPageForScript, rulesForError, rulesForOwn } from "./error-caching.ts";
 import { type ErrorPages, pageFor } from "./error-page.ts";
 import type { RouteActions } from "./route-actions.ts";
 
@@ -28,8 +28,11 @@ export interface Leaving {
 export function actAfterwards(actions: RouteActions, leaving: Leaving): string | undefined {
   const { fields, request, status, requestId } = leaving;
   if (actions.response !== undefined) {
+    const given = fields.get("cache-control");
     if (leaving.from !== "origin") toClient(fields, rulesForOwn(actions.response, fields));
     else toClient(fields, status < 400 ? actions.response : rulesForError(actions.response, fields));
+    const isChanged = fields.get("cache-control") !== given;
+    if (isChanged && isPageForScript(request, status, fields)) fields.set("cache-control", "no-store");
   }
   for (const [name, value] of leaving.said) {
     if (name === "set-cookie") fields.append(name, value);

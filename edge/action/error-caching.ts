@@ -1,10 +1,14 @@
 // Which of a route's rules for response fields apply to an error. A rule that gives files a year would give it to the
 // 404 during a deployment too, and no purge reaches a browser. Invariant: no rule lets a cache keep a response with a
 // status from 400 for longer than the origin allows. Rules for other fields apply, and so do rules that forbid caching.
+// A single-page app's server reports a missing script with its start page and a 200. **Decided: if a rule changes that
+// page's `Cache-Control`, it becomes `no-store`.** Skipping the rule is not enough: the browser would keep the page and
+// revalidate it, and the 304, which has no media type, would get the rule's TTL.
 
 import type { Actions } from "../../config/schema/action-schema.ts";
 import { parseCacheControl } from "../http/cache-control.ts";
 import type { Fields } from "../http/fields.ts";
+import { isHtml } from "../http/freshness.ts";
 import { parseHttpDate } from "../http/http-date.ts";
 import { membersOf } from "../http/list.ts";
 
@@ -32,6 +36,12 @@ export function rulesForError({ remove = [], set = {}, add = {} }: Rules, error:
     add: Object.fromEntries([...privately, ...Object.entries(add).filter(applies)]),
   };
 }
+
+/** Whether a browser gets a page where it has asked for a script or a style sheet. */
+export const isPageForScript = (request: Fields, status: number, response: Fields): boolean =>
+  status === 200 &&
+  isHtml(response.get("content-type")) &&
+  /^(?:script|style)$/.test(request.get("sec-fetch-dest") ?? "");
 
 /** Rules for these describe the origin's content, or are meant for visitors who have passed the route's guards. */
 const FOR_ORIGIN_ONLY = /^(?:content-(?:type|disposition|language)|location|set-cookie)$/i;

@@ -11,10 +11,16 @@ const YEAR = "public, max-age=31536000, immutable";
 const NO_STORE = { "cache-control": "no-store" };
 
 /** The fields that a client gets, without the date. */
-function delivered(response: object, status: number, sent: Sent, from: "origin" | "meridian" = "origin"): Sent {
+function delivered(
+  response: object,
+  status: number,
+  sent: Sent,
+  from: "origin" | "meridian" = "origin",
+  asked: Sent = {},
+): Sent {
   const actions = actionsOf(routeOf({ actions: { response } })) as RouteActions;
   const fields = fieldsOf({ ...sent, date: dateIn(0) });
-  actAfterwards(actions, { status, fields, from, request: fieldsOf({}), said: [], requestId: "1" });
+  actAfterwards(actions, { status, fields, from, request: fieldsOf(asked), said: [], requestId: "1" });
   fields.delete("date");
   return Object.fromEntries([...fields].map(([name]) => [name, fields.get(name) ?? ""]));
 }
@@ -73,4 +79,29 @@ test.each([
     remove: ["Location"],
   };
   expect(delivered(rules, status, own, "meridian")).toEqual({ ...own, "x-frame-options": "DENY" });
+});
+
+const FOR_A_YEAR = { set: { "Cache-Control": YEAR } };
+
+function cacheControlAs(destination: string, rules: object, status = 200, type = "text/html; charset=utf-8") {
+  const sent = { "content-type": type, "cache-control": "no-cache" };
+  return delivered(rules, status, sent, "origin", { "sec-fetch-dest": destination })["cache-control"];
+}
+
+test.each([FOR_A_YEAR, { add: { "Cache-Control": "immutable" } }, { remove: ["Cache-Control"] }])(
+  "under the rule %j, no browser keeps a start page as a script or a style sheet",
+  (rules) => {
+    for (const destination of ["script", "style"]) expect(cacheControlAs(destination, rules)).toBe("no-store");
+  },
+);
+
+test("pages, real scripts and their redirects get a rule's TTL", () => {
+  for (const destination of ["document", "iframe", "empty"]) expect(cacheControlAs(destination, FOR_A_YEAR)).toBe(YEAR);
+  expect(cacheControlAs("script", FOR_A_YEAR, 200, "text/javascript")).toBe(YEAR);
+  expect(cacheControlAs("script", FOR_A_YEAR, 301)).toBe(YEAR);
+});
+
+test("a script that is labelled as HTML can be kept if the rules leave its TTL alone, or correct its type", () => {
+  expect(cacheControlAs("script", { set: { "X-Frame-Options": "DENY" } })).toBe("no-cache");
+  expect(cacheControlAs("script", { set: { ...FOR_A_YEAR.set, "Content-Type": "text/javascript" } })).toBe(YEAR);
 });
