@@ -34,6 +34,17 @@ export function asOwn<Of>(route: Of): Of {
 export const layersOf = ({ actions = {}, actionsFrom }: Route): Readonly<Record<"site" | "route", Actions>> =>
   actionsFrom === undefined ? { site: {}, route: actions } : { ...actionsFrom, route: actionsIn(actionsFrom.route) };
 
+/** The redirects of paths that are written in one place. */
+export type RedirectList = Readonly<NonNullable<Both<"redirect">["paths"]>>;
+
+const NO_REDIRECTS: RedirectList = [];
+
+/** A route's redirects, in the order in which they apply. All routes share the site's list, so derive from it only once. */
+export function redirectListsOf(route: Route): readonly [own: RedirectList, site: RedirectList] {
+  const { site, route: own } = layersOf(route);
+  return [own.redirect?.paths ?? NO_REDIRECTS, site.redirect?.paths ?? NO_REDIRECTS];
+}
+
 /** Every `actions` of a configuration once, with the place where it is written. */
 export const writtenActions = (config: Pick<Config, "actions" | "routes">): [Actions, ...place: PropertyKey[]][] => [
   [config.actions ?? {}, "actions"],
@@ -85,7 +96,10 @@ function joinRedirects(site: Both<"redirect">, own: Both<"redirect">): Both<"red
   return {
     https: site.https || own.https,
     hosts: own.hosts ? { to: own.hosts.to, from: [...own.hosts.from, ...alike] } : site.hosts,
-    paths: site.paths && own.paths ? [...own.paths, ...site.paths] : (own.paths ?? site.paths),
+    // Joined on demand, or each route would hold a copy of the site's list. `redirectListsOf` copies nothing.
+    get paths() {
+      return site.paths && own.paths ? [...own.paths, ...site.paths] : (own.paths ?? site.paths);
+    },
   };
 }
 

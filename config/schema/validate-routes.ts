@@ -2,6 +2,7 @@
 // and no route is hidden by an earlier one.
 
 import { normalizePart } from "../runtime/spelling/normal-url.ts";
+import { allCovered, methodsCovered } from "./covering.ts";
 import { longLeaseOf } from "./edge-lease.ts";
 import { withFramework } from "./frameworks.ts";
 import { regionsOf } from "./places.ts";
@@ -11,7 +12,7 @@ import { checkActions } from "./validate-actions.ts";
 
 /** Reports all faults of the routes of a configuration that matches the schema. */
 export function checkRoutes(config: Config, report: Report): void {
-  const spelt = config.routes.map(withNormalizedPaths);
+  const spelt = config.routes.map(forComparison);
   for (const [index, route] of spelt.entries()) {
     const reportRoute: Report = (detail, ...path) => report(detail, "routes", index, ...path);
     const earlier = spelt.slice(0, index);
@@ -136,14 +137,13 @@ function checkTimes({ ttl }: Route, { maxRetentionSeconds: longest }: Config, re
 }
 
 // Detects routes that can never match, because an earlier route matches all their requests. It reports only certain
-// cases, one earlier route at a time: two that together cover a third are not detected. Patterns are those of
-// edge/route/match-route.ts.
+// cases, one earlier route at a time: two that together cover a third are not detected.
 
-/** Each route is compared with all before it, so its paths are spelt once. */
-const withNormalizedPaths = (route: Route): Route =>
-  route.match.paths === undefined
-    ? route
-    : { ...route, match: { ...route.match, paths: route.match.paths.map(normalizePart) } };
+/** A route with its paths spelt once. Its hosts are a copy, so that a node does not keep their index after validation. */
+const forComparison = ({ match, ...route }: Route): Route => ({
+  ...route,
+  match: { ...match, hosts: match.hosts?.slice(), paths: match.paths?.map(normalizePart) },
+});
 
 /** The first of `earlier` that matches every request that `route` matches; undefined if there is none. */
 const routeCovering = (earlier: readonly Route[], route: Route): Route | undefined =>
@@ -151,30 +151,7 @@ const routeCovering = (earlier: readonly Route[], route: Route): Route | undefin
     ({ match }) =>
       // Requests that do not meet the conditions are left to later routes.
       match.when === undefined &&
-      allCovered(match.hosts, route.match.hosts) &&
       allCovered(match.paths, route.match.paths) &&
+      allCovered(match.hosts, route.match.hosts) &&
       methodsCovered(match.methods, route.match.methods),
   );
-
-/** Whether `wide` covers each pattern of `narrow`. An absent list matches everything. */
-export function allCovered(wide: readonly string[] | undefined, narrow: readonly string[] | undefined): boolean {
-  if (wide === undefined || wide.some((pattern) => pattern === "*" || pattern === "/*")) return true;
-  return narrow?.every((pattern) => wide.some((other) => patternCovers(other, pattern))) ?? false;
-}
-
-/** Whether `wide` matches everything that `narrow` matches. */
-export function patternCovers(wide: string, narrow: string): boolean {
-  if (wide === narrow) return true;
-  if (wide.endsWith("*")) return !narrow.startsWith("*") && narrow.startsWith(wide.slice(0, -1));
-  // `*.jpg` covers `*.tiny.jpg` and `/a.jpg`, but not patterns with a fixed start and any end.
-  return (
-    wide.startsWith("*") && !narrow.endsWith("*") && narrow.endsWith(wide.slice(1)) && narrow.length >= wide.length
-  );
-}
-
-/** The same for methods. `GET` includes HEAD. */
-export function methodsCovered(wide: readonly string[] | undefined, narrow: readonly string[] | undefined): boolean {
-  if (wide === undefined) return true;
-  const taken = new Set(wide.includes("GET") ? [...wide, "HEAD"] : wide);
-  return narrow?.every((method) => taken.has(method)) ?? false;
-}

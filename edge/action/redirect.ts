@@ -2,8 +2,10 @@
 // step. `Location` is always an absolute URL. A relative one such as `//evil.example`, which a client can request,
 // would lead to another host (RFC 9110 section 10.2.2, RFC 3986 section 4.2).
 
+import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { isSpared, sparedBy } from "../../config/runtime/spelling/spared-paths.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
+import type { RedirectList } from "../../config/schema/site-actions.ts";
 import { type PathRule, pathRule, targetOf } from "../request/path-pattern.ts";
 import { isCertificateChallenge } from "../request/plain-http.ts";
 
@@ -21,6 +23,12 @@ interface RedirectPath extends PathRule {
 export interface RedirectRules {
   readonly https: boolean;
   readonly hosts: { readonly from: ReadonlySet<string>; readonly to: string } | undefined;
+  readonly own: PathIndex;
+  /** Applies if none of the route's own paths matches. All routes share it. */
+  readonly site: PathIndex;
+}
+
+interface PathIndex {
   /** The first rule for each path, and for each prefix. */
   readonly exact: ReadonlyMap<string, RedirectPath>;
   readonly prefixes: ReadonlyMap<string, RedirectPath>;
@@ -33,8 +41,16 @@ export interface Redirect {
   readonly location: string;
 }
 
-/** Prepares the rules of a route. */
-export function redirectRules({ https, hosts, paths = [] }: NonNullable<Actions["redirect"]>): RedirectRules {
+/** Prepares the rules of a route. Unless its paths are given as two lists, all count as its own. */
+export function redirectRules(
+  redirect: NonNullable<Actions["redirect"]>,
+  [own, site]: readonly [RedirectList, RedirectList] = [redirect.paths ?? [], []],
+): RedirectRules {
+  const { https, hosts } = redirect;
+  return { https, hosts: hosts && { from: new Set(hosts.from), to: hosts.to }, own: indexOf(own), site: indexOf(site) };
+}
+
+const indexOf = memoizedFor((paths: RedirectList): PathIndex => {
   const [exact, prefixes] = [new Map<string, RedirectPath>(), new Map<string, RedirectPath>()];
   for (const [position, written] of paths.entries()) {
     const [, site = "", path, rest = ""] = /^(https?:\/\/[^/?#]*)?([^?#]*)(.*)/.exec(written.to) ?? [];
@@ -46,16 +62,22 @@ export function redirectRules({ https, hosts, paths = [] }: NonNullable<Actions[
       rules.set(from, { from, to, suffix, open, position, status, query, search, hash, spared: sparedBy(written) });
   }
   const prefixLengths = [...new Set([...prefixes.keys()].map(({ length }) => length))].sort((a, b) => a - b);
-  return { https, hosts: hosts && { from: new Set(hosts.from), to: hosts.to }, exact, prefixes, prefixLengths };
-}
+  return { exact, prefixes, prefixLengths };
+});
 
 /** The first rule that matches. The look-ups are bounded by the path's length, however many rules there are. */
-function firstRule({ exact, prefixes, prefixLengths }: RedirectRules, path: string): RedirectPath | undefined {
+function firstRule(
+  { exact, prefixes, prefixLengths }: PathIndex,
+  path: string,
+  earlier?: PathIndex,
+): RedirectPath | undefined {
   let first = exact.get(path);
   for (const length of prefixLengths) {
     if (length > path.length) break;
     const rule = prefixes.get(path.slice(0, length));
     if (rule === undefined || isSpared(rule.spared, path)) continue;
+    // Only the first rule for a prefix counts. A second would redirect the target that the first has spared, in a loop.
+    if (earlier?.prefixes.has(rule.from)) continue;
     if (first === undefined || rule.position < first.position) first = rule;
   }
   return first;
@@ -81,7 +103,7 @@ export function redirectOf(
   const written = request.written ?? pathname + search;
   const scheme = rules.https && request.secure === "no" ? "https:" : protocol;
   const site = rules.hosts?.from.has(hostname) ? rules.hosts.to : host;
-  const rule = firstRule(rules, pathname);
+  const rule = firstRule(rules.own, pathname) ?? firstRule(rules.site, pathname, rules.own);
   const target = rule && targetOf(rule, pathname);
   if (rule !== undefined && target !== undefined) {
     const base = target.startsWith("/") ? `${scheme}//${site}${target}` : target;

@@ -4,7 +4,7 @@
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import { layersOf } from "../../config/schema/site-actions.ts";
+import { layersOf, redirectListsOf } from "../../config/schema/site-actions.ts";
 import type { Admitted } from "../request/admit.ts";
 import { type AccessRules, accessRules } from "./access.ts";
 import type { CorsRules } from "./cors.ts";
@@ -53,8 +53,8 @@ export function actionsFor({ config, route, guardedBy }: Admitted): RouteActions
   };
 }
 
-/** The site's redirects may be thousands, and all routes share them. */
-const sharedRedirects = memoizedFor(redirectRules);
+/** The site's networks may be thousands, and all routes share them. */
+const sharedAccess = memoizedFor(accessRules);
 
 const prepared = memoizedFor((route: Route): RouteActions => {
   const [{ actions = {} }, { site, route: own }] = [route, layersOf(route)];
@@ -63,11 +63,11 @@ const prepared = memoizedFor((route: Route): RouteActions => {
     [route.name, own],
   ] as const;
   return {
-    access: layers.flatMap(([, { access }]) => (access ? [accessRules(access)] : [])),
+    access: layers.flatMap(([, { access }]) => (access ? [sharedAccess(access)] : [])),
     rateLimits: layers.flatMap(([name, { rateLimit }]) => (rateLimit ? [[name, rateLimit] as const] : [])),
     waitingRooms: layers.flatMap(([name, { waitingRoom }]) => (waitingRoom ? [[name, waitingRoom] as const] : [])),
     jwt: actions.jwt,
-    redirect: actions.redirect && sharedRedirects(actions.redirect),
+    redirect: actions.redirect && redirectRules(actions.redirect, redirectListsOf(route)),
     cors: actions.cors,
     signingKeys: actions.signed && new Map(Object.entries(actions.signed.keys)),
     removed: (actions.request?.remove ?? []).map((name) => name.toLowerCase()),

@@ -5,13 +5,14 @@
 // For example, the route `german` matches every path for visitors in Germany. The later route `admin` guards /admin/*
 // with `jwt`. A German request for /admin/users takes the first route, and so needs no token.
 
+import { memoizedFor } from "../../runtime/memoized.ts";
 import { normalizePart } from "../../runtime/spelling/normal-url.ts";
 import type { Actions } from "../action-schema.ts";
+import { allCovered, methodsCovered, patternCovers } from "../covering.ts";
 import { GUARDING } from "../protection.ts";
 import type { Report } from "../rules.ts";
 import type { Config, Route } from "../schema.ts";
-import { layersOf } from "../site-actions.ts";
-import { allCovered, methodsCovered, patternCovers } from "../validate-routes.ts";
+import { layersOf, type RedirectList, redirectListsOf } from "../site-actions.ts";
 import { inline } from "../written-route.ts";
 import { whyUncached } from "./overridden.ts";
 
@@ -79,17 +80,20 @@ function missingRules(route: Route, later: Route): string[] {
 
 function lacksRedirect(route: Route, { redirect: laterRedirect }: Actions): boolean {
   if (laterRedirect === undefined) return false;
-  const { https, hosts, paths = [] } = route.actions?.redirect ?? {};
-  const redirectedPaths = new Set(paths.map(({ from }) => from));
+  const { https, hosts } = route.actions?.redirect ?? {};
+  const lists = redirectListsOf(route).map(redirectedPaths);
+  const isRedirected = (from: string): boolean => lists.some((paths) => paths.has(from));
   const matchedPaths = pathsOf(route);
   return [
     laterRedirect.https && !https,
     laterRedirect.hosts?.from.some((host) => allCovered(route.match.hosts, [host]) && !hosts?.from.includes(host)),
     laterRedirect.paths?.some(
-      ({ from }) => !redirectedPaths.has(from) && matchedPaths.some((path) => overlap(path, normalizePart(from))),
+      ({ from }) => !isRedirected(from) && matchedPaths.some((path) => overlap(path, normalizePart(from))),
     ),
   ].includes(true);
 }
+
+const redirectedPaths = memoizedFor((list: RedirectList): ReadonlySet<string> => new Set(list.map(({ from }) => from)));
 
 const pathsOf = ({ match }: Route): string[] => match.paths?.map(normalizePart) ?? ["/*"];
 
@@ -107,11 +111,13 @@ const overlap = (one: string, other: string): boolean =>
   /^\*.*\*$/.test(one + other) ||
   /^\*.*\*$/.test(other + one);
 
+const coversAHostOf = (wide: Route, { match: { hosts } }: Route): boolean =>
+  hosts?.some((host) => allCovered(wide.match.hosts, [host])) ?? true;
+
 /** Whether `route` matches a request that would otherwise get past all routes `before`, to `later`. */
 function takesRequestsFrom(route: Route, later: Route, before: readonly Route[]): boolean {
   const [one, other] = [route.match, later.match];
-  const sharesHost =
-    one.hosts?.some((host) => other.hosts?.some((laterHost) => overlap(host, laterHost)) ?? true) ?? true;
+  const sharesHost = coversAHostOf(route, later) || coversAHostOf(later, route);
   const sharesMethod = [...(one.methods ?? ["GET"]), ...(other.methods ?? [])].some((method) =>
     [one, other].every(({ methods }) => methodsCovered(methods, [method])),
   );

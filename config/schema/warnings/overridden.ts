@@ -2,13 +2,13 @@
 // default gets no warning, because earlier releases stored their versions with all defaults filled in.
 
 import type { Actions } from "../action-schema.ts";
+import { patternCovers } from "../covering.ts";
 import { originGroup } from "../origin-group.ts";
 import { originSchema } from "../origin-schema.ts";
 import { ttlSchema } from "../route-parts.ts";
 import { below, type Report } from "../rules.ts";
 import type { Config, Route } from "../schema.ts";
 import { writtenActions } from "../site-actions.ts";
-import { patternCovers } from "../validate-routes.ts";
 import { inline } from "../written-route.ts";
 
 /** Reports such settings of routes and origins. */

@@ -5,32 +5,11 @@
 import { normalizePart } from "../../runtime/spelling/normal-url.ts";
 import { isSpared, sparedBy } from "../../runtime/spelling/spared-paths.ts";
 import type { Actions } from "../action-schema.ts";
+import { allCovered, methodsCovered, PatternIndex, patternCovers } from "../covering.ts";
 import { below, type Report } from "../rules.ts";
 import type { Config, Route } from "../schema.ts";
 import { layersOf } from "../site-actions.ts";
-import { allCovered, methodsCovered, patternCovers } from "../validate-routes.ts";
 import { inline } from "../written-route.ts";
-
-/** Patterns with what they belong to. A route may have 20,000 redirects, so they are looked up, not compared in pairs. */
-class PatternIndex<Owner> {
-  readonly #owners = new Map<string, Owner>();
-  /** The lengths of the texts beside a `*`. */
-  readonly #lengths = new Set<number>();
-
-  add(pattern: string, owner: Owner): void {
-    if (!this.#owners.has(pattern)) this.#owners.set(pattern, owner);
-    if (pattern.includes("*")) this.#lengths.add(pattern.length - 1);
-  }
-
-  /** The owner of a pattern that matches everything that `pattern` matches. */
-  covering(pattern: string): Owner | undefined {
-    const wider = [...this.#lengths].flatMap((length) => [
-      `${pattern.slice(0, length)}*`,
-      `*${pattern.slice(-length)}`,
-    ]);
-    return this.#owners.get(wider.find((one) => this.#owners.has(one) && patternCovers(one, pattern)) ?? pattern);
-  }
-}
 
 /** A redirect or a rewrite on one route. `id` is the same for its copies on other routes. */
 interface JudgedRule {

@@ -2,13 +2,12 @@
 // A data centre that reaches no region may know only the deployed one (docs/reference/operating.md). **Decided: in doubt, a change
 // is a tightening.** Settings that only decide what is cached never are, because such a data centre caches nothing.
 
-import { normalizePart } from "../../../config/runtime/spelling/normal-url.ts";
-import { sparedBy } from "../../../config/runtime/spelling/spared-paths.ts";
 import { networkSet } from "../../../config/runtime/world/ip-network.ts";
 import type { Actions } from "../../../config/schema/action-schema.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import { layersOf } from "../../../config/schema/site-actions.ts";
-import { patternsFor, routePairs } from "./route-pairs.ts";
+import { redirectsPathsOf } from "./redirected-paths.ts";
+import { routePairs } from "./route-pairs.ts";
 
 /** A route that is stricter in the version. */
 export interface TightenedRoute {
@@ -162,25 +161,8 @@ function enforcesCors({ cors }: RouteRules, { cors: deployed }: RouteRules): boo
 }
 
 /** A redirect keeps a request from the origin, wherever it leads. */
-function enforcesRedirects({ redirect }: RouteRules, { redirect: deployed, match }: RouteRules): boolean {
-  if (!redirect) return true;
-  if ((redirect.https && !deployed?.https) || !isSubset(redirect.hosts?.from, deployed?.hosts?.from)) return false;
-  const redirected = new Map(
-    deployed?.paths?.map((rule) => [normalizePart(rule.from), sparedBy(rule)] as const).reverse(),
-  );
-  const served = (match.paths ?? ["*"]).map(normalizePart);
-  return (redirect.paths ?? []).every((rule) => {
-    const from = normalizePart(rule.from);
-    const isEnforcedBy = (pattern: string) =>
-      redirected.get(pattern)?.every((spared) => !overlaps(from, spared) || sparedBy(rule).includes(spared));
-    if (isEnforcedBy(from) || !served.some((pattern) => overlaps(from, pattern))) return true;
-    return patternsFor(from).some(isEnforcedBy);
-  });
-}
-
-/** Whether some path matches both a redirect's `from` and a route's pattern. */
-function overlaps(from: string, pattern: string): boolean {
-  if (pattern.startsWith("*")) return from.endsWith("*") || from.endsWith(pattern.slice(1));
-  const covers = (wide: string, narrow: string): boolean => wide.endsWith("*") && narrow.startsWith(wide.slice(0, -1));
-  return from === pattern || covers(from, pattern) || covers(pattern, from);
+function enforcesRedirects(applied: RouteRules, deployed: RouteRules): boolean {
+  const { https, hosts } = applied.redirect ?? {};
+  if (https && !deployed.redirect?.https) return false;
+  return isSubset(hosts?.from, deployed.redirect?.hosts?.from) && redirectsPathsOf(deployed, applied);
 }

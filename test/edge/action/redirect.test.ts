@@ -233,7 +233,8 @@ describe("a long list", () => {
         };
         return { get } as Rules;
       };
-      const watched = { ...prepared, exact: counted(prepared.exact), prefixes: counted(prepared.prefixes) };
+      const { own } = prepared;
+      const watched = { ...prepared, own: { ...own, exact: counted(own.exact), prefixes: counted(own.prefixes) } };
       const url = new URL(`https://h${from(length - 2).replace("*", "a")}`).href;
       expect(redirectOf(watched, { url, method: "GET", secure: "yes" })?.location).toBe(`https://h/${length - 2}`);
       return count;

@@ -1,0 +1,61 @@
+// Whether some patterns of hosts, paths or methods match every request that others match. Patterns are those of
+// edge/route/match-route.ts. A configuration may have thousands of hosts and 20,000 redirects, so patterns are looked
+// up, and never compared in pairs.
+
+import { memoizedFor } from "../runtime/memoized.ts";
+
+/** Whether `wide` matches everything that `narrow` matches. */
+export function patternCovers(wide: string, narrow: string): boolean {
+  if (wide === narrow) return true;
+  if (wide.endsWith("*")) return !narrow.startsWith("*") && narrow.startsWith(wide.slice(0, -1));
+  // `*.jpg` covers `*.tiny.jpg` and `/a.jpg`, but not patterns with a fixed start and any end.
+  return (
+    wide.startsWith("*") && !narrow.endsWith("*") && narrow.endsWith(wide.slice(1)) && narrow.length >= wide.length
+  );
+}
+
+/** The same for methods. `GET` includes HEAD. */
+export function methodsCovered(wide: readonly string[] | undefined, narrow: readonly string[] | undefined): boolean {
+  if (wide === undefined) return true;
+  const taken = new Set(wide.includes("GET") ? [...wide, "HEAD"] : wide);
+  return narrow?.every((method) => taken.has(method)) ?? false;
+}
+
+/** Patterns with what they belong to. */
+export class PatternIndex<Owner> {
+  readonly #owners = new Map<string, Owner>();
+  /** The lengths of the texts beside a `*`. */
+  readonly #lengths = new Set<number>();
+
+  add(pattern: string, owner: Owner): void {
+    if (!this.#owners.has(pattern)) this.#owners.set(pattern, owner);
+    if (pattern.includes("*")) this.#lengths.add(pattern.length - 1);
+  }
+
+  has(pattern: string): boolean {
+    return this.#owners.has(pattern);
+  }
+
+  /** The owner of a pattern that matches everything that `pattern` matches. */
+  covering(pattern: string): Owner | undefined {
+    const wider = [...this.#lengths].flatMap((length) => [
+      `${pattern.slice(0, length)}*`,
+      `*${pattern.slice(-length)}`,
+    ]);
+    return this.#owners.get(wider.find((one) => this.#owners.has(one) && patternCovers(one, pattern)) ?? pattern);
+  }
+}
+
+const indexOf = memoizedFor((patterns: readonly string[]): PatternIndex<true> => {
+  const index = new PatternIndex<true>();
+  for (const pattern of patterns) index.add(pattern, true);
+  return index;
+});
+
+/** Whether `wide` covers each pattern of `narrow`. An absent list matches everything. `wide` must not change afterwards. */
+export function allCovered(wide: readonly string[] | undefined, narrow: readonly string[] | undefined): boolean {
+  if (wide === undefined) return true;
+  const index = indexOf(wide);
+  if (index.has("*") || index.has("/*")) return true;
+  return narrow?.every((pattern) => index.has(pattern) || index.covering(pattern)) ?? false;
+}
