@@ -9,13 +9,14 @@ import { notModifiedFields } from "../../http/validate.ts";
 import type { UpstreamAnswer, UpstreamRequest } from "../../tier/tier.ts";
 import type { Fetch, FetchPorts } from "./keep.ts";
 
-const CONDITIONS = ["if-match", "if-unmodified-since", "if-none-match", "if-modified-since"];
+const EVALUATED = ["if-match", "if-unmodified-since", "if-none-match"];
+const CONDITIONS = [...EVALUATED, "if-modified-since", "if-range"];
 
 /** Whether a fetch has got a 416, and its client has a condition that the origin has not seen. */
 export function hidesCondition({ whole, own, part }: Fetch, { status }: UpstreamAnswer): boolean {
   if (status !== 416 || part === undefined || whole.context.tier !== "shard") return false;
   const seen = own === "whole" ? conditionsForOrigin(whole.fields) : new Fields();
-  return CONDITIONS.some((name) => whole.fields.has(name) && !seen.has(name));
+  return EVALUATED.some((name) => whole.fields.has(name) && !seen.has(name));
 }
 
 /** The 304 or 412 that replaces the 416 to `sent`; undefined if the 416 stands. */
@@ -24,7 +25,7 @@ export async function answerByConditions(
   { whole, own }: Fetch,
   sent: UpstreamRequest,
 ): Promise<UpstreamAnswer | undefined> {
-  const fields = sent.fields.only((name) => !CONDITIONS.includes(name) && name !== "if-range");
+  const fields = sent.fields.only((name) => !CONDITIONS.includes(name));
   fields.set("range", "bytes=0-0");
   const first = await upstream({ ...sent, fields, stored: undefined });
   if (first.kind === "failure") return undefined;
