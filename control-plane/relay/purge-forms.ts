@@ -63,7 +63,7 @@ export function translate(head: RequestHead, sites: Sites): Translation {
     if (method === "BAN" && pattern !== ALL) return unknownPattern(name, pattern);
   }
   // Magento's deployments purge all pages of a pool of servers. Responses are not stored by pool, so any may be meant.
-  if (method === "PURGE" && head.target === "/" && fields.has("x-pool")) return hard(wholeCache(sites));
+  if (method === "PURGE" && partsOf(head.target).path === "/" && fields.has("x-pool")) return hard(wholeCache(sites));
   const lists = [...fields].filter(([name]) => isKnown(name));
   if (lists.length > 0) return byTags(method, lists, sites);
   if (method === "PURGEKEYS" || method === "PURGETAGS") return refused("no header lists any tags");
@@ -97,10 +97,14 @@ function byHosts(pattern: string, sites: Sites): Translation {
   return named === undefined ? unknownPattern("x-host", pattern) : onHosts(named, sites, "/", parsePrefixScope);
 }
 
-function byTarget({ method, target, fields }: RequestHead, sites: Sites): Translation {
-  // A client of a proxy sends the whole URL, and that overrides `Host` (RFC 9112 section 3.2.2).
+/** A client of a proxy sends the whole URL. Its host, `proxied`, overrides `Host` (RFC 9112 section 3.2.2). */
+function partsOf(target: string): { readonly proxied: string | undefined; readonly path: string } {
   const [, proxied, rest = target] = /^https?:\/\/([^/?]+)(.*)$/i.exec(target) ?? [];
-  const path = proxied !== undefined && !rest.startsWith("/") ? `/${rest}` : rest;
+  return { proxied, path: proxied !== undefined && !rest.startsWith("/") ? `/${rest}` : rest };
+}
+
+function byTarget({ method, target, fields }: RequestHead, sites: Sites): Translation {
+  const { proxied, path } = partsOf(target);
   if (!path.startsWith("/")) return refused("the target is neither a path nor a URL");
   const named = [proxied ?? fields.get("host")];
   const how = fields.get("x-purge-method")?.toLowerCase() ?? "default";

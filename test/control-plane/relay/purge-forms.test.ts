@@ -54,6 +54,7 @@ test.each([
   ["Magento", ["PURGE /", "X-Magento-Tags-Pattern: ((^|,)cat_p_1(,|$))|((^|,)FPC(,|$))"], "tag cat_p_1; tag FPC"],
   ["Magento, a pool", ["PURGE /", SITE, "X-Pool: shop"], "everything"],
   ["Magento, a pool and a tag", ["PURGE /", "X-Pool: shop", "X-Magento-Tags-Pattern: ((^|,)a(,|$))"], "everything"],
+  ["a pool, with a whole URL", ["PURGE http://www.example.com/", "X-Pool: shop"], "everything"],
   ["a page, through a proxy that adds X-Pool", ["PURGE /a", SITE, "X-Pool: web"], "url //www.example.com/a"],
   ["Magento, everything", ["PURGE /", "Host: 127.0.0.1", "X-Magento-Tags-Pattern: .*"], "everything"],
   ["a list with a tag that no response can have", ["PURGE /", `xkey: a ${"b".repeat(1025)}`], "tag a"],
