@@ -6,7 +6,7 @@
 import { Client, type Dispatcher } from "undici";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import { connectionFault } from "../site/connection-faults.ts";
-import { LONG_HEADERS } from "../site/long-headers.ts";
+import { DELIVERED_HEADER_BYTES } from "../site/long-headers.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
 import { observe } from "./observation.ts";
 import type { ProbeFailure, ProbeResult } from "./summary.ts";
@@ -22,7 +22,8 @@ export class Prober {
   constructor(origin: string, limits: ProbeLimits = LATENCY_LIMITS) {
     this.#limits = limits;
     this.#client = new Client(origin, {
-      ...LONG_HEADERS,
+      // HTTP/2 stays allowed: browsers use it, and a body that is cut off leaves its connection open.
+      maxHeaderSize: DELIVERED_HEADER_BYTES,
       // One probe at a time: a pipelined one would wait for its predecessor.
       pipelining: 1,
       headersTimeout: limits.probeTimeoutMillis,

@@ -2,7 +2,9 @@
 
 import { once } from "node:events";
 import { createServer } from "node:http";
+import { createSecureServer } from "node:http2";
 import type { AddressInfo } from "node:net";
+import tls from "node:tls";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { KiB } from "../../../config/runtime/units.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
@@ -14,6 +16,7 @@ import { measureNewConnections } from "../../../control-plane/latency/new-connec
 import { Prober } from "../../../control-plane/latency/probe.node.ts";
 import { DIRECT_HEADER_BYTES } from "../../../control-plane/site/long-headers.ts";
 import { ORIGIN_HEADER_BYTES } from "../../../origin/failure.ts";
+import { TEST_AUTHORITY, TEST_KEY, VALID_CERTIFICATE } from "../../fixtures/certificates.ts";
 
 let url: string;
 const server = createServer(({ headers }, response) => {
@@ -46,6 +49,29 @@ test("latency reads them on open and on new connections", async () => {
   onTestFinished(() => prober.close());
   expect(JSON.stringify(await prober.probe("/", {}))).toContain('"status":200');
   expect(await measureNewConnections(new URL(url))).toBeDefined();
+});
+
+test("where HTTP/2 is offered, latency measures with it, and init avoids its limit on headers", async () => {
+  const versions: string[] = [];
+  const secure = createSecureServer(
+    { key: TEST_KEY, cert: VALID_CERTIFICATE, allowHTTP1: true },
+    (request, response) => {
+      versions.push(request.httpVersion);
+      response.end();
+    },
+  );
+  await once(secure.listen(0, "127.0.0.1"), "listening");
+  const site = `https://127.0.0.1:${(secure.address() as AddressInfo).port}`;
+  const [prober, authorities] = [new Prober(site), tls.getCACertificates("default")];
+  tls.setDefaultCACertificates([TEST_AUTHORITY]);
+  onTestFinished(async () => {
+    tls.setDefaultCACertificates(authorities);
+    await prober.close();
+    secure.close();
+  });
+  await prober.probe("/", {});
+  await askerOf(site, new AbortController().signal)("/");
+  expect(versions).toEqual(["2.0", "1.1"]);
 });
 
 test.each(["directly", "through a proxy"])("deploy reads them %s", async (way) => {
