@@ -6,12 +6,13 @@ import { type IncomingMessage, request as sendHttp } from "node:http";
 import { pipeline, Readable, type Transform } from "node:stream";
 import { createBrotliDecompress, createUnzip } from "node:zlib";
 import { SCHEME_FIELD } from "../../config/node/client-assertion.ts";
-import { BROWSER_ACCEPT, BROWSER_LANGUAGE } from "../../config/runtime/browser-fields.ts";
+import { BROWSER_LANGUAGE } from "../../config/runtime/browser-fields.ts";
 import { MiB } from "../../config/runtime/units.ts";
 
-/** Unless the test gives its own. Node 20 cannot decode zstd. */
+/** Unless the test gives its own. Users' tests depend on them, so they do not follow Chrome. Node 20 cannot decode zstd. */
 export const BROWSER_HEADERS: Readonly<Record<string, string>> = {
-  accept: BROWSER_ACCEPT.document[0],
+  accept:
+    "text/html,application/xhtml+xml,application/xml;q=0.9,image/avif,image/webp,image/apng,*/*;q=0.8,application/signed-exchange;v=b3;q=0.7",
   "accept-encoding": "gzip, deflate, br",
   "accept-language": BROWSER_LANGUAGE,
   "user-agent": "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Safari/537.36",
