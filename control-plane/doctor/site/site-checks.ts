@@ -72,10 +72,11 @@ export function whatWasNotCompared(facts: SiteFacts): "page" | "login" | undefin
   if (facts.kind === "not-compared" || isServedElsewhere(facts.urls[0]) || isRefused(facts.urls[0])) return "page";
   if (lacksPassword(facts.urls[0])) return "page";
   if (facts.login !== undefined && !isLoginCompared(facts.login)) return "login";
-  // A page that it links to is no substitute for the page that the user has named.
-  const named = facts.urls.find((observed) => lastTarget(observed) === undefined);
+  // Guests may well be refused the page that the user has named, or be sent to another.
+  const { urls } = facts.login?.kind === "observed" ? facts.login : facts;
+  // A page that it links to is no substitute for it.
+  const named = urls.find((observed) => lastTarget(observed) === undefined);
   if (named !== undefined && !isComparable(named)) return "page";
-  // Guests may well be refused that page.
   return facts.login !== undefined || facts.urls.some(isComparedPage) ? undefined : "page";
 }
 

@@ -164,6 +164,28 @@ test("a linked page is no substitute for the named one, but the target of its re
   expect([missing(good, failed), missing(moved, good)]).toEqual([undefined, undefined]);
 });
 
+test("a member's page counts as compared although the guests' login page has a rate limit", () => {
+  const visits = (status: number, body: string, fields = {}) =>
+    Array(2).fill({
+      status,
+      body,
+      isWhole: true,
+      setCookies: [],
+      fields: { "meridian-request-id": "1", "content-type": "text/html", ...fields },
+    });
+  const observed = (...both: object[]) => ({
+    url: new URL("https://a.example/account"),
+    plan: { origin: { url: "https://origin.example", host: "client" }, route: {} },
+    faults: {},
+    direct: both,
+    through: both,
+  });
+  const [sentAway, limited] = [visits(302, "", { location: "/login" }), visits(429, "")];
+  const urls = [observed(sentAway, sentAway), observed(limited, limited)];
+  const login = { kind: "observed", names: ["id"], urls: [observed(visits(200, "Hello Alice"), sentAway)] };
+  expect(whatWasNotCompared({ kind: "observed", urls, login, forms: [], routes: [] })).toBeUndefined();
+});
+
 test("a converted image is a difference only on a route without images", () => {
   const visits = (type: string) => {
     const visit = { status: 200, fields: { "content-type": type }, setCookies: [], body: type, isWhole: true };
