@@ -131,6 +131,7 @@ function zoneWarnings(seen: readonly Seen[]): string[] {
 
 /** The quirks that only a change at the origin mends. `Vary` costs nothing on a response that is not cached. */
 function quirkWarnings({ quirks, door }: SiteSurvey, routes: readonly Route[]): string[] {
+  if (quirks === undefined) return [];
   const losesHits = (one: Seen): boolean => {
     const route = routeOf(routes, `http://${door}${one.path}`) as Route;
     const knowsDevices = route.key.device || route.variantHeaders.includes("User-Agent");
@@ -182,7 +183,7 @@ function routesFor(
   const needsVariants = (one: Seen): boolean =>
     framework === "next" || isSilentWordPress || cachePages || mayBeStored(one);
   const translated = byLanguage.filter(needsVariants);
-  const withMarkdown = quirks.markdown.filter(needsVariants);
+  const withMarkdown = quirks?.markdown.filter(needsVariants) ?? [];
   const varying = otherVariants(seen, framework);
   const cookies = hasOnlyFiles && ({ unknownCookies: "ignore" } as const);
   const common = { origin: "site", key: KEY, ...cookies, ...(varying.length > 0 && { detectVary: true }) };

@@ -43,7 +43,8 @@ export interface SiteSurvey extends SiteNaming {
   readonly seen: readonly Seen[];
   /** Responses that depend on `Accept-Language`, although their `Vary` does not say so. */
   readonly byLanguage: readonly Seen[];
-  readonly quirks: Quirks<Seen>;
+  /** Added by `withQuirks`. */
+  readonly quirks?: Quirks<Seen>;
   /** Whether everything shows that the site is a file server or a bucket. */
   readonly hasOnlyFiles: boolean;
   /** Whether programs get JSON at the first address. An API has no pages and no editors. */
@@ -90,20 +91,16 @@ export async function survey(ask: AskSite, start: URL, door: string, host?: stri
   // An API may show its JSON to browsers as a page. A site that also offers JSON prefers its page.
   const forPrograms = variesBy(page).includes("accept") ? await tryTo(page.path, { accept: "*/*" }) : undefined;
   const isApi = /[/+]json$/.test(mediaTypeOf(forPrograms?.status === 200 ? forPrograms : page));
-  // These requests come last, because a slow site may use up the time of the look.
-  const quirks = await findQuirks(seen, visit.host, ({ path }, fields) => tryTo(path, fields));
-  return {
-    kind: "survey",
-    ...names,
-    ...naming,
-    start: start.href,
-    seen,
-    byLanguage,
-    quirks,
-    hasOnlyFiles,
-    isApi,
-    loginHost,
-  };
+  return { kind: "survey", ...names, ...naming, start: start.href, seen, byLanguage, hasOnlyFiles, isApi, loginHost };
+}
+
+/** Adds the site's quirks. Their requests may use up a rate limit, so checks against wrong pages must come first. */
+export async function withQuirks(ask: AskSite, found: SiteSurvey): Promise<SiteSurvey> {
+  const { seen, host } = found;
+  const quirks = await findQuirks(seen, host, ({ path }, fields) =>
+    ask(path, { host, ...fields }).catch(() => undefined),
+  );
+  return { ...found, quirks };
 }
 
 /** Like `AskSite`, for a request without which the look continues. */

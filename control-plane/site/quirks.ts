@@ -8,6 +8,8 @@ import { DESKTOP_AGENT, PHONE_AGENT } from "./agents.ts";
 import { htmlOf, isThrottled, mediaTypeOf, pathOnly, type SeenResponse, variesBy } from "./response.ts";
 import { wordsOf } from "./stable-text.ts";
 
+/** A command begins no further request for quirks after this time. */
+export const QUIRKS_MILLIS = 20_000;
 /** Each kind of quirk is looked for in at most so many responses. */
 const SAMPLES = 4;
 /** Compression saves little in a shorter text. */

@@ -20,7 +20,7 @@ import { proposePlace } from "../../init/place-proposal.ts";
 import { askForPlace } from "../../init/place-question.ts";
 import { askOwner } from "../../init/questions.ts";
 import { detourOf, hintsOn, placeSummary, summaryOf, whyNoHelp } from "../../init/summary.ts";
-import { type SiteSurvey, survey } from "../../init/survey.ts";
+import { type SiteSurvey, survey, withQuirks } from "../../init/survey.ts";
 import { DEFAULT_CONFIG, EXAMPLE_CONFIG, loadConfiguration } from "../../local/prepare/configuration.node.ts";
 import { DEFAULT_FRONT_DOOR, portPlan } from "../../local/prepare/ports.ts";
 import {
@@ -32,6 +32,7 @@ import {
   withDocumentPaths,
 } from "../../package/locations.node.ts";
 import { addWranglerFile } from "../../package/wrangler-file.node.ts";
+import { QUIRKS_MILLIS } from "../../site/quirks.ts";
 import { EXIT } from "../exit-codes.ts";
 import { monthlyRequests } from "../option-values.node.ts";
 import { giveUp, processTerminal, type Terminal } from "../terminal.node.ts";
@@ -109,7 +110,7 @@ async function init(
     return giveUp(terminal, `${CONFIG_NAME} is no longer the example's: use --force to replace it, or --print`);
   }
   // A person may take any time to answer, so the requests after the question have a time limit of their own.
-  const asker = () => askerOf(url.origin, AbortSignal.timeout(WHOLE_LOOK_MILLIS));
+  const asker = (limit: number = WHOLE_LOOK_MILLIS) => askerOf(url.origin, AbortSignal.timeout(limit));
   const port = frontDoorBeside(url);
   const found = await survey(asker(), url, `127.0.0.1:${port}`, host);
   if (found.kind === "failed") return giveUp(terminal, found.reason);
@@ -127,7 +128,8 @@ async function init(
   for (const line of detourOf(choice)) say(line);
   const [{ ask }, given] = [terminal, { cachePages, editors: parsed?.paths }];
   const answers = ask === undefined ? given : await askOwner(given, found, { ask, say: warn });
-  const advice = adviceOn(found, answers, answers.cachePages ? await findMobileTheme(asker(), found) : undefined);
+  const mobileTheme = answers.cachePages ? await findMobileTheme(asker(), found) : undefined;
+  const advice = adviceOn(await withQuirks(asker(QUIRKS_MILLIS), found), answers, mobileTheme);
   const configuration = withDocumentPaths(
     configurationText(advice, choice, IS_CLONE ? "./schema/schema.ts" : "meridian", requests),
   );

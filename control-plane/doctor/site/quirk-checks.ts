@@ -2,7 +2,7 @@
 // The requests go only to the origins: a request for Markdown through Meridian could cost real visitors their hits.
 
 import type { Route } from "../../../config/schema/schema.ts";
-import { findQuirks, QUIRKS, type QuirkSample, type Repeat } from "../../site/quirks.ts";
+import { findQuirks, QUIRKS, QUIRKS_MILLIS, type QuirkSample, type Repeat } from "../../site/quirks.ts";
 import { isThrottled, pathAndQuery } from "../../site/response.ts";
 import { type CheckResult, warning } from "../check-result.ts";
 import { isComparable } from "./differences.ts";
@@ -10,9 +10,6 @@ import { onRoute } from "./header-advice.ts";
 import { missCauseOf } from "./misses.ts";
 import { hostAtOrigin, type ObservedUrl, type SeenVisit } from "./observation.ts";
 import type { VisitPorts } from "./visits.ts";
-
-/** No further request begins after this time. */
-const QUIRKS_MILLIS = 20_000;
 
 type Sample = QuirkSample & SeenVisit & { readonly observed: ObservedUrl };
 

@@ -20,7 +20,7 @@ import { lifetimeOn } from "../../../control-plane/init/lifetimes.ts";
 import { askerOf } from "../../../control-plane/init/look.node.ts";
 import type { AskSite, Seen } from "../../../control-plane/init/seen.ts";
 import { summaryOf } from "../../../control-plane/init/summary.ts";
-import { type SiteSurvey, survey } from "../../../control-plane/init/survey.ts";
+import { type SiteSurvey, survey, withQuirks } from "../../../control-plane/init/survey.ts";
 import { htmlOf } from "../../../control-plane/site/response.ts";
 import { routeOf } from "../../../edge/advice/evidence.ts";
 import { runCommand } from "../cli/run-command.ts";
@@ -54,7 +54,7 @@ const asking =
 async function surveyed(site: Site, host?: string, url = SITE): Promise<SiteSurvey> {
   const found = await survey(asking(site), new URL(url), DOOR, host);
   if (found.kind === "failed") throw new Error(found.reason);
-  return found;
+  return withQuirks(asking(site), found);
 }
 
 /** The advice for a site, after a check that its text is a valid configuration with the same routes. */
@@ -766,6 +766,20 @@ describe("an origin's quirks", () => {
       }),
     );
     expect([warnings, requests]).toEqual([[], 1]);
+  });
+
+  test("cannot hide the pages for phones by using up a rate limit", async () => {
+    let isLimited = false;
+    const server = createServer(({ headers }, response) => {
+      isLimited ||= /markdown/.test(headers.accept ?? "");
+      response.writeHead(isLimited ? 429 : 200, { "content-type": "text/html" });
+      response.end(/Mobi/.test(headers["user-agent"] ?? "") ? "narrow" : "wide");
+    });
+    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+    onTestFinished(() => void server.close());
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const { out } = await runCommand(register, ["init", url, "--print", "--cache-pages", "--place", "weur"]);
+    expect([isLimited, out]).toEqual([true, expect.stringContaining("device: true")]);
   });
 
   test.each<[Seen["fields"], string | undefined]>([
