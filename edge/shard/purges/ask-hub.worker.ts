@@ -54,7 +54,8 @@ export async function askHub(
   want: Vector | undefined,
   when: Pick<SyncRequest, "atOnce">,
 ): Promise<SyncResponse> {
-  const message: SyncRequest = { v: 1, shard, isolate: isolateName(), vector, appliesIn, want, ...when };
+  const isolate = isolateName();
+  const message: SyncRequest = { v: 1, shard, isolate, vector, appliesIn, want, takesHashes: true, ...when };
   try {
     const asked = { path: "/sync", message, timeoutMillis: SHARD_LIMITS.syncTimeoutMillis, after };
     return await askNode<SyncResponse>(nodesOf(env).hub(region), asked);

@@ -1,7 +1,6 @@
 // Shards that start together after an import, with the real hub and the shards' real knowledge.
 
 import { expect, test } from "vitest";
-import { LIMITS } from "../../../config/limits.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { LOG_LIMITS } from "../../../control-plane/hub/log/compaction.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
@@ -24,7 +23,7 @@ async function imported(count: number, lost = 0) {
   /** Starts a shard. Returns its verdict on a purged response, or why it has no lease. */
   async function start(isolate: keyof typeof isolates, shard: number): Promise<string> {
     const ask: AskHub = async (vector) => {
-      const news = await network.hub("weur").sync({ v: 1, shard, isolate, vector });
+      const news = await network.hub("weur").sync({ v: 1, shard, isolate, vector, takesHashes: true });
       if (!news.records.some(({ hashed }) => hashed)) return news;
       if (tablesTo.push(shard) <= lost) throw new Error("no answer");
       return new Promise((resolve) => network.at(TRANSFER_MILLIS, () => resolve(news)));
@@ -46,9 +45,19 @@ test.each([
   expect(tablesTo).toEqual(receivers);
 });
 
-test("if a large table is lost, the other shards stop waiting, and get it later", async () => {
-  const { network, start } = await imported(6_500, 1);
-  expect(await network.finish(Promise.all([start("a", 0), start("a", 1)]))).toEqual(["cut-off", "cut-off"]);
-  await network.run(LIMITS.leaseMillis);
-  expect(await network.finish(start("a", 1))).toBe("hard");
+test("if a large table is lost, one other shard gets it before the rest stop waiting", async () => {
+  const { network, tablesTo, start } = await imported(6_500, 1);
+  const verdicts = await network.finish(Promise.all((["a", "a", "a"] as const).map(start)));
+  expect(verdicts).toEqual(["cut-off", "hard", "hard"]);
+  expect(tablesTo).toHaveLength(2);
+});
+
+test("shards of 0.20, which do not ask again, each get all purges and no hashes", async () => {
+  const { network } = await imported(6_500);
+  for (const shard of [0, 1]) {
+    const news = await network.finish(network.hub("weur").sync({ v: 1, shard, isolate: "a", vector: {} }));
+    const purges = new PurgeSet();
+    expect([purges.merge(news).gap, purges.hashBytes]).toEqual([false, 0]);
+    expect(purges.verdict(purgeTarget("https://a.test/", ["p-7"]), {})).toBe("hard");
+  }
 });
