@@ -53,12 +53,12 @@ export function differenceIn(run: Run, exchange: Exchange): Difference | undefin
 /**
  * A download must get the origin's own answer, with three choices. If the origin compresses, a cache may hold either
  * representation. If the origin sends no length, a cache may ignore a range, because `Content-Range` needs one. If it
- * asks the origin, it may ignore `If-Modified-Since`, because a date does not say whose response the client has.
+ * stores nothing, it may ignore `If-Modified-Since`, because a date does not say whose response the client has.
  */
 function differenceInDownload(site: Site, { request, answer }: Exchange, whole: Response): Difference | undefined {
   const { "if-modified-since": _date, ...undated } = request.fields;
-  const isHit = /;hit/.test(answer.fields["cache-status"] ?? "");
-  const rights = (isHit ? [request.fields] : [request.fields, undated]).flatMap((fields) => {
+  const isCached = /;hit|;stored/.test(answer.fields["cache-status"] ?? "");
+  const rights = (isCached ? [request.fields] : [request.fields, undated]).flatMap((fields) => {
     const { range: _range, ...unranged } = fields;
     const served = [negotiate(site, request, whole), whole].map((held) => serve({ ...request, fields }, held));
     return site.framing === "chunks" ? [...served, serve({ ...request, fields: unranged }, whole)] : served;
