@@ -4,9 +4,12 @@
 // The other shards get only the purges after the large answer. If that has not arrived yet, theirs leaves a gap and so
 // grants no lease. They then ask again (edge/shard/purges/purge-knowledge.ts). Shards before 0.21 do not, so each
 // of them gets all records, without the hashes that it would ignore.
+//
+// If many isolates start together, only the first ones get the table. The others get only the records too, so their
+// folded purges are widened. That costs them misses, whereas a queue of tables would cost them their leases.
 
 import { setLatest } from "../../config/runtime/set-latest.ts";
-import { type EpochMillis, KiB } from "../../config/runtime/units.ts";
+import { type EpochMillis, KiB, MiB } from "../../config/runtime/units.ts";
 import type { PurgeSet } from "../purge/purge-set.ts";
 import { coversAll, join, type Vector } from "../purge/vector.ts";
 import type { PurgeNews, SyncRequest } from "../purge/wire.ts";
@@ -17,16 +20,26 @@ const LARGE_CHARACTERS = 64 * KiB;
 const MAX_ISOLATES = 256;
 /** After this time, one further shard gets the table. It is half of `syncTimeoutMillis`, so that the others are still waiting. */
 const LOST_AFTER_MILLIS = 750;
+/** No further table is sent while this much is in transit. The four shards of a usual region can each get a full one. */
+const TRANSIT_CHARACTERS = 20 * MiB;
+/** A table counts as in transit until its sync would time out. */
+const TRANSIT_MILLIS = 2 * LOST_AFTER_MILLIS;
 
 interface SentAnswer {
   readonly shard: number;
   readonly vector: Vector;
   readonly at: EpochMillis;
+  readonly characters: number;
 }
 
 export class LargeAnswers {
   /** The latest one to each isolate. */
   readonly #sent = new Map<string, SentAnswer>();
+  readonly #transitCharacters: number;
+
+  constructor(transitCharacters: number = TRANSIT_CHARACTERS) {
+    this.#transitCharacters = transitCharacters;
+  }
 
   /** The vector of a large answer that is on its way to another shard in the requester's isolate, if there is one. */
   onItsWay({ isolate, shard, vector }: SyncRequest, now: EpochMillis): Vector | undefined {
@@ -39,18 +52,34 @@ export class LargeAnswers {
   /** The purges to send: those that the requester lacks, and that are not on their way. */
   newsFor(request: SyncRequest, purges: PurgeSet, now: EpochMillis): PurgeNews {
     const { vector: since, takesHashes } = request;
-    if (!takesHashes) return { v: 1, vector: purges.vector, since, records: purges.recordsSince(since) };
+    if (!takesHashes) return withoutHashes(purges, since);
     const coming = this.onItsWay(request, now);
     if (coming !== undefined) return purges.newsSince(join(since, coming));
+    if (this.#charactersToOthers(request, now) >= this.#transitCharacters) return withoutHashes(purges, since);
     const news = purges.newsSince(since);
-    const sent = { shard: request.shard, vector: news.vector, at: now };
-    if (isLarge(news)) setLatest(this.#sent, request.isolate, sent, MAX_ISOLATES);
+    const sent = { shard: request.shard, vector: news.vector, at: now, characters: charactersOfHashes(news) };
+    if (sent.characters >= LARGE_CHARACTERS) setLatest(this.#sent, request.isolate, sent, MAX_ISOLATES);
     return news;
+  }
+
+  #charactersToOthers(request: SyncRequest, now: EpochMillis): number {
+    let sum = 0;
+    for (const [isolate, { at, characters }] of this.#sent) {
+      if (isolate !== request.isolate && Math.abs(now - at) < TRANSIT_MILLIS) sum += characters;
+    }
+    return sum;
   }
 }
 
-function isLarge({ records }: PurgeNews): boolean {
+const withoutHashes = (purges: PurgeSet, since: Vector): PurgeNews => ({
+  v: 1,
+  vector: purges.vector,
+  since,
+  records: purges.recordsSince(since),
+});
+
+function charactersOfHashes({ records }: PurgeNews): number {
   const { hard = {}, soft = {} } = records.find(({ hashed }) => hashed)?.hashed ?? {};
   const texts = [...Object.values(hard), ...Object.values(soft)];
-  return texts.reduce((sum, text) => sum + text.length, 0) >= LARGE_CHARACTERS;
+  return texts.reduce((sum, text) => sum + text.length, 0);
 }

@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
+import { LargeAnswers } from "../../../control-plane/hub/large-answers.ts";
 import { LOG_LIMITS } from "../../../control-plane/hub/log/compaction.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
@@ -16,6 +17,12 @@ const TRANSFER_MILLIS = 450;
 async function imported(count: number, lost = 0) {
   const network = new Network(["weur"], 1, 4, { ...LOG_LIMITS, purges: { ...PURGE_SET_LIMITS, records: 100 } });
   const scopes = Array.from({ length: count }, (_, index) => ({ kind: "tag", tag: `p-${index}` }) as const);
+  // A new hub purges everything, so the responses are fetched after that.
+  await network.purge("weur", { scopes: [{ kind: "everything" }] });
+  const { vector: seen } = await network.finish(
+    network.hub("weur").sync({ v: 1, shard: 0, isolate: "earlier", vector: {} }),
+  );
+  const verdictOn = (tag: string, purges: PurgeSet) => purges.verdict(purgeTarget("https://a.test/", [tag]), seen);
   await network.purge("weur", { scopes });
   const isolates = { a: new IsolateKnowledge(new PurgeSet()), b: new IsolateKnowledge(new PurgeSet()) };
   const tablesTo: number[] = [];
@@ -30,9 +37,9 @@ async function imported(count: number, lost = 0) {
     };
     const knowledge = new Knowledge(ask, () => epochMillis(network.now), isolates[isolate]);
     const { kind } = await knowledge.ensure({});
-    return kind === "leased" ? knowledge.purges.verdict(purgeTarget("https://a.test/", ["p-7"]), {}) : kind;
+    return kind === "leased" ? verdictOn("p-7", knowledge.purges) : kind;
   }
-  return { network, tablesTo, start };
+  return { network, tablesTo, start, verdictOn };
 }
 
 test.each([
@@ -53,11 +60,25 @@ test("if a large table is lost, one other shard gets it before the rest stop wai
 });
 
 test("shards of 0.20, which do not ask again, each get all purges and no hashes", async () => {
-  const { network } = await imported(6_500);
+  const { network, verdictOn } = await imported(6_500);
   for (const shard of [0, 1]) {
     const news = await network.finish(network.hub("weur").sync({ v: 1, shard, isolate: "a", vector: {} }));
     const purges = new PurgeSet();
     expect([purges.merge(news).gap, purges.hashBytes]).toEqual([false, 0]);
-    expect(purges.verdict(purgeTarget("https://a.test/", ["p-7"]), {})).toBe("hard");
+    expect(verdictOn("p-7", purges)).toBe("hard");
   }
+});
+
+test("while too many tables are in transit, a further isolate gets its purges widened", async () => {
+  const { network, verdictOn } = await imported(6_500);
+  const request = { v: 1, shard: 0, isolate: "a", vector: {}, takesHashes: true } as const;
+  const ofHub = new PurgeSet();
+  ofHub.merge(await network.finish(network.hub("weur").sync(request)));
+  const answers = new LargeAnswers(100_000);
+  const verdicts = [0, 0, 1_499, 1_500].map((at, shard) => {
+    const purges = new PurgeSet();
+    purges.merge(answers.newsFor({ ...request, shard, isolate: `${shard}` }, ofHub, epochMillis(at)));
+    return ["p-7", "p-9999"].map((tag) => verdictOn(tag, purges)).join();
+  });
+  expect(verdicts).toEqual(["hard,alive", "hard,alive", "hard,hard", "hard,alive"]);
 });
