@@ -47,6 +47,9 @@ export const tellHub = <Path extends keyof ChangeCalls>(
 ): Promise<ChangeCalls[Path][1]> =>
   askNode(nodesOf(env).hub(region), { path, message, timeoutMillis: SHARD_LIMITS.forgetTimeoutMillis, after });
 
+/** Only older releases may omit `takesHashes`: without it, every folded purge is widened. */
+type OwnSyncRequest = SyncRequest & { readonly takesHashes: true };
+
 /** `vector` names the purges that the shard has, and `want` those that it needs. Rejects if the hub is too slow. */
 export async function askHub(
   { env, region, shard, after, appliesIn }: AskingOfHub,
@@ -55,7 +58,7 @@ export async function askHub(
   when: Pick<SyncRequest, "atOnce">,
 ): Promise<SyncResponse> {
   const isolate = isolateName();
-  const message: SyncRequest = { v: 1, shard, isolate, vector, appliesIn, want, takesHashes: true, ...when };
+  const message: OwnSyncRequest = { v: 1, shard, isolate, vector, appliesIn, want, takesHashes: true, ...when };
   try {
     const asked = { path: "/sync", message, timeoutMillis: SHARD_LIMITS.syncTimeoutMillis, after };
     return await askNode<SyncResponse>(nodesOf(env).hub(region), asked);
