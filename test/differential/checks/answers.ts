@@ -57,7 +57,9 @@ export function differenceIn(run: Run, exchange: Exchange): Difference | undefin
  */
 function differenceInDownload(site: Site, { request, answer }: Exchange, whole: Response): Difference | undefined {
   const { "if-modified-since": _date, ...undated } = request.fields;
-  const isCached = /;hit|;stored/.test(answer.fields["cache-status"] ?? "");
+  // Only the tier nearest to the client sees the date.
+  const nearest = answer.fields["cache-status"]?.split(",").at(-1) ?? "";
+  const isCached = /;hit|;stored/.test(nearest);
   const rights = (isCached ? [request.fields] : [request.fields, undated]).flatMap((fields) => {
     const { range: _range, ...unranged } = fields;
     const served = [negotiate(site, request, whole), whole].map((held) => serve({ ...request, fields }, held));
