@@ -1,9 +1,10 @@
 // Applies a client's conditions to a response that its shard forwards without storing it (http/unstored-conditions.ts).
-// A shield applies none: the conditions that it gets are those of the shard below, which needs the body to learn from it.
+// A shield applies only those that the shard below left to the origin, if it has sent a fill without them. Any others are
+// that shard's own, and it needs the body to learn from it.
 
 import { type Body, discard, NO_BODY } from "../../body/source.ts";
 import { Fields } from "../../http/fields.ts";
-import { evaluateUnstored } from "../../http/unstored-conditions.ts";
+import { conditionsForOrigin, evaluateUnstored } from "../../http/unstored-conditions.ts";
 import { notModifiedFields } from "../../http/validate.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import type { TierResponse } from "../../tier/tier.ts";
@@ -17,7 +18,8 @@ export function underConditions(
   { content }: Unkept,
   sent: "whole" | "fill",
 ): TierResponse {
-  const verdict = whole.context.tier === "shard" ? evaluateUnstored(whole.fields, answer, sent) : "proceed";
+  const conditions = whole.context.tier === "shard" ? whole.fields : conditionsForOrigin(whole.fields);
+  const verdict = evaluateUnstored(conditions, answer, sent);
   if (verdict === "proceed") return answer;
   if (content === undefined) discard(answer.body);
   else void drain(answer.body);
