@@ -13,7 +13,7 @@ import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { isOriginError } from "../http/store.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import { verdictOf } from "./agreement.ts";
-import { agreed, differed, forgetAgreement, type HashedTrait, type Sample } from "./comparisons.ts";
+import { agreed, differed, forgetAgreement, type HashedTrait, hasClearedSite, type Sample } from "./comparisons.ts";
 import { uncleared } from "./decide.ts";
 import {
   lapsed,
@@ -37,7 +37,7 @@ import { afterUnconfirmed, type Unconfirmed } from "./one-off.ts";
 import { agrees, compareContent, hasContent, haveOtherLanguages, haveOtherTags, withoutContent } from "./outline.ts";
 import type { Disagreement } from "./reasons.ts";
 import { headOf } from "./suitability.ts";
-import { isCookie } from "./traits.ts";
+import { CROSS_ORIGIN, isCookie } from "./traits.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
 /** The most visitors' responses that wait to be compared with a fill. So many clear a trait after a difference. */
@@ -243,12 +243,24 @@ function afterContent(before: Known, sample: Sample, now: EpochMillis): Known {
   if (verdict === "same")
     return { ...known, comparisons: agreed(comparisons, sample.traits, now), isFillDue, passed: 0 };
   if (verdict === "different" && page?.isPurged === undefined) {
-    return { ...known, comparisons: differed(comparisons, sample.traits, sample.sentAt, now) };
+    const site = furtherSite(known, sample, now);
+    return { ...known, comparisons: agreed(differed(comparisons, sample.traits, sample.sentAt, now, site), site, now) };
   }
   // After a purge, different content is probably an edit. So no cookie is blamed, and a fill is due as for a new URL.
   const isNew = page?.isPurged === true && (verdict === "different" || !hasContent(page));
   const due = { ...known, isFillDue: isFillDue || (isFirstAfterPurge && isNew) };
   return hasContent(sample.outline) || isNew ? withSample(due, sample, now) : due;
+}
+
+/**
+ * The `Origin` of a sample that has other content, if it is cleared all the same. The first site has shown that `Origin`
+ * does not change the content, so further sites are compared only for their CORS header.
+ */
+function furtherSite({ page, comparisons }: Known, { outline, traits }: Sample, now: EpochMillis): HashedTrait[] {
+  const hasSameHeaders = page !== undefined && agrees(outline, page) && !outline.allowsOrigins;
+  return hasSameHeaders && hasClearedSite(comparisons, now)
+    ? traits.filter(({ name }) => name === CROSS_ORIGIN.name)
+    : [];
 }
 
 /**
