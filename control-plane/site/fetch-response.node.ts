@@ -11,7 +11,7 @@ import { MiB } from "../../config/runtime/units.ts";
 import { USER_AGENT } from "../../config/runtime/user-agent.ts";
 import { cutAfterFrames } from "../../config/runtime/zstd-frames.ts";
 import { connectionFault } from "./connection-faults.ts";
-import { LONG_HEADERS } from "./long-headers.ts";
+import { DELIVERED_HEADER_BYTES } from "./long-headers.ts";
 import { originAddress } from "./origin-address.node.ts";
 import type { NoResponse, SeenResponse, SiteRequest } from "./response.ts";
 
@@ -30,7 +30,7 @@ const DECODERS: ReadonlyMap<string, () => Transform> = new Map<string, () => Tra
 
 /** How one request differs from the usual. */
 export interface FetchOptions {
-  /** Ends it before `answerMillis`. */
+  /** Ends it before `RESPONSE_MILLIS`. */
   readonly signal?: AbortSignal;
   /** The part of the body that arrives within this time is enough. With 0, none is read. */
   readonly bodyMillis?: number;
@@ -40,17 +40,29 @@ export interface FetchOptions {
   readonly dispatcher?: Dispatcher;
 }
 
-/** The response to a request, or why there is none within `answerMillis`. */
+/** How a server that has only HTTP/2 refuses HTTP/1.1, before any request is sent (RFC 7301). */
+const NO_COMMON_PROTOCOL = "ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL";
+
+/** The response to a request, or why there is none within `RESPONSE_MILLIS`. HTTP/1.1 comes first, for its longer headers. */
 export async function fetchResponse(
-  { method = "GET", server, path, fields: sent }: SiteRequest,
+  request: SiteRequest,
   options: FetchOptions = {},
+): Promise<SeenResponse | NoResponse> {
+  const result = await fetchOnce(request, options);
+  const needsHttp2 = "code" in result && result.code === NO_COMMON_PROTOCOL && options.dispatcher === undefined;
+  return needsHttp2 ? fetchOnce(request, { ...options, allowH2: true }) : result;
+}
+
+async function fetchOnce(
+  { method = "GET", server, path, fields: sent }: SiteRequest,
+  { allowH2 = false, ...options }: FetchOptions & { readonly allowH2?: boolean },
 ): Promise<SeenResponse | NoResponse> {
   const timeout = AbortSignal.timeout(RESPONSE_MILLIS);
   const signal = options.signal === undefined ? timeout : AbortSignal.any([timeout, options.signal]);
-  const maxHeaderSize = options.headerBytes ?? LONG_HEADERS.maxHeaderSize;
+  const maxHeaderSize = options.headerBytes ?? DELIVERED_HEADER_BYTES;
   const dispatcher =
     options.dispatcher ??
-    new Agent({ ...LONG_HEADERS, maxHeaderSize, connect: originAddress({ url: server, host: sent.host }).tls ?? {} });
+    new Agent({ allowH2, maxHeaderSize, connect: originAddress({ url: server, host: sent.host }).tls ?? {} });
   let lateCode = "UND_ERR_HEADERS_TIMEOUT";
   try {
     signal.throwIfAborted();

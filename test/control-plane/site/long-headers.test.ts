@@ -51,15 +51,15 @@ test("latency reads them on open and on new connections", async () => {
   expect(await measureNewConnections(new URL(url))).toBeDefined();
 });
 
-test("where HTTP/2 is offered, latency measures with it, and init avoids its limit on headers", async () => {
+test.each([
+  ["avoids its limit on headers", true, "1.1"],
+  ["uses it if the server has nothing else", false, "2.0"],
+])("where HTTP/2 is offered, latency measures with it, and init %s", async (_, allowHTTP1, version) => {
   const versions: string[] = [];
-  const secure = createSecureServer(
-    { key: TEST_KEY, cert: VALID_CERTIFICATE, allowHTTP1: true },
-    (request, response) => {
-      versions.push(request.httpVersion);
-      response.end();
-    },
-  );
+  const secure = createSecureServer({ key: TEST_KEY, cert: VALID_CERTIFICATE, allowHTTP1 }, (request, response) => {
+    versions.push(request.httpVersion);
+    response.end();
+  });
   await once(secure.listen(0, "127.0.0.1"), "listening");
   const site = `https://127.0.0.1:${(secure.address() as AddressInfo).port}`;
   const [prober, authorities] = [new Prober(site), tls.getCACertificates("default")];
@@ -71,7 +71,7 @@ test("where HTTP/2 is offered, latency measures with it, and init avoids its lim
   });
   await prober.probe("/", {});
   await askerOf(site, new AbortController().signal)("/");
-  expect(versions).toEqual(["2.0", "1.1"]);
+  expect(versions).toEqual(["2.0", version]);
 });
 
 test.each(["directly", "through a proxy"])("deploy reads them %s", async (way) => {
