@@ -116,6 +116,14 @@ describe.each<[string, Partial<Rules>, Record<string, RegExp>]>([
     },
   ],
   [
+    "without a limit of connections",
+    { connections: false },
+    {
+      "connections to objects": /^ok: a whole object has more than 6/,
+      "connections to origins": /^ok: a whole object has more than 6: .* vars.MERIDIAN_CONNECTIONS = "unlimited"/,
+    },
+  ],
+  [
     "with limits for each request of an object",
     { newestRequest: false, sharedConnections: false },
     {
