@@ -51,7 +51,9 @@ async function rate(url: string, expected = /(?:)/, range?: string): Promise<num
   return length / 1000 / (performance.now() - startedAt);
 }
 
-const [MISS, FROM_REGION, FROM_DATA_CENTRE] = [/^(?!.*;hit)/, /meridian-shard;hit/, /meridian-edge;hit/];
+const [MISS, FROM_REGION] = [/^(?!.*;hit)/, /meridian-shard;hit/];
+/** The download before may outlast the lease. The shard then confirms the edge's copy, and sends no body. */
+const FROM_DATA_CENTRE = /meridian-edge;hit|meridian-shard;hit.*detail=confirmed/;
 const COLUMNS = ["plain fetch", "first", "second", "second, as a range", "from the region", "from the data centre"];
 
 /** One rate for each column. A URL's first download is a scout, and its second one fills the cache. */
