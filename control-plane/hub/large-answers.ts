@@ -7,6 +7,7 @@
 //
 // If many isolates start together, only the first ones get the table. The others get only the records too, so their
 // folded purges are widened. That costs them misses, whereas a queue of tables would cost them their leases.
+// For the same reason, no shard gets a table twice: one that was too slow for a sync would be too slow for each retry.
 
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { type EpochMillis, KiB, MiB } from "../../config/runtime/units.ts";
@@ -27,6 +28,8 @@ const TRANSIT_MILLIS = 2 * LOST_AFTER_MILLIS;
 
 interface SentAnswer {
   readonly shard: number;
+  /** This shard, and those of its isolate whose tables had not arrived before. */
+  readonly tried: readonly number[];
   readonly vector: Vector;
   readonly at: EpochMillis;
   readonly characters: number;
@@ -51,15 +54,29 @@ export class LargeAnswers {
 
   /** The purges to send: those that the requester lacks, and that are not on their way. */
   newsFor(request: SyncRequest, purges: PurgeSet, now: EpochMillis): PurgeNews {
-    const { vector: since, takesHashes } = request;
+    const { shard, vector: since, takesHashes } = request;
     if (!takesHashes) return withoutHashes(purges, since);
     const coming = this.onItsWay(request, now);
     if (coming !== undefined) return purges.newsSince(join(since, coming));
-    if (this.#charactersToOthers(request, now) >= this.#transitCharacters) return withoutHashes(purges, since);
+    const tried = this.#triedInVain(request);
+    const isBusy = this.#charactersToOthers(request, now) >= this.#transitCharacters;
+    if (isBusy || tried.includes(shard)) return withoutHashes(purges, since);
     const news = purges.newsSince(since);
-    const sent = { shard: request.shard, vector: news.vector, at: now, characters: charactersOfHashes(news) };
+    const sent = {
+      shard,
+      tried: [...tried, shard],
+      vector: news.vector,
+      at: now,
+      characters: charactersOfHashes(news),
+    };
     if (sent.characters >= LARGE_CHARACTERS) setLatest(this.#sent, request.isolate, sent, MAX_ISOLATES);
     return news;
+  }
+
+  /** The shards that were sent a table which the requester's isolate still lacks. */
+  #triedInVain({ isolate, vector }: SyncRequest): readonly number[] {
+    const sent = this.#sent.get(isolate);
+    return sent === undefined || coversAll(vector, sent.vector) ? [] : sent.tried;
   }
 
   #charactersToOthers(request: SyncRequest, now: EpochMillis): number {

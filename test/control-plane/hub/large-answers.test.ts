@@ -1,6 +1,7 @@
 // Shards that start together after an import, with the real hub and the shards' real knowledge.
 
 import { expect, test } from "vitest";
+import { LIMITS } from "../../../config/limits.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { LargeAnswers } from "../../../control-plane/hub/large-answers.ts";
 import { LOG_LIMITS } from "../../../control-plane/hub/log/compaction.ts";
@@ -8,7 +9,7 @@ import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { PURGE_SET_LIMITS } from "../../../control-plane/purge/room.ts";
 import { IsolateKnowledge } from "../../../edge/shard/purges/isolate-knowledge.ts";
-import { type AskHub, Knowledge } from "../../../edge/shard/purges/purge-knowledge.ts";
+import { type AskHub, Knowledge, LEASE_RETRY_MILLIS } from "../../../edge/shard/purges/purge-knowledge.ts";
 import { Network } from "./network.ts";
 
 const TRANSFER_MILLIS = 450;
@@ -81,4 +82,24 @@ test("while too many tables are in transit, a further isolate gets its purges wi
     return ["p-7", "p-9999"].map((tag) => verdictOn(tag, purges)).join();
   });
   expect(verdicts).toEqual(["hard,alive", "hard,alive", "hard,hard", "hard,alive"]);
+});
+
+test.each([[[0]], [[0, 1]]])("if no table arrives in time, the shards %j get a lease without one", async (shards) => {
+  const { network, tablesTo, start } = await imported(6_500, Number.POSITIVE_INFINITY);
+  const startAll = () => network.finish(Promise.all(shards.map((shard) => start("a", shard))));
+  expect(await startAll()).toEqual(shards.map(() => "cut-off"));
+  await network.finish(new Promise<void>((resolve) => network.at(LEASE_RETRY_MILLIS, resolve)));
+  expect(await startAll()).toEqual(shards.map(() => "hard"));
+  expect(tablesTo).toEqual(shards);
+});
+
+test("a shard whose table has arrived also gets that of the next import", async () => {
+  const { network, tablesTo, start } = await imported(6_500);
+  await network.finish(start("a", 0));
+  await network.purge("weur", {
+    scopes: Array.from({ length: 200 }, (_, index) => ({ kind: "tag", tag: `q-${index}` })),
+  });
+  await network.finish(new Promise<void>((resolve) => network.at(LIMITS.leaseMillis, resolve)));
+  await network.finish(start("a", 0));
+  expect(tablesTo).toEqual([0, 0]);
 });
