@@ -5,7 +5,7 @@
 // is a visitor without traits. A trait is cleared, so that its visitors get the cached page, once the origin has sent
 // the same content with it.
 //
-// In doubt, visitors go to the origin: only equal content clears a trait, and one difference overrides earlier matches.
+// In doubt, visitors go to the origin: only equal content clears a cookie, and one difference overrides earlier matches.
 // But one odd response never ends caching. A trait stays cleared only until the page's content changes: `currency=EUR`
 // makes no difference while a product is sold out, but it does once the product has a price.
 
@@ -13,7 +13,7 @@ import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { isOriginError } from "../http/store.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import { verdictOf } from "./agreement.ts";
-import { agreed, differed, forgetAgreement, type HashedTrait, hasClearedSite, type Sample } from "./comparisons.ts";
+import { agreed, differed, forgetAgreement, type HashedTrait, type Sample, siteClearedAt } from "./comparisons.ts";
 import { uncleared } from "./decide.ts";
 import {
   lapsed,
@@ -242,10 +242,7 @@ function afterContent(before: Known, sample: Sample, now: EpochMillis): Known {
   // mutant: any-content-agrees, with true
   if (verdict === "same")
     return { ...known, comparisons: agreed(comparisons, sample.traits, now), isFillDue, passed: 0 };
-  if (verdict === "different" && page?.isPurged === undefined) {
-    const site = furtherSite(known, sample, now);
-    return { ...known, comparisons: agreed(differed(comparisons, sample.traits, sample.sentAt, now, site), site, now) };
-  }
+  if (verdict === "different" && page?.isPurged === undefined) return afterDifference(known, sample, now);
   // After a purge, different content is probably an edit. So no cookie is blamed, and a fill is due as for a new URL.
   const isNew = page?.isPurged === true && (verdict === "different" || !hasContent(page));
   const due = { ...known, isFillDue: isFillDue || (isFirstAfterPurge && isNew) };
@@ -253,14 +250,16 @@ function afterContent(before: Known, sample: Sample, now: EpochMillis): Known {
 }
 
 /**
- * The `Origin` of a sample that has other content, if it is cleared all the same. The first site has shown that `Origin`
- * does not change the content, so further sites are compared only for their CORS header.
+ * Blames a sample's traits. But once a site has shown that `Origin` does not change the content, further sites are
+ * compared only by their headers. Their clearance ends with that site's, or they could prolong each other's for ever.
  */
-function furtherSite({ page, comparisons }: Known, { outline, traits }: Sample, now: EpochMillis): HashedTrait[] {
+function afterDifference(known: Known, { outline, traits, sentAt }: Sample, now: EpochMillis): Known {
+  const { page, comparisons } = known;
   const hasSameHeaders = page !== undefined && agrees(outline, page) && !outline.allowsOrigins;
-  return hasSameHeaders && hasClearedSite(comparisons, now)
-    ? traits.filter(({ name }) => name === CROSS_ORIGIN.name)
-    : [];
+  const clearedAt = hasSameHeaders ? siteClearedAt(comparisons, now) : undefined;
+  const site = traits.filter(({ name }) => name === CROSS_ORIGIN.name);
+  if (clearedAt === undefined) return { ...known, comparisons: differed(comparisons, traits, sentAt, now) };
+  return { ...known, comparisons: agreed(differed(comparisons, traits, sentAt, now, site), site, clearedAt) };
 }
 
 /**
