@@ -24,7 +24,7 @@ export const USUAL_HITS = 80;
 const PEAK = 3;
 
 /**
- * Requests a second that a shard should get. It has room for twice as many, even if all are for new URLs
+ * Requests a second that a shard should get. It has room for half as many again, even if all are for new URLs
  * (docs/internals/measurements.md#processor-time).
  */
 const SHARD_PER_SECOND = 100;
