@@ -7,7 +7,7 @@
 //
 // If many isolates start together, only the first ones get the table. The others get only the records too, so their
 // folded purges are widened. That costs them misses, whereas a queue of tables would cost them their leases.
-// For the same reason, no shard gets a table twice: one that was too slow for a sync would be too slow for each retry.
+// For the same reason, a shard whose table is overdue gets no other: that would be too slow for each retry, too.
 
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { type EpochMillis, KiB, MiB } from "../../config/runtime/units.ts";
@@ -48,8 +48,7 @@ export class LargeAnswers {
   onItsWay({ isolate, shard, vector }: SyncRequest, now: EpochMillis): Vector | undefined {
     const sent = this.#sent.get(isolate);
     if (sent === undefined || sent.shard === shard || coversAll(vector, sent.vector)) return undefined;
-    const isLost = Math.abs(now - sent.at) >= LOST_AFTER_MILLIS;
-    return isLost ? undefined : sent.vector;
+    return isLost(sent, now) ? undefined : sent.vector;
   }
 
   /** The purges to send: those that the requester lacks, and that are not on their way. */
@@ -58,7 +57,7 @@ export class LargeAnswers {
     if (!takesHashes) return withoutHashes(purges, since);
     const coming = this.onItsWay(request, now);
     if (coming !== undefined) return purges.newsSince(join(since, coming));
-    const tried = this.#triedInVain(request);
+    const tried = this.#triedInVain(request, now);
     const isBusy = this.#charactersToOthers(request, now) >= this.#transitCharacters;
     if (isBusy || tried.includes(shard)) return withoutHashes(purges, since);
     const news = purges.newsSince(since);
@@ -73,10 +72,10 @@ export class LargeAnswers {
     return news;
   }
 
-  /** The shards that were sent a table which the requester's isolate still lacks. */
-  #triedInVain({ isolate, vector }: SyncRequest): readonly number[] {
+  /** The shards whose tables the isolate should have by now, but lacks. An earlier request may just overlap another. */
+  #triedInVain({ isolate, vector }: SyncRequest, now: EpochMillis): readonly number[] {
     const sent = this.#sent.get(isolate);
-    return sent === undefined || coversAll(vector, sent.vector) ? [] : sent.tried;
+    return sent === undefined || coversAll(vector, sent.vector) || !isLost(sent, now) ? [] : sent.tried;
   }
 
   #charactersToOthers(request: SyncRequest, now: EpochMillis): number {
@@ -87,6 +86,8 @@ export class LargeAnswers {
     return sum;
   }
 }
+
+const isLost = ({ at }: SentAnswer, now: EpochMillis): boolean => Math.abs(now - at) >= LOST_AFTER_MILLIS;
 
 const withoutHashes = (purges: PurgeSet, since: Vector): PurgeNews => ({
   v: 1,

@@ -103,3 +103,12 @@ test("a shard whose table has arrived also gets that of the next import", async 
   await network.finish(start("a", 0));
   expect(tablesTo).toEqual([0, 0]);
 });
+
+test("a shard that asks again while its table is on its way does not get its purges widened", async () => {
+  const { network, verdictOn } = await imported(6_500);
+  const request = { v: 1, shard: 0, isolate: "a", vector: {}, takesHashes: true } as const;
+  const answers = await network.finish(Promise.all([request, request].map((each) => network.hub("weur").sync(each))));
+  const purges = new PurgeSet();
+  for (const news of answers) purges.merge(news);
+  expect(["p-7", "p-9999"].map((tag) => verdictOn(tag, purges))).toEqual(["hard", "alive"]);
+});
