@@ -1,26 +1,8 @@
-// The shop's pictures, drawn from a product's number: SVG as text, and PNG for what wants a bitmap. No files, no
-// libraries: the PNG is the smallest that the specification allows (W3C PNG, sections 5 and 11).
+// A product's picture as a bitmap, drawn from its number. It needs no file and no library: the PNG is the smallest that
+// the specification allows (W3C PNG, sections 5 and 11).
 
 import { crc32, deflateSync } from "node:zlib";
 import type { Product } from "./catalogue.ts";
-
-/** A product's emblem: a rose of as many rays as its version and number say. */
-export function drawSvg(product: Product): string {
-  const rays = 5 + ((product.id + product.version) % 8);
-  const spokes = Array.from({ length: rays }, (_, index) => {
-    const angle = (index * 360) / rays;
-    return `<path d="M0 -78 L14 0 L0 22 L-14 0 Z" transform="rotate(${angle})" fill="hsl(${product.hue} 60% ${index % 2 ? 72 : 48}%)"/>`;
-  });
-  return [
-    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="-100 -100 200 200" role="img" aria-label="${product.name}">`,
-    `<rect x="-100" y="-100" width="200" height="200" fill="hsl(${product.hue} 45% 94%)"/>`,
-    `<circle r="86" fill="none" stroke="hsl(${product.hue} 40% 60%)" stroke-width="3"/>`,
-    ...spokes,
-    `<circle r="9" fill="hsl(${product.hue} 50% 25%)"/>`,
-    `<text y="96" text-anchor="middle" font-family="sans-serif" font-size="11" fill="#555">v${product.version}</text>`,
-    "</svg>\n",
-  ].join("\n");
-}
 
 /** A square picture of the product's colour, fading from corner to corner. */
 export function drawPng(product: Product, size = 128): Uint8Array {

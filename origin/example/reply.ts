@@ -1,12 +1,30 @@
 // A reply as a value, and two features of all cacheable replies: conditional requests (RFC 9110 section 13) and single
-// ranges (section 14). Pure; server.node.ts sends replies.
+// ranges (section 14). Pure; server.node.ts and shop.worker.ts send replies.
+
+/** A reply's fields, in their order. A name may repeat. */
+export type ReplyFields = readonly (readonly [name: string, value: string])[];
 
 /** What a handler answers. */
 export interface Reply {
   readonly status: number;
-  readonly fields: readonly (readonly [name: string, value: string])[];
+  readonly fields: ReplyFields;
   readonly body: string | Uint8Array;
 }
+
+/** A reply of this media type. */
+export const typed = (status: number, type: string, body: string | Uint8Array, fields: ReplyFields): Reply => ({
+  status,
+  fields: [["Content-Type", type], ...fields],
+  body,
+});
+
+/** A page. */
+export const html = (body: string, fields: ReplyFields, status = 200): Reply =>
+  typed(status, "text/html; charset=utf-8", body, fields);
+
+/** A JSON document, which is not stored unless `fields` say so. */
+export const json = (value: unknown, fields: ReplyFields = [["Cache-Control", "no-store"]], status = 200): Reply =>
+  typed(status, "application/json", `${JSON.stringify(value)}\n`, fields);
 
 /** A request's fields, by lower-case name. */
 export type RequestFields = Readonly<Record<string, string | string[] | undefined>>;

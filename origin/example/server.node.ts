@@ -2,24 +2,14 @@
 // everything that a site behind a CDN needs, including slow and failing resources to try.
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import { plainPage } from "./pages.ts";
 import { conditional, type Reply } from "./reply.ts";
 import { Shop } from "./shop.node.ts";
+import { MAX_FORM_BYTES } from "./storefront.ts";
 import { breakOff, mirror, sendEvents, sendLargeFile, sendSlowly } from "./streams.node.ts";
 import { echoWebSocket } from "./websocket.node.ts";
 
-/** The largest form that is read. */
-const MAX_FORM_BYTES = 64 * 1024;
-/** How much of a longer one is read before the connection is closed. */
+/** How much of a form that is too large is read before the connection is closed. */
 const MAX_DROPPED_BYTES = 64 << 20;
-const NOT_FOUND: Reply = {
-  status: 404,
-  fields: [
-    ["Content-Type", "text/html; charset=utf-8"],
-    ["Cache-Control", "public, max-age=5"],
-  ],
-  body: plainPage("Not found", "There is nothing here. /corners lists what there is."),
-};
 
 /**
  * Makes a server for the shop; `listen` opens it. Several servers of one shop are copies, and each can be made to fail.
@@ -74,7 +64,7 @@ async function serve(shop: Shop, request: IncomingMessage, response: ServerRespo
     write(response, { status: 413, fields: [["Connection", "close"]], body: "" });
     return;
   }
-  const answer = shop.answer({ method, url, request, body }) ?? NOT_FOUND;
+  const answer = shop.answer({ method, url, headers: request.headers, body });
   write(response, method === "GET" || method === "HEAD" ? conditional(answer, request.headers) : answer);
 }
 
