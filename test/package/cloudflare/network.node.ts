@@ -2,6 +2,7 @@
 // in workerd, and the site's server. A route needs a proxied record and precedes a custom domain, and a Worker's fetch
 // to its own zone reaches the server (Cloudflare's documents, "Routes"). The port takes TLS and plain HTTP. The zone
 // keeps a request's scheme ("Encryption modes", "Full"), and the server's port 80 is as certbot sets it up.
+// Workers that service bindings connect share one workerd, which starts again when one of them changes.
 
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -18,11 +19,24 @@ import {
 } from "miniflare";
 import { API_TOKEN, type ScriptVersion, StandInAccount } from "./account.node.ts";
 import { ZONE_CERTIFICATE, ZONE_KEY } from "./certificate.ts";
+import { type ExceededLimit, limitedObjects, limitResponse } from "./plan-limits.ts";
 import type { StandInResolver } from "./resolver.node.ts";
 
 const API_HOST = "api.cloudflare.test";
 /** The first byte of a TLS connection (RFC 8446 section 5.1). */
 const TLS_HANDSHAKE = 22;
+/** Cloudflare answers this path itself, on every host (its documents, "/cdn-cgi/ endpoint"). */
+const TRACE_PATH = "/cdn-cgi/trace";
+const TRACE = "colo=FRA\nloc=DE\n";
+/** The body for a workers.dev host at which no Worker runs. */
+const NO_WORKER = "error code: 1042";
+
+/** A Worker's live version, and the earlier one that its objects still have. */
+interface LiveWorker {
+  readonly name: string;
+  readonly version: ScriptVersion;
+  readonly ofObjects: ScriptVersion | undefined;
+}
 
 /** The stand-in. */
 export class StandInNetwork {
@@ -42,6 +56,10 @@ export class StandInNetwork {
   page = PAGE;
   /** What a Worker's fetch of the server gets. Cloudflare answers a refused connection with 521 ("5xx errors"). */
   server: "up" | "refusing" | "hanging" | "forbidding" = "up";
+  /** Answers a Worker's fetch of the site's server instead of `page`, if it returns a response. */
+  origin: ((request: WorkerRequest) => WorkerResponse | undefined) | undefined;
+  /** The limit that every request exceeds. One of objects restarts them. */
+  exceeded: ExceededLimit | undefined;
   /** For how many requests routes still spread, so that every second one goes straight to the server. */
   spreading = 0;
   /** Called with each request from the user's machine, when its response is ready. The response waits for it. */
@@ -87,6 +105,12 @@ export class StandInNetwork {
     };
   }
 
+  /** The arguments that send all of Chromium's requests here. */
+  browserArguments(): string[] {
+    const { port } = this.#server.address() as AddressInfo;
+    return [`--host-resolver-rules=MAP * 127.0.0.1:${port}`, "--ignore-certificate-errors", "--no-proxy-server"];
+  }
+
   /** Leaves a `wrangler login` whose token has just ended. wrangler renews it when it next runs without an API token. */
   endLogin(): void {
     const folder = join(this.#home, ".wrangler/config");
@@ -99,12 +123,12 @@ export class StandInNetwork {
   async stop(): Promise<void> {
     this.#server.close();
     for (const socket of this.#sockets) socket.destroy();
-    for (const { runtime } of this.#runtimes.values()) await (await runtime).dispose();
+    for (const { runtime } of new Set(this.#runtimes.values())) await (await runtime).dispose();
   }
 
   /** The response that a visitor gets. */
   async visit(request: Request): Promise<Response> {
-    const { hostname, protocol } = new URL(request.url);
+    const { hostname, protocol, pathname } = new URL(request.url);
     if (hostname === API_HOST) return this.account.answer(request).finally(() => this.#resolver?.update(this.account));
     const { records, routes, domains, workers } = this.account;
     if (records.get(hostname) === false) return new Response(...fromServer(this.page, request.url));
@@ -116,17 +140,21 @@ export class StandInNetwork {
       domains.get(hostname) ??
       (workers.get(devName)?.workersDev ? devName : undefined);
     const ray = { "cf-ray": "0-FRA" };
+    if (pathname === TRACE_PATH) return new Response(TRACE, { headers: ray });
+    if (worker === undefined && devName !== hostname) return new Response(NO_WORKER, { status: 404, headers: ray });
     if (worker === undefined)
       return records.has(hostname)
         ? new Response(...fromServer(this.page, request.url, ray))
         : new Response(null, { status: 530 });
+    const refusal = limitResponse(this.exceeded, request.headers.get("accept") ?? "");
+    if (refusal !== undefined) return refusal;
     const { method, url } = request;
     const body = request.body && (await request.arrayBuffer());
     // Cloudflare's documents, "HTTP headers".
     const visitor = { "cf-visitor": JSON.stringify({ scheme: protocol.slice(0, -1) }) };
     const init = {
       method,
-      headers: { ...Object.fromEntries(request.headers), ...visitor },
+      headers: { ...Object.fromEntries(request.headers), ...visitor, "mf-route-override": worker },
       body,
       redirect: "manual",
     } as const;
@@ -158,64 +186,105 @@ export class StandInNetwork {
   }
 
   async #runtimeOf(worker: string): Promise<Miniflare> {
-    const version = this.account.live(worker) as ScriptVersion;
+    const group = this.#connectedTo(worker).map((name): LiveWorker => {
+      const { deployments = [], deferredUntil = 0 } = this.account.workers.get(name) ?? {};
+      const isBehind = this.objects === "late" || (this.objects === "busy" && Date.now() < deferredUntil);
+      return {
+        name,
+        version: this.account.live(name) as ScriptVersion,
+        ofObjects: isBehind ? deployments[1] : undefined,
+      };
+    });
+    const id = [this.exceeded, ...group.flatMap(({ version, ofObjects }) => [version.id, ofObjects?.id])].join();
     const running = this.#runtimes.get(worker);
-    const { deployments = [], deferredUntil = 0 } = this.account.workers.get(worker) ?? {};
-    const isBehind = this.objects === "late" || (this.objects === "busy" && Date.now() < deferredUntil);
-    const ofObjects = isBehind ? deployments[1] : undefined;
-    const id = `${version.id} ${ofObjects?.id}`;
     if (running?.id === id) return running.runtime;
     // Two runtimes must not share the storage.
-    const runtime = Promise.resolve(running?.runtime)
-      .then((earlier) => earlier?.dispose())
-      .then(() => this.#run(worker, version, ofObjects));
-    this.#runtimes.set(worker, { id, runtime });
-    return runtime;
+    const earlier = new Set(group.flatMap(({ name }) => this.#runtimes.get(name) ?? []));
+    for (const [name, one] of this.#runtimes) if (earlier.has(one)) this.#runtimes.delete(name);
+    const ended = Promise.all([...earlier].map(async ({ runtime }) => (await runtime).dispose()));
+    const next = { id, runtime: ended.then(() => this.#run(group)) };
+    for (const { name } of group) this.#runtimes.set(name, next);
+    return next.runtime;
   }
 
-  #run(worker: string, version: ScriptVersion, ofObjects: ScriptVersion | undefined): Miniflare {
-    const { id, script, wasm, secrets, metadata } = version;
-    const of = (kind: string) => metadata.bindings.filter(({ type }) => type === kind);
+  /** A Worker, and all that service bindings connect to it in either direction, the oldest first. */
+  #connectedTo(worker: string): string[] {
+    const [all, found] = [[...this.account.workers.keys()], new Set([worker])];
+    const calls = (one: string, other: string): boolean => this.account.callersOf(other).includes(one);
+    for (const one of found) for (const other of all) if (calls(one, other) || calls(other, one)) found.add(other);
+    return all.filter((name) => found.has(name));
+  }
+
+  #run(group: readonly LiveWorker[]): Miniflare {
+    const owner =
+      group.find(({ version }) => version.metadata.bindings.some(({ class_name }) => class_name)) ?? group[0];
+    // The first version names the storage, so a Worker that was deleted returns without its data.
+    const storage = this.account.workers.get(owner?.name ?? "")?.versions[0]?.id ?? "";
     return new Miniflare(
       convertV4MiniflareOptions({
-        modules: [
-          ...(ofObjects === undefined ? [] : withObjectsOf(ofObjects)),
-          { type: "ESModule", path: "worker.js", contents: script },
-          ...Object.entries(wasm).map(([path, contents]) => ({ type: "CompiledWasm", path, contents })),
-        ],
-        compatibilityDate: metadata.compatibility_date,
-        compatibilityFlags: metadata.compatibility_flags,
         cf: false,
-        ...(this.keepsStorage && { resourcePersistencePath: join(this.#home, "objects", worker) }),
+        ...(this.keepsStorage && { resourcePersistencePath: join(this.#home, "objects", storage) }),
         host: "127.0.0.1",
         port: 0,
-        bindings: Object.fromEntries([
-          ...Object.entries(secrets),
-          ...of("plain_text").map(({ name, text }) => [name, text]),
-          ...of("version_metadata").map(({ name }) => [name, { id }]),
-        ]),
-        durableObjects: Object.fromEntries(
-          of("durable_object_namespace").map(({ name, class_name = "" }) => [
-            name,
-            { className: class_name, useSQLite: true },
-          ]),
-        ),
-        serviceBindings: Object.fromEntries(
-          [...of("vpc_service"), ...of("vpc_network")].map(({ name }) => [name, fromPrivateServer]),
-        ),
-        outboundService: ({ url, headers }) => {
-          if (!this.account.records.has(new URL(url).hostname)) return new WorkerResponse(null, { status: 530 });
-          if (this.server === "refusing") return new WorkerResponse(null, { status: 521 });
-          if (this.server === "forbidding") return new WorkerResponse("No Workers", { status: 403 });
-          if (this.server === "hanging") return new Promise(() => undefined);
-          if (url.startsWith("http:")) this.atPort80.push(Object.fromEntries(headers));
-          else this.lastKey = headers.get("x-origin-key");
-          return new WorkerResponse(...fromServer(this.page, url));
-        },
+        workers: group.map((worker) => this.#optionsOf(worker)),
       }),
     );
   }
+
+  #optionsOf({ name, version, ofObjects }: LiveWorker) {
+    const { id, script, wasm, secrets, metadata } = version;
+    const of = (kind: string) => metadata.bindings.filter(({ type }) => type === kind);
+    const classes = new Set(of("durable_object_namespace").map(({ class_name = "" }) => class_name));
+    const limited = limitedObjects(this.exceeded, ofObjects === undefined ? "worker.js" : "entry.js", [...classes]);
+    return {
+      name,
+      modules: [
+        ...(limited === undefined ? [] : [{ type: "ESModule" as const, path: "limited.js", contents: limited }]),
+        ...(ofObjects === undefined ? [] : withObjectsOf(ofObjects)),
+        { type: "ESModule" as const, path: "worker.js", contents: script },
+        ...Object.entries(wasm).map(([path, contents]) => ({ type: "CompiledWasm" as const, path, contents })),
+      ],
+      compatibilityDate: metadata.compatibility_date,
+      compatibilityFlags: metadata.compatibility_flags,
+      bindings: Object.fromEntries([
+        ...Object.entries(secrets),
+        ...of("plain_text").map(({ name, text }) => [name, text]),
+        ...of("version_metadata").map(({ name }) => [name, { id }]),
+      ]),
+      durableObjects: Object.fromEntries(
+        of("durable_object_namespace").map(({ name, class_name = "" }) => [
+          name,
+          { className: class_name, useSQLite: true },
+        ]),
+      ),
+      serviceBindings: Object.fromEntries([
+        ...[...of("vpc_service"), ...of("vpc_network")].map(({ name }) => [name, fromPrivateServer]),
+        ...of("service").map(({ name, service = "", entrypoint }) => [
+          name,
+          this.account.workers.has(service) ? { name: service, entrypoint } : fromDeletedWorker,
+        ]),
+      ]),
+      outboundService: (request: WorkerRequest) => this.#fetchOfWorker(request),
+    };
+  }
+
+  #fetchOfWorker(request: WorkerRequest): WorkerResponse | Promise<never> {
+    const { url, headers } = request;
+    const { hostname, pathname } = new URL(url);
+    if (pathname === TRACE_PATH) return new WorkerResponse(TRACE);
+    // Cloudflare's documents, "Limits", "Worker-to-Worker subrequests".
+    if (hostname.endsWith(".team.workers.dev")) return new WorkerResponse(NO_WORKER, { status: 404 });
+    if (!this.account.records.has(hostname)) return new WorkerResponse(null, { status: 530 });
+    if (this.server === "refusing") return new WorkerResponse(null, { status: 521 });
+    if (this.server === "forbidding") return new WorkerResponse("No Workers", { status: 403 });
+    if (this.server === "hanging") return new Promise(() => undefined);
+    if (url.startsWith("http:")) this.atPort80.push(Object.fromEntries(headers));
+    else this.lastKey = headers.get("x-origin-key");
+    return this.origin?.(request) ?? new WorkerResponse(...fromServer(this.page, url));
+  }
 }
+
+const fromDeletedWorker = (): WorkerResponse => new WorkerResponse("The Worker was deleted.", { status: 500 });
 
 /** The modules that put an earlier version's objects behind the edge in worker.js. */
 function withObjectsOf({ id, script }: ScriptVersion): { type: "ESModule"; path: string; contents: string }[] {
