@@ -1,6 +1,7 @@
 // Reads a configuration and the settings of wrangler.toml.
 
 import { existsSync } from "node:fs";
+import { entrancesOf, type PlatformSettings } from "../../config/deployment/platform-settings.ts";
 import type { ConfigurationFacts } from "../doctor/configuration-facts.ts";
 import { ownWorkerOf } from "../local/bundle/bundle.node.ts";
 import { loadConfiguration, noticesOf, ownOrExample } from "../local/prepare/configuration.node.ts";
@@ -8,12 +9,23 @@ import { shown } from "../package/locations.node.ts";
 import { wranglerFile } from "../package/wrangler-file.node.ts";
 import { processMachine } from "./deploy.node.ts";
 
-/** `file`: the project's own configuration by default. */
-export async function configurationFacts(file: string = ownOrExample()): Promise<ConfigurationFacts> {
+/** The environment that has this control host for itself, such as staging. Otherwise the one that wrangler selects. */
+function settingsFor(controlHost: string | undefined): PlatformSettings {
+  const selected = processMachine.settings(undefined);
+  if (controlHost === undefined) return selected;
+  const owner = [selected, ...(selected.others ?? [])].find((one) => entrancesOf(one, {}).controlHost === controlHost);
+  return owner === undefined || owner === selected ? selected : processMachine.settings(owner.environment ?? "");
+}
+
+/** `file`: the project's own configuration by default. `controlHost`: that of the CDN which is checked. */
+export async function configurationFacts(
+  file: string = ownOrExample(),
+  controlHost?: string,
+): Promise<ConfigurationFacts> {
   const loaded = await loadConfiguration(file);
   if (loaded.kind === "unusable") return loaded;
   try {
-    const settings = { ...processMachine.settings(undefined), hasOwnWorker: existsSync(ownWorkerOf(file)) };
+    const settings = { ...settingsFor(controlHost), hasOwnWorker: existsSync(ownWorkerOf(file)) };
     return { ...loaded, notices: noticesOf(loaded), settings };
   } catch (error) {
     return { kind: "unusable", lines: [`${shown(wranglerFile())} cannot be read: ${(error as Error).message}`] };

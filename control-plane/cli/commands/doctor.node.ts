@@ -110,7 +110,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
 
   begin("the configuration");
   const run = liveRun(terminal.folder);
-  const configuration = await configurationFacts(options.config);
+  const configuration = await configurationFacts(options.config, new URL(client.api).hostname);
   const config = configuration.kind === "loaded" ? configuration.config : undefined;
   begin("the origins");
   const origins =
