@@ -1,10 +1,12 @@
 // What `undeploy` removes and keeps. The tests in test/package/ run the command itself.
 
 import { expect, test } from "vitest";
+import type { PlatformSettings } from "../../../config/deployment/platform-settings.ts";
 import { undeploy } from "../../../control-plane/deploy/undeploy.node.ts";
 import { attach, patternsIn, putVersion, servedAccount, type Uploaded, written } from "./served-account.node.ts";
 
 const [WWW, SHOP, CONTROL] = ["www.example.com/*", "shop.example.net/*", "c.example.com"];
+const DEV = "cdn.team.workers.dev";
 
 interface Situation {
   readonly attached?: readonly string[];
@@ -15,6 +17,8 @@ interface Situation {
   readonly hosts?: readonly string[];
   readonly isDeclined?: boolean;
   readonly forbidden?: RegExp;
+  readonly isOnWorkersDev?: boolean;
+  readonly settings?: PlatformSettings;
 }
 
 async function undeployed(situation: Situation) {
@@ -23,8 +27,9 @@ async function undeployed(situation: Situation) {
   putVersion(cloud, situation.live ?? { variables: { MERIDIAN_DEPLOYED_CONTROL_HOST: CONTROL } });
   attach(cloud, attached);
   attach(cloud, ["blog.example.com/*"], "blog");
+  const worker = Object.assign(cloud.workers.get("cdn") ?? {}, { workersDev: situation.isOnWorkersDev === true });
   cloud.forbidden = situation.forbidden;
-  const settings = { name: "cdn", routes: written(routes) };
+  const settings = { name: "cdn", routes: written(routes), ...situation.settings };
   const result = await undeploy(account, {
     settings,
     configuration,
@@ -36,7 +41,11 @@ async function undeployed(situation: Situation) {
     },
   });
   expect(cloud.routes.delete("blog.example.com/*")).toBe(true);
-  return { ...result, said: result.lines.join("\n"), left: patternsIn(cloud) };
+  return {
+    ...result,
+    said: result.lines.join("\n"),
+    left: [...patternsIn(cloud), ...(worker.workersDev ? [DEV] : [])],
+  };
 }
 
 test.each<[string, Situation, string[]]>([
@@ -86,3 +95,51 @@ test("a site that is a custom domain stays online, with the command that removes
   const { said, left } = await undeployed({ attached: ["new.example.com", CONTROL] });
   expect([said, left]).toEqual([expect.stringContaining("undeploy new.example.com"), ["new.example.com", CONTROL]]);
 });
+
+const AS_CONTROL_HOST = { variables: { MERIDIAN_DEPLOYED_CONTROL_HOST: DEV } };
+const [READING, CLOSING] = [/^GET \/workers\/cdn$/, /^POST .*subdomain/];
+
+test.each<[string, Situation, string[], RegExp]>([
+  ["it is the only host", { attached: [] }, [], /stays public.*undeploy cdn.team.workers.dev$/],
+  ["the file says that it is off", { attached: [WWW], settings: { workers_dev: false } }, [WWW], /stays public/],
+  ["it is staging's", { attached: [], settings: { environment: "staging" } }, [], /undeploy .*--env staging/],
+  ["Cloudflare refuses to close it", { attached: [], hosts: [DEV], forbidden: CLOSING }, [], /STILL LEADS/],
+])("the workers.dev name is reported as remaining if %s", async (_, situation, removed, words) => {
+  const result = await undeployed({ ...situation, isOnWorkersDev: true });
+  expect(result).toMatchObject({ removed, remaining: [DEV], left: [DEV], said: expect.stringMatching(words) });
+});
+
+test("a workers.dev name that is named is closed, and the routes stay", async () => {
+  const result = await undeployed({ isOnWorkersDev: true, hosts: [DEV], settings: { workers_dev: true } });
+  expect(result).toMatchObject({ removed: [DEV], remaining: [], left: [WWW, SHOP, CONTROL] });
+  expect(result.said).toMatch(/^Closed .*\n.*workers_dev = false/);
+});
+
+test.each<[string, Situation, RegExp]>([
+  ["the person declines", { isDeclined: true }, /^Nothing was changed/],
+  ["it is the control host", { live: AS_CONTROL_HOST }, /is no host of the site/],
+  ["it is misspelled", { hosts: ["cdn.other.workers.dev"] }, /It has: cdn.team.workers.dev/],
+  ["it cannot be read", { forbidden: READING }, /did not say whether/],
+])("the workers.dev name is not closed if %s", async (_, situation, words) => {
+  const result = await undeployed({ attached: [], isOnWorkersDev: true, hosts: [DEV], ...situation });
+  expect(result).toMatchObject({ kind: "refused", left: [DEV], said: expect.stringMatching(words) });
+});
+
+test.each<[string, Situation]>([
+  ["it is the control host", { live: AS_CONTROL_HOST }],
+  ["only another host is named", { hosts: ["www.example.com"] }],
+])("an open workers.dev name is no failure if %s", async (_, situation) => {
+  const result = await undeployed({ ...situation, attached: [WWW], isOnWorkersDev: true });
+  expect(result).toMatchObject({ removed: [WWW], remaining: [], left: [DEV] });
+});
+
+test.each([
+  [true, ["cdn.*.workers.dev"]],
+  [false, []],
+])(
+  "routes are removed although the workers.dev name cannot be read, and workers_dev = %s decides what remains",
+  async (workers_dev, remaining) => {
+    const result = await undeployed({ forbidden: READING, settings: { workers_dev } });
+    expect(result).toMatchObject({ remaining, left: [CONTROL], said: expect.stringContaining("did not say whether") });
+  },
+);

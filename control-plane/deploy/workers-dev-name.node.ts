@@ -1,0 +1,31 @@
+// A Worker's name on workers.dev, for `undeploy`. That name leads to the site without any route. Cloudflare is asked
+// whether it is on, because wrangler's file may have changed since the deployment.
+
+import * as z from "zod";
+import type { Account, PlatformAnswer } from "./account/account.node.ts";
+
+/** Whether the name answers, or why Cloudflare did not say. */
+export type WorkersDevName =
+  | { readonly kind: "on"; readonly host: string }
+  | { readonly kind: "off" }
+  | { readonly kind: "failed"; readonly detail: string };
+
+const workerShape = z.object({ subdomain: z.object({ enabled: z.boolean().nullish(), url: z.string().nullish() }) });
+
+/** Reads the name as wrangler's `subdomainDeploy` does. */
+export async function readWorkersDevName({ id, call }: Account, worker: string): Promise<WorkersDevName> {
+  const answer = await call(`/accounts/${id}/workers/workers/${worker}`, workerShape);
+  if (answer.kind === "failed") return answer;
+  const { enabled, url } = answer.value.subdomain;
+  if (!enabled) return { kind: "off" };
+  const host = URL.parse(url ?? "")?.hostname;
+  if (host) return { kind: "on", host };
+  const account = await call(`/accounts/${id}/workers/subdomain`, z.object({ subdomain: z.string() }));
+  return account.kind === "failed" ? account : { kind: "on", host: `${worker}.${account.value.subdomain}.workers.dev` };
+}
+
+/** Turns the name off. It succeeds only if Cloudflare confirms that. */
+export const closeWorkersDevName = ({ id, call }: Account, worker: string): Promise<PlatformAnswer<unknown>> =>
+  call(`/accounts/${id}/workers/scripts/${worker}/subdomain`, z.object({ enabled: z.literal(false) }), "POST", {
+    enabled: false,
+  });
