@@ -14,6 +14,8 @@ export interface Environment {
   readonly VERSION?: WorkerVersionMetadata;
   /** The control API's host in this environment of wrangler.toml, if that is not `controlHost`. */
   readonly MERIDIAN_CONTROL_HOST?: string;
+  /** Only in a trial: the host of its site (config/deployment/trial.ts). */
+  readonly MERIDIAN_TRIAL_SITE?: string;
   /** `unlimited` lifts the limit of six connections for each shard (origin/admission/connections.ts). */
   readonly MERIDIAN_CONNECTIONS?: string;
   /** Set by `meridian deploy`: this environment's routes (config/deployment/public-routes.ts). */

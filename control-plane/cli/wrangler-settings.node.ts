@@ -1,0 +1,28 @@
+// The settings of wrangler's file, for `undeploy` and for trials. Their hints repeat the command's own `words`, so that
+// a hint for a trial never acts on production.
+
+import type { Command } from "commander";
+import type { PlatformSettings } from "../../config/deployment/platform-settings.ts";
+import { PROJECT } from "../package/locations.node.ts";
+
+/** The settings of the environment that `--env` selects. Anything that leaves the Worker in doubt is a usage error. */
+export async function wranglerSettings(
+  option: string | undefined,
+  command: Command,
+  words: string,
+): Promise<PlatformSettings> {
+  // Imported here, so that the other commands do not load wrangler.
+  const { selectedSettings, whyNotSelected } = await import("../deploy/wrangler/read-settings.node.ts");
+  const { adoptSelection } = await import("../deploy/wrangler/wrangler-variables.node.ts");
+  const refuse = (message: string): never => command.showHelpAfterError(false).error(`error: ${message}`);
+  const fault = adoptSelection(option, PROJECT.folder, words);
+  if (fault !== undefined) refuse(fault);
+  let settings: PlatformSettings;
+  try {
+    settings = selectedSettings(option);
+  } catch (error) {
+    return refuse((error as Error).message.trimEnd());
+  }
+  const doubt = whyNotSelected(settings, option, words);
+  return doubt === undefined ? settings : refuse(doubt);
+}

@@ -1,0 +1,39 @@
+// wrangler's temporary account, which needs no login and which Cloudflare deletes after an hour. Only wrangler creates
+// one, because that accepts Cloudflare's terms. It has no command that prints the account's token, so this reads the file
+// in which it keeps the account. The account may have the user's other Workers, and a trial must look before it uploads.
+
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { getGlobalConfigPath, parseTOML } from "@cloudflare/workers-utils";
+import * as z from "zod";
+import { readTextLeniently } from "../../input/read-text.node.ts";
+import { fileForLogin, runWrangler } from "../wrangler/wrangler.node.ts";
+import { type Account, apiAddress, callerOf } from "./account.node.ts";
+
+/** An account, with the link at which a user can keep it. */
+export interface TemporaryAccount extends Account {
+  readonly claimUrl: string;
+}
+
+const keptShape = z.object({
+  account: z.object({ id: z.string(), apiToken: z.string(), expiresAt: z.coerce.date() }),
+  claim: z.object({ url: z.string() }),
+});
+
+/** The account that wrangler has, unless it has expired. It never creates one. */
+export function keptTemporaryAccount(): TemporaryAccount | undefined {
+  const file = join(getGlobalConfigPath(), "wrangler-temporary-account.toml");
+  const kept = existsSync(file) ? keptShape.safeParse(parseTOML(readTextLeniently(file), file)).data : undefined;
+  if (kept === undefined || kept.account.expiresAt.getTime() <= Date.now()) return undefined;
+  const call = callerOf(apiAddress({}), { authorization: `Bearer ${kept.account.apiToken}` });
+  return { id: kept.account.id, call, claimUrl: kept.claim.url };
+}
+
+/** Lets wrangler ask for the terms, and create or reuse an account. Returns it, or the lines that say why there is none. */
+export async function openTemporaryAccount(): Promise<TemporaryAccount | readonly string[]> {
+  // Any command that needs an account creates it. This one changes nothing, and prints least.
+  const words = ["kv", "namespace", "list", "--temporary", "--env", ""];
+  const { code } = await runWrangler(words, "show", {}, fileForLogin());
+  const account = code === 0 ? keptTemporaryAccount() : undefined;
+  return account ?? ["wrangler gave no temporary account: see above.", "With a login:  npx meridian deploy --trial"];
+}

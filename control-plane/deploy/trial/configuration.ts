@@ -1,0 +1,35 @@
+// The configuration that a trial runs: the project's own, small enough for the Free plan, and without what belongs to
+// production. Pure. It removes no guard: obstacles.ts refuses a trial that could not keep one.
+
+import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
+
+/** Each shard's disk. The Free plan has 5 GB for all objects of the account. */
+const DISK_MIB = 128;
+
+const mapValues = <Value>(record: Readonly<Record<string, Value>>, change: (value: Value) => Value) =>
+  Object.fromEntries(Object.entries(record).map(([name, value]) => [name, change(value)]));
+
+/** The trial's form of a configuration. A region has one shard, because each costs requests while it is idle. */
+export function trialInput(input: ConfigInput): ConfigInput {
+  const { controlHost: _host, controlAccess: _access, telemetry: _telemetry, ...kept } = input;
+  return {
+    ...kept,
+    shelfMiB: Math.min(input.shelfMiB ?? DISK_MIB, DISK_MIB),
+    regions: mapValues(input.regions, (region) => region && { ...region, shards: 1 }),
+    // A Worker cannot send its workers.dev name as `Host`.
+    origins: mapValues(input.origins, (origin) => (origin.host === "client" ? { ...origin, host: undefined } : origin)),
+    routes: input.routes.map(({ images: _images, ...route }) => route),
+  };
+}
+
+/** What the owner of this configuration would miss in its trial, as sentences. */
+export function differences({ origins, routes, telemetry }: Config): string[] {
+  const lines = Object.values(origins)
+    .filter(({ host }) => host === "client")
+    .map(({ url }) => `${url} gets its own name as Host, so its links may lead out of the trial.`);
+  const unused = routes.filter(({ match }) => match.hosts !== undefined).map(({ name }) => name);
+  if (unused.length > 0) lines.push(`Routes for other hosts do not apply: ${unused.join(", ")}.`);
+  if (routes.some(({ images }) => images !== undefined)) lines.push("Images are not resized.");
+  if (Object.values(telemetry).some(Boolean)) lines.push("No telemetry is sent.");
+  return lines;
+}

@@ -1,0 +1,62 @@
+// Why a project can have no trial. Pure. Invariant: a trial opens nothing that the configuration guards. It has another
+// host than the site, and none of its secrets, private bindings or code. So whatever depends on those refuses the trial,
+// even where it might be harmless: a redirect or a header rule can close a page too.
+
+import { originFaults } from "../../../config/deployment/origin-reach.ts";
+import { originKind, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
+import { originBinding } from "../../../config/schema/origin-binding.ts";
+import { isProtected } from "../../../config/schema/protection.ts";
+import type { Config, Origin, Route } from "../../../config/schema/schema.ts";
+import { formatPath } from "../../../config/schema/schema-errors.ts";
+import { sentSecrets } from "../../../config/schema/secrets.ts";
+import { isEmpty, layersOf, writtenActions } from "../../../config/schema/site-actions.ts";
+import { isExampleOrigin } from "../../local/prepare/effective-config.ts";
+
+const ON_WORKERS_DEV = { routes: [], controlHost: undefined, workersDev: true };
+
+const lacks = (place: string, what: string): string => `${place} needs ${what}, which a trial lacks`;
+
+/** The causes, each with its place; none if a trial is possible. */
+export function obstacles(config: Config, settings: PlatformSettings): string[] {
+  return [
+    ...(settings.hasOwnWorker ? ["meridian.worker.ts may guard the site, and a trial runs no code of yours"] : []),
+    ...sentSecrets(config).map(({ origin, secret }) => lacks(`origins.${origin}`, `the secret ${secret}`)),
+    ...Object.entries(config.origins).flatMap(([name, origin]) => ofOrigin(name, origin, settings)),
+    ...ofActions(config),
+    ...ofHosts(config.routes),
+  ];
+}
+
+function ofOrigin(name: string, origin: Origin, settings: PlatformSettings): string[] {
+  const kind = originKind(name, settings);
+  if (kind === "worker" || isExampleOrigin(origin)) return [];
+  if (kind !== "server") return [lacks(`origins.${name}`, `the binding ${originBinding(name)}`)];
+  const faults = originFaults(name, { ...origin, host: undefined }, kind, ON_WORKERS_DEV);
+  if (faults.length > 0) return faults.map(({ path, detail }) => `${path} ${detail}`);
+  const isSendable = [undefined, "client", new URL(origin.url).host].includes(origin.host?.toLowerCase());
+  return isSendable ? [] : [lacks(`origins.${name}.host`, `the zone of ${origin.host}`)];
+}
+
+const ofActions = (config: Config): string[] =>
+  writtenActions(config).flatMap(([{ password, signed, rateLimit }, ...place]) => {
+    const needs = {
+      password: password && `the secret ${password.secret}`,
+      signed: signed && `the secret ${Object.values(signed.keys).join(" or ")}`,
+      rateLimit: rateLimit?.binding && `the binding ${rateLimit.binding}`,
+    };
+    return Object.entries(needs).flatMap(([action, what]) => (what ? lacks(formatPath([...place, action]), what) : []));
+  });
+
+const mayGuard = (route: Route): boolean =>
+  isProtected(route) || route.bypassCookies.length > 0 || !isEmpty(layersOf(route).route);
+
+/** On the trial's host, a later route would take the requests of a route for other hosts. */
+function ofHosts(routes: readonly Route[]): string[] {
+  const limited = routes.filter(({ match }) => match.hosts !== undefined);
+  if (limited.length === routes.length) return ["every route has match.hosts, so none would answer on a trial's host"];
+  return limited
+    .filter(mayGuard)
+    .map(
+      ({ name, match }) => `route ${name} has rules only for ${match.hosts?.join(", ")}, and a trial has another host`,
+    );
+}

@@ -1,0 +1,43 @@
+// What `deploy --trial` says before it asks, and when it has finished. Pure.
+
+import type { ServiceBinding } from "../../../config/deployment/platform-settings.ts";
+import type { Config } from "../../../config/schema/schema.ts";
+import { isExampleOrigin } from "../../local/prepare/effective-config.ts";
+import { differences } from "./configuration.ts";
+import type { TrialNames } from "./workers.ts";
+
+/** What a trial makes public, and what it uses. */
+export function describeTrial(config: Config): string[] {
+  const urls = new Set(Object.values(config.origins).flatMap((origin) => (isExampleOrigin(origin) ? [] : origin.url)));
+  const ofSite = [
+    `A trial is a public second way to ${[...urls].join(", ")}.`,
+    "Your zone's WAF rules and Access do not cover it. An order or an edit is real.",
+  ];
+  return [
+    ...(urls.size === 0 ? ["A trial makes the example shop public on workers.dev."] : ofSite),
+    "It shares your account's daily limits, or is billed on a paid plan.",
+    ...differences(config),
+  ];
+}
+
+/** What it means to bind other Workers of the account. */
+export const describeSiblings = (siblings: readonly ServiceBinding[]): string[] => [
+  "Your origin is a Worker of this account, so the trial needs a binding:",
+  ...siblings.map(({ binding, service }) => `  services = [{ binding = "${binding}", service = "${service}" }]`),
+  "That makes the Worker public, even if it has no route or is behind Access.",
+];
+
+/** The addresses of a trial, and the commands to try. */
+export const describeNextSteps = ({ site, control }: TrialNames, adminToken: string): string[] => [
+  "",
+  `The site:       https://${site}`,
+  `The dashboard:  https://${control}`,
+  "",
+  "The dashboard and the commands need this token, which is shown only once:",
+  `  export MERIDIAN_API=https://${control}`,
+  `  export MERIDIAN_TOKEN=${adminToken}`,
+  "",
+  "To purge:    npx meridian purge --everything --wait complete",
+  `To measure:  npx meridian latency --url https://${site} --probes globalping`,
+  "To check:    npx meridian doctor",
+];

@@ -1,0 +1,19 @@
+// The script of a trial's site (control-plane/deploy/trial/): the deployed script, hidden from search engines. The
+// header is added here and not by an action, so that no route and no later version of the configuration can remove it.
+
+import type { Environment } from "../../config/node/environment.worker.ts";
+import meridian from "../worker.ts";
+
+export { Hub, Meter, Shard } from "../worker.ts";
+
+export default {
+  async fetch(request: Request, env: Environment, ctx: ExecutionContext): Promise<Response> {
+    // A zone usually does this, and workers.dev has no setting for it.
+    if (request.url.startsWith("http:")) return Response.redirect(request.url.replace("http:", "https:"), 308);
+    const response = await meridian.fetch(request, env, ctx);
+    // The copy keeps the response's encoding and its WebSocket.
+    const hidden = new Response(response.body, response);
+    hidden.headers.set("X-Robots-Tag", "noindex");
+    return hidden;
+  },
+} satisfies ExportedHandler<Environment>;
