@@ -1,8 +1,12 @@
 // Limits of the dashboard's page.
 
 export const DASHBOARD_LIMITS = {
-  /** Refresh interval of a visible page: at most six requests each, well within a token's rate. */
+  /** Refresh interval of a live page: at most six requests each, well within a token's rate. */
   dashboardRefreshMillis: 2_000,
+  /** A page is idle after this long without a touch: enough to read a view, or to watch a purge take effect. */
+  dashboardIdleAfterMillis: 120_000,
+  /** An idle page's refresh interval, for each region. It keeps the page below 2,000 requests to objects an hour. */
+  dashboardIdleRegionMillis: 30_000,
   /** Request timeout: a later answer would be five refreshes old. */
   dashboardAnswerMillis: 10_000,
   /** The window of current traffic: regions report in batches, and a shorter one would only show the batches. */

@@ -2,6 +2,7 @@
 // region counts from zero again, which must never yield a negative rate. A region that was silent for a while is
 // compared with its last report, so that nothing is lost or counted twice.
 
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
 import { instantOf, type RegionReport, reportOf, type Sample } from "./model.ts";
@@ -47,6 +48,13 @@ export function addSample(recent: Recent, sample: Sample): Recent {
   const firstWithin = recent.findIndex(({ at }) => instantOf(at) >= from);
   const kept = firstWithin === -1 ? recent.slice(-1) : recent.slice(firstWithin);
   return [...kept, sample];
+}
+
+/** When the gap before the latest sample began, if it exceeds the window. The rates are then averages over that gap. */
+export function gapStart(recent: Recent): EpochMillis | undefined {
+  const [from, to] = recent.slice(-2).map(({ at }) => instantOf(at));
+  if (from === undefined || to === undefined) return undefined;
+  return to - from > DASHBOARD_LIMITS.dashboardRecentMillis ? from : undefined;
 }
 
 /** Each region's current traffic; none for a region without two reports, or without one in the latest sample. */

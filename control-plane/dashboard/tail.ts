@@ -18,8 +18,9 @@ export interface TailFilters {
 
 export interface TailState {
   readonly filters: TailFilters;
+  /** `paused`: by the user. `suspended`: by an idle page, until the next touch. */
   readonly stream:
-    | { readonly kind: "paused" | "connecting" | "listening" }
+    | { readonly kind: "paused" | "suspended" | "connecting" | "listening" }
     | { readonly kind: "failed"; readonly problem: PageProblem };
   /** Regions that do not answer the stream at the moment. */
   readonly silent: readonly RegionId[];

@@ -115,6 +115,31 @@ describe("a refresh", () => {
     expect(alertsIn(reduce(state, apart(15_000))).map(({ id }) => id)).toEqual(["hubs-differ"]);
     expect(reduce(state, refreshed(15_000)).hubsDifferSince).toBeUndefined();
   });
+
+  it("reports hubs that disagree across a long gap only if one has not caught up", () => {
+    const apart = (at: number, weur: number, enam: number): Action => ({
+      kind: "refreshed",
+      list: { answeredBy: "weur", regions: [region(weur), { ...region(enam), id: "enam" }] },
+      sample: sample(at),
+      purges: [],
+    });
+    const state = stateAfter(signedIn, apart(0, 1, 2));
+    expect(alertsIn(reduce(state, apart(150_000, 2, 3)))).toEqual([]);
+    expect(alertsIn(reduce(state, apart(150_000, 1, 3)))).toMatchObject([{ id: "hubs-differ", since: 0 }]);
+  });
+
+  it("calls failures within a long gap an average, and forgets them once the page is live", () => {
+    const failed = (at: number, count: number): Action => ({
+      kind: "refreshed",
+      list: { answeredBy: "weur", regions: [region(1)] },
+      sample: sampleOf(at, { weur: { ...countersOf(count, count), originFailures: count } }),
+      purges: [],
+    });
+    const state = stateAfter(signedIn, failed(0, 0), failed(150_000, 300));
+    expect(alertsIn(state)[0]?.detail).toMatch(/^On average since [\d:]+, 2\.00 a second fail/);
+    expect(alertsIn(reduce(state, failed(152_000, 300)))).toEqual([]);
+    expect(alertsIn(reduce(state, failed(152_000, 310)))[0]?.detail).toMatch(/^5\.00 a second fail/);
+  });
 });
 
 describe("a purge", () => {

@@ -1,0 +1,18 @@
+// How often the page refreshes. Each refresh queries every hub and meter, and the platform bills those requests.
+// So a page that nobody touches becomes idle: it refreshes rarely, and suspends the live tail.
+// `npm run bench -- free-day` counts the requests at both paces.
+
+import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
+import { DASHBOARD_LIMITS } from "./limits.ts";
+
+/** `now` is by the browser's clock. An idle page needs it to show the age of its figures. */
+export type Pace = { readonly kind: "live" } | { readonly kind: "idle"; readonly now: EpochMillis };
+
+/** Assumed until the API has listed the regions: as many as `init` writes. */
+const USUAL_REGIONS = 5;
+
+/** The pause between two refreshes of a deployment with so many regions. */
+export const refreshPause = (pace: Pace["kind"], regions = USUAL_REGIONS): Millis =>
+  millis(
+    pace === "live" ? DASHBOARD_LIMITS.dashboardRefreshMillis : regions * DASHBOARD_LIMITS.dashboardIdleRegionMillis,
+  );
