@@ -1,14 +1,17 @@
 // How `meridian deploy` asks a host whether the new version answers there. The request names the version, and the
 // answer only confirms or denies it: it reveals nothing, and involves neither a cache nor an origin.
 
+import type { ObjectLimit } from "../runtime/plan-limits.ts";
+
 /** In a request, the id of a version of the script. In the response, a `DeploymentMatch`. */
 export const DEPLOYMENT_FIELD = "meridian-deployment";
 
 /**
  * `same`: the edge and all hubs and shards have the version. `regions-behind`, `regions-silent`: the edge has it, but one
- * of those has another, or does not answer. `unknown`: the script has no binding `VERSION`.
+ * of those has another, or does not answer. `unknown`: the script has no binding `VERSION`. A limit: it keeps one of
+ * those from answering.
  */
-export type DeploymentMatch = "same" | "regions-behind" | "regions-silent" | "other" | "unknown";
+export type DeploymentMatch = "same" | "regions-behind" | "regions-silent" | "other" | "unknown" | ObjectLimit;
 
 /** A node's answer at `/deployment`. */
 export interface NodeDeployment {

@@ -3,6 +3,7 @@
 // (Cloudflare's documentation, "Service tokens" and "Browser Integrity Check"). No text from here contains a secret,
 // or the query of a redirect.
 
+import { limitOfResponse, PLAN_LIMITS, type PlanLimit } from "../../config/runtime/plan-limits.ts";
 import { CHALLENGE_ADVICE, isChallenge } from "./cloudflare-challenge.ts";
 
 /** A service token of Cloudflare Access. Both parts may be unset variables: then none is sent. */
@@ -52,6 +53,8 @@ export interface Diversion {
   readonly code: "access-refused" | "not-the-api";
   readonly summary: string;
   readonly advice: string;
+  /** Set if Cloudflare did not run the Worker to its end because of a limit. */
+  readonly limit?: PlanLimit;
 }
 
 /** Cloudflare's error 1010 as plain text, as JSON and as a page. */
@@ -74,6 +77,11 @@ export function diversionOf(
   if (isChallenge(field)) {
     const summary = `Cloudflare answered the request to ${api} with a challenge, which only a browser passes.`;
     return { code: "not-the-api", summary, advice: `${CHALLENGE_ADVICE}.` };
+  }
+  const limit = limitOfResponse({ status, body });
+  if (limit !== undefined) {
+    const { finding, advice } = PLAN_LIMITS[limit];
+    return { code: "not-the-api", summary: `${finding}.`, advice: `${advice}.`, limit };
   }
   if (status === 403 && ERROR_1010.test(body)) {
     return {

@@ -1,6 +1,7 @@
 // When a call to the control API is repeated, and after which pause. The published client, the command line and the
 // relay all go by this. A purge has an idempotency key, so repeating it is always safe.
 
+import { isDaily, type PlanLimit } from "../../config/runtime/plan-limits.ts";
 import { CLIENT_LIMITS } from "./limits.ts";
 
 /** The statuses of faults that pass: a rate limit, and nodes that cannot be reached. */
@@ -10,14 +11,16 @@ const PASSING: readonly number[] = [429, 502, 503, 504];
 export interface FailedAttempt {
   readonly status?: number | undefined;
   readonly retryAfterMillis?: number | undefined;
+  readonly diversion?: { readonly limit?: PlanLimit } | undefined;
 }
 
 /**
  * Whether a caller that somebody waits for tries again after so many failures in a row. The relay never gives up: nobody
  * else would purge.
  */
-export const mayRetry = ({ status, retryAfterMillis = 0 }: FailedAttempt, failures: number): boolean =>
+export const mayRetry = ({ status, retryAfterMillis = 0, diversion }: FailedAttempt, failures: number): boolean =>
   (status === undefined || PASSING.includes(status)) &&
+  !isDaily(diversion?.limit) &&
   retryAfterMillis <= CLIENT_LIMITS.clientRetryAfterMillis &&
   failures < CLIENT_LIMITS.clientAttempts;
 

@@ -3,6 +3,7 @@
 
 import { remembered } from "../../config/runtime/memoized.ts";
 import type { HitSource } from "../../config/runtime/metrics/hit-source.ts";
+import type { PlanLimit } from "../../config/runtime/plan-limits.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { ConnectionFault } from "../site/connection-faults.ts";
 import { quantile } from "./compare/quantiles.ts";
@@ -34,6 +35,8 @@ export interface ProbeFailure {
   readonly status?: number;
   /** The target of a redirect, as the response has it. */
   readonly location?: string;
+  /** Set if the response is Cloudflare's page for a limit. */
+  readonly limit?: PlanLimit;
 }
 
 interface LatencyTally {

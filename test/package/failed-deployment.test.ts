@@ -54,7 +54,13 @@ beforeAll(async () => {
 });
 beforeEach(() => {
   for (const list of [account.workers, account.routes, account.domains]) list.clear();
-  Object.assign(network, { server: "up", objects: "idle", spreading: 0, beforeResponse: undefined });
+  Object.assign(network, {
+    server: "up",
+    objects: "idle",
+    spreading: 0,
+    exceeded: undefined,
+    beforeResponse: undefined,
+  });
   account.forbidden = undefined;
 });
 afterEach(() => expect([account.unknownCalls.splice(0), resolver.missing()]).toEqual([[], []]));
@@ -68,6 +74,23 @@ async function visit(): Promise<[string, "Meridian" | "the server"]> {
   const response = await network.visit(new Request(`https://${SITE}/`));
   return [await response.text(), response.headers.has("meridian-request-id") ? "Meridian" : "the server"];
 }
+
+test("the commands explain a daily limit of the Free plan, and a purge is not repeated", async () => {
+  const token = /shown only once: (\S+)/.exec(await shop.run(DEPLOY))?.[1];
+  const run = (words: string) => shop.run(`${MERIDIAN} ${words} --api https://${CONTROL} --token ${token}`);
+  let purges = 0;
+  network.beforeResponse = ({ method, url }) => {
+    if (method === "POST" && url.includes("/v1/purges")) purges += 1;
+  };
+  const explained = /exited with 1:.*Free plan allows this account no more.*00:00 UTC/s;
+  for (const limit of ["worker requests", "rows written", "object requests"] as const) {
+    network.exceeded = limit;
+    await expect(run("purge --tag a")).rejects.toThrow(explained);
+  }
+  expect([purges, await visit()]).toEqual([3, [PAGE, "Meridian"]]);
+  for (const command of ["status", "doctor"]) await expect(run(command)).rejects.toThrow(explained);
+  await expect(shop.run(DEPLOY)).rejects.toThrow(explained);
+});
 
 const FAILED = /exited with 1:.*the site is as before\./s;
 

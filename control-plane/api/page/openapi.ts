@@ -17,6 +17,7 @@ const OF_TOKENS = [
   "scope-missing",
   "cross-site",
   "too-many-requests",
+  "daily-limit",
 ] as const satisfies readonly ProblemCode[];
 
 type Members = Readonly<Record<string, JsonSchema>>;

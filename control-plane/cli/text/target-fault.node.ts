@@ -1,6 +1,7 @@
 // Says why an address cannot be measured, and what to do: each kind of reason has its own code for `--json` and its own
 // exit code, so that a script can distinguish an expired certificate from a site that is down.
 
+import { explainLimit } from "../../../config/runtime/plan-limits.ts";
 import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
 import { CHALLENGE_ADVICE } from "../../client/cloudflare-challenge.ts";
 import type { ProbeFailure } from "../../latency/summary.ts";
@@ -16,7 +17,9 @@ export interface TargetFault {
 
 /** The fault of `url`, from the first probe that failed. */
 export function describeTargetFault(url: URL, failure: ProbeFailure): TargetFault {
-  const { status, location, fault } = failure;
+  const { status, location, fault, limit } = failure;
+  if (limit !== undefined)
+    return { code: "status", exit: EXIT.failed, detail: `${url} cannot be measured: ${explainLimit(limit)}.` };
   if (status !== undefined) {
     const target = location === undefined ? undefined : URL.parse(location, url.href)?.href;
     if (status < 400 && target !== undefined) {

@@ -3,6 +3,7 @@
 
 import { BROWSER_ACCEPT, type Destination } from "../../../config/runtime/browser-fields.ts";
 import { explainCause } from "../../../config/runtime/causes.ts";
+import { explainLimit, hintsWithoutHits, limitOfResponse } from "../../../config/runtime/plan-limits.ts";
 import type { Millis } from "../../../config/runtime/units.ts";
 import { cacheStatusOf, missCauseOf } from "../../doctor/site/misses.ts";
 import { linksOfPage } from "../../site/page-links.ts";
@@ -32,6 +33,8 @@ const isHit = (response: SeenResponse | NoResponse): boolean =>
 async function repeat(url: URL, destination: Destination, ports: HitPorts): Promise<SeenResponse | NoResponse> {
   for (let [tries, waits] = [0, 0]; ; ) {
     const response = await ports.visit(url, { accept: BROWSER_ACCEPT[destination][0] });
+    // A new isolate needs the most processor time.
+    if ("status" in response && limitOfResponse(response) === "processor-time" && ++tries < TRIES) continue;
     if (!("status" in response) || response.status !== 200 || isHit(response)) return response;
     const isStarting = missCauseOf(response) === "cut-off";
     if (isStarting ? ++waits > WAITS : ++tries === TRIES) return response;
@@ -55,12 +58,14 @@ export async function reportHit(start: string, ports: HitPorts): Promise<string[
   if (!("status" in page)) return [`${url.href} gave no hit: ${page.clause}.`];
   if (page.fields["meridian-error"] === "password-needed")
     return [`${url.href} asks for its password. To see a hit, run this three times:  curl -si -u team ${url.href}`];
+  const limit = limitOfResponse(page);
+  if (limit !== undefined) return [`${url.href} gave no hit: ${explainLimit(limit)}.`];
   if (page.status !== 200) return [`${url.href} gave no hit: it answers with ${page.status}.`];
   if (isHit(page)) return [describeHit(url, page)];
   const cause = missCauseOf(page) ?? "new";
   const { text, advice } = explainCause(cause);
   const miss = `${url.href} gave no hit: ${text}.${advice === undefined ? "" : ` ${advice}`}`;
-  if (cause === "cut-off") return [miss];
+  if (cause === "cut-off") return [miss, ...hintsWithoutHits(start)];
   const files = linksOfPage(page, url).filter(
     (link) => link.url.origin === url.origin && !link.isAction && !["document", "empty"].includes(link.destination),
   );
@@ -68,5 +73,5 @@ export async function reportHit(start: string, ports: HitPorts): Promise<string[
     const response = await repeat(file.url, file.destination, ports);
     if ("status" in response && isHit(response)) return [miss, `Its file ${describeHit(file.url, response)}`];
   }
-  return [miss];
+  return [miss, ...hintsWithoutHits(start)];
 }

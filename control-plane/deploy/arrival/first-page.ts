@@ -2,6 +2,7 @@
 // to have become worse fails.** Any other error is a doubt, which `deploy` reports: an access rule or a team's own code
 // may refuse on purpose, and an API may have no first page.
 
+import { explainLimit, limitOfResponse } from "../../../config/runtime/plan-limits.ts";
 import type { ConnectionFault } from "../../site/connection-faults.ts";
 import { isFromMeridian } from "../../site/plain-http.ts";
 import { resolved } from "../../site/response.ts";
@@ -9,9 +10,9 @@ import { resolved } from "../../site/response.ts";
 /** Redirects that are followed, as to a language's page. */
 const REDIRECTS = 5;
 
-/** A response's head, or why there is none. `code` is the system's or TLS's. */
+/** A response's head, with the body of some errors, or why there is none. `code` is the system's or TLS's. */
 export type HostAnswer =
-  | { readonly status: number; readonly fields: Readonly<Record<string, string | undefined>> }
+  | { readonly status: number; readonly fields: Readonly<Record<string, string | undefined>>; readonly body?: string }
   | { readonly code: string; readonly fault: ConnectionFault };
 
 /** Sends a GET with these headers. */
@@ -63,6 +64,8 @@ const NO_ORIGIN =
 export function whyBroken({ answer, isLoop }: FirstPage, earlier: FirstPage | undefined): string | undefined {
   if ("fault" in answer) return `Meridian answers, but not for its first page: ${answer.fault.clause}`;
   const { status, fields } = answer;
+  const limit = limitOfResponse(answer);
+  if (limit !== undefined) return explainLimit(limit);
   const error = NO_ORIGIN.exec(fields["proxy-status"] ?? "")?.[1];
   if (error !== undefined && status >= 500)
     return `it reaches Meridian, but Meridian does not reach the origin (${status}, ${error})`;

@@ -103,6 +103,20 @@ test("a page is judged only once the regions have the version, or one has stayed
   expect((await outcome([silent], {}, broken)).said).toMatch(/^wrong: .*dns_error/);
 });
 
+test("a daily limit fails a host at once, and exceeded processor time after a few tries", async () => {
+  const stopped = { ...proxied(503), body: "error code: 1102" };
+  const usedUp = { ...proxied(429), body: "error code: 1027" };
+  const atOnce = { said: expect.stringMatching(/^wrong: .*Free plan.*00:00 UTC/), waited: 0 };
+  expect(await outcome([usedUp])).toEqual(atOnce);
+  expect(await outcome([SAME], {}, usedUp)).toEqual(atOnce);
+  expect(await outcome([proxied(409, { "meridian-deployment": "rows-read" })])).toEqual(atOnce);
+  expect((await outcome([stopped, stopped, SAME])).said).toBe("reached");
+  expect(await outcome([stopped])).toEqual({
+    said: expect.stringMatching(/^wrong: .*1102.*Paid/),
+    waited: 4 * PROPAGATION_PAUSE_MILLIS,
+  });
+});
+
 test("each route is asked at a URL that it matches, and a wildcard for the hosts that are known", () => {
   const patterns = ["http://a.org/shop/*", "*b.org/*", "*.c.org/*", "*.d.org/*"];
   const routes = patterns.map((pattern) => ({ pattern, kind: "route" }) as const);

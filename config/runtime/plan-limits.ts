@@ -1,0 +1,77 @@
+// Recognizes that Cloudflare has refused work because of a limit of the account's plan, and says what helps. A Worker's
+// limits show in Cloudflare's error page, and those of Durable Objects only in the text of an exception.
+// The sources are Cloudflare's documents "Limits" of Workers and "Pricing" of Durable Objects.
+
+/** The daily limits of Durable Objects on the Free plan, with their words in the platform's exception. */
+const OBJECT_WORDS = {
+  "object-requests": "volume of requests",
+  "object-duration": "duration",
+  "rows-read": "rows read",
+  "rows-written": "rows written",
+} as const;
+
+/** A daily limit of Durable Objects. */
+export type ObjectLimit = keyof typeof OBJECT_WORDS;
+
+/** A limit of the plan. */
+export type PlanLimit = ObjectLimit | "worker-requests" | "processor-time";
+
+/** Every `ObjectLimit`. */
+export const OBJECT_LIMITS = Object.keys(OBJECT_WORDS) as readonly ObjectLimit[];
+
+/** The limit because of which a call to a Durable Object has thrown; undefined for any other error. */
+export const limitOfError = (cause: unknown): ObjectLimit | undefined =>
+  OBJECT_LIMITS.find((limit) =>
+    String(cause).includes(`Exceeded allowed ${OBJECT_WORDS[limit]} in Durable Objects free tier`),
+  );
+
+/** Whether a response with this status may be Cloudflare's page for a limit. Only its body tells. */
+export const mayBeLimit = (status: number): boolean => status === 429 || status === 503;
+
+/** The error's number in plain text, in JSON and in the two kinds of page. */
+const ERROR_NUMBER = /(?:^error code: |"error_code": *|class="cf-error-code"[^>]*>|>\s*Error )(1027|1102)\b/;
+
+/** The limit that a response reports. One that has passed Meridian is the origin's, and says nothing about this account. */
+export function limitOfResponse(response: {
+  readonly status: number;
+  readonly fields?: Readonly<Record<string, unknown>>;
+  readonly body?: string;
+}): PlanLimit | undefined {
+  if (!mayBeLimit(response.status) || response.fields?.["meridian-request-id"] !== undefined) return undefined;
+  const number = ERROR_NUMBER.exec(response.body ?? "")?.[1];
+  if (number === undefined) return undefined;
+  return number === "1027" ? "worker-requests" : "processor-time";
+}
+
+/** Whether a limit lasts until the day ends, so that a retry is pointless. */
+export const isDaily = (limit: PlanLimit | undefined): boolean => limit !== undefined && limit !== "processor-time";
+
+const daily = (what: string) => ({
+  finding: `Cloudflare's Free plan allows this account no more ${what} today`,
+  advice: "Wait until 00:00 UTC, or change to the Workers Paid plan. All Workers of the account share this limit",
+});
+
+/** For each limit what happened and what helps, both without a final full stop. */
+export const PLAN_LIMITS: Readonly<Record<PlanLimit, { readonly finding: string; readonly advice: string }>> = {
+  "processor-time": {
+    finding: "Cloudflare stopped the Worker for exceeding its processor time or memory (error 1102)",
+    advice:
+      "The Free plan allows 10 ms of processor time for a request, and a Worker's first requests need more, so try again. If it lasts, change to the Workers Paid plan. There, the Worker's log says which limit it was",
+  },
+  "worker-requests": daily("requests to Workers (error 1027)"),
+  "object-requests": daily("requests to Durable Objects"),
+  "object-duration": daily("running time of Durable Objects"),
+  "rows-read": daily("rows read by Durable Objects"),
+  "rows-written": daily("rows written by Durable Objects"),
+};
+
+/** What happened and what helps, without a final full stop. */
+export const explainLimit = (limit: PlanLimit): string => `${PLAN_LIMITS[limit].finding}. ${PLAN_LIMITS[limit].advice}`;
+
+/** A hint for a site without hits, if it may be on the Free plan. Visitors' responses do not name a limit of objects. */
+export const hintsWithoutHits = (url: string): string[] =>
+  /^https?:\/\/[^/]+\.workers\.dev(?:\/|$)/.test(url)
+    ? [
+        "On Cloudflare's Free plan, nothing is cached once a daily limit is used up. Any purge then names the limit:  npx meridian purge --tag unused",
+      ]
+    : [];
