@@ -4,6 +4,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import { PROBE_REQUESTS, type ProbedReply, type ProbedUrl } from "../../config/node/probe-facts.ts";
 import { FILL_AGENT } from "../../config/runtime/browser-fields.ts";
+import type { Trial } from "../api/observe/diagnosis.ts";
 import { ROUTES } from "../api/routes.ts";
 import type { ApiClient } from "../operations/client.node.ts";
 import { OPERATION_LIMITS } from "../operations/limits.ts";
@@ -18,8 +19,11 @@ import type { SiteFacts } from "./site/site-checks.ts";
 const CLOCK_READINGS = 16;
 
 /** What the CDN's probes and this machine see. */
-export async function platformFacts(client: ApiClient, site: SiteFacts): Promise<PlatformFacts> {
-  const chosen = site.kind === "observed" ? chooseUrls(site.urls) : [];
+export async function platformFacts(client: ApiClient, site: SiteFacts, trial?: Trial): Promise<PlatformFacts> {
+  const visited = site.kind === "observed" ? site.urls : [];
+  // Requests through a binding do not show how the platform treats those to a server.
+  const chosen = chooseUrls(visited.filter(({ plan }) => !trial?.boundOrigins.includes(plan.route.origin)));
+  const hasOnlyBindings = visited.length > 0 && chosen.length === 0;
   const answer = await client.ask(
     ROUTES.probes,
     { body: { urls: chosen.map(probedUrlOf) } },
@@ -29,7 +33,7 @@ export async function platformFacts(client: ApiClient, site: SiteFacts): Promise
   const urls = [];
   for (const url of chosen)
     urls.push({ ...probedUrlOf(url), settings: url.plan.origin, direct: await askDirectly(url) });
-  return { kind: "probed", probes: answer.value, urls, clocks: await readClocks(client) };
+  return { kind: "probed", probes: answer.value, urls, hasOnlyBindings, clocks: await readClocks(client) };
 }
 
 async function readClocks(client: ApiClient): Promise<ClockReading[]> {

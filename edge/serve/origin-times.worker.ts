@@ -4,6 +4,7 @@
 
 import { coversHost, hostPattern, siteRoutes } from "../../config/deployment/public-routes.ts";
 import type { Environment } from "../../config/node/environment.worker.ts";
+import { trialFacts } from "../../config/node/node-facts.worker.ts";
 import { ownRegion } from "../../config/node/nodes.worker.ts";
 import { deployedAs } from "../../config/node/own-environment.worker.ts";
 import type { OriginTimes, RegionTimes } from "../../config/node/probe-facts.ts";
@@ -29,7 +30,9 @@ export async function timeOrigins(env: Environment, controlHost: string): Promis
   const { routes, bindings } = deployedAs(env, controlHost);
   const sites = siteRoutes(routes, controlHost).map(hostPattern);
   // A Worker runs where it is called.
-  const origins = shieldedOrigins(config).filter(({ name }) => bindings[originBinding(name)] !== "worker");
+  const isWorker = (name: string): boolean =>
+    trialFacts(env)?.boundOrigins.includes(name) ?? bindings[originBinding(name)] === "worker";
+  const origins = shieldedOrigins(config).filter(({ name }) => !isWorker(name));
   const until = now() + ORIGIN_TIMES_MILLIS;
   const timed: OriginTimes[] = [];
   for (const { name, origin, regions } of origins) {

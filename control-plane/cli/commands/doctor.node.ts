@@ -28,6 +28,7 @@ import { checkProtection } from "../../doctor/protection-check.node.ts";
 import { checkShields } from "../../doctor/shield-checks.ts";
 import { loginCookiesIn } from "../../doctor/site/login-cookie.ts";
 import { adviceOnSite, checkSite, type SiteFacts, whatWasNotCompared } from "../../doctor/site/site-checks.ts";
+import { checkTrial, isOpenQuestion } from "../../doctor/trial-checks.ts";
 import { readRun } from "../../local/installation.node.ts";
 import type { RunRecord } from "../../local/state/state-files.ts";
 import { isAlive } from "../../local/supervision/processes.node.ts";
@@ -117,6 +118,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     configuration.kind === "loaded" ? await originFacts(openOrigins(configuration.config, configuration.settings)) : [];
   begin(`the CDN at ${client.api}`);
   const answer = await client.ask(ROUTES.diagnosis, {}, { timeoutMillis: OPERATION_LIMITS.diagnosisMillis });
+  const trial = answer.kind === "answer" ? answer.value.trial : undefined;
   const counted = answer.kind === "answer" ? await client.ask(ROUTES.top, {}) : undefined;
   const tops = counted?.kind === "answer" ? counted.value : undefined;
   const regions = answer.kind === "answer" ? await client.ask(ROUTES.regions, {}) : undefined;
@@ -130,6 +132,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     client,
     configuration,
     run: ownRun,
+    trial,
     page,
     country,
     cookies,
@@ -140,9 +143,10 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const advice = adviceOnSite(visited);
   const site = checkSite(visited, advice);
   const isProbed = answer.kind === "answer" && isDeployment(client.api, answer.value);
-  const plain = isProbed && visited.kind === "observed" ? await checkPlainHttp(visited.urls[0].url, fetchResponse) : [];
+  const hasZone = isProbed && trial === undefined;
+  const plain = hasZone && visited.kind === "observed" ? await checkPlainHttp(visited.urls[0].url, fetchResponse) : [];
   if (isProbed) begin("the platform");
-  const platform = isProbed ? checkProbes(await platformFacts(client, visited)) : [];
+  const platform = isProbed ? checkProbes(await platformFacts(client, visited, trial)) : [];
   const shields = isProbed ? await shieldResults(client, answer.value, begin) : [];
   const protection = answer.kind === "answer" ? await checkProtection(client, ownRun ? "local-run" : "deployment") : [];
   await client.close();
@@ -150,18 +154,24 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const isNamed = options.api !== undefined || terminal.environment.MERIDIAN_API !== undefined || run !== undefined;
   const runsOn = isLoopback(new URL(client.api).hostname) ? "machine" : "platform";
   const isOther = answer.kind === "answer" || runsOn === "platform";
-  begin("this machine");
-  const machine = await machineFacts(config ? regionsOf(config) : [], ownRun ?? (isOther ? "other" : (run ?? "none")));
+  const machineResults = async (): Promise<CheckResult[]> => {
+    begin("this machine");
+    const machine = await machineFacts(
+      config ? regionsOf(config) : [],
+      ownRun ?? (isOther ? "other" : (run ?? "none")),
+    );
+    return checkMachine({ ...machine, memoryMiB: config?.memoryMiB });
+  };
   const results = [
     ...checkSharedPages(visited),
     ...(config ? checkDetours(config) : []),
-    ...checkMachine({ ...machine, memoryMiB: config?.memoryMiB }),
-    ...checkConfiguration(configuration, isProbed ? "platform" : runsOn),
+    ...(trial ? [checkTrial(trial)] : await machineResults()),
+    ...checkConfiguration(configuration, trial ? "trial" : isProbed ? "platform" : runsOn),
     ...checkOwnCode(
       answer.kind === "answer" ? answer.value.ownCode : undefined,
       configuration.kind === "loaded" ? configuration.settings : {},
     ),
-    ...checkOrigins(origins, configuration.kind === "loaded" ? allRoutes(configuration.settings) : []),
+    ...checkOrigins(origins, configuration.kind === "loaded" && !trial ? allRoutes(configuration.settings) : []),
     ...(answer.kind === "answer"
       ? [
           ...checkCdn({ diagnosis: answer.value, runsOn }),
@@ -176,8 +186,9 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
       : [...site, checkReach(answer.failure, isNamed)]),
   ];
   const diagnosis = answer.kind === "answer" ? { diagnosis: answer.value } : {};
+  const format = { ...options, isShown: trial && isOpenQuestion };
   terminal.out(
-    options.json ? JSON.stringify({ results, advice, ...diagnosis }) : doctorText(results, options, terminal),
+    options.json ? JSON.stringify({ results, advice, ...diagnosis }) : doctorText(results, format, terminal),
   );
   const missing = (options.url ?? cookies) === undefined ? undefined : whatWasNotCompared(visited);
   const reason = visited.kind === "not-compared" ? `: ${visited.reason}` : "";

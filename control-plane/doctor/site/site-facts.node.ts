@@ -13,18 +13,22 @@ import { withFramework } from "../../../config/schema/frameworks.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { type Config, type Origin, type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { layersOf, withSiteActions } from "../../../config/schema/site-actions.ts";
+import type { Trial } from "../../api/observe/diagnosis.ts";
 import type { TopsAnswer } from "../../api/observe/top.ts";
 import { ROUTES } from "../../api/routes.ts";
+import { isExampleOrigin } from "../../local/prepare/effective-config.ts";
 import type { RunRecord } from "../../local/state/state-files.ts";
 import type { ApiClient } from "../../operations/client.node.ts";
 import { fetchResponse } from "../../site/fetch-response.node.ts";
 import { pathAndQuery } from "../../site/response.ts";
 import type { ConfigurationFacts } from "../configuration-facts.ts";
 import { firstPathOf } from "../first-path.ts";
+import { siteOfTrial } from "../trial-checks.ts";
 import type { LoginFacts } from "./login-checks.ts";
 import { withoutSecrets } from "./login-cookie.ts";
 import { checkForms } from "./login-origin.ts";
 import { ACCESS_ADVICE, ACCESS_REFUSALS, isServedElsewhere, type ObservedUrl, type UrlPlan } from "./observation.ts";
+import { credentialsOf } from "./origin-credentials.ts";
 import { passwordSecret } from "./password.ts";
 import { checkQuirks } from "./quirk-checks.ts";
 import type { SiteFacts } from "./site-checks.ts";
@@ -36,6 +40,8 @@ export interface SiteSources {
   readonly configuration: ConfigurationFacts;
   /** The CDN that `meridian up` runs on this machine, if `client` is connected to it. */
   readonly run: RunRecord | undefined;
+  /** Absent unless the CDN is a trial. */
+  readonly trial?: Trial | undefined;
   /** The first page to request, as an absolute URL or a path. The default is a page of the last route's origin. */
   readonly page: string | undefined;
   /** The visitors' country. Only a local run accepts it from a request. */
@@ -64,17 +70,25 @@ export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
   const page = sources.page ?? firstPathOf(settings.routes.at(-1)?.origin ?? "", settings);
   const start = URL.parse(page, door === undefined ? deployedSite(sources) : localSite(door, settings));
   if (start === null) return notCompared("the site's address is unknown");
+  // Findings quote the URL, and its credentials are never sent.
+  start.username = "";
+  start.password = "";
   // A local run has no TLS.
   if (door !== undefined) start.protocol = "http:";
   const { cookies } = sources;
   const country = sources.country ?? (door && admittedCountry(await planOf(start, settings, sources)));
+  const secrets = new Set(cookies);
   const ports: WalkPorts = {
     cdn: door ?? start.origin,
-    plan: (url) => planOf(url, settings, { ...sources, country }),
+    plan: async (url) => {
+      const plan = await planOf(url, settings, { ...sources, country });
+      for (const pair of plan ? credentialsOf(plan) : []) secrets.add(pair);
+      return plan;
+    },
     get: async (request) => {
       const from = request.server === door && country !== undefined && { "meridian-from": country };
       const response = await fetchResponse({ ...request, fields: { ...request.fields, ...from } });
-      return "status" in response ? withoutSecrets(response, cookies ?? []) : response;
+      return "status" in response ? withoutSecrets(response, [...secrets]) : response;
     },
     now: () => epochMillis(Date.now()),
   };
@@ -90,8 +104,22 @@ export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
   const differingCookies = sources.tops?.cookies?.filter(({ different }) => different > 0);
   const routes = settings.routes.map(withFramework);
   const quirks = await checkQuirks(urls, routes, ports);
-  return { kind: "observed", urls, login, routes, differingCookies, lastPurgeAt, forms, quirks, traffic: sources.tops };
+  const isTrialShop = urls.every(({ plan }) => isOfTrialShop(plan));
+  return {
+    kind: "observed",
+    urls,
+    isTrialShop,
+    login,
+    routes,
+    differingCookies,
+    lastPurgeAt,
+    forms,
+    quirks,
+    traffic: sources.tops,
+  };
 }
+
+const isOfTrialShop = ({ isTrial, origin }: UrlPlan): boolean => isTrial === true && isExampleOrigin(origin);
 
 /** A country that the route admits, if it admits only some. */
 function admittedCountry(plan: UrlPlan | undefined): string | undefined {
@@ -179,8 +207,9 @@ function localSite(door: string, { routes }: RunningSettings): string {
   return host === undefined ? door : `http://${host}:${new URL(door).port}`;
 }
 
-/** The first host in wrangler.toml besides the control API's, provided that the file also has the API's host. */
-function deployedSite({ client, configuration }: SiteSources): string | undefined {
+/** A trial's site, or the first host in wrangler.toml besides the control API's if the file has that one too. */
+function deployedSite({ client, configuration, trial }: SiteSources): string | undefined {
+  if (trial !== undefined) return siteOfTrial(trial, client.api);
   const routes = configuration.kind === "loaded" ? (configuration.settings.routes ?? []) : [];
   const patterns = routes.map((route) => (typeof route === "string" ? route : route.pattern));
   const hosts = patterns.map((pattern) => pattern.replace(/^https?:\/\//, "").replace(/\/.*/, ""));
@@ -209,7 +238,8 @@ async function planOf(
   const lacksCountry = country === undefined && answer.value.byCountry?.some((rule) => rule !== "access");
   const { password, advice: forPassword } =
     edgeAnswer?.reason === "password-needed" ? passwordFor(url, route, sources) : {};
-  const plan = { route, origin, originPath, originFields, visitorFields, lacksCountry, password };
+  const isTrial = sources.trial !== undefined;
+  const plan = { route, origin, originPath, originFields, visitorFields, lacksCountry, password, isTrial };
   const notDirect = (reason: string, advice?: string): UrlPlan => ({ ...plan, notDirect: { reason, advice } });
   if (edgeAnswer !== undefined && password === undefined) {
     const isByCountry = answer.value.byCountry?.includes("access") && ACCESS_REFUSALS.includes(edgeAnswer.reason);
@@ -220,6 +250,7 @@ async function planOf(
   }
   const { configuration } = sources;
   if (
+    isOfTrialShop(plan) ||
     origin.s3 !== undefined ||
     (configuration.kind === "loaded" && originKind(name, configuration.settings) !== "server")
   ) {

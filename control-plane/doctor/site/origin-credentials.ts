@@ -1,0 +1,13 @@
+// The credentials that `doctor` sends to origins. An origin may repeat them in a page or a redirect, and users attach
+// the findings to reports. So they are removed from responses before anything is quoted, as a login's cookies are.
+
+import type { UrlPlan } from "./observation.ts";
+
+/** Other headers that a route adds may hold a host's name, which the checks of links must see. */
+const CREDENTIAL = /auth|cookie|key|passw|secret|signature|token/i;
+
+/** The credentials of a URL's origin as `name=value` pairs, without a scheme such as `Bearer`. */
+export const credentialsOf = ({ origin, originFields }: UrlPlan): string[] =>
+  Object.entries(originFields)
+    .filter(([name]) => name === origin.secretHeader?.name || CREDENTIAL.test(name))
+    .flatMap(([name, value]) => (name === "cookie" ? value.split(";") : `${name}=${value.replace(/^\w+ /, "")}`));

@@ -1,0 +1,21 @@
+// What `meridian doctor` says about a trial (config/deployment/trial.ts). A trial is the cheapest way to observe the
+// platform, so the answers to Meridian's open questions are shown even if their checks have passed.
+
+import type { Trial } from "../api/observe/diagnosis.ts";
+import { type CheckResult, skipped } from "./check-result.ts";
+
+/** Says that the CDN is a trial, and what is therefore left out. */
+export const checkTrial = ({ site }: Trial): CheckResult =>
+  skipped("trial", `${site} is a trial, so this machine and a zone's settings were not checked`);
+
+/** Whether a result is about the limit of connections, the regions' places or the clocks. */
+export const isOpenQuestion = ({ check }: CheckResult): boolean =>
+  /^(?:connections to |region |places$|clocks|late timers$)/.test(check);
+
+const accountOf = (url: string): string | undefined => /^https:\/\/[\w-]+\.([\w-]+)\.workers\.dev$/.exec(url)?.[1];
+
+/** The trial's site, if it is in the account of its control API. The site gets cookies and passwords. */
+export function siteOfTrial({ site }: Trial, api: string): string | undefined {
+  const account = accountOf(new URL(api).origin);
+  return account !== undefined && account === accountOf(site) ? site : undefined;
+}
