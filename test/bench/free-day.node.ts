@@ -1,0 +1,38 @@
+// `npm run bench -- free-day`: the requests to objects that count against the Free plan's 100,000 a day, for production's
+// defaults and for a trial. It counts the day after the last visitor, and what each view of the dashboard adds to an hour
+// of that day. test/cost/watched-site.node.ts runs the deployed script on virtual time. It never fails because of a number.
+
+import Table from "cli-table3";
+import { VIEW_NAMES, VIEWS } from "../../control-plane/dashboard/views.ts";
+import { trialInput } from "../../control-plane/deploy/trial/configuration.ts";
+import { HOUR, PRODUCTION, watchedSite } from "../cost/watched-site.node.ts";
+
+const REFRESHES = { live: 30, idle: 8 };
+
+/** The figures of one configuration, by the names of their rows. */
+async function measure(config: Parameters<typeof watchedSite>[0]): Promise<ReadonlyMap<string, number>> {
+  const site = await watchedSite(config);
+  const heartbeat = await site.idle(HOUR);
+  const figures = new Map([["an idle day", 24 * heartbeat]]);
+  for (const pace of ["live", "idle"] as const) {
+    for (const view of VIEW_NAMES) {
+      const row = `an hour of ${VIEWS[view].title}, ${pace === "live" ? "touched" : "untouched"}`;
+      figures.set(row, (await site.watch(view, pace, REFRESHES[pace])) - heartbeat);
+    }
+  }
+  return figures;
+}
+
+const production = await measure(PRODUCTION);
+const trial = await measure(trialInput(PRODUCTION));
+const small = await measure(trialInput({ ...PRODUCTION, regions: { enam: {}, weur: {}, apac: {} } }));
+const table = new Table({
+  head: ["requests to objects, simulated", "production", "trial", "trial in three regions"],
+  colAligns: ["left", "right", "right", "right"],
+  style: { head: [], border: [], compact: true },
+});
+for (const [row, count] of production) table.push([row, count, trial.get(row), small.get(row)]);
+console.log(table.toString());
+console.log(
+  `The day is extrapolated from an hour, and the hours from ${REFRESHES.live} touched and ${REFRESHES.idle} untouched refreshes.`,
+);
