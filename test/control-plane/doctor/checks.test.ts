@@ -209,6 +209,20 @@ describe("the checks of a running CDN", () => {
     expect(check(changes)).toEqual([expect.stringContaining(fault)]);
   });
 
+  test("expect no Cache API of a trial, and never advise its owner to change production", () => {
+    const trial = { site: "https://cdn-trial.team.workers.dev", boundOrigins: [] };
+    expect(check({ trial, edge: { ...edge, cacheApi: "fails" } })).toEqual([]);
+    const faulty: Diagnosis = {
+      region: "weur",
+      edge,
+      trial,
+      missingSecrets: ["KEY"],
+      nodes: [withFacts({ version: "older" })],
+    };
+    const advice = checkCdn({ diagnosis: faulty, runsOn: "platform" }).flatMap((result) => result.advice ?? []);
+    expect(advice).toEqual(Array(2).fill(expect.stringMatching(/deploy --trial$/)));
+  });
+
   test("report a control API that does not answer, unless nothing says that there is one", () => {
     const failure = { kind: "unreachable", api: "http://127.0.0.1:8786", code: "ECONNREFUSED", detail: "" } as const;
     expect(faultsOf([checkReach(failure, false)])).toEqual([]);
