@@ -25,13 +25,12 @@ async function measure(config: Parameters<typeof watchedSite>[0]): Promise<Reado
 
 const production = await measure(PRODUCTION);
 const trial = await measure(trialInput(PRODUCTION));
-const small = await measure(trialInput({ ...PRODUCTION, regions: { enam: {}, weur: {}, apac: {} } }));
 const table = new Table({
-  head: ["requests to objects, simulated", "production", "trial", "trial in three regions"],
-  colAligns: ["left", "right", "right", "right"],
+  head: ["requests to objects, simulated", "production", "trial"],
+  colAligns: ["left", "right", "right"],
   style: { head: [], border: [], compact: true },
 });
-for (const [row, count] of production) table.push([row, count, trial.get(row), small.get(row)]);
+for (const [row, count] of production) table.push([row, count, trial.get(row)]);
 console.log(table.toString());
 console.log(
   `The day is extrapolated from an hour, and the hours from ${REFRESHES.live} touched and ${REFRESHES.idle} untouched refreshes.`,

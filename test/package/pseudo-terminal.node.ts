@@ -9,8 +9,8 @@ import { makeScratch, type Project } from "./project.node.ts";
 /** Keys that end the input, and that interrupt. */
 export const [CTRL_D, CTRL_C] = ["\x04", "\x03"];
 
-/** A question's last line ends with its default. wrangler's own end with their choices. */
-const QUESTION = /\]: |\((?:Y\/n|y\/N)\)/g;
+/** A question's last line ends with its default. wrangler's own end with their choices, or with an empty field for text. */
+const QUESTION = /\]: |\((?:Y\/n|y\/N)\)|› (?=\?|$)/g;
 
 /** What the terminal showed, and the exit code. */
 export interface TerminalSession {

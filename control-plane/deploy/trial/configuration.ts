@@ -6,16 +6,36 @@ import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 /** Each shard's disk. The Free plan has 5 GB for all objects of the account. */
 const DISK_MIB = 128;
 
+/** An idle region costs requests to each of the others. Three still have a majority if one is lost. */
+const REGION_COUNT = 3;
+const SPREAD: readonly string[] = ["enam", "weur", "apac"];
+
+/** The regions that a rule names. Further ones fill up to the count: those at an origin, and then one for each continent. */
+function trialRegions({ regions, origins, routes }: ConfigInput | Config): string[] {
+  const named = new Set<unknown>([
+    ...Object.values(origins).flatMap(({ shield }) => shield ?? []),
+    ...routes.flatMap(({ residency = [], prefer = {} }) => [residency, ...Object.values(prefer)].flat()),
+  ]);
+  const all = Object.keys(regions);
+  const places = routes.map(({ origin }) => origins[origin]?.place);
+  const ranked = [...new Set([...named, ...places, ...SPREAD, ...all])].flatMap((one) =>
+    all.filter((id) => id === one),
+  );
+  return ranked.filter((id, rank) => rank < REGION_COUNT || named.has(id));
+}
+
 const mapValues = <Value>(record: Readonly<Record<string, Value>>, change: (value: Value) => Value) =>
   Object.fromEntries(Object.entries(record).map(([name, value]) => [name, change(value)]));
 
 /** The trial's form of a configuration. A region has one shard, because each costs requests while it is idle. */
 export function trialInput(input: ConfigInput): ConfigInput {
   const { controlHost: _host, controlAccess: _access, telemetry: _telemetry, ...kept } = input;
+  const ids = trialRegions(input);
+  const regions = Object.entries(input.regions).filter(([id]) => ids.includes(id));
   return {
     ...kept,
     shelfMiB: Math.min(input.shelfMiB ?? DISK_MIB, DISK_MIB),
-    regions: mapValues(input.regions, (region) => region && { ...region, shards: 1 }),
+    regions: Object.fromEntries(regions.map(([id, region]) => [id, { ...region, shards: 1 }])),
     // A Worker cannot send its workers.dev name as `Host`.
     origins: mapValues(input.origins, (origin) => (origin.host === "client" ? { ...origin, host: undefined } : origin)),
     routes: input.routes.map(({ images: _images, ...route }) => route),
@@ -23,7 +43,8 @@ export function trialInput(input: ConfigInput): ConfigInput {
 }
 
 /** What the owner of this configuration would miss in its trial, as sentences. */
-export function differences({ origins, routes, telemetry }: Config): string[] {
+export function differences(config: Config): string[] {
+  const { origins, routes, telemetry } = config;
   const lines = Object.values(origins)
     .filter(({ host }) => host === "client")
     .map(({ url }) => `${url} gets its own name as Host, so its links may lead out of the trial.`);
@@ -31,5 +52,5 @@ export function differences({ origins, routes, telemetry }: Config): string[] {
   if (unused.length > 0) lines.push(`Routes for other hosts do not apply: ${unused.join(", ")}.`);
   if (routes.some(({ images }) => images !== undefined)) lines.push("Images are not resized.");
   if (Object.values(telemetry).some(Boolean)) lines.push("No telemetry is sent.");
-  return lines;
+  return [`Its regions have one shard each: ${trialRegions(config).join(", ")}.`, ...lines];
 }
