@@ -27,3 +27,8 @@ test("the same seed gives exactly the same run", async () => {
   expect(other.story).toEqual(one.story);
   expect(one.story.length).toBeGreaterThan(100);
 });
+
+test("a crowd at an edited page stays within its bound if chance sets its edge's clock far back", async () => {
+  const { planOf, simulate } = await simulatorWith(undefined);
+  expect((await simulate(planOf(94_002_486, "repeated-fills"), false)).findings).toEqual([]);
+});
