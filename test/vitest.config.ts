@@ -2,8 +2,8 @@
 
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
-import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
-import { filesOf, type Kind } from "./run/kinds.ts";
+import { defineConfig, type TestProjectInlineConfiguration, type ViteUserConfig } from "vitest/config";
+import { filesOf, KINDS, type Kind } from "./run/kinds.ts";
 import { LongFilesFirst } from "./run/order.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
@@ -18,6 +18,14 @@ const execArgv = process.version.startsWith("v24.")
 
 /** A test of seconds takes ten times as long on a busy machine. These timeouts only end a hang. */
 const units = { testTimeout: 180_000, hookTimeout: 180_000, expect: { poll: { timeout: 100_000 } } } as const;
+
+/** A process for each file would start Node and load the packages hundreds of times. */
+const sharingProcesses = {
+  ...units,
+  execArgv,
+  isolate: false,
+  setupFiles: ["test/fresh-modules.ts", "test/run/temporary-folder.ts", "test/run/seed.ts"],
+};
 
 /**
  * Real processes and sockets. A poll may last almost as long as its test, instead of a second: how soon a condition is
@@ -42,38 +50,37 @@ const project = (
   options: TestProjectInlineConfiguration["test"],
 ): TestProjectInlineConfiguration => ({ root, test: { ...filesOf(kind), sequence: { groupOrder }, ...options } });
 
-export default defineConfig({
-  root,
-  test: {
-    // Includes the core that vitest would reserve for itself, which needs almost none of it.
-    maxWorkers: "100%",
-    // In CI, the first failure ends the run.
-    bail: process.env.CI === undefined ? 0 : 1,
-    sequence: { sequencer: LongFilesFirst },
-    globalSetup: ["test/fixtures/bundle-once.node.ts"],
-    silent: "passed-only",
-    fsModuleCache: true,
-    // Its advice is to give up the isolation that is chosen below.
-    experimental: { diagnostics: false },
-    // The long runs show their progress file by file. `npm test` lists only failures (package.json).
-    reporters: ["default", `${root}test/closing-line.ts`],
-    projects: [
-      // A process for each file would start Node and load the packages hundreds of times.
-      project("unit", 0, {
-        ...units,
-        execArgv,
-        isolate: false,
-        setupFiles: ["test/fresh-modules.ts", "test/run/temporary-folder.ts", "test/run/seed.ts"],
-      }),
-      project("isolated", 0, { ...units, setupFiles: ["test/run/seed.ts"] }),
-      project("first", 1, processes),
-      // The work is fixed, and how long it takes depends on the machine's load. `.ci/run` limits the whole run.
-      project("proof", 2, { execArgv, testTimeout: 0, hookTimeout: 0, setupFiles: ["test/run/seed.ts"] }),
-      project("timed", 3, { ...processes, maxWorkers: 1 }),
-      project("scenario", 4, processes),
-      project("platform", 4, processes),
-      project("sites", 4, builds),
-      project("package", 4, { ...builds, globalSetup: ["test/package/install-once.node.ts"] }),
-    ],
-  },
-});
+/** The configuration for these kinds of tests. */
+export const configFor = (kinds: readonly Kind[]): ViteUserConfig =>
+  defineConfig({
+    root,
+    test: {
+      // Includes the core that vitest would reserve for itself, which needs almost none of it.
+      maxWorkers: "100%",
+      // In CI, the first failure ends the run.
+      bail: process.env.CI === undefined ? 0 : 1,
+      sequence: { sequencer: LongFilesFirst },
+      globalSetup: ["test/fixtures/bundle-once.node.ts"],
+      silent: "passed-only",
+      fsModuleCache: true,
+      // Its advice is to give up the isolation that is chosen below.
+      experimental: { diagnostics: false },
+      // The long runs show their progress file by file. `npm test` lists only failures (package.json).
+      reporters: ["default", `${root}test/closing-line.ts`],
+      projects: [
+        project("unit", 0, sharingProcesses),
+        project("slow-unit", 0, sharingProcesses),
+        project("isolated", 0, { ...units, setupFiles: ["test/run/seed.ts"] }),
+        project("first", 0, { ...processes, maxWorkers: undefined }),
+        // The work is fixed, and how long it takes depends on the machine's load. `.ci/run` limits the whole run.
+        project("proof", 2, { execArgv, testTimeout: 0, hookTimeout: 0, setupFiles: ["test/run/seed.ts"] }),
+        project("timed", 3, { ...processes, maxWorkers: 1 }),
+        project("scenario", 4, processes),
+        project("platform", 4, processes),
+        project("sites", 4, builds),
+        project("package", 4, { ...builds, globalSetup: ["test/package/install-once.node.ts"] }),
+      ].filter(({ test }) => kinds.some((kind) => kind === test?.name)),
+    },
+  });
+
+export default configFor(KINDS);

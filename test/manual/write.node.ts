@@ -1,6 +1,6 @@
 // Writes the pages that are generated from the code (`npm run pages`).
 
-import { writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { buildProgram } from "../../control-plane/cli/program.node.ts";
 import { ROOT, readTree } from "../tidy/source-tree.ts";
 import { COMMANDS_PAGE, commandsPage } from "./commands-page.ts";
@@ -15,6 +15,7 @@ const pages = {
   [SETTINGS_PAGE]: settingsPage(SECTIONS, readTree(".ts")),
 };
 for (const [path, text] of Object.entries(pages)) {
-  writeFileSync(ROOT + path, text);
-  console.log(`${path} is up to date.`);
+  const isSame = existsSync(ROOT + path) && readFileSync(ROOT + path, "utf8") === text;
+  if (!isSame) writeFileSync(ROOT + path, text);
+  console.log(isSame ? `${path} is unchanged.` : `Wrote ${path}.`);
 }

@@ -78,7 +78,7 @@ function checkQuickly(changed: readonly string[]): boolean {
 
 async function checkSlowly(changed: readonly string[], slow: readonly string[]): Promise<number> {
   if (!succeeds("npm", "test")) return 1;
-  if (slow.some((path) => kindOf(path) === "sites") && !succeeds("npm", "run", "pretest:sites")) return 1;
+  if (slow.some((path) => kindOf(path) === "sites") && !succeeds("npm", "run", "setup:sites")) return 1;
   // test/sim/mutants.test.ts selects its mutants by this variable.
   process.env.MERIDIAN_CHANGED_FOLDERS = [...new Set(changed.map(dirname))].join();
   return slow.length > 0 ? runInLanes(slow) : 0;

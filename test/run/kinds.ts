@@ -2,6 +2,7 @@
 // Invariant: a test file has exactly one kind, so no file runs twice or never.
 
 import { matchesGlob } from "node:path";
+import { SLOW_UNITS } from "./slow-units.ts";
 
 /** The files of each kind. A file belongs to the first kind that matches it. */
 const PATTERNS = {
@@ -28,19 +29,23 @@ const PATTERNS = {
   ],
   /** Units that need a process of their own: they replace globals and leave timers behind, or measure the heap. */
   isolated: ["test/**/*.worker.test.ts", "test/**/{held-bytes,body-buffer}.test.ts"],
+  "slow-unit": SLOW_UNITS,
   unit: ["test/**/*.test.ts"],
 } as const;
 
 export type Kind = keyof typeof PATTERNS;
 
-const KINDS = Object.keys(PATTERNS) as Kind[];
+export const KINDS = Object.keys(PATTERNS) as Kind[];
 
 /** The kinds that `npm test` runs. */
 export const QUICK_KINDS: readonly Kind[] = ["unit", "isolated", "first"];
 
-/** The other kinds, by the part of `.ci/run` that runs them. */
+/** The kinds that plain `npx vitest` runs. */
+export const UNIT_KINDS: readonly Kind[] = ["unit", "isolated", "slow-unit"];
+
+/** The kinds that `npm test` leaves out, by the part of `.ci/run` that runs them. */
 export const SLOW_PARTS: Readonly<Record<string, readonly Kind[]>> = {
-  proofs: ["proof"],
+  proofs: ["slow-unit", "proof"],
   timed: ["timed"],
   scenarios: ["scenario", "platform"],
   sites: ["sites", "package"],
@@ -56,3 +61,12 @@ export const filesOf = (kind: Kind): { name: Kind; include: string[]; exclude: s
   include: [...PATTERNS[kind]],
   exclude: ["**/node_modules/**", ...KINDS.slice(0, KINDS.indexOf(kind)).flatMap((earlier) => PATTERNS[earlier])],
 });
+
+/** The units, and the kinds that vitest's arguments name: as a project, or by a path to some of `files`. */
+export function kindsAskedFor(words: readonly string[], files: readonly string[]): Kind[] {
+  const projects = [...words.join(" ").matchAll(/--project[ =](\S+)/g)].map(([, name]) => name);
+  // A path may end with the line of a test.
+  const paths = words.filter((word) => word.includes("/")).map((word) => word.replace(/:\d+$/, ""));
+  const ofPaths = files.filter((file) => paths.some((path) => file.includes(path))).map(kindOf);
+  return KINDS.filter((kind) => [...UNIT_KINDS, ...projects, ...ofPaths].includes(kind));
+}

@@ -15,17 +15,21 @@ interface Lane {
 }
 
 const LANES: readonly Lane[] = [
-  { kinds: ["timed", "scenario", "platform", "sites", "package"] },
+  { kinds: ["slow-unit", "timed", "scenario", "platform", "sites", "package"] },
   // With the lowest priority, the timed scenarios hardly notice it.
   { kinds: ["proof"], prefix: ["nice", "-n", "19"] },
 ];
 
+/** The lanes that these files need, each with its own. */
+export const filesByLane = (files: readonly string[]): (Lane & { readonly files: readonly string[] })[] =>
+  LANES.flatMap((lane) => {
+    const own = files.filter((file) => lane.kinds.includes(kindOf(file) as Kind));
+    return own.length === 0 ? [] : [{ ...lane, files: own }];
+  });
+
 /** Runs these files, whose paths begin at the root, and returns the exit code. */
 export async function runInLanes(files: readonly string[]): Promise<number> {
-  const running = LANES.flatMap(({ kinds, prefix = [] }) => {
-    const own = files.filter((file) => kinds.some((kind) => kind === kindOf(file)));
-    return own.length === 0 ? [] : [startVitest(prefix, own)];
-  });
+  const running = filesByLane(files).map((lane) => startVitest(lane.prefix ?? [], lane.files));
   const failedCodes: number[] = [];
   const tallies = await Promise.all(
     running.map(async (vitest) => {

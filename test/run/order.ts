@@ -7,6 +7,7 @@ import { kindOf } from "./kinds.ts";
 
 /** The files that take much longer than others of their kind, in the order in which they start. CI prints candidates. */
 export const LONG_FILES: readonly string[] = [
+  "test/scenario/cdn.test.ts",
   "test/sim/simulate.test.ts",
   "test/sim/mutants.test.ts",
   "test/sim/exhaustive.test.ts",

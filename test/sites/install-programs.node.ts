@@ -1,5 +1,6 @@
 // Installs the sites' programs from Debian in one go, for CI. A test installs what it lacks by itself, but each run of apt
-// reads all package lists again, and the tests beside it wait for its lock.
+// reads all package lists again, and the tests beside it wait for its lock. With the argument `change`, it installs
+// only what that gate needs.
 
 import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
 import { requirePackages } from "./debian.node.ts";
@@ -10,6 +11,6 @@ import { WORDPRESS_PACKAGES } from "./wordpress.node.ts";
 const OTHERS = ["ffmpeg", "gcc", "gitit", "php-laravel-framework", "python3-django"];
 const browser = findBrowser() === undefined ? ["chromium-headless-shell"] : [];
 
-await requirePackages([
-  ...new Set([...WORDPRESS_PACKAGES, ...MEDIAWIKI_PACKAGES, ...POSTGRES_PACKAGES, ...OTHERS, ...browser]),
-]);
+const rarer = process.argv[2] === "change" ? [] : [...MEDIAWIKI_PACKAGES, ...POSTGRES_PACKAGES, ...OTHERS];
+
+await requirePackages([...new Set([...WORDPRESS_PACKAGES, ...rarer, ...browser])]);

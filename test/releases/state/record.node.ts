@@ -1,4 +1,4 @@
-// `npm run state-fixture -- CHECKOUT NAME`: runs the release in CHECKOUT, which must be installed, and uses it through
+// `node record.node.ts CHECKOUT NAME`: runs the release in CHECKOUT, which must be installed, and uses it through
 // its command line and API. NAME.tar.gz gets the files of its state folder as it left them, without logs and the
 // address database. A JSON file beside it gets its answers. test/scenario/upgrade.test.ts opens each pair.
 
@@ -17,7 +17,7 @@ const PATIENCE_SECONDS = 300;
 const run = promisify(execFile);
 
 const [checkout, name] = process.argv.slice(2);
-if (checkout === undefined || name === undefined) throw new Error("usage: npm run state-fixture -- CHECKOUT NAME");
+if (checkout === undefined || name === undefined) throw new Error("usage: node record.node.ts CHECKOUT NAME");
 const target = join(import.meta.dirname, name);
 if (existsSync(`${target}.json`)) throw new Error(`the state of ${name} is recorded already`);
 

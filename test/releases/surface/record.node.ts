@@ -1,4 +1,4 @@
-// `npm run surface -- NAME [CHECKOUT]` records a release in this folder: its public surface, and samples of what it
+// `node record.node.ts NAME [CHECKOUT]` records a release in this folder: its public surface, and samples of what it
 // answers and prints. It runs the release with one region, from the port in PORT on. A record is never replaced.
 
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
@@ -19,7 +19,7 @@ export interface ReleaseRecord {
 const [name, checkout = "."] = process.argv.slice(2);
 const file = new URL(`${name}.json`, import.meta.url);
 if (name === undefined || existsSync(file)) {
-  console.error(name === undefined ? "Usage: npm run surface -- NAME [CHECKOUT]" : `${name} is already recorded.`);
+  console.error(name === undefined ? "Usage: node record.node.ts NAME [CHECKOUT]" : `${name} is already recorded.`);
   process.exit(2);
 }
 

@@ -1,0 +1,42 @@
+// No test file falls between the gates of CI, and plain vitest runs only what was asked for.
+
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { filePaths, ROOT } from "../tidy/source-tree.ts";
+import config from "../vitest.config.ts";
+import { FOR_EACH_CHANGE, GATES, MUTANT_TESTS, slowFilesOf } from "./gates.ts";
+import { kindOf, kindsAskedFor, QUICK_KINDS, UNIT_KINDS } from "./kinds.ts";
+import { filesByLane } from "./lanes.node.ts";
+import { SLOW_UNITS } from "./slow-units.ts";
+
+// test/package/examples.test.ts runs the examples' own tests.
+const tests = filePaths().filter((path) => /\.(?:test|spec)\.\w+$/.test(path) && !path.startsWith("config/examples/"));
+
+test("every test file runs in exactly one gate", () => {
+  const quick = tests.filter((path) => QUICK_KINDS.includes(kindOf(path)));
+  const slow = GATES.flatMap((gate) => filesByLane(slowFilesOf(gate, tests)).flatMap(({ files }) => files));
+  expect([...quick, ...slow].sort()).toEqual(tests.toSorted());
+  expect(new Set(config.test.projects.map((project) => project.test.name))).toEqual(new Set(tests.map(kindOf)));
+});
+
+test("every listed file exists", () => {
+  expect([...FOR_EACH_CHANGE, ...MUTANT_TESTS, ...SLOW_UNITS].filter((path) => !tests.includes(path))).toEqual([]);
+});
+
+test("the workflow runs both gates", () => {
+  expect(readFileSync(`${ROOT}.github/workflows/ci.yml`, "utf8")).toContain(`gate: [${GATES.join(", ")}]`);
+});
+
+test.each([
+  ["", []],
+  ["run next", []],
+  ["run test", []],
+  ["run test/edge/sharing", ["proof"]],
+  ["run test/scenario/drain.test.ts:12", ["scenario"]],
+  ["run test/sites/next.test.ts", ["sites"]],
+  ["run test/package", ["package"]],
+  ["run --project=sites", ["sites"]],
+  ["run --project proof", ["proof"]],
+])("npx vitest %s adds the kinds %j to the units", (words, kinds) => {
+  expect(kindsAskedFor(words.split(" "), tests).filter((kind) => !UNIT_KINDS.includes(kind))).toEqual(kinds);
+});

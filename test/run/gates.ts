@@ -1,0 +1,42 @@
+// The two gates of CI. `.ci/run` guards each change, and `.ci/run release` runs all other tests. Those take long and
+// seldom fail. Invariant: every test file is in exactly one gate.
+
+import { type Kind, kindOf, QUICK_KINDS, SLOW_PARTS } from "./kinds.ts";
+
+export const GATES = ["change", "release"] as const;
+export type Gate = (typeof GATES)[number];
+
+/** The tests that run mutants: those for safety, and those for speed and load. */
+export const MUTANT_TESTS: readonly string[] = [
+  "test/sim/mutants.test.ts",
+  "test/cost/mechanisms.test.ts",
+  "test/cost/replicas.test.ts",
+  "test/cost/warming.test.ts",
+];
+
+const KINDS_FOR_RELEASES: readonly Kind[] = ["timed", "sites", "package"];
+
+/** The files of those kinds that guard each change all the same. */
+export const FOR_EACH_CHANGE: readonly string[] = [
+  "test/scenario/complete.test.ts",
+  "test/scenario/conformance.test.ts",
+  "test/scenario/durability.test.ts",
+  "test/package/first-deployment.test.ts",
+  "test/package/install.test.ts",
+  "test/package/tutorial.test.ts",
+  "test/sites/next.test.ts",
+  "test/sites/wordpress-alone.test.ts",
+];
+
+function gateOf(path: string, kind: Kind): Gate {
+  const isRare = MUTANT_TESTS.includes(path) || KINDS_FOR_RELEASES.includes(kind);
+  return isRare && !FOR_EACH_CHANGE.includes(path) ? "release" : "change";
+}
+
+/** The test files among these paths that a gate runs after `npm test`, or that a part of `SLOW_PARTS` has. */
+export const slowFilesOf = (name: string, paths: readonly string[]): string[] =>
+  paths.filter((path) => {
+    const kind = kindOf(path);
+    if (kind === undefined || QUICK_KINDS.includes(kind)) return false;
+    return gateOf(path, kind) === name || SLOW_PARTS[name]?.includes(kind);
+  });
