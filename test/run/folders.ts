@@ -35,9 +35,12 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/cli/": scenarios("local/up local/closed-output local/tokens one-cdn printed top-cookies"),
   "control-plane/client/": ["scenario/client-package", ...sites("api next wordpress-plugin")],
   "control-plane/cost/": ["cost/current", "cost/quiet-site"],
-  "control-plane/dashboard/": DASHBOARD,
+  "control-plane/dashboard/": [...DASHBOARD, "cost/watched-site"],
   "control-plane/deploy/": ["package/guide", "package/first-deployment", "package/failed-deployment", "package/trial"],
-  "control-plane/doctor/": [...scenarios("local/doctor local/doctor-site"), ...platform("doctor origin-times")],
+  "control-plane/doctor/": [
+    ...scenarios("local/doctor local/doctor-site"),
+    ...platform("doctor doctor-trial origin-times"),
+  ],
   "control-plane/hub/": [
     ...scenarios("hub complete durability idle"),
     "platform/gossip",
@@ -141,7 +144,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   ],
   "edge/store/": scenarios("memory restart"),
   "edge/tier/": [...scenarios("deploys one-cdn overload"), "platform/scenarios", "sim/simulate", "cost/frequent-edits"],
-  "edge/trial/": ["package/trial"],
+  "edge/trial/": ["scenario/public-shop", "package/trial"],
   "edge/upstream/": [
     ...scenarios("direct failover origin-failures"),
     ...platform("purges plain-http slow-objects"),

@@ -24,11 +24,12 @@ const PATTERNS = {
     "test/cost/{changed-keys,conditions,counts,current,fallback,frequent-edits,images,mechanisms,overloaded-origin,popular-pages,quiet-site,replicas,round-trips,slow-objects,slow-requests,warming,watched-site}.test.ts",
     "test/{bench/log/{log,wait},bench/pages/pages,differential/checks,fuzz/fuzz}.test.ts",
     "test/edge/{advice/closed-loop,observe/many-hosts,serve/frameworks,shard/fetch/selection,sharing/{learn,visitors}}.test.ts",
+    "test/edge/{body/body-buffer,store/held-bytes,upstream/reach.worker}.test.ts",
     "test/origin/admission/generated-origins.test.ts",
     "test/control-plane/hub/{folded,lease,speed}.test.ts",
   ],
-  /** Units that need a process of their own: they replace globals and leave timers behind, or measure the heap. */
-  isolated: ["test/**/*.worker.test.ts", "test/**/{held-bytes,body-buffer}.test.ts"],
+  /** Units that need a process of their own: they replace globals and leave timers behind. */
+  isolated: ["test/**/*.worker.test.ts"],
   "slow-unit": SLOW_UNITS,
   unit: ["test/**/*.test.ts"],
 } as const;
