@@ -12,6 +12,7 @@ import { checkPaths } from "./literal-paths.ts";
 import { checkOverridden } from "./overridden.ts";
 import { checkResidency } from "./residency.ts";
 import { checkReach } from "./unreachable.ts";
+import { checkWarming } from "./warming.ts";
 
 /** A line for each setting without effect, which begins with the setting's place. */
 export function settingWarnings(config: Config): string[] {
@@ -21,7 +22,15 @@ export function settingWarnings(config: Config): string[] {
     // A wrong spelling is reported first, and explains the rest.
     if (!byPlace.has(place)) byPlace.set(place, printable(`${place}: ${detail}`));
   };
-  for (const check of [checkPaths, checkNames, checkReach, checkHiddenRules, checkOverridden, checkResidency])
+  for (const check of [
+    checkPaths,
+    checkNames,
+    checkReach,
+    checkHiddenRules,
+    checkOverridden,
+    checkResidency,
+    checkWarming,
+  ])
     check(config, report);
   return [...byPlace.values()];
 }
