@@ -8,15 +8,14 @@ import { HOP_BY_HOP } from "../../../config/schema/reserved-fields.ts";
  * lower-case names, or prefixes that end in `*`.
  */
 export function endToEnd(raw: readonly string[], connection: string | undefined, dropped: readonly string[]): string[] {
-  const named = new Set((connection ?? "").toLowerCase().split(/\s*,\s*/));
+  const names = [...(connection?.toLowerCase().split(/\s*,\s*/) ?? []), ...dropped];
+  const prefixes = dropped.filter((rule) => rule.endsWith("*")).map((rule) => rule.slice(0, -1));
   const kept: string[] = [];
   for (let index = 0; index + 1 < raw.length; index += 2) {
-    const [name = "", value = ""] = [raw[index], raw[index + 1]];
+    const name = raw[index] ?? "";
     const lower = name.toLowerCase();
-    const isDropped = dropped.some((rule) =>
-      rule.endsWith("*") ? lower.startsWith(rule.slice(0, -1)) : lower === rule,
-    );
-    if (!HOP_BY_HOP.has(lower) && !named.has(lower) && !isDropped) kept.push(name, value);
+    if (HOP_BY_HOP.has(lower) || names.includes(lower) || prefixes.some((prefix) => lower.startsWith(prefix))) continue;
+    kept.push(name, raw[index + 1] ?? "");
   }
   return kept;
 }
