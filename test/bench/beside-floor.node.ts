@@ -12,7 +12,7 @@ import { bundleWorker, COMPATIBILITY } from "../../control-plane/local/bundle/bu
 import { closeDoor, openOn } from "../../control-plane/local/door/door.node.ts";
 import { listProcesses, type Process } from "../../control-plane/local/supervision/processes.node.ts";
 import { freePort } from "../fixtures/free-ports.node.ts";
-import { isRuntime, startLocalRun } from "./local-run.node.ts";
+import { isRuntime, type Placement, startLocalRun } from "./local-run.node.ts";
 import { cpuMicrosOf } from "./processor.node.ts";
 import { quantile, ratiosTo } from "./ratios.ts";
 
@@ -32,11 +32,13 @@ export interface Sides {
   stop(): Promise<void>;
 }
 
-/** The origin has LARGE_MIB below /large/, also as ranges, and 1 KiB everywhere else. */
-export async function startSides(): Promise<Sides> {
+/** The origin has LARGE_MIB below /large/, also as ranges, N bytes at /bytes/N, and 1 KiB everywhere else. */
+export async function startSides(placement?: Placement): Promise<Sides> {
   const large = randomBytes(LARGE_MIB * MiB);
   const origin = createServer(({ url = "", headers }, response) => {
-    const whole = url.startsWith("/large/") ? large : large.subarray(0, 1024);
+    const whole = url.startsWith("/large/")
+      ? large
+      : large.subarray(0, Number(/^\/bytes\/(\d+)/.exec(url)?.[1] ?? 1024));
     const [range, first = "0", last] = /^bytes=(\d+)-(\d*)$/.exec(headers.range ?? "") ?? [];
     const body = whole.subarray(Number(first), last ? Number(last) + 1 : undefined);
     response.writeHead(range === undefined ? 200 : 206, {
@@ -49,11 +51,16 @@ export async function startSides(): Promise<Sides> {
     response.end(body);
   });
   const address = `127.0.0.1:${await openOn(origin, 0)}`;
-  const run = await startLocalRun(["--no-delay"], {
-    origins: { site: { url: `http://${address}` } },
-    regions: { weur: {} },
-    routes: [{ name: "all", origin: "site" }],
-  });
+  const run = await startLocalRun(
+    ["--no-delay"],
+    {
+      origins: { site: { url: `http://${address}` } },
+      regions: { weur: {} },
+      routes: [{ name: "all", origin: "site" }],
+    },
+    "config.json",
+    placement,
+  );
   const port = await freePort(new Set());
   const script = await bundleWorker(fileURLToPath(new URL("./floor.worker.ts", import.meta.url)));
   const floor = new Miniflare(

@@ -1,5 +1,5 @@
 // The floor of the local run's benchmarks: the least code that moves the same bytes in the same way, without any cache
-// logic. A small response is a constant. A large one is joined from segments, which four objects fetch once and store.
+// logic. A small response is all zeros. A large one is joined from segments, which four objects fetch once and store.
 
 import { DurableObject } from "cloudflare:workers";
 import { SEGMENT_BYTES } from "../../edge/segments/segments.ts";
@@ -41,6 +41,8 @@ async function sendSegments(url: string, count: number, to: WritableStream, env:
 
 export default {
   fetch({ url }, env, ctx) {
+    const size = /\/bytes\/(\d+)/.exec(url)?.[1];
+    if (size !== undefined) return new Response(new Uint8Array(Number(size)));
     const count = Number(/\/large\/(\d+)\//.exec(url)?.[1]);
     if (Number.isNaN(count)) return new Response(SMALL);
     const { readable, writable } = new FixedLengthStream(count * SEGMENT_BYTES);

@@ -13,6 +13,7 @@ import { StateFolder } from "../../control-plane/local/state/state-folder.node.t
 import { listProcesses, type Process } from "../../control-plane/local/supervision/processes.node.ts";
 import { moduleFile } from "../../control-plane/package/locations.node.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
+import { cpuMicrosOf } from "./processor.node.ts";
 
 export interface LocalRun {
   readonly ports: PortPlan;
@@ -59,7 +60,9 @@ export async function startLocalRun(
     stdio: ["ignore", "pipe", "inherit"],
   });
   const ended = once(launcher, "exit");
-  process.once("exit", () => launcher.kill());
+  const kill = (): boolean => launcher.kill();
+  process.once("exit", kill);
+  launcher.once("exit", () => process.off("exit", kill));
   await new Promise<void>((resolve, reject) => {
     createInterface(launcher.stdout).on("line", (line) => line.includes("Meridian is ready") && resolve());
     void ended.then(() => reject(new Error("the local run did not start")));
@@ -85,3 +88,10 @@ export async function memoryOf({ pid }: Process): Promise<number> {
 
 /** Whether a process is a region's. */
 export const isRuntime = ({ command }: Process): boolean => /workerd\S* serve/.test(command);
+
+/** The processor time of these processes so far. Node runs the doors and the links. */
+export function cpuMicrosByProgram(processes: readonly Process[]): Record<"workerd" | "Node", number> {
+  const micros = { workerd: 0, Node: 0 };
+  for (const one of processes) micros[isRuntime(one) ? "workerd" : "Node"] += cpuMicrosOf(one.pid) ?? 0;
+  return micros;
+}

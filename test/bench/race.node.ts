@@ -1,24 +1,33 @@
 // `npm run bench -- race`: whole pages by the clock, through the local run and through real nginx with two and three
 // tiers. Unlike `pages`, it counts the time for computing. Distances are emulated, and caches begin empty. All CDNs get
 // the same visits during the same minutes, so all meet the same load of the machine. A wrong answer fails the run.
+// Meridian runs twice: behind its front door, and with visitors who connect straight to their edge, as nginx's do.
 
-import { existsSync } from "node:fs";
 import { availableParallelism, loadavg } from "node:os";
-import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { quantile } from "../../control-plane/latency/compare/quantiles.ts";
 import { WORLDWIDE } from "./log/audience.node.ts";
 import type { Step } from "./log/traffic.ts";
 import { NGINX } from "./nginx.node.ts";
+import { checkoutAt, readOptions, wholeNumber } from "./options.node.ts";
 import { generatedVisits } from "./pages/generated-site.ts";
-import { load, view } from "./race/browser.node.ts";
-import { type Contestant, startMeridian, startNginxTiers, threeTiers, twoTiers } from "./race/contestants.node.ts";
+import { ANSWERERS, load, view } from "./race/browser.node.ts";
+import {
+  type Contestant,
+  ROUTE_SETTINGS,
+  type SettingsName,
+  startMeridian,
+  startNginxTiers,
+  threeTiers,
+  twoTiers,
+} from "./race/contestants.node.ts";
 
 const HELP = `Usage: npm run bench -- race [options]
 
   --visits N      visits, 1.25 s apart on average; the first third only warms the caches (160)
   --seed N        selects the visits (1)
+  --settings A,B  one race for each: default, or fast for sameForAll with warmRegions (default)
   --checkout DIR  runs another checkout's Meridian
   --port N        the first port that the local run tries`;
 
@@ -29,30 +38,27 @@ const STAGGER_MILLIS = 2_000;
 /** Time for the regions to find each other. */
 const SETTLE_MILLIS = 3_000;
 
-function wholeNumber(name: string, text: string, min: number): number {
-  if (!/^\d+$/.test(text) || Number(text) < min) throw new Error(`--${name} takes a whole number from ${min} up`);
-  return Number(text);
+function settingsNamed(name: string): SettingsName {
+  if (!Object.hasOwn(ROUTE_SETTINGS, name)) throw new Error("--settings takes default, fast or default,fast");
+  return name as SettingsName;
 }
 
-function readOptions() {
+const { nginx, visits, seed, races, placement } = readOptions(HELP, () => {
   const text = { type: "string" } as const;
-  try {
-    const { values } = parseArgs({ options: { visits: text, seed: text, checkout: text, port: text } });
-    const { visits = "160", seed = "1", checkout, port } = values;
-    if (NGINX === undefined) throw new Error("This benchmark needs nginx.");
-    if (checkout !== undefined && !existsSync(join(checkout, "control-plane")))
-      throw new Error(`${checkout} is no checkout`);
-    return {
-      nginx: NGINX,
-      visits: wholeNumber("visits", visits, 2),
-      seed: wholeNumber("seed", seed, 0),
-      placement: { checkout, firstPort: port === undefined ? undefined : wholeNumber("port", port, 1_025) },
-    };
-  } catch (error) {
-    console.error(`${(error as Error).message}\n${HELP}`);
-    process.exit(2);
-  }
-}
+  const { values } = parseArgs({ options: { visits: text, seed: text, settings: text, checkout: text, port: text } });
+  const { visits = "160", seed = "1", settings = "default", checkout, port } = values;
+  if (NGINX === undefined) throw new Error("This benchmark needs nginx.");
+  return {
+    nginx: NGINX,
+    visits: wholeNumber("visits", visits, 2),
+    seed: wholeNumber("seed", seed, 0),
+    races: settings.split(",").map(settingsNamed),
+    placement: {
+      checkout: checkout === undefined ? undefined : checkoutAt(checkout),
+      firstPort: port === undefined ? undefined : wholeNumber("port", port, 1_025),
+    },
+  };
+});
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
@@ -69,11 +75,14 @@ async function play(cdn: Contestant, steps: readonly Step[]): Promise<Record<str
   const counted = views.filter((_, index) => steps[index]?.isCounted);
   const requests = sum(steps.map(({ files }) => 1 + files.length));
   const wrong = sum(views.map((one) => one.wrong));
+  const answerers = counted.flatMap((one) => one.answerers);
+  const shares = ANSWERERS.map((tier) => answerers.filter((one) => one === tier).length / answerers.length);
   if (wrong > 0) process.exitCode = 1;
   return {
     "by the clock": summary(counted.map(({ clockMillis }) => clockMillis)),
     "by its trips": summary(counted.map(({ tripMillis }) => tripMillis)),
     "beyond them": summary(counted.map(({ clockMillis, tripMillis }) => clockMillis - tripMillis)),
+    [`${ANSWERERS.join(" / ")}, %`]: shares.map((share) => Math.round(100 * share)).join(" / "),
     "origin requests": `${originLoad.requests} of ${requests}`,
     "origin MB": Number((originLoad.bytes / 1e6).toFixed(1)),
     "processor ms a request": Object.entries(cdn.cpuMicros())
@@ -83,22 +92,27 @@ async function play(cdn: Contestant, steps: readonly Step[]): Promise<Record<str
   };
 }
 
-const { nginx, visits, seed, placement } = readOptions();
-const { steps } = generatedVisits(visits, WORLDWIDE, seed, APART_SECONDS);
-const colos = [...new Set(steps.map(({ colo }) => colo))];
-const cdns = new Map<string, Contestant>();
-try {
-  cdns.set("Meridian", await startMeridian(placement));
-  cdns.set("nginx, two tiers", await startNginxTiers(nginx, twoTiers, colos));
-  cdns.set("nginx, three tiers", await startNginxTiers(nginx, threeTiers, colos));
-  await Promise.all([...cdns.values()].flatMap((cdn) => colos.map((colo) => load(cdn, colo, "/before-the-visits"))));
-  console.log(`${steps.length} page views at emulated distances. A view's times are mean / median / p95, in ms.`);
-  const rows = [...cdns].map(async ([name, cdn], index) => {
-    await setTimeout(SETTLE_MILLIS + index * STAGGER_MILLIS);
-    return [name, await play(cdn, steps)];
-  });
-  console.table(Object.fromEntries(await Promise.all(rows)));
-  console.log(`The machine's load was ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} cores.`);
-} finally {
-  await Promise.all([...cdns.values()].map((cdn) => cdn.stop()));
+async function race(settings: SettingsName, steps: readonly Step[]): Promise<void> {
+  const colos = [...new Set(steps.map(({ colo }) => colo))];
+  const cdns = new Map<string, Contestant>();
+  try {
+    cdns.set("Meridian, by the door", await startMeridian("door", settings, placement));
+    cdns.set("Meridian, straight", await startMeridian("edge", settings, placement));
+    cdns.set("nginx, two tiers", await startNginxTiers(nginx, twoTiers, colos));
+    cdns.set("nginx, three tiers", await startNginxTiers(nginx, threeTiers, colos));
+    await Promise.all([...cdns.values()].flatMap((cdn) => colos.map((colo) => load(cdn, colo, "/before-the-visits"))));
+    console.log(`Meridian's route has the ${settings} settings: ${JSON.stringify(ROUTE_SETTINGS[settings])}`);
+    const rows = [...cdns].map(async ([name, cdn], index) => {
+      await setTimeout(SETTLE_MILLIS + index * STAGGER_MILLIS);
+      return [name, await play(cdn, steps)];
+    });
+    console.table(Object.fromEntries(await Promise.all(rows)));
+    console.log(`The machine's load was ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} cores.`);
+  } finally {
+    await Promise.all([...cdns.values()].map((cdn) => cdn.stop()));
+  }
 }
+
+const { steps } = generatedVisits(visits, WORLDWIDE, seed, APART_SECONDS);
+console.log(`${steps.length} page views at emulated distances. A view's times are mean / median / p95, in ms.`);
+for (const settings of races) await race(settings, steps);
