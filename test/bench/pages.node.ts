@@ -1,6 +1,6 @@
 // `npm run bench -- pages`: how long whole pages of a generated site take, and how many requests its origin gets: without
 // a CDN, behind models of two ordinary CDNs, and behind the deployed script. It runs on virtual time, reads no file of
-// traffic, and nothing leaves the process. The run fails if a request gets anything but the origin's response.
+// traffic, and nothing leaves the machine. The run fails if a request gets anything but the origin's response.
 
 import { reportOf } from "./pages/report.ts";
 import { compare, HELP, type Row, rowsOf } from "./pages/rows.node.ts";

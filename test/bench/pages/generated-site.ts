@@ -9,7 +9,8 @@ import type { Audience } from "../log/audience.node.ts";
 import { LoggedSite } from "../log/logged-site.ts";
 import { FILE_TTL_SECONDS, type Step, type Traffic } from "../log/traffic.ts";
 
-const PAGES = 60;
+/** The number of pages of each site. */
+export const PAGES = 60;
 const IMAGES_OF_A_PAGE = 12;
 const IMAGES_OF_THE_NEW_PAGE = 30;
 const PAGE_TTL_SECONDS = 3_600;
@@ -17,7 +18,8 @@ const VIEWS_APART_MILLIS = 25_000;
 /** Bodies take no time in the models, so small ones only make the run faster. */
 const BODY_BYTES = 100;
 
-const listOf = <Item>(length: number, itemAt: (index: number) => Item): Item[] =>
+/** A list whose items follow from their indexes. */
+export const listOf = <Item>(length: number, itemAt: (index: number) => Item): Item[] =>
   Array.from({ length }, (_, index) => itemAt(index));
 
 const SHARED_FILES = [
@@ -30,6 +32,16 @@ const BY_POPULARITY = listOf(PAGES, (page) => listOf(Math.round((10 * PAGES) / (
 
 const imagesOf = (page: number, count: number): string[] => listOf(count, (image) => `/uploads/${page}-${image}.jpg`);
 
+/** The files that a site's pages load. */
+export interface Layout {
+  readonly sharedFiles: readonly string[];
+  readonly filesOf: (page: number) => readonly string[];
+  /** A visit loads only one page. */
+  readonly isSinglePage?: true;
+}
+
+const USUAL_LAYOUT: Layout = { sharedFiles: SHARED_FILES, filesOf: (page) => imagesOf(page, IMAGES_OF_A_PAGE) };
+
 interface View extends Pick<Step, "at" | "colo" | "isFirst" | "isCounted"> {
   readonly client: string;
   readonly page: number;
@@ -37,7 +49,13 @@ interface View extends Pick<Step, "at" | "colo" | "isFirst" | "isCounted"> {
 }
 
 /** That many visits from `audience`, `apartSeconds` apart on average. The first third only warms the caches. */
-export function generatedVisits(visits: number, audience: Audience, seed: number, apartSeconds: number): Traffic {
+export function generatedVisits(
+  visits: number,
+  audience: Audience,
+  seed: number,
+  apartSeconds: number,
+  { sharedFiles, filesOf, isSinglePage }: Layout = USUAL_LAYOUT,
+): Traffic {
   const chance = new Chances(seed).of("visits");
   let beganAt = 0;
   const views = listOf(visits, (visit): View[] => {
@@ -45,12 +63,12 @@ export function generatedVisits(visits: number, audience: Audience, seed: number
     const client = `visitor-${visit}`;
     const colo = audience.dataCentreOf(client, chance);
     const pages = new Set(listOf(chance.pick([1, 1, 2, 3]), () => chance.pick(BY_POPULARITY)));
-    return [...pages].map((page, view) => ({
+    return [...pages].slice(0, isSinglePage ? 1 : undefined).map((page, view) => ({
       at: beganAt + view * VIEWS_APART_MILLIS,
       client,
       colo,
       page,
-      files: [...(view === 0 ? SHARED_FILES : []), ...imagesOf(page, IMAGES_OF_A_PAGE)],
+      files: [...(view === 0 ? sharedFiles : []), ...filesOf(page)],
       isFirst: view === 0,
       isCounted: visit >= visits / 3,
     }));

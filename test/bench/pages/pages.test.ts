@@ -3,6 +3,7 @@
 
 import { expect, test } from "vitest";
 import { tripBetween } from "../log/places.ts";
+import { afterInit, type InitRun } from "./after-init.node.ts";
 import { reportOf } from "./report.ts";
 import { compare, type Row, rowsOf, type Site } from "./rows.node.ts";
 
@@ -56,6 +57,23 @@ test("with sameForAll, two visits cost the origin what they cost behind the ordi
   const { direct, twoTiers, meridian } = await compare(siteOf("same-for-all", "--visits", "2"));
   expect(twoTiers.originRequests).toBeLessThan(direct.originRequests);
   expect(meridian.originRequests).toBe(twoTiers.originRequests);
+});
+
+test.each([
+  ["static", [300, 300, 300]],
+  ["static-longer", [300, 3_600, 86_400]],
+  ["app-longer", [300, 3_600, 86_400]],
+  ["wordpress-longer", [300, 3_600, 86_400]],
+])("in the row %s, the rivals get init's TTLs for pages, scripts and pictures: %j", async (name, seconds) => {
+  const { site, staleSeconds } = await afterInit(siteOf(name).init as InitRun);
+  const asked = ["/posts/1", "/a.js", "/a.png"].map((target) => ({ method: "GET", target }));
+  expect(asked.map((one) => site.lifetimeOf(one))).toEqual(seconds);
+  expect(asked.map((one) => (site.hasRuledLifetime(one) ? staleSeconds : 0))).toEqual([3_600, 0, 0]);
+});
+
+test("with the routes of init, Meridian gives the origin's answers", async () => {
+  const { verdict } = await compare(siteOf("app-longer", "--visits", "2"));
+  expect([verdict.refused, ...verdict.wrong.values()]).toEqual([0]);
 });
 
 test.each([
