@@ -172,3 +172,10 @@ describe("a request field that an origin varies on and is not sent", () => {
     (value) => expect(withheldNews(line(value))).toBeUndefined(),
   );
 });
+
+test("a file that a full disk refuses is reported without the runtime's source line", () => {
+  const message = "e = workerd/server/server/services/disk.rs:534: overloaded: No space left on device (os error 28)";
+  expect(storageNews({ level: "error", message }, "/m")).toBe(
+    "it cannot write a file: its disk is full; free space (/m)",
+  );
+});
