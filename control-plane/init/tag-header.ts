@@ -3,7 +3,7 @@
 
 import { tagsIn } from "../../config/runtime/tag-fields.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import { adoptTags, hasTooManyTags } from "../../edge/http/tags.ts";
+import { adoptTags, hasTooManyTags, MAX_TAGS } from "../../edge/http/tags.ts";
 import { fieldsOf } from "../site/response.ts";
 import type { Seen } from "./seen.ts";
 import type { AdvisedRoute } from "./wordpress.ts";
@@ -11,8 +11,7 @@ import type { AdvisedRoute } from "./wordpress.ts";
 /** Those of the programs in docs/reference/migration.md. */
 const TAG_HEADERS: readonly string[] = ["Purge-Cache-Tags", "Cache-Tags", "X-Cache-Tags", "X-Magento-Tags", "xkey"];
 
-const NOTE =
-  "With tagHeader, a purge by tag finds the site's responses. The site can send its purges to npx meridian relay (docs/reference/migration.md#setting-up-the-site).";
+const NOTE = `With tagHeader, a purge by tag finds the site's responses. One with more than ${MAX_TAGS.toLocaleString("en-US")} tags is not cached. The site can send its purges to npx meridian relay (docs/reference/migration.md#setting-up-the-site).`;
 
 /** The routes, with the header in which the site sends tags that would go unread. */
 export function withTagHeader(routes: readonly AdvisedRoute[], seen: readonly Seen[]): readonly AdvisedRoute[] {

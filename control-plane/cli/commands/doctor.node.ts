@@ -27,6 +27,7 @@ import { checkProbes } from "../../doctor/probe-checks.ts";
 import { checkProtection } from "../../doctor/protection-check.node.ts";
 import { checkShields } from "../../doctor/shield-checks.ts";
 import { loginCookiesIn } from "../../doctor/site/login-cookie.ts";
+import { checkOutage } from "../../doctor/site/outage-checks.ts";
 import { adviceOnSite, checkSite, type SiteFacts, whatWasNotCompared } from "../../doctor/site/site-checks.ts";
 import { checkTrial, isOpenQuestion } from "../../doctor/trial-checks.ts";
 import { readRun } from "../../local/installation.node.ts";
@@ -181,6 +182,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
           ...platform,
           ...shields,
           ...site,
+          ...checkOutage(visited),
           ...plain,
         ]
       : [...site, checkReach(answer.failure, isNamed)]),

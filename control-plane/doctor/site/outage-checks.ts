@@ -1,0 +1,81 @@
+// Whether the cache would keep serving a site's pages while their origin is down. The cache's own `decideStore` gives
+// each verdict from the origin's headers, and also says whether `ttl.forceStaleIfError` would help. This file only
+// words the reason. Private and bypassed pages are meant to need their origin, and are left out.
+
+import { toMillis } from "../../../config/runtime/units.ts";
+import { configSchema } from "../../../config/schema/schema.ts";
+import type { Directives } from "../../../edge/http/cache-control.ts";
+import { Fields } from "../../../edge/http/fields.ts";
+import { decideStore, type StoreDecision } from "../../../edge/http/store.ts";
+import { selectDirectives } from "../../../edge/http/targeted.ts";
+import { type Policy, policyOf } from "../../../edge/http/terms.ts";
+import { routeForUrl } from "../../../edge/request/cache-key.ts";
+import { fieldsOf, htmlOf, type SeenResponse, sentAt } from "../../site/response.ts";
+import { type CheckResult, ok, warning } from "../check-result.ts";
+import { hasHits } from "./misses.ts";
+import type { ObservedUrl } from "./observation.ts";
+import { grouped, type SiteFacts } from "./site-checks.ts";
+
+const CHECK = "site outage";
+const RETENTION_SECONDS = configSchema.shape.maxRetentionSeconds.parse(undefined);
+
+/** A result for each group of pages that an outage would affect alike. */
+export const checkOutage = (facts: SiteFacts): CheckResult[] =>
+  facts.kind === "observed" ? grouped(facts.urls, outageOf) : [];
+
+function outageOf(observed: ObservedUrl): CheckResult[] {
+  const { url, plan, direct } = observed;
+  const [page, route] = [direct[0].at(-1), routeForUrl(plan.route, url.href)];
+  if (page?.status !== 200 || htmlOf(page) === "" || route.mode !== "cache") return [];
+  const policy = policyOf(route, RETENTION_SECONDS);
+  const decision = decisionOn(url, page, policy);
+  if (decision.kind === "refuse" && !["no-freshness", "never-usable"].includes(decision.reason)) return [];
+  const { directives } = selectDirectives(fieldsOf(page), policy.targets);
+  const seconds = staleSeconds(decision);
+  const forced = staleSeconds(decisionOn(url, page, { ...policy, forceStaleIfError: true }));
+  const setting = `ttl.forceStaleIfError: true on the route ${route.name}`;
+  if (forced > seconds) {
+    const when = seconds === 0 ? "once the TTL ends" : `${seconds} s after the TTL`;
+    const advice = `To serve the old page for ${forced} s after its TTL, set ${setting}`;
+    return [failure(when, whyForbidden(directives), advice)];
+  }
+  if (seconds > 0) return hasHits(observed) ? [ok(CHECK, `served in an outage for ${seconds} s after the TTL`)] : [];
+  const freshFor = decision.kind === "store" && !decision.terms.alwaysRevalidate ? decision.terms.freshFor : 0;
+  // Such a page is fresh for as long as it is stored.
+  if (freshFor >= toMillis(policy.maxRetentionSeconds)) return [];
+  if (freshFor > 0) return [withoutWindow(directives, policy, route.name)];
+  // Only a hook can have given it a TTL, so the origin's headers decide nothing.
+  if (hasHits(observed)) return [];
+  if (directives.noCache)
+    return [failure("at once", "the origin sends no-cache", "If guests may share the page, send a max-age instead")];
+  const advice = `If guests may share the page, set ttl.pageSeconds and ${setting}`;
+  return [failure("at once", "the page has no TTL", advice)];
+}
+
+/** Other checks report the cookies that keep a page out of the cache. */
+function decisionOn(url: URL, page: SeenResponse, policy: Policy): StoreDecision {
+  const [fields, at] = [fieldsOf({ ...page, setCookies: [] }), sentAt(page)];
+  const request = { method: "GET", url: url.href, fields: Fields.from([]) };
+  return decideStore(request, { status: page.status, fields, bornAt: at, receivedAt: at }, policy);
+}
+
+/** A page that is served while it is refreshed also outlasts a refresh that fails. */
+const staleSeconds = (decision: StoreDecision): number =>
+  decision.kind === "store"
+    ? Math.max(decision.terms.staleIfErrorFor, decision.terms.staleWhileRevalidateFor) / 1000
+    : 0;
+
+const failure = (when: string, reason: string, advice: string): CheckResult =>
+  warning(CHECK, `in an outage, the cache stops answering ${when}, because ${reason}`, advice);
+
+function whyForbidden({ mustRevalidate, proxyRevalidate }: Directives): string {
+  if (mustRevalidate) return "the origin sends must-revalidate";
+  return `the origin sends ${proxyRevalidate ? "proxy-revalidate" : "s-maxage"}`;
+}
+
+/** For a page with a TTL, which even `forceStaleIfError` would not keep. */
+function withoutWindow({ staleIfError }: Directives, { maxStaleSeconds }: Policy, route: string): CheckResult {
+  const setting = maxStaleSeconds === 0 ? "maxStaleSeconds" : "staleIfErrorSeconds";
+  const reason = staleIfError === 0 ? "the origin sends stale-if-error=0" : `the route ${route} has ttl.${setting}: 0`;
+  return failure("once the TTL ends", reason, "Raise it if an old page is better than an error");
+}

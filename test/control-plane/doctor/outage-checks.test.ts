@@ -1,0 +1,72 @@
+// What `doctor` says about a page in an outage, and about a page that demands a login.
+
+import { expect, test } from "vitest";
+import { originSchema } from "../../../config/schema/origin-schema.ts";
+import { routeSchema } from "../../../config/schema/schema.ts";
+import { checkOrigins } from "../../../control-plane/doctor/origin-checks.ts";
+import type { ObservedUrl, SeenVisit } from "../../../control-plane/doctor/site/observation.ts";
+import { checkOutage } from "../../../control-plane/doctor/site/outage-checks.ts";
+import { checkSite, type SiteFacts } from "../../../control-plane/doctor/site/site-checks.ts";
+
+function siteWith(fields: SeenVisit["fields"], settings: object = {}, status = 200): SiteFacts {
+  const visit: SeenVisit = {
+    ...{ status, setCookies: [], body: "<p>", isWhole: true, sent: {}, cookies: new Map() },
+    fields: { "content-type": "text/html", "meridian-request-id": "1", ...fields },
+  };
+  const visits = [visit, visit, visit];
+  const route = routeSchema.parse({ name: "all", origin: "site", ...settings });
+  const page: ObservedUrl = {
+    ...{ url: new URL("https://shop.test/"), destination: "document", faults: {}, varied: [] },
+    plan: { route, origin: originSchema.parse({ url: "https://origin.test" }), originPath: "/", originFields: {} },
+    direct: [visits, visits],
+    through: [visits, visits],
+  };
+  return { kind: "observed", urls: [page], routes: [route], forms: [] };
+}
+
+const FORCED = { forceStaleIfError: true };
+
+test.each([
+  ["max-age=60", {}, "hit", /^ok \/: .* for 300 s/],
+  ["s-maxage=60", {}, "hit", /^warning .*once the TTL ends.*s-maxage.*300 s.*forceStaleIfError: true on the route all/],
+  ["s-maxage=60", { ...FORCED, staleIfErrorSeconds: 86400 }, "hit", /^ok .*86400 s/],
+  ["s-maxage=60, stale-if-error=20", {}, "hit", /^ok .* 20 s/],
+  ["s-maxage=60, stale-while-revalidate=30", {}, "hit", /^warning .* 30 s after the TTL, because.*s-maxage/],
+  ["max-age=60, must-revalidate", {}, "hit", /^warning .*must-revalidate.*forceStaleIfError/],
+  ["max-age=60, proxy-revalidate", {}, "hit", /^warning .*proxy-revalidate/],
+  ["max-age=60, stale-if-error=0", { ...FORCED, staleWhileRevalidateSeconds: 0 }, "hit", /^warning .*stale-if-error=0/],
+  ["s-maxage=60", { staleIfErrorSeconds: 0 }, "hit", /^warning .*staleIfErrorSeconds: 0/],
+  ["max-age=60", { maxStaleSeconds: 0 }, "hit", /^warning .*maxStaleSeconds: 0/],
+  ["max-age=0, must-revalidate", FORCED, "fwd=stale", /^warning .*at once.*no TTL.*pageSeconds/],
+  ["max-age=0, must-revalidate", { ...FORCED, pageSeconds: 60 }, "hit", /^ok /],
+  ["no-cache", FORCED, "fwd=stale", /^warning .*at once.*no-cache/],
+  ["", {}, "fwd=uri-miss", /^warning .*no TTL/],
+  ["no-cache", {}, "hit", /^$/],
+  ["private", {}, "fwd=uri-miss", /^$/],
+  ["max-age=60", {}, "fwd=uri-miss;detail=set-cookie", /^$/],
+  ["s-maxage=31536000", {}, "hit", /^$/],
+])("a page with %j, the ttl %j and the status %s is judged as %s", (value, ttl, status, expected) => {
+  const results = checkOutage(
+    siteWith({ "cache-control": value, "cache-status": `meridian-shard;${status}` }, { ttl }),
+  );
+  expect(results.map(({ severity, detail, advice }) => `${severity} ${detail} ${advice}`).join()).toMatch(expected);
+});
+
+test("a bypassed page is not expected to survive an outage", () => {
+  expect(checkOutage(siteWith({ "cache-control": "s-maxage=60" }, { mode: "bypass" }))).toEqual([]);
+});
+
+test.each([
+  ["NTLM", true],
+  ['Basic realm="staff", negotiate', true],
+  ["Negotiate YQ==", true],
+  ['Basic realm="a, NTLM b"', false],
+  ["Bearer a=1, ntlm =2", false],
+])("the challenge %s is one for a Windows login: %s", (challenge, isWindows) => {
+  const fields = { "www-authenticate": challenge };
+  const ofOrigin = checkOrigins([{ name: "site", url: "https://origin.test", answers: { fields: [fields] } }]);
+  for (const results of [ofOrigin, checkSite(siteWith(fields, {}, 401))]) {
+    expect(JSON.stringify(results).includes("Kerberos")).toBe(isWindows);
+    expect(JSON.stringify(results)).not.toContain("Check url and host");
+  }
+});
