@@ -46,7 +46,7 @@ test("a cached page gets each visitor's country, and a missing picture a placeho
   for (const from of ["JP", "DE"]) {
     assert.equal(await (await cdn.cached("/shipping", { from })).text(), `<b id="country">${from}</b>`);
   }
-  assert.equal(await (await cdn.cached("/tea.png", { status: 200 })).text(), "grey");
+  assert.equal(await (await cdn.cached("/tea.png", { status: 404 })).text(), "grey");
   files["/placeholder.png"] = "green";
   await cdn.purge({ tags: "placeholder" });
   assert.equal(await (await cdn.fetch("/tea.png")).text(), "green");
