@@ -117,7 +117,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/route/": scenarios("places guides residency"),
   "edge/segments/": ["scenario/large-objects", "platform/downloads", "cost/round-trips"],
   "edge/serve/": [
-    ...scenarios("direct overload own-host one-cdn"),
+    ...scenarios("browser-ttl direct overload own-host one-cdn"),
     ...platform("loop outage scenarios"),
     "cost/fallback",
     "sites/socket-io",
