@@ -2,17 +2,21 @@
 
 import { defineConfig } from "meridian";
 
+/** Expired responses cover three days of outage, although the shop sends s-maxage. */
+const ttl = { staleIfErrorSeconds: 3 * 86_400, forceStaleIfError: true };
+
 export default defineConfig({
   origins: { shop: { url: "https://origin.example.com" } },
   regions: { weur: {}, enam: {}, apac: {} },
   controlHost: "cdn-control.example.com",
   routes: [
-    { name: "files", match: { paths: ["/static/*", "/media/*"] }, origin: "shop" },
+    { name: "files", match: { paths: ["/static/*", "/media/*"] }, origin: "shop", ttl },
     { name: "personal", match: { when: { fields: { "Skip-Cache": ["yes"] } } }, origin: "shop", mode: "bypass" },
     {
       name: "graphql",
       match: { paths: ["/graphql"] },
       origin: "shop",
+      ttl,
       key: { headers: ["Cache-Id", "Store", "Currency", "Has-Bearer"] },
       // The shop needs the token to find the group. All who know that group's Cache-Id share its `public` responses.
       storePersonal: "explicit",
@@ -23,6 +27,7 @@ export default defineConfig({
     {
       name: "pages",
       origin: "shop",
+      ttl,
       key: { cookies: ["group"] },
       unknownCookies: "ignore",
       // A cookie whose name looks like a login must be listed too.
