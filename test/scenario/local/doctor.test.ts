@@ -47,6 +47,7 @@ it("every node of a run reports itself, from where it is", async () => {
   expect(exit).toBe(0);
   expect(regionsIn(results)).toEqual(["region enam ok", "region weur ok", "region apac ok"]);
   expect(results.find(({ check }) => check === "site")?.detail).toMatch(/^compared \d+ URLs .*: no difference/);
+  expect(results.find(({ check }) => check === "site outage")?.detail).toContain("in an outage");
   expect(results.filter(({ check }) => check === "deployment" || check === "ports")).toMatchObject([
     { severity: "ok", detail: expect.stringContaining(cdn.cluster.frontDoor) },
     { severity: "ok", detail: expect.stringContaining("deploy --dry-run") },
