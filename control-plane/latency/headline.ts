@@ -1,0 +1,37 @@
+// What a latency report says first, in the terminal and on its page: how long a visitor waits, with and without Meridian.
+// A page is a visit's first request, so that series is compared with the origin. The warm series is the best case, and
+// stands in only if no first request was sent. Every place that is slower is named, because a median hides it.
+
+import { millis } from "../../config/runtime/units.ts";
+import type { LatencyReport, PlaceReport } from "./report.ts";
+import { formatMillis, middleOf } from "./text.ts";
+
+const SUBJECTS = { first: "A visit's first request", warm: "A repeated request" } as const;
+type ComparedKind = keyof typeof SUBJECTS;
+
+const formatTime = (time: number): string => `${formatMillis(millis(time))} ms`;
+
+/** The report's result in sentences; none if no request of the compared series was answered. */
+export function headlineOf(report: LatencyReport): string[] {
+  const kind = report.places.some(({ series }) => series.first) ? "first" : "warm";
+  const answered = report.places.filter(({ series }) => series[kind]?.timeToFirstByte);
+  const compared = answered.filter(({ series }) => series.direct?.timeToFirstByte);
+  // Medians of different places cannot be compared.
+  const places = compared.length > 0 ? compared : answered;
+  const [wait, direct, warm] = ([kind, "direct", "warm"] as const).map((one) => middleOf({ ...report, places }, one));
+  if (wait === undefined) return [];
+
+  const against = direct === undefined ? "" : `, against ${formatTime(direct)} without Meridian`;
+  const sentences = [`${SUBJECTS[kind]} takes ${formatTime(wait)}${against}.`];
+  if (kind === "first" && warm !== undefined) sentences.push(`Later requests take ${formatTime(warm)} each.`);
+  if (places.length > 1) sentences.push("Each time is the p50 of the median place.");
+  const slower = compared.flatMap((place) => lossOf(place, kind) ?? []);
+  if (slower.length > 0) sentences.push(`Slower with Meridian: ${slower.join(", ")}.`);
+  return sentences;
+}
+
+/** `Brazil (128 against 112 ms)`; undefined unless the place is slower in the printed digits. */
+function lossOf({ name, series }: PlaceReport, kind: ComparedKind): string | undefined {
+  const [wait, direct] = [series[kind], series.direct].map((one) => formatMillis(one?.timeToFirstByte?.p50));
+  return Number(wait) > Number(direct) ? `${name} (${wait} against ${direct} ms)` : undefined;
+}

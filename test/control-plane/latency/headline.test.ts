@@ -1,0 +1,35 @@
+// The headline of a latency report never flatters: it compares what a visitor waits for, and names the losses.
+
+import { expect, test } from "vitest";
+import { headlineOf } from "../../../control-plane/latency/headline.ts";
+import type { PlaceReport } from "../../../control-plane/latency/report.ts";
+import { reportOf, seriesOf } from "./report-of.ts";
+
+const { timeToFirstByte: _, ...FAILED } = { ...seriesOf(0), count: 0, errors: 30 };
+const place = (name: string, first: number | undefined, direct: number): PlaceReport => ({
+  name,
+  series: { warm: seriesOf(7), first: first === undefined ? FAILED : seriesOf(first), direct: seriesOf(direct) },
+});
+const headlineFor = (...places: PlaceReport[]): string[] => headlineOf(reportOf({}, { places }));
+
+test("a slower place is named, although the median place gains", () => {
+  expect(headlineFor(place("Japan", 20, 170), place("Brazil", 128, 112), place("Germany", 15, 90))).toEqual([
+    "A visit's first request takes 20.0 ms, against 112 ms without Meridian.",
+    "Later requests take 7.0 ms each.",
+    "Each time is the p50 of the median place.",
+    "Slower with Meridian: Brazil (128 against 112 ms).",
+  ]);
+});
+
+test("times that are printed alike are no loss", () => {
+  expect(headlineFor(place("Brazil", 112.3, 112.1)).join()).not.toContain("Slower");
+});
+
+test("a place whose first requests failed does not raise the direct time", () => {
+  expect(headlineFor(place("Japan", undefined, 900), place("Brazil", 128, 112))[0]).toContain("against 112 ms");
+});
+
+test("warm requests stand in for first ones that were not sent, but not for those that failed", () => {
+  expect(headlineOf(reportOf({ warm: 7 }))).toEqual(["A repeated request takes 7.0 ms."]);
+  expect(headlineFor(place("Japan", undefined, 170))).toEqual([]);
+});
