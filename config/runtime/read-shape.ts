@@ -15,10 +15,14 @@ function wordFault(issue: z.core.$ZodRawIssue): string | undefined {
   return expected && `${issue.input === undefined ? "is missing; it " : ""}must be ${expected}`;
 }
 
-/** The parsed value, or its faults. Never throws, for any value. */
-export function readShape<Schema extends z.ZodType>(schema: Schema, value: unknown): ReadShape<z.output<Schema>> {
+/** The parsed value, or its faults. Never throws, for any value. `word` may give a fault another message. */
+export function readShape<Schema extends z.ZodType>(
+  schema: Schema,
+  value: unknown,
+  word?: z.core.$ZodErrorMap,
+): ReadShape<z.output<Schema>> {
   try {
-    return schema.safeParse(value, { error: wordFault });
+    return schema.safeParse(value, { error: (issue) => word?.(issue) ?? wordFault(issue) });
   } catch (problem) {
     if (!(problem instanceof TypeError)) throw problem;
     const message = "has a member that cannot be read";

@@ -4,10 +4,9 @@
 // variant of a file are ignored, since a purge here covers all variants.
 
 import * as z from "zod";
-import { readShape } from "../../../config/runtime/read-shape.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import type { Receipt } from "../../hub/commands.ts";
-import { faultsOf, invalidBody, readJson } from "../json-body.ts";
+import { readJson, readValue } from "../json-body.ts";
 import type { ApiProblem, ProblemCode } from "../problems.ts";
 import { type PurgeBody, readPurgeValue } from "../purges/purge-body.ts";
 
@@ -33,9 +32,9 @@ const bodySchema = z.strictObject({
 export function readCloudflarePurge(text: string, severity: "soft" | "hard", aliases: Config["aliases"]): PurgeBody {
   const json = readJson(text);
   if (json.kind === "problem") return json;
-  const parsed = readShape(bodySchema, json.value);
-  if (!parsed.success) return invalidBody(parsed.error.issues.flatMap(faultsOf));
-  const { files, prefixes, purge_everything: everything, ...same } = parsed.data;
+  const parsed = readValue(bodySchema, json.value);
+  if (parsed.kind === "problem") return parsed;
+  const { files, prefixes, purge_everything: everything, ...same } = parsed.value;
   return readPurgeValue(
     {
       ...same,

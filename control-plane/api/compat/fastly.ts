@@ -16,6 +16,9 @@ export type FastlyPurge =
   | { readonly kind: "url"; readonly target: string }
   | { readonly kind: "everything" };
 
+/** `POST /purge` is a likely guess at our own call. */
+const NO_URL = "send JSON to POST /v1/purges; this path is Fastly's, and needs a URL after /purge/";
+
 const keysSchema = z.strictObject({ surrogate_keys: z.array(z.string()).optional() });
 
 /**
@@ -29,6 +32,7 @@ export function readFastlyPurge(call: FastlyPurge, soft: boolean, aliases: Confi
     case "key":
       return readPurgeValue({ tags: [call.key], soft }, aliases);
     case "url":
+      if (call.target === "") return refusedFor(problem("invalid-body", NO_URL));
       return readPurgeValue({ urls: [withoutScheme(call.target)], soft }, aliases);
     case "keys": {
       const named = readKeys(call.body, call.field);

@@ -3,14 +3,13 @@
 
 import * as z from "zod";
 import { LIMITS } from "../../../config/limits.ts";
-import { readShape } from "../../../config/runtime/read-shape.ts";
 import { withoutAlias } from "../../../config/runtime/spelling/host-aliases.ts";
 import { normalizeUrl, withTarget, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
 import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { parseDot } from "../../purge/vector.ts";
-import { faultsOf, invalidBody, readJson } from "../json-body.ts";
+import { invalidBody, readJson, readValue } from "../json-body.ts";
 import type { BodyError, RefusedCall } from "../problems.ts";
 import type { Prefetch } from "./ports.ts";
 
@@ -62,9 +61,9 @@ export function readPrefetchBody(
 ): PrefetchBody {
   const json = readJson(text);
   if (json.kind === "problem") return json;
-  const parsed = readShape(prefetchBodySchema, json.value);
-  if (!parsed.success) return invalidBody(parsed.error.issues.flatMap(faultsOf));
-  const { urls = [], sitemap, skip, regions, from, after } = parsed.data;
+  const parsed = readValue(prefetchBodySchema, json.value);
+  if (parsed.kind === "problem") return parsed;
+  const { urls = [], sitemap, skip, regions, from, after } = parsed.value;
   const errors: BodyError[] = [];
   const known = new Set<string>();
   const read = (written: string, pointer: string): string => {
