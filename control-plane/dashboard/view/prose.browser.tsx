@@ -14,3 +14,11 @@ function code(part: string): ComponentChild {
   if (part.startsWith("`")) return <code key={part}>{part.slice(1, -1)}</code>;
   return <code key={part} title={`In a clone: ${part}`}>{`node_modules/meridian/${part}`}</code>;
 }
+
+const QUANTITY = /(\d[\d.]* (?:%|m?s\b|(?:[KMGTP]i)?B\b))/;
+
+/** Text in which no line ends between a number and its unit. */
+export const withWholeQuantities = (text: string): ComponentChild[] =>
+  text.split(QUANTITY).map((part, index) => (index % 2 === 1 ? quantity(part) : part));
+
+const quantity = (text: string): ComponentChild => <span class="quantity">{text}</span>;

@@ -2,6 +2,7 @@
 
 import { stripVTControlCharacters } from "node:util";
 import { expect, test } from "vitest";
+import { whatToDo } from "../../../../control-plane/cli/text/advice-text.node.ts";
 import { forTerminal, ownColours } from "../../../../control-plane/cli/text/colours.node.ts";
 import { differencesText, previewText } from "../../../../control-plane/cli/text/config-text.node.ts";
 import { type Column, drawTable, optional, right } from "../../../../control-plane/cli/text/table.node.ts";
@@ -93,4 +94,15 @@ test("a cell without a value gets no line below its row", () => {
   const rowWith = (tags: string) => table(["URL", "TAGS"], ["https://a.test/a/b", tags], 20).slice(1);
   expect(rowWith("tea")).toEqual(["https://a.test/a/b", "    TAGS: tea"]);
   expect(rowWith("-")).toEqual(["https://a.test/a/b"]);
+});
+
+test("a wide command in advice continues after a backslash, but stays whole in a pipe", () => {
+  const [start, option] = [
+    "`npx meridian token create --name cms --scopes webhook",
+    "--tags meridian-pages:127.0.0.1:8787`.",
+  ];
+  const lines = (columns?: number): string[] =>
+    shown(whatToDo([], [`Call a webhook: ${start} ${option}`], { colours, columns }).join("\n"), columns);
+  expect(lines(80).slice(-2)).toEqual([`     ${start} \\`, `       ${option}`]);
+  expect(lines().at(-1)).toContain(`${start} ${option}`);
 });
