@@ -21,6 +21,7 @@ import { changingCookies, costlyCookies } from "./costly-cookies.ts";
 const TRIED_MISSES = 256;
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0);
+const requestsIn = (list: Tops["routes"] = {}): number => sum(Object.values(list).map(({ requests }) => requests));
 const hasHits = (counts: TopCounts): boolean => hitsOf(counts) >= 1;
 
 /** `tops`: the lists of all regions together. */
@@ -44,7 +45,7 @@ export function trafficEvidence(
   const harmlessCookies = costlyCookies(tops, routes).filter(
     ({ verdict, name }) => verdict === "harmless" && isListable(name.replace(/\*$/, "")),
   );
-  const requests = sum(Object.values(tops.routes ?? {}).map((counts) => counts.requests));
+  const requests = Math.max(0, requestsIn(tops.routes) - requestsIn(tops.unadvised));
   const saves = Object.entries(tops.saves ?? {}).flatMap(([url, { causes }]) => savesAt(url, Object.keys(causes)));
   const setCookies = Object.keys(tops.setCookies ?? {}).map((entry) => parseCookieEntry(entry).name);
   const traffic = { now, harmlessCookies, changingCookies: changingCookies(tops, routes), setCookies, saves };

@@ -5,6 +5,7 @@ import type { Environment } from "../../../config/node/environment.worker.ts";
 import { MEASURING_AGENT } from "../../../config/runtime/metrics/measuring-agent.ts";
 import type { MeterPush } from "../../../config/runtime/metrics/tally.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
+import { trafficEvidence } from "../../../control-plane/api/observe/traffic-evidence.ts";
 import { RECORD_MILLIS, record } from "../../../edge/observe/record.worker.ts";
 import { edgeTally, sendAlong } from "../../../edge/observe/tally.worker.ts";
 import { COUNTS_FIELD } from "../../../edge/tier/wire.ts";
@@ -14,10 +15,10 @@ beforeAll(() => void vi.useFakeTimers());
 afterAll(() => void vi.useRealTimers());
 
 test.each([
-  ["a local run counts a probe of `latency`, but keeps it out of the lists", MEASURING_AGENT, "weur", true, false],
-  ["a local run lists other requests", "curl/8", "apac", true, true],
-  ["a deployment lists every request, so that no client can hide", MEASURING_AGENT, "enam", false, true],
-] as const)("%s", async (_, userAgent, region, isLocal, isListed) => {
+  ["a local run counts a probe of `latency`, but keeps it out of advice", MEASURING_AGENT, "weur", true, false],
+  ["a local run advises on other requests", "curl/8", "apac", true, true],
+  ["a deployment advises on every request, so that no client can hide", MEASURING_AGENT, "enam", false, true],
+] as const)("%s", async (_, userAgent, region, isLocal, isAdvised) => {
   const config = compiledText({
     origins: { shop: { url: "https://shop.example" } },
     regions: { [region]: {} },
@@ -27,7 +28,9 @@ test.each([
   const { request, response } = recorded({ fields: { "user-agent": userAgent } }, { ...given({}), region });
   record(request, response, { env, waitUntil: () => undefined });
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
-  expect(Object.keys(edgeTally(region).tops.urls ?? {})).toHaveLength(isListed ? 1 : 0);
+  expect(Object.keys(edgeTally(region).tops.urls ?? {})).toHaveLength(1);
+  const evidence = trafficEvidence(edgeTally(region).tops, { routes: [], isPurged: false, now: response.answeredAt });
+  expect(evidence.requests).toBe(isAdvised ? 1 : 0);
   const { headers } = sendAlong({ region, shard: 0 }, {}).init;
   const { deltas } = JSON.parse(new Headers(headers).get(COUNTS_FIELD) ?? "") as MeterPush;
   const requests = Object.entries(deltas.counters).filter(([key]) => key.startsWith("meridian_requests_total"));

@@ -1,0 +1,58 @@
+// After mixed traffic through a real CDN, the figures behind every screen agree: those of `status`, `top`, the
+// dashboard's views and the metrics. There are fewer requests than `TOP_REQUESTS`, so none is left out of a sample.
+
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { MEASURING_HEADERS } from "../../config/runtime/metrics/measuring-agent.ts";
+import { coldPath } from "../../config/runtime/spelling/cold-path.ts";
+import type { TopsAnswer } from "../../control-plane/api/observe/top.ts";
+import type { TrafficAnswer } from "../../control-plane/api/observe/traffic.ts";
+import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
+
+const origin = createServer(({ url }, response) => {
+  if (url === "/cut") return void response.destroy();
+  const headers = { "content-type": "text/html", "cache-control": url === "/cart" ? "private" : "max-age=3600" };
+  response.writeHead(url === "/gone" ? 404 : 200, headers).end("Tea");
+});
+
+let cdn: Running;
+beforeAll(async () => {
+  await new Promise<void>((resolve) => origin.listen(0, "127.0.0.1", resolve));
+  const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
+  const routes = [{ name: "all", origin: "site" }];
+  const actions = { redirect: { paths: [{ from: "/old", to: "/" }] } };
+  cdn = await startCdn({ input: { regions: { weur: {} }, origins: { site: { url } }, routes, actions } });
+});
+afterAll(async () => {
+  await cdn?.end();
+  origin.close();
+});
+
+const sum = (counts: readonly number[]): number => Math.round(counts.reduce((all, count) => all + count, 0));
+
+test("every screen counts visitors, probes, writes, redirects and errors alike", async () => {
+  const answers = [await cdn.prime("/cart", "DE", { method: "POST", body: "tea" })];
+  for (const path of ["/", "/", "/", "/cart", "/gone", "/old"]) answers.push(await cdn.prime(path, "DE"));
+  for (const token of "abcdef")
+    for (const path of ["/", coldPath("/", token)])
+      answers.push(await cdn.prime(path, "FR", { headers: MEASURING_HEADERS }));
+  answers.push(await cdn.visit("/cut", "DE"));
+  const hits = answers.filter((answer) => HIT.test(cacheStatusOf(answer))).length;
+
+  const compare = async (): Promise<void> => {
+    const { total, urls: paths, countries = [] } = (await cdn.api("/v1/traffic")).json as TrafficAnswer;
+    const { urls, routes, hosts = [], advice = [] } = (await cdn.api("/v1/top")).json as TopsAnswer;
+    const { regions } = (await cdn.api("/v1/stats")).json as { regions: { requests: number }[] };
+    const headers = { authorization: `Bearer ${cdn.cluster.token}` };
+    const { text } = await cdn.ask(`${cdn.cluster.control}/metrics`, { headers });
+    const metrics = [...text.matchAll(/^meridian_requests_total.* (\d+)$/gm)].map(([, n]) => ({ requests: Number(n) }));
+    const tables = { total: [total], paths, countries, urls, routes, hosts };
+    for (const [name, rows] of Object.entries({ ...tables, regions, metrics }))
+      expect(sum(rows.map((row) => row.requests)), name).toBe(answers.length);
+    for (const [name, rows] of Object.entries(tables))
+      expect(sum(rows.map((row) => ("hits" in row ? row.hits : row.hitRatio * row.requests))), name).toBe(hits);
+    expect(JSON.stringify(advice)).not.toContain("meridian-probe");
+  };
+  await vi.waitFor(compare, { timeout: 40_000, interval: 1_000 });
+});
