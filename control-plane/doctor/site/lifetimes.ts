@@ -1,19 +1,40 @@
 // Finds responses that stay in the cache for hours although their URLs can change. No comparison shows this fault
 // before it happens: an edit, a deletion or a page that becomes private goes unseen until somebody purges.
 
+import { configSchema } from "../../../config/schema/schema.ts";
+import { lifetimeOf as cacheLifetimeOf } from "../../../edge/http/freshness.ts";
+import { selectDirectives } from "../../../edge/http/targeted.ts";
+import { policyOf } from "../../../edge/http/terms.ts";
 import { longTimeText, staysOldForLong } from "../../site/long-lifetimes.ts";
-import { pathAndQuery } from "../../site/response.ts";
+import { fieldsOf, pathAndQuery, sentAt } from "../../site/response.ts";
 import { type CheckResult, ok, warning } from "../check-result.ts";
 import { cacheStatusOf } from "./misses.ts";
 import type { ObservedUrl } from "./observation.ts";
 
+const RETENTION_SECONDS = configSchema.shape.maxRetentionSeconds.parse(undefined);
+
+/** The TTL in seconds that the route gives the origin's response; 0 if the origin was not asked. */
+function givenSeconds({ url, plan, direct }: ObservedUrl): number {
+  const last = direct[0].at(-1);
+  if (last === undefined) return 0;
+  const fields = fieldsOf({ ...last, fields: { ...last.fields, age: "0" } });
+  const policy = policyOf(plan.route, RETENTION_SECONDS);
+  const head = { status: last.status, fields, bornAt: sentAt(last) };
+  const { freshFor } = cacheLifetimeOf(head, selectDirectives(fields, policy.targets), policy, url.href);
+  return Math.min(freshFor / 1000, RETENTION_SECONDS);
+}
+
 /** For how many seconds Meridian answers with a response that would stay old for long; otherwise 0. */
-function lifetimeOf({ url, through }: ObservedUrl): number {
+function lifetimeOf(observed: ObservedUrl): number {
+  const { url, plan, through } = observed;
   const last = through[0].at(-1);
   if (last === undefined) return 0;
   const left = /;hit\b.*?;ttl=(\d+)/.exec(cacheStatusOf(last).join())?.[1];
+  if (left === undefined) return 0;
   // Both numbers are rounded down.
-  const seconds = left === undefined ? 0 : Number(left) + (Number(last.fields.age) || 0) + 1;
+  const shown = Number(left) + (Number(last.fields.age) || 0) + 1;
+  // With resetAge, a hit shows only the rest of its TTL.
+  const seconds = plan.route.resetAge ? Math.max(shown, givenSeconds(observed)) : shown;
   return staysOldForLong(pathAndQuery(url), last, seconds) ? seconds : 0;
 }
 

@@ -3,8 +3,8 @@
 
 import type { UrlPlan } from "./observation.ts";
 
-/** Other headers that a route adds may hold a host's name, which the checks of links must see. */
-const CREDENTIAL = /auth|cookie|key|passw|secret|signature|token/i;
+/** Other headers, such as `X-Auth-Host`, may hold a part of the site's URLs, which the checks of links must see. */
+const CREDENTIAL = /(?:auth|cookie|key|passw|secret|signature|token)(?!.*-(?:domain|host|realm)$)/i;
 
 /** The credentials of a URL's origin as `name=value` pairs, without a scheme such as `Bearer`. */
 export const credentialsOf = ({ origin, originFields }: UrlPlan): string[] =>

@@ -2,7 +2,7 @@
 // each verdict from the origin's headers, and also says whether `ttl.forceStaleIfError` would help. This file only
 // words the reason. Private and bypassed pages are meant to need their origin, and are left out.
 
-import { toMillis } from "../../../config/runtime/units.ts";
+import { seconds as asSeconds, toMillis } from "../../../config/runtime/units.ts";
 import { configSchema } from "../../../config/schema/schema.ts";
 import type { Directives } from "../../../edge/http/cache-control.ts";
 import { Fields } from "../../../edge/http/fields.ts";
@@ -37,7 +37,7 @@ function outageOf(observed: ObservedUrl): CheckResult[] {
   if (forced > seconds) {
     const when = seconds === 0 ? "once the TTL ends" : `${seconds} s after the TTL`;
     const advice = `To serve the old page for ${forced} s after its TTL, set ${setting}`;
-    return [failure(when, whyForbidden(directives), advice)];
+    return hasHits(observed) ? [failure(when, whyForbidden(directives), advice)] : [];
   }
   if (seconds > 0) return hasHits(observed) ? [ok(CHECK, `served in an outage for ${seconds} s after the TTL`)] : [];
   const freshFor = decision.kind === "store" && !decision.terms.alwaysRevalidate ? decision.terms.freshFor : 0;
@@ -48,6 +48,9 @@ function outageOf(observed: ObservedUrl): CheckResult[] {
   if (hasHits(observed)) return [];
   if (directives.noCache)
     return [failure("at once", "the origin sends no-cache", "If guests may share the page, send a max-age instead")];
+  // pageSeconds leaves out carts, pages with a nonce and the like, which are meant to need their origin.
+  const advised = decisionOn(url, page, { ...policy, pageSeconds: asSeconds(1), forceStaleIfError: true });
+  if (advised.kind !== "store" || advised.terms.freshFor === 0) return [];
   const advice = `If guests may share the page, set ttl.pageSeconds and ${setting}`;
   return [failure("at once", "the page has no TTL", advice)];
 }

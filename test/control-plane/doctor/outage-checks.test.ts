@@ -5,6 +5,7 @@ import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { routeSchema } from "../../../config/schema/schema.ts";
 import { checkOrigins } from "../../../control-plane/doctor/origin-checks.ts";
 import type { ObservedUrl, SeenVisit } from "../../../control-plane/doctor/site/observation.ts";
+import { credentialsOf } from "../../../control-plane/doctor/site/origin-credentials.ts";
 import { checkOutage } from "../../../control-plane/doctor/site/outage-checks.ts";
 import { checkSite, type SiteFacts } from "../../../control-plane/doctor/site/site-checks.ts";
 
@@ -42,6 +43,8 @@ test.each([
   ["no-cache", FORCED, "fwd=stale", /^warning .*at once.*no-cache/],
   ["", {}, "fwd=uri-miss", /^warning .*no TTL/],
   ["no-cache", {}, "hit", /^$/],
+  ["s-maxage=0", { pageSeconds: 300 }, "fwd=uri-miss", /^$/],
+  ["s-maxage=60", {}, "fwd=uri-miss;detail=set-cookie", /^$/],
   ["private", {}, "fwd=uri-miss", /^$/],
   ["max-age=60", {}, "fwd=uri-miss;detail=set-cookie", /^$/],
   ["s-maxage=31536000", {}, "hit", /^$/],
@@ -50,6 +53,22 @@ test.each([
     siteWith({ "cache-control": value, "cache-status": `meridian-shard;${status}` }, { ttl }),
   );
   expect(results.map(({ severity, detail, advice }) => `${severity} ${detail} ${advice}`).join()).toMatch(expected);
+});
+
+test("pageSeconds is not advised for a page that it leaves out", () => {
+  expect(checkOutage(siteWith({ "content-security-policy": "script-src 'nonce-abc'" }))).toEqual([]);
+});
+
+test("resetAge does not hide a long TTL that is nearly over", () => {
+  const fields = { "cache-control": "max-age=86400", "cache-status": "meridian-shard;hit;ttl=599", age: "0" };
+  expect(JSON.stringify(checkSite(siteWith(fields, { resetAge: true })))).toContain("unseen for up to 24 hours");
+});
+
+test("a login's host and realm are not hidden as credentials", () => {
+  const route = routeSchema.parse({ name: "all", origin: "site" });
+  const origin = originSchema.parse({ url: "https://origin.test" });
+  const originFields = { "x-auth-host": "origin.test", "x-keycloak-realm": "customers", "x-host-key": "12345678" };
+  expect(credentialsOf({ route, origin, originPath: "/", originFields })).toEqual(["x-host-key=12345678"]);
 });
 
 test("a bypassed page is not expected to survive an outage", () => {
