@@ -1,0 +1,23 @@
+// A daily limit of Durable Objects fails only the calls that have nothing else to report.
+
+import { expect, test } from "vitest";
+import { Deployment } from "./deployment.ts";
+
+const stopped = () => ({
+  fetch: () => Promise.reject(new Error("Exceeded allowed volume of requests in Durable Objects free tier.")),
+});
+
+test("an accepted purge gets its receipt, although a limit stops its refill", async () => {
+  const world = await Deployment.start({ meter: stopped });
+  const { id, refill } = await (await world.purge({ everything: true, refill: 3 })).json();
+  expect(id).toBe("weur.abcd12.1");
+  expect(JSON.stringify(refill)).toContain("Free plan");
+});
+
+test("metrics show that the nodes are down, and the list of regions names the limit", async () => {
+  const world = await Deployment.start({ hub: stopped, meter: stopped });
+  const metrics = await world.request("/metrics", { as: "read" });
+  expect(await metrics.text()).toContain('meridian_meter_up{region="weur"} 0');
+  const regions = await world.request("/v1/regions", { as: "read" });
+  expect(await regions.json()).toMatchObject({ status: 507, code: "daily-limit" });
+});
