@@ -194,7 +194,10 @@ describe("a git URL, installed in the repository of a site that is CommonJS and 
     for (const [path, text] of Object.entries(OWN)) project.write(path, text);
     project.write("package.json", '{ "name": "site", "type": "commonjs", "scripts": { "build": "exit 1" } }');
     await addNativeSite(project);
-    await project.run("npm install --save-dev", await gitUrlIn(scratch));
+    const readme = readFileSync(`${ROOT}README.md`, "utf8");
+    const [install = ""] = /^npm install.*(?= git\+file:\/\/\/path\/to\/meridian$)/m.exec(readme) ?? [];
+    expect(install, "the README's install command").not.toBe("");
+    await project.run(install, await gitUrlIn(scratch));
     await project.run("git init");
     await project.run("git add .");
   });

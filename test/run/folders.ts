@@ -74,6 +74,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/site/": ["scenario/local/doctor-site", "package/tutorial", ...sites("express nginx")],
   "control-plane/testing/": [...scenarios("advance test-api own-bindings"), "package/tutorial", "package/cache-tests"],
 
+  "README.md": ["package/readme", "package/install"],
   "docs/reference/cache-tests.md": ["package/cache-tests"],
   "docs/reference/deploying.md": ["scenario/guides", "package/guide", "package/first-deployment"],
   "docs/reference/migration.md": ["manual/promises", "scenario/guides", "sites/mediawiki"],
@@ -100,7 +101,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   ],
   "edge/images/": [...scenarios("images"), ...sites("resized-images"), "cost/images"],
   "edge/local/": scenarios("advance local/up local/data-centres own-bindings own-habits test-api"),
-  "edge/observe/": [...scenarios("traces top-cookies"), "cost/current"],
+  "edge/observe/": [...scenarios("traces top-cookies screen-totals"), "cost/current"],
   "edge/own-code/": [
     ...scenarios("own-code own-habits earlier-workers"),
     ...platform("own-code own-habits"),
