@@ -3,6 +3,7 @@
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { defineConfig, type TestProjectInlineConfiguration, type ViteUserConfig } from "vitest/config";
+import { STOPS_AT_FAILURE } from "./run/gates.ts";
 import { filesOf, KINDS, type Kind } from "./run/kinds.ts";
 import { LongFilesFirst } from "./run/order.ts";
 
@@ -57,8 +58,7 @@ export const configFor = (kinds: readonly Kind[]): ViteUserConfig =>
     test: {
       // Includes the core that vitest would reserve for itself, which needs almost none of it.
       maxWorkers: "100%",
-      // In CI, the first failure ends the run.
-      bail: process.env.CI === undefined ? 0 : 1,
+      bail: STOPS_AT_FAILURE ? 1 : 0,
       sequence: { sequencer: LongFilesFirst },
       globalSetup: ["test/fixtures/bundle-once.node.ts"],
       silent: "passed-only",

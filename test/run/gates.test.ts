@@ -10,7 +10,9 @@ import { filesByLane } from "./lanes.node.ts";
 import { SLOW_UNITS } from "./slow-units.ts";
 
 // test/package/examples.test.ts runs the examples' own tests.
-const tests = filePaths().filter((path) => /\.(?:test|spec)\.[cm]?[jt]sx?$/.test(path) && !path.startsWith("config/examples/"));
+const tests = filePaths().filter(
+  (path) => /\.(?:test|spec)\.[cm]?[jt]sx?$/.test(path) && !path.startsWith("config/examples/"),
+);
 
 test("every test file runs in exactly one gate", () => {
   const quick = tests.filter((path) => QUICK_KINDS.includes(kindOf(path)));

@@ -40,3 +40,6 @@ export const slowFilesOf = (name: string, paths: readonly string[]): string[] =>
     if (kind === undefined || QUICK_KINDS.includes(kind)) return false;
     return gateOf(path, kind) === name || SLOW_PARTS[name]?.includes(kind);
   });
+
+/** Whether the first failure ends a run. That holds in CI, unless KEEP_GOING asks for all failures. */
+export const STOPS_AT_FAILURE: boolean = process.env.CI !== undefined && process.env.KEEP_GOING === undefined;

@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { closingLine, type Tally, tallyOf } from "../closing-line.ts";
 import { ROOT } from "../tidy/source-tree.ts";
+import { STOPS_AT_FAILURE } from "./gates.ts";
 import { type Kind, kindOf } from "./kinds.ts";
 
 interface Lane {
@@ -38,7 +39,7 @@ export async function runInLanes(files: readonly string[]): Promise<number> {
       const [code] = await closed;
       if (code === 0) return tally;
       failedCodes.push(code ?? 1);
-      if (process.env.CI !== undefined) endDescendants();
+      if (STOPS_AT_FAILURE) endDescendants();
       return tally;
     }),
   );
