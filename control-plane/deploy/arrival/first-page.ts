@@ -65,11 +65,11 @@ export function whyBroken({ answer, isLoop }: FirstPage, earlier: FirstPage | un
   if ("fault" in answer) return `Meridian answers, but not for its first page: ${answer.fault.clause}`;
   const { status, fields } = answer;
   const limit = limitOfResponse(answer);
-  if (limit !== undefined) return explainLimit(limit);
+  const before = statusOf(earlier);
+  if (limit !== undefined && status !== before) return explainLimit(limit);
   const error = NO_ORIGIN.exec(fields["proxy-status"] ?? "")?.[1];
   if (error !== undefined && status >= 500)
     return `it reaches Meridian, but Meridian does not reach the origin (${status}, ${error})`;
-  const before = statusOf(earlier);
   if (before === undefined) return undefined;
   if (isLoop)
     return "its first page redirects to itself through Meridian: check the origin's url, and the zone's SSL mode";

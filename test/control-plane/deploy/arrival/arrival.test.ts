@@ -12,7 +12,7 @@ import {
   targetsOf,
   verdictOn,
 } from "../../../../control-plane/deploy/arrival/arrival.ts";
-import type { HostAnswer } from "../../../../control-plane/deploy/arrival/first-page.ts";
+import { type HostAnswer, whyBroken } from "../../../../control-plane/deploy/arrival/first-page.ts";
 import { connectionFault } from "../../../../control-plane/site/connection-faults.ts";
 
 afterEach(() => vi.unstubAllEnvs());
@@ -103,18 +103,24 @@ test("a page is judged only once the regions have the version, or one has stayed
   expect((await outcome([silent], {}, broken)).said).toMatch(/^wrong: .*dns_error/);
 });
 
-test("a daily limit fails a host at once, and exceeded processor time after a few tries", async () => {
+test("a daily limit fails a host at once, and exceeded processor time only once the version has had time to spread", async () => {
   const stopped = { ...proxied(503), body: "error code: 1102" };
   const usedUp = { ...proxied(429), body: "error code: 1027" };
   const atOnce = { said: expect.stringMatching(/^wrong: .*Free plan.*00:00 UTC/), waited: 0 };
   expect(await outcome([usedUp])).toEqual(atOnce);
   expect(await outcome([SAME], {}, usedUp)).toEqual(atOnce);
   expect(await outcome([proxied(409, { "meridian-deployment": "rows-read" })])).toEqual(atOnce);
-  expect((await outcome([stopped, stopped, SAME])).said).toBe("reached");
+  expect((await outcome([...Array(10).fill(stopped), SAME])).said).toBe("reached");
   expect(await outcome([stopped])).toEqual({
     said: expect.stringMatching(/^wrong: .*1102.*Paid/),
-    waited: 4 * PROPAGATION_PAUSE_MILLIS,
+    waited: PROPAGATION_MILLIS,
   });
+});
+
+test("a first page that exceeded its processor time before does not fail the deployment", () => {
+  const page = { answer: { ...proxied(503), body: "error code: 1102" }, isLoop: false, isMeridians: false };
+  expect(whyBroken(page, page)).toBeUndefined();
+  expect(whyBroken(page, { ...page, answer: proxied(200) })).toContain("1102");
 });
 
 test("each route is asked at a URL that it matches, and a wildcard for the hosts that are known", () => {
