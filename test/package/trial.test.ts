@@ -66,6 +66,12 @@ test("without a login, no command creates a temporary account unasked", async ()
   expect(account.temporaryAccounts).toBe(0);
 });
 
+test("own code refuses a trial, also in a project without wrangler.toml", async () => {
+  project.write("meridian.worker.ts", APP);
+  onTestFinished(() => rmSync(join(project.folder, "meridian.worker.ts")));
+  expect(await meridian("deploy --trial")).toMatch(/meridian\.worker\.ts may guard[\s\S]*exit 2/);
+});
+
 test("an account without a workers.dev name gets one, and the shop with a hit", async () => {
   const before = files();
   const { shown, code } = await atTerminal(project, `${MERIDIAN} deploy --trial`, "yes", "y", "team", "y");
@@ -148,6 +154,11 @@ test("the commands purge and measure the site", async () => {
   expect(await meridian("purge --everything --wait complete")).toContain("exit 0");
   expect(await textOf(SITE)).toBe(network.page);
   expect(await meridian(`latency --url ${addressOf(SITE)} --samples 3`)).toMatch(/warm +100 %[\s\S]*exit 0/);
+});
+
+test("undeploy leaves the trial of another environment", async () => {
+  expect(await meridian("undeploy --trial --env staging --yes")).toMatch(/has no trial named.*\nexit 0/);
+  expect(workers()).toEqual([SITE, `${SITE}-control`]);
 });
 
 test("undeploy reports what it could not delete, and then leaves nothing", async () => {

@@ -64,7 +64,7 @@ export async function deployTrial(wanted: WantedTrial, dialogue: TrialDialogue):
   if (earlier.own.length > 0) dialogue.err(`Deleting the earlier trial: ${earlier.own.join(", ")}.`);
   const remaining = await deleteTrial(account, earlier);
   if (remaining.size > 0) return stop([...remaining.values(), "Nothing was deployed.", removal]);
-  rememberTrial(account, earlier.project);
+  rememberTrial(earlier);
   const uploaded = await uploadTrial(trial, dialogue.err);
   if (uploaded === undefined)
     return stop([

@@ -19,23 +19,27 @@ import { trialNames } from "./workers.ts";
 export interface Inventory {
   /** The name from which a new trial's names are made. */
   readonly project: string;
+  /** The file that remembers the name. Each account and environment has its own. */
+  readonly recordFile: string;
   /** Those that a trial has made. A site comes before its control Worker. */
   readonly own: readonly string[];
   readonly foreign: readonly string[];
 }
 
-const recordOf = ({ id }: Account): string => join(PROJECT.state, `trial-${encodeURIComponent(id)}`);
+const recordOf = ({ id }: Account, { environment = "" }: PlatformSettings): string =>
+  join(PROJECT.state, encodeURIComponent(`trial-${id}-${environment}`));
 
 /** Notes that the project has a trial under this name. */
-export function rememberTrial(account: Account, project: string): void {
+export function rememberTrial({ project, recordFile }: Inventory): void {
   makeStateFolder();
-  writeFileSync(recordOf(account), project);
+  writeFileSync(recordFile, project);
 }
 
 /** The Workers with today's names and with the remembered ones, or the lines that say why they are unknown. */
 export async function findTrial(account: Account, settings: PlatformSettings): Promise<Inventory | readonly string[]> {
   const project = settings.name ?? workerName(PROJECT.folder);
-  const record = existsSync(recordOf(account)) ? readTextLeniently(recordOf(account)).trim() : "";
+  const recordFile = recordOf(account, settings);
+  const record = existsSync(recordFile) ? readTextLeniently(recordFile).trim() : "";
   const projects = /^[\w-]+$/.test(record) ? [record, project] : [project];
   const [own, foreign]: [string[], string[]] = [[], []];
   for (const name of new Set(projects.flatMap((one) => Object.values(trialNames(one))))) {
@@ -46,11 +50,14 @@ export async function findTrial(account: Account, settings: PlatformSettings): P
     const isTrial = TRIAL_VARIABLE in variables && !(ROUTES_VARIABLE in variables);
     if (code !== "none") (isTrial ? own : foreign).push(name);
   }
-  return { project, own, foreign };
+  return { project, recordFile, own, foreign };
 }
 
 /** Deletes a trial's Workers, with their objects and secrets. Returns those that remain, each with the cause. */
-export async function deleteTrial(account: Account, { own }: Inventory): Promise<ReadonlyMap<string, string>> {
+export async function deleteTrial(
+  account: Account,
+  { own, recordFile }: Inventory,
+): Promise<ReadonlyMap<string, string>> {
   const remaining = new Map<string, string>();
   await account.renew?.();
   for (const name of own) {
@@ -59,6 +66,6 @@ export async function deleteTrial(account: Account, { own }: Inventory): Promise
     const answer = await account.call(path, z.unknown(), "DELETE");
     if (answer.kind === "failed") remaining.set(name, `Cloudflare did not delete ${name}: ${answer.detail}.`);
   }
-  if (remaining.size === 0) rmSync(recordOf(account), { force: true });
+  if (remaining.size === 0) rmSync(recordFile, { force: true });
   return remaining;
 }

@@ -46,9 +46,10 @@ export function whyNotSelected(
   );
 }
 
-/** The settings of an environment, with those of the others; none if there is no file. Throws if it is invalid. */
+/** The settings of an environment, with those of the others. The file may be missing. Throws if it is invalid. */
 export function readSettings(environment: string | undefined, config: string = wranglerFile()): PlatformSettings {
-  if (!existsSync(config)) return {};
+  const hasOwnWorker = existsSync(join(dirname(PROJECT.configuration), "meridian.worker.ts"));
+  if (!existsSync(config)) return { hasOwnWorker };
   const misread = whyWranglerMisreads(config);
   if (misread !== undefined) throw new Error(misread);
   // An empty name is the main environment, whatever CLOUDFLARE_ENV says.
@@ -78,7 +79,7 @@ export function readSettings(environment: string | undefined, config: string = w
       dirname(config),
       [own, ...others].some(({ vars }) => "NODE_ENV" in vars),
     ),
-    hasOwnWorker: existsSync(join(dirname(PROJECT.configuration), "meridian.worker.ts")),
+    hasOwnWorker,
   };
 }
 
