@@ -6,6 +6,7 @@ import { MEASURING_AGENT } from "../../../config/runtime/metrics/measuring-agent
 import type { MeterPush } from "../../../config/runtime/metrics/tally.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { trafficEvidence } from "../../../control-plane/api/observe/traffic-evidence.ts";
+import { decodePush } from "../../../control-plane/meter/push.ts";
 import { RECORD_MILLIS, record } from "../../../edge/observe/record.worker.ts";
 import { edgeTally, sendAlong } from "../../../edge/observe/tally.worker.ts";
 import { COUNTS_FIELD } from "../../../edge/tier/wire.ts";
@@ -35,4 +36,25 @@ test.each([
   const { deltas } = JSON.parse(new Headers(headers).get(COUNTS_FIELD) ?? "") as MeterPush;
   const requests = Object.entries(deltas.counters).filter(([key]) => key.startsWith("meridian_requests_total"));
   expect(requests.map(([, count]) => count)).toEqual([1]);
+});
+
+test("a flood of refusals neither hides visitors' misses from advice and `explain`, nor lowers their share", async () => {
+  const region = "oc";
+  const config = compiledText({
+    origins: { shop: { url: "https://shop.example" } },
+    regions: { [region]: {} },
+    routes: [{ name: "all", origin: "shop" }],
+  });
+  const env = { MERIDIAN_CONFIG: config } as unknown as Environment;
+  const answered = { outcome: "refused", by: "edge" } as const;
+  const refusal = recorded({ arrivedAt: 9_000 }, { region, status: 429, code: "rate-limited", answered });
+  const cacheStatus = ["meridian-shard;fwd=uri-miss;detail=private"];
+  const miss = recorded({ arrivedAt: 9_000 }, { ...given({ cacheStatus }), region });
+  for (const { request, response } of [...Array.from({ length: 300 }, () => refusal), miss])
+    record(request, response, { env, waitUntil: () => undefined });
+  await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
+  const { push } = decodePush(JSON.stringify(edgeTally(region).takeDeltas())) as { push: MeterPush };
+  const evidence = trafficEvidence(push.tops ?? {}, { routes: [], isPurged: false, now: miss.response.answeredAt });
+  expect([evidence.requests, evidence.misses.length]).toEqual([1, 1]);
+  expect(push.tops?.missed?.["https://shop.example/a"]?.causes).toEqual({ private: 1 });
 });
