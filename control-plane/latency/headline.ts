@@ -24,7 +24,7 @@ export function headlineOf(report: LatencyReport): string[] {
   const against = direct === undefined ? "" : `, against ${formatTime(direct)} without Meridian`;
   const sentences = [`${SUBJECTS[kind]} takes ${formatTime(wait)}${against}.`];
   if (kind === "first" && warm !== undefined) sentences.push(`Later requests take ${formatTime(warm)} each.`);
-  if (places.length > 1) sentences.push("Each time is the p50 of the median place.");
+  if (places.length > 1) sentences.push("Each time is the median over the places.");
   const slower = compared.flatMap((place) => lossOf(place, kind) ?? []);
   if (slower.length > 0) sentences.push(`Slower with Meridian: ${slower.join(", ")}.`);
   return sentences;

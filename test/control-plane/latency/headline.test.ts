@@ -16,7 +16,7 @@ test("a slower place is named, although the median place gains", () => {
   expect(headlineFor(place("Japan", 20, 170), place("Brazil", 128, 112), place("Germany", 15, 90))).toEqual([
     "A visit's first request takes 20.0 ms, against 112 ms without Meridian.",
     "Later requests take 7.0 ms each.",
-    "Each time is the p50 of the median place.",
+    "Each time is the median over the places.",
     "Slower with Meridian: Brazil (128 against 112 ms).",
   ]);
 });
