@@ -66,7 +66,8 @@ export function whyBroken({ answer, isLoop }: FirstPage, earlier: FirstPage | un
   const { status, fields } = answer;
   const limit = limitOfResponse(answer);
   const before = statusOf(earlier);
-  if (limit !== undefined && status !== before) return explainLimit(limit);
+  const earlierLimit = earlier && "status" in earlier.answer ? limitOfResponse(earlier.answer) : undefined;
+  if (limit !== undefined && limit !== earlierLimit) return explainLimit(limit);
   const error = NO_ORIGIN.exec(fields["proxy-status"] ?? "")?.[1];
   if (error !== undefined && status >= 500)
     return `it reaches Meridian, but Meridian does not reach the origin (${status}, ${error})`;

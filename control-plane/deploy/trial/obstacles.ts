@@ -54,8 +54,10 @@ const mayGuard = (route: Route): boolean =>
 function ofHosts(routes: readonly Route[]): string[] {
   const limited = routes.filter(({ match }) => match.hosts !== undefined);
   if (limited.length === routes.length) return ["every route has match.hosts, so none would answer on a trial's host"];
+  const hidesOrigin = (route: Route): boolean =>
+    routes.slice(routes.indexOf(route)).some((later) => !limited.includes(later) && later.origin !== route.origin);
   return limited
-    .filter(mayGuard)
+    .filter((route) => mayGuard(route) || hidesOrigin(route))
     .map(
       ({ name, match }) => `route ${name} has rules only for ${match.hosts?.join(", ")}, and a trial has another host`,
     );

@@ -121,6 +121,7 @@ test("a first page that exceeded its processor time before does not fail the dep
   const page = { answer: { ...proxied(503), body: "error code: 1102" }, isLoop: false, isMeridians: false };
   expect(whyBroken(page, page)).toBeUndefined();
   expect(whyBroken(page, { ...page, answer: proxied(200) })).toContain("1102");
+  expect(whyBroken(page, { ...page, answer: proxied(503) })).toContain("1102");
 });
 
 test("each route is asked at a URL that it matches, and a wildcard for the hosts that are known", () => {
