@@ -90,6 +90,15 @@ describe("hubs", () => {
     expect(ringsOf(network)).toEqual([3, 2, 2]);
   });
 
+  test("also announce a change that comes before they have described any ring", async () => {
+    const network = new Network(REGIONS);
+    await network.run(500);
+    await network.finish(network.hub("weur").changeShards(command("weur", 3)));
+    expect(network.hub("weur").state().ring).toBeUndefined();
+    while (network.hub("weur").state().ring === undefined) await network.run(100);
+    expect(network.hub("weur").state().ring).toMatchObject({ weights: [1, 1], next: [1, 1, 1], shards: 3 });
+  });
+
   test("agree on one of two changes that were made at the same time, and keep it when they restart", async () => {
     const network = await joined();
     const [one, other] = [network.hub("enam"), network.hub("apac")];
