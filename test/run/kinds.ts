@@ -24,7 +24,7 @@ const PATTERNS = {
     "test/cost/{changed-keys,conditions,counts,current,fallback,frequent-edits,images,mechanisms,overloaded-origin,popular-pages,quiet-site,replicas,round-trips,slow-objects,slow-requests,warming,watched-site}.test.ts",
     "test/{bench/log/{log,wait},bench/pages/pages,differential/checks,fuzz/fuzz,manual/promises}.test.ts",
     "test/edge/{advice/closed-loop,observe/many-hosts,serve/frameworks,shard/fetch/selection,sharing/{learn,visitors}}.test.ts",
-    "test/edge/{body/body-buffer,store/held-bytes,upstream/reach.worker}.test.ts",
+    "test/edge/{body/body-buffer,serve/serve.worker,store/held-bytes,upstream/reach.worker}.test.ts",
     "test/origin/admission/generated-origins.test.ts",
     "test/control-plane/hub/{folded,lease,speed}.test.ts",
   ],
@@ -52,9 +52,13 @@ export const SLOW_PARTS: Readonly<Record<string, readonly Kind[]>> = {
   sites: ["sites", "package"],
 };
 
+/** Node compiles a pattern anew for each path, which is slow for the many that name one file. */
+const matches = (path: string, pattern: string): boolean =>
+  /[*{]/.test(pattern) ? matchesGlob(path, pattern) : path === pattern;
+
 /** The kind of the file at this path from the root; undefined if it is no test file. */
 export const kindOf = (path: string): Kind | undefined =>
-  KINDS.find((kind) => PATTERNS[kind].some((pattern) => matchesGlob(path, pattern)));
+  KINDS.find((kind) => PATTERNS[kind].some((pattern) => matches(path, pattern)));
 
 /** The options of vitest that select the files of a kind. */
 export const filesOf = (kind: Kind): { name: Kind; include: string[]; exclude: string[] } => ({
