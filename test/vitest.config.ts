@@ -71,6 +71,7 @@ export const configFor = (kinds: readonly Kind[]): ViteUserConfig =>
         project("unit", 0, sharingProcesses),
         project("slow-unit", 0, sharingProcesses),
         project("isolated", 0, { ...units, setupFiles: ["test/run/seed.ts"] }),
+        project("slow-isolated", 0, { ...units, setupFiles: ["test/run/seed.ts"] }),
         project("first", 0, { ...processes, maxWorkers: undefined }),
         // The work is fixed, and how long it takes depends on the machine's load. `.ci/run` limits the whole run.
         project("proof", 2, { execArgv, testTimeout: 0, hookTimeout: 0, setupFiles: ["test/run/seed.ts"] }),

@@ -1,5 +1,5 @@
 // `npm run test:changed`: checks the types, the style of the changed files, and runs the unit tests of their folders.
-// `--slow` runs all of `npm test`, and then the slow tests and the mutants that belong to the changed files.
+// `--slow` runs `npm test`, all slow units, and the slow tests and the mutants that belong to the changed files.
 // A change is everything that differs from the commit where this branch left its upstream or `main`, committed or not.
 
 import { execFileSync, spawnSync } from "node:child_process";
@@ -13,7 +13,7 @@ import { quickTestsFor, slowTestsFor } from "./selection.ts";
 
 const USAGE = `Usage: npm run test:changed -- [--slow | --watch | --format] [--since COMMIT] [--list]
 
-  --slow          run all of npm test, and the scenarios and proofs for the changed folders
+  --slow          run npm test, the slow units, and the scenarios and proofs for the changed folders
   --watch         check each file when it is saved, until Ctrl-C
   --format        only format and lint the changed files, as npm run format does
   --since COMMIT  test what has changed since this commit (default: the upstream branch, or else main)

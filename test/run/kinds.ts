@@ -24,10 +24,11 @@ const PATTERNS = {
     "test/cost/{changed-keys,conditions,counts,current,fallback,frequent-edits,images,mechanisms,overloaded-origin,popular-pages,quiet-site,replicas,round-trips,slow-objects,slow-requests,warming,watched-site}.test.ts",
     "test/{bench/log/{log,wait},bench/pages/pages,differential/checks,fuzz/fuzz,manual/promises}.test.ts",
     "test/edge/{advice/closed-loop,observe/many-hosts,serve/frameworks,shard/fetch/selection,sharing/{learn,visitors}}.test.ts",
-    "test/edge/{body/body-buffer,serve/serve.worker,store/held-bytes,upstream/reach.worker}.test.ts",
     "test/origin/admission/generated-origins.test.ts",
     "test/control-plane/hub/{folded,lease,speed}.test.ts",
   ],
+  /** Slow units that replace globals or measure the heap, and so cannot share a process. */
+  "slow-isolated": ["test/edge/{body/body-buffer,serve/serve.worker,store/held-bytes,upstream/reach.worker}.test.ts"],
   /** Units that need a process of their own: they replace globals and leave timers behind. */
   isolated: ["test/**/*.worker.test.ts"],
   "slow-unit": SLOW_UNITS,
@@ -42,11 +43,11 @@ export const KINDS = Object.keys(PATTERNS) as Kind[];
 export const QUICK_KINDS: readonly Kind[] = ["unit", "isolated", "first"];
 
 /** The kinds that plain `npx vitest` runs. */
-export const UNIT_KINDS: readonly Kind[] = ["unit", "isolated", "slow-unit"];
+export const UNIT_KINDS: readonly Kind[] = ["unit", "isolated", "slow-unit", "slow-isolated"];
 
 /** The kinds that `npm test` leaves out, by the part of `.ci/run` that runs them. */
 export const SLOW_PARTS: Readonly<Record<string, readonly Kind[]>> = {
-  proofs: ["slow-unit", "proof"],
+  proofs: ["slow-unit", "slow-isolated", "proof"],
   timed: ["timed"],
   scenarios: ["scenario", "platform"],
   sites: ["sites", "package"],

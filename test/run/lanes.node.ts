@@ -16,7 +16,7 @@ interface Lane {
 }
 
 const LANES: readonly Lane[] = [
-  { kinds: ["slow-unit", "timed", "scenario", "platform", "sites", "package"] },
+  { kinds: ["slow-unit", "slow-isolated", "timed", "scenario", "platform", "sites", "package"] },
   // With the lowest priority, the timed scenarios hardly notice it.
   { kinds: ["proof"], prefix: ["nice", "-n", "19"] },
 ];
