@@ -68,8 +68,9 @@ export function repeatedFills(chance: Chance): Partial<Plan> {
 const MAX_EDGE_LAG = EDGE_LIMITS.slowProbeMillis / 2 - 500;
 
 /**
- * Advances the clocks of edges that lag further behind a shard. That shard would hold their scouts back, so that a visitor
- * uses up its waits and costs one more request. Every answer is still right, and the other families keep such clocks.
+ * Advances the clocks of edges that lag further behind a shard. That shard would hold their scouts back, so that visitors
+ * use up their waits. Each of them may then cost an origin request, so no fixed bound holds. Every answer is still right,
+ * and the other families keep such clocks.
  */
 export function withPunctualEdges(plan: Plan): Plan {
   const earliest = Math.max(...plan.regions.map(({ clocks }) => clocks.shards.skew)) - MAX_EDGE_LAG;

@@ -28,7 +28,7 @@ test("the same seed gives exactly the same run", async () => {
   expect(one.story.length).toBeGreaterThan(100);
 });
 
-test("a crowd at an edited page stays within its bound if chance sets its edge's clock far back", async () => {
+test("the plan of repeated fills advances an edge's clock that lags too far for its bound", async () => {
   const { planOf, simulate } = await simulatorWith(undefined);
   expect((await simulate(planOf(94_002_486, "repeated-fills"), false)).findings).toEqual([]);
 });
