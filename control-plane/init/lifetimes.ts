@@ -20,6 +20,9 @@ const directivesOf = (one: Seen): Directives => selectDirectives(fieldsOf(one), 
 /** Whether a response forbids Meridian to store it. */
 export const isPrivate = (one: Seen): boolean => directivesOf(one).private || directivesOf(one).noStore;
 
+/** Whether every request for a response reaches the origin, whatever TTL a route gives it. */
+export const forbidsHits = (one: Seen): boolean => isPrivate(one) || directivesOf(one).noCache;
+
 /** A response's lifetime on a route, and whether its `Age` shows that this has passed already. */
 export function lifetimeOn(route: Route, one: Seen): Lifetime & { readonly isUsedUp: boolean } {
   const [fields, at, policy] = [fieldsOf(one), sentAt(one), policyOf(route, RETENTION_SECONDS)];
@@ -31,7 +34,7 @@ export function lifetimeOn(route: Route, one: Seen): Lifetime & { readonly isUse
 
 /** The seconds for which the origin lets Meridian answer without asking; undefined if it says nothing. */
 export function ownSeconds(one: Seen): number | undefined {
-  if (isPrivate(one) || directivesOf(one).noCache) return 0;
+  if (forbidsHits(one)) return 0;
   const { source, freshFor } = lifetimeOn(PLAIN_ROUTE, one);
   return source === "origin" ? freshFor / 1000 : undefined;
 }
