@@ -1,5 +1,5 @@
 // How often the page refreshes. Each refresh queries every hub and meter, and the platform bills those requests.
-// So a page that nobody touches becomes idle: it refreshes rarely, and suspends the live tail.
+// So a deployment's page that nobody touches becomes idle: it refreshes rarely, and suspends the live tail.
 // `npm run bench -- free-day` counts the requests at both paces.
 
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";

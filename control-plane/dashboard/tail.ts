@@ -28,6 +28,8 @@ export interface TailState {
   readonly requests: readonly PageTailRequest[];
   /** Matching requests that are not shown because there were too many. */
   readonly omitted: number;
+  /** The list has a gap that the user did not ask for, and may not have seen in a hidden tab. */
+  readonly wasSuspended: boolean;
 }
 
 export const EMPTY_TAIL: TailState = {
@@ -36,6 +38,7 @@ export const EMPTY_TAIL: TailState = {
   silent: [],
   requests: [],
   omitted: 0,
+  wasSuspended: false,
 };
 
 /** The state after `events`, oldest first. Only the latest requests are kept. */

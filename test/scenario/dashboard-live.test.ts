@@ -42,11 +42,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a running cluster${r
       .getByRole("row")
       .filter({ has: watched.page.getByRole("rowheader", { name: new RegExp(`^${id}\\b`) }) });
 
-  const verdict = async (sentence: string) => {
-    // A key keeps the page live during the long waits.
-    await watched.page.keyboard.press("Shift");
-    await watched.page.getByRole("heading", { name: sentence }).waitFor();
-  };
+  const verdict = (sentence: string) => watched.page.getByRole("heading", { name: sentence }).waitFor();
   const open = (view: string) => watched.page.getByRole("link", { name: view, exact: true }).click();
 
   it("opens with the link from the start screen, and shows every region as healthy", async () => {
