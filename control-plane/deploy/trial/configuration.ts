@@ -48,8 +48,6 @@ export function differences(config: Config): string[] {
   const lines = Object.values(origins)
     .filter(({ host }) => host === "client")
     .map(({ url }) => `${url} gets its own name as Host, so its links may lead out of the trial.`);
-  const unused = routes.filter(({ match }) => match.hosts !== undefined).map(({ name }) => name);
-  if (unused.length > 0) lines.push(`Routes for other hosts do not apply: ${unused.join(", ")}.`);
   if (routes.some(({ images }) => images !== undefined)) lines.push("Images are not resized.");
   if (Object.values(telemetry).some(Boolean)) lines.push("No telemetry is sent.");
   return [`Its regions have one shard each: ${trialRegions(config).join(", ")}.`, ...lines];

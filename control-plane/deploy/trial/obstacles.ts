@@ -1,15 +1,14 @@
 // Why a project can have no trial. Pure. Invariant: a trial opens nothing that the configuration guards. It has another
 // host than the site, and none of its secrets, private bindings or code. So whatever depends on those refuses the trial,
-// even where it might be harmless: a redirect or a header rule can close a page too.
+// even where it might be harmless: any route for named hosts may keep visitors from a more lenient one.
 
 import { originFaults } from "../../../config/deployment/origin-reach.ts";
 import { originKind, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
 import { originBinding } from "../../../config/schema/origin-binding.ts";
-import { isProtected } from "../../../config/schema/protection.ts";
 import type { Config, Origin, Route } from "../../../config/schema/schema.ts";
 import { formatPath } from "../../../config/schema/schema-errors.ts";
 import { sentSecrets } from "../../../config/schema/secrets.ts";
-import { isEmpty, layersOf, writtenActions } from "../../../config/schema/site-actions.ts";
+import { writtenActions } from "../../../config/schema/site-actions.ts";
 import { isExampleOrigin } from "../../local/prepare/effective-config.ts";
 
 const ON_WORKERS_DEV = { routes: [], controlHost: undefined, workersDev: true };
@@ -47,18 +46,11 @@ const ofActions = (config: Config): string[] =>
     return Object.entries(needs).flatMap(([action, what]) => (what ? lacks(formatPath([...place, action]), what) : []));
   });
 
-const mayGuard = (route: Route): boolean =>
-  isProtected(route) || route.bypassCookies.length > 0 || !isEmpty(layersOf(route).route);
-
 /** On the trial's host, a later route would take the requests of a route for other hosts. */
 function ofHosts(routes: readonly Route[]): string[] {
   const limited = routes.filter(({ match }) => match.hosts !== undefined);
   if (limited.length === routes.length) return ["every route has match.hosts, so none would answer on a trial's host"];
-  const hidesOrigin = (route: Route): boolean =>
-    routes.slice(routes.indexOf(route)).some((later) => !limited.includes(later) && later.origin !== route.origin);
-  return limited
-    .filter((route) => mayGuard(route) || hidesOrigin(route))
-    .map(
-      ({ name, match }) => `route ${name} has rules only for ${match.hosts?.join(", ")}, and a trial has another host`,
-    );
+  return limited.map(
+    ({ name, match }) => `route ${name} has rules only for ${match.hosts?.join(", ")}, and a trial has another host`,
+  );
 }
