@@ -172,6 +172,7 @@ test("undeploy reports what it could not delete, and then leaves nothing", async
 test.each([
   ["somebody's Worker", `${SITE}-control`, []],
   ["a real deployment that has kept a trial's variables", SITE, ["MERIDIAN_TRIAL_SITE", "MERIDIAN_ROUTES"]],
+  ["such a deployment without routes", SITE, ["MERIDIAN_TRIAL_SITE", "MERIDIAN_CONTROL_HOST"]],
 ])("%s is neither replaced nor deleted", async (_, name, variables) => {
   account.addWorker(
     name,

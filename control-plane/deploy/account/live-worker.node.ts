@@ -33,7 +33,14 @@ export async function liveWorker({ id, call }: Account, name: string): Promise<P
     call(`/accounts/${id}/workers/scripts/${name}/settings`, bindingsShape),
   ]);
   if (secrets.kind === "failed") {
-    const none: LiveWorker = { code: "none", secrets: [], variables: {}, migration: undefined, versions: [] };
+    const none: LiveWorker = {
+      code: "none",
+      secrets: [],
+      bindings: [],
+      variables: {},
+      migration: undefined,
+      versions: [],
+    };
     return secrets.codes.some((code) => NOT_FOUND.includes(code)) ? { kind: "value", value: none } : secrets;
   }
   if (service.kind === "failed") return service;
@@ -53,6 +60,7 @@ export async function liveWorker({ id, call }: Account, name: string): Promise<P
   const variables = bindings.filter(({ type }) => type === "plain_text" || type === "json");
   const value = {
     code,
+    bindings: bindings.map((binding) => binding.name),
     variables: Object.fromEntries(variables.map((binding) => [binding.name, binding.text ?? undefined])),
     secrets: secrets.value.map((secret) => secret.name),
     migration: service.value.default_environment.script.migration_tag ?? undefined,

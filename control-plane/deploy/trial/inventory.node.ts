@@ -6,8 +6,7 @@ import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as z from "zod";
 import type { PlatformSettings } from "../../../config/deployment/platform-settings.ts";
-import { ROUTES_VARIABLE } from "../../../config/deployment/public-routes.ts";
-import { TRIAL_VARIABLE } from "../../../config/deployment/trial.ts";
+import { TRIAL_BINDING } from "../../../config/deployment/trial.ts";
 import { readTextLeniently } from "../../input/read-text.node.ts";
 import { makeStateFolder, PROJECT } from "../../package/locations.node.ts";
 import { workerName } from "../../package/wrangler-file.node.ts";
@@ -45,10 +44,8 @@ export async function findTrial(account: Account, settings: PlatformSettings): P
   for (const name of new Set(projects.flatMap((one) => Object.values(trialNames(one))))) {
     const live = await liveWorker(account, name);
     if (live.kind === "failed") return describeUnread(live, { name });
-    const { code, variables } = live.value;
-    // With `keep_vars`, a real deployment under this name would keep the mark.
-    const isTrial = TRIAL_VARIABLE in variables && !(ROUTES_VARIABLE in variables);
-    if (code !== "none") (isTrial ? own : foreign).push(name);
+    const { code, bindings } = live.value;
+    if (code !== "none") (bindings.includes(TRIAL_BINDING) ? own : foreign).push(name);
   }
   return { project, recordFile, own, foreign };
 }

@@ -3,7 +3,7 @@
 
 import type { PlatformSettings, ServiceBinding } from "../../../config/deployment/platform-settings.ts";
 import { CONTROL_HOST_VARIABLE } from "../../../config/deployment/public-routes.ts";
-import { TRIAL_VARIABLE } from "../../../config/deployment/trial.ts";
+import { TRIAL_BINDING, TRIAL_VARIABLE } from "../../../config/deployment/trial.ts";
 import { originBinding } from "../../../config/schema/origin-binding.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { isExampleOrigin } from "../../local/prepare/effective-config.ts";
@@ -47,7 +47,7 @@ export const shopBindings = ({ origins }: Config, { control }: TrialNames): Serv
 /** The control Worker. Without `hosts`, it is the first upload, which precedes the site's Worker. */
 export const controlWorker = (names: TrialNames, hosts?: TrialNames): object => ({
   name: names.control,
-  vars: { [TRIAL_VARIABLE]: hosts?.site ?? "unknown" },
+  version_metadata: { binding: TRIAL_BINDING },
   services: hosts === undefined ? [] : [{ binding: "MERIDIAN", service: names.site }],
 });
 
@@ -55,7 +55,7 @@ export const controlWorker = (names: TrialNames, hosts?: TrialNames): object => 
 export const siteWorker = (names: TrialNames, hosts: TrialNames, services: readonly ServiceBinding[]): object => ({
   name: names.site,
   vars: { [TRIAL_VARIABLE]: hosts.site, [CONTROL_HOST_VARIABLE]: hosts.control },
-  services,
+  services: [...services, { binding: TRIAL_BINDING, service: names.control }],
   durable_objects: { bindings: Object.entries(CLASSES).map(([name, class_name]) => ({ name, class_name })) },
   migrations: [{ tag: "v1", new_sqlite_classes: Object.values(CLASSES) }],
   version_metadata: { binding: "VERSION" },

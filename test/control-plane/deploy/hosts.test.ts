@@ -332,7 +332,14 @@ test("wrangler's copy of a file has other routes in one environment, and never o
 });
 
 test("a failure claims no more than the account shows, and offers no rollback across a migration", () => {
-  const before: LiveWorker = { code: "meridian", secrets: [], variables: {}, migration: "v1", versions: ["a"] };
+  const before: LiveWorker = {
+    code: "meridian",
+    secrets: [],
+    bindings: [],
+    variables: {},
+    migration: "v1",
+    versions: ["a"],
+  };
   const said = (after: LiveWorker | undefined, tag = "v1") =>
     describeFailure(undefined, { before, after }, { migrations: [{ tag }], environment: "staging" }).join("\n");
   expect(said(before)).toContain("Nothing was deployed. Version a still runs.");

@@ -34,7 +34,7 @@ test("a token for one Worker is told that it needs all, and is not told to try a
   expect(said).not.toContain("Try again");
 });
 
-const NONE: LiveWorker = { code: "none", secrets: [], variables: {}, migration: undefined, versions: [] };
+const NONE: LiveWorker = { code: "none", secrets: [], bindings: [], variables: {}, migration: undefined, versions: [] };
 const LIVE: LiveWorker = { ...NONE, code: "meridian", versions: ["1"] };
 
 test.each([
