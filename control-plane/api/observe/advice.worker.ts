@@ -8,7 +8,7 @@ import { withheldAdvice } from "../../../edge/advice/withheld.ts";
 import type { TokenRecord } from "../../access/access.ts";
 import { isLimited } from "../../access/token-limits.ts";
 import type { ReceiptPage } from "../../hub/commands.ts";
-import { answersIn, askAll, askHubs } from "../nodes.worker.ts";
+import { answersIn, askAll, askEach, askHubs } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { presentConfig } from "../present-version.worker.ts";
 import type { AdvisedTops } from "./top.ts";
@@ -18,8 +18,11 @@ import { trafficEvidence } from "./traffic-evidence.ts";
 const TELLING_PURGES = 10;
 
 /** What the meters of all regions have counted. */
-export async function countedTops(ports: ControlPorts): Promise<Pick<AdvisedTops, "tops" | "missing">> {
-  const { bodies, missing } = answersIn(await askAll<Tops>(ports, ports.meter, { path: "/tops" }));
+export async function countedTops(
+  ports: ControlPorts,
+  gather: typeof askAll = askAll,
+): Promise<Pick<AdvisedTops, "tops" | "missing">> {
+  const { bodies, missing } = answersIn(await gather<Tops>(ports, ports.meter, { path: "/tops" }));
   const tops: Tops = {};
   for (const ofRegion of bodies) mergeTops(tops, ofRegion, Number.POSITIVE_INFINITY);
   return { tops, missing };
@@ -27,7 +30,8 @@ export async function countedTops(ports: ControlPorts): Promise<Pick<AdvisedTops
 
 /** What the meters have counted, and the advice on it. With `about`, only the advice that concerns this URL's path. */
 export async function advisedTops(ports: ControlPorts, token: TokenRecord, about?: string): Promise<AdvisedTops> {
-  const { tops, missing } = await countedTops(ports);
+  // Advice on one URL only adds to an answer, which a daily limit must not cost.
+  const { tops, missing } = await countedTops(ports, about === undefined ? askAll : askEach);
   const [path = ""] = about?.split("?") ?? [];
   const isMissed = (start: string): boolean =>
     Object.values(tops.misses ?? {}).some(({ miss }) => miss?.url.startsWith(start));

@@ -82,7 +82,7 @@ export function mountObservation(on: Mount): void {
     // Advice comes from other visitors' misses, and says nothing about a request that reaches no cache.
     if (explanation.edgeAnswer !== undefined) return Response.json(explanation);
     const [meters, { advice, tops }] = await Promise.all([
-      askAll<MeterTotals>(ports, ports.meter, { path: "/totals" }),
+      askEach<MeterTotals>(ports, ports.meter, { path: "/totals" }),
       advisedTops(ports, token, explanation.url),
     ]);
     const counted = answersIn(meters).bodies.map(({ totals }) => totals);

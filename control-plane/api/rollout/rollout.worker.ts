@@ -26,7 +26,7 @@ import type { EndTrialCommand, RolloutState, VersionCommand } from "../../hub/ro
 import { requesterOf } from "../access/request-facts.worker.ts";
 import { readAs } from "../body.worker.ts";
 import { invalidBody } from "../json-body.ts";
-import { answersIn, askAll, askHubs, problemOf, reasonOf } from "../nodes.worker.ts";
+import { answersIn, askAll, askEach, askHubs, type NodeAnswer, problemOf, reasonOf } from "../nodes.worker.ts";
 import { countedTops } from "../observe/advice.worker.ts";
 import { topsAnswer } from "../observe/top.ts";
 import type { ControlPorts } from "../ports.worker.ts";
@@ -53,7 +53,7 @@ export const API_SETTINGS_BODY_BYTES = 8 * MiB;
 /** Mounts the routes. */
 export function mountRollout(on: Mount): void {
   const { ports } = on;
-  mount(on, ROUTES.config, () => stateAnswer(ports));
+  mount(on, ROUTES.config, async () => stateAnswer(ports, await askAll(ports, ports.hub, { path: "/rollout" })));
   mount(on, ROUTES.version, async ({ context }) => {
     const id = context.req.param("id") ?? "";
     const found = await contentOf(ports, id);
@@ -68,8 +68,23 @@ export function mountRollout(on: Mount): void {
   mount(on, ROUTES.previewVersion, (call) => previewVersion(ports, call));
 }
 
-async function stateAnswer(ports: ControlPorts, status = 200, written?: VersionId): Promise<Response> {
-  const answers = await askAll<RolloutState>(ports, ports.hub, { path: "/rollout" });
+/** The answer to a change that a hub has accepted. The change holds even if no hub answers afterwards. */
+async function acceptedAnswer(
+  ports: ControlPorts,
+  accepted: NodeAnswer<RolloutState>,
+  written?: VersionId,
+): Promise<Response> {
+  const answers = await askEach<RolloutState>(ports, ports.hub, { path: "/rollout" });
+  const latest = answers.map((one) => (one.kind !== "answer" && one.region === accepted.region ? accepted : one));
+  return stateAnswer(ports, latest, 202, written);
+}
+
+async function stateAnswer(
+  ports: ControlPorts,
+  answers: readonly NodeAnswer<RolloutState>[],
+  status = 200,
+  written?: VersionId,
+): Promise<Response> {
   const state = configState(
     answers.map((answer) =>
       answer.kind === "answer"
@@ -124,7 +139,7 @@ async function rollback(ports: ControlPorts, { context, token }: Call<unknown>):
     if (state.kind !== "answer") return problemResponse(problemOf(state));
     // If it has passed meanwhile, all regions use its version, and that is still to be undone.
     const hasPassed = state.body.settled === trial.version;
-    if (!hasPassed && (to === undefined || to === state.body.settled)) return stateAnswer(ports, 202);
+    if (!hasPassed && (to === undefined || to === state.body.settled)) return acceptedAnswer(ports, state);
   }
   const { settled, versions } = state.body;
   const [latest] = versions;
@@ -222,7 +237,7 @@ const pointed = ({ path, detail }: ConfigError) => ({
 
 /** The region with the fewest requests of late that still has enough to judge a version; the busiest if none has. */
 async function quietRegion(ports: ControlPorts): Promise<RegionId | undefined> {
-  const answers = await askAll<MeterTotals>(ports, ports.meter, { path: "/totals" });
+  const answers = await askEach<MeterTotals>(ports, ports.meter, { path: "/totals" });
   const busy = answers.map((answer) => ({
     region: answer.region,
     requests: answer.kind === "answer" ? answer.body.samples.reduce((sum, { requests }) => sum + requests, 0) : 0,
@@ -253,5 +268,5 @@ async function send(ports: ControlPorts, command: VersionCommand): Promise<Respo
   // A hub takes a version only if the one that it was made from is in use, so the newest one made from that is this
   // request's.
   const { replaces } = command;
-  return stateAnswer(ports, 202, answer.body.versions.find((version) => version.replaces === replaces)?.id);
+  return acceptedAnswer(ports, answer, answer.body.versions.find((version) => version.replaces === replaces)?.id);
 }

@@ -14,6 +14,32 @@ test("an accepted purge gets its receipt, although a limit stops its refill", as
   expect(JSON.stringify(refill)).toContain("Free plan");
 });
 
+test("a URL is explained without the meters' advice", async () => {
+  const world = await Deployment.start({ hub: stopped, meter: stopped });
+  const explanation = { url: "https://shop.example/", route: "all" };
+  world.explained = { kind: "explained", explanation } as never;
+  const response = await world.request(`/v1/explain?url=${explanation.url}`, { as: "read" });
+  expect(await response.json()).toEqual(explanation);
+});
+
+test("a version is accepted without the meters, although a limit stops the hubs just afterwards", async () => {
+  const isWritten = (): boolean => world.hubs.get("weur")?.asked.includes("POST /versions") === true;
+  const world: Deployment = await Deployment.start({
+    hub: (region) => (isWritten() ? stopped() : (world.hubs.get(region) ?? expect.unreachable())),
+    meter: stopped,
+  });
+  const response = await world.request("/v1/config/versions", {
+    as: "config",
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify({
+      origins: { shop: { url: "http://127.0.0.1:8799" } },
+      routes: [{ name: "new", origin: "shop" }],
+    }),
+  });
+  expect([response.status, await response.json()]).toMatchObject([202, { written: expect.any(String) }]);
+});
+
 test("metrics show that the nodes are down, and the list of regions names the limit", async () => {
   const world = await Deployment.start({ hub: stopped, meter: stopped });
   const metrics = await world.request("/metrics", { as: "read" });
