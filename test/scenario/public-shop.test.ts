@@ -1,10 +1,11 @@
 // The public shop in workerd, behind the deployed script with the example's configuration. Both origins are service
-// bindings, as in a trial.
+// bindings, as in a trial. The shop is part of the trial's control Worker, whose site only throws here.
 
 import { fileURLToPath } from "node:url";
 import { convertV4MiniflareOptions, Miniflare, type RequestInit, Response } from "miniflare";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import example from "../../config/example.config.ts";
+import { limitOfResponse } from "../../config/runtime/plan-limits.ts";
 import { compiledText } from "../../config/version/compiled.ts";
 import { makeToken } from "../../control-plane/deploy/secrets/new-token.node.ts";
 import { COMPATIBILITY } from "../../control-plane/local/bundle/bundle.node.ts";
@@ -22,6 +23,8 @@ const workerOf = async (name: string, entry: URL) => ({
   outboundService: () => new Response("no network", { status: 502 }),
 });
 
+const THROWING = "export default { async fetch(request) { throw new Error(await request.text()); } }";
+
 let miniflare: Miniflare;
 beforeAll(async () => {
   const binding = { name: "shop", entrypoint: "ExampleShop" };
@@ -36,8 +39,15 @@ beforeAll(async () => {
     serviceBindings: { ORIGIN_SHOP: binding, ORIGIN_SHOP_COPY: binding },
     durableObjects: { HUB: object("Hub"), SHARD: object("Shard"), METER: object("Meter") },
   };
-  const shop = await workerOf("shop", new URL("../../origin/example/shop.worker.ts", import.meta.url));
-  miniflare = new Miniflare(convertV4MiniflareOptions({ cf: false, host: "127.0.0.1", port: 0, workers: [cdn, shop] }));
+  const shop = {
+    ...(await workerOf("shop", new URL("../../edge/trial/control.worker.ts", import.meta.url))),
+    routes: ["trial-control.test/*"],
+    serviceBindings: { MERIDIAN: "throwing" },
+  };
+  const throwing = { name: "throwing", modules: true, script: THROWING, compatibilityDate: COMPATIBILITY.date };
+  miniflare = new Miniflare(
+    convertV4MiniflareOptions({ cf: false, host: "127.0.0.1", port: 0, workers: [cdn, shop, throwing] }),
+  );
   await miniflare.ready;
 });
 afterAll(() => miniflare?.dispose());
@@ -127,4 +137,13 @@ test.each([
 test("a form is read only up to its limit", async () => {
   expect((await post("/cart", "x".repeat(MAX_FORM_BYTES))).status).toBe(303);
   expect((await post("/cart", "x".repeat(MAX_FORM_BYTES + 1))).status).toBe(413);
+});
+
+test.each([
+  ["Worker exceeded CPU time limit.", 503, "processor-time"],
+  ["Worker exceeded memory limit.", 503, "processor-time"],
+  ["Network connection lost.", 500, undefined],
+])("if the site throws %j, the control Worker answers with %i", async (message, expected, limit) => {
+  const { status, text } = await post("https://trial-control.test/v1/purges", message);
+  expect([status, limitOfResponse({ status, body: text })]).toEqual([expected, limit]);
 });
