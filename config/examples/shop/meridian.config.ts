@@ -2,7 +2,7 @@
 
 import { defineConfig } from "meridian";
 
-/** Expired responses cover three days of outage, although the shop sends s-maxage. */
+/** Expired responses cover three days of outage, although the shop sends s-maxage. A TTL of 0 covers none. */
 const ttl = { staleIfErrorSeconds: 3 * 86_400, forceStaleIfError: true };
 
 export default defineConfig({
