@@ -135,3 +135,12 @@ test.each([
   const response = { ...given({}, type === undefined ? {} : { "content-type": type }), status };
   expect(contentOf(recorded({ ...at(path), method, fields: { accept } }, response))).toBe(content);
 });
+
+test.each([401, 403, 429])("a scanner that gets %i counts for its route, and evicts no URL from `top`", (status) => {
+  const refusal = { status, answered: { outcome: "refused", by: "edge" } } as const;
+  const scan = Array.from({ length: 1_000 }, (_, index) => recorded(at(`/scan/${index}`), refusal));
+  const { tops } = new Tally("test", "weur");
+  for (const record of [recorded(at("/a"), given(HIT)), ...scan]) countTop(tops, record, new Sampler());
+  expect(Object.keys(tops.urls ?? {})).toEqual(["https://shop.example/a"]);
+  expect(tops.routes?.all?.requests).toBe(1_001);
+});
