@@ -8,7 +8,7 @@ import { withheldAdvice } from "../../../edge/advice/withheld.ts";
 import type { TokenRecord } from "../../access/access.ts";
 import { isLimited } from "../../access/token-limits.ts";
 import type { ReceiptPage } from "../../hub/commands.ts";
-import { answersIn, askAll, askEach, askHubs } from "../nodes.worker.ts";
+import { answersIn, askAll, askHubs, type NodeAnswer, throwIfAllStopped } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { presentConfig } from "../present-version.worker.ts";
 import type { AdvisedTops } from "./top.ts";
@@ -17,21 +17,22 @@ import { trafficEvidence } from "./traffic-evidence.ts";
 /** The latest purges that are searched for one by a program. */
 const TELLING_PURGES = 10;
 
+type CountedTops = Pick<AdvisedTops, "tops" | "missing"> & { readonly answers: readonly NodeAnswer<Tops>[] };
+
 /** What the meters of all regions have counted. */
-export async function countedTops(
-  ports: ControlPorts,
-  gather: typeof askAll = askAll,
-): Promise<Pick<AdvisedTops, "tops" | "missing">> {
-  const { bodies, missing } = answersIn(await gather<Tops>(ports, ports.meter, { path: "/tops" }));
+export async function countedTops(ports: ControlPorts): Promise<CountedTops> {
+  const answers = await askAll<Tops>(ports, ports.meter, { path: "/tops" });
+  const { bodies, missing } = answersIn(answers);
   const tops: Tops = {};
   for (const ofRegion of bodies) mergeTops(tops, ofRegion, Number.POSITIVE_INFINITY);
-  return { tops, missing };
+  return { tops, missing, answers };
 }
 
 /** What the meters have counted, and the advice on it. With `about`, only the advice that concerns this URL's path. */
 export async function advisedTops(ports: ControlPorts, token: TokenRecord, about?: string): Promise<AdvisedTops> {
-  // Advice on one URL only adds to an answer, which a daily limit must not cost.
-  const { tops, missing } = await countedTops(ports, about === undefined ? askAll : askEach);
+  const { tops, missing, answers } = await countedTops(ports);
+  // Advice on one URL only adds to another answer.
+  if (about === undefined) throwIfAllStopped(answers);
   const [path = ""] = about?.split("?") ?? [];
   const isMissed = (start: string): boolean =>
     Object.values(tops.misses ?? {}).some(({ miss }) => miss?.url.startsWith(start));

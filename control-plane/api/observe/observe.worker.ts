@@ -13,14 +13,14 @@ import { limitsOf, mayExplain } from "../../access/token-limits.ts";
 import type { HubState, ReceiptPage } from "../../hub/commands.ts";
 import { hubMetrics, purgeMetrics, type ScrapedMetrics } from "../../meter/hub-metrics.ts";
 import { EXPOSITION_TYPE, expose, type RegionMetrics, zeroSeries } from "../../meter/prometheus.ts";
-import { answersIn, ask, askAll, askEach, askHubs } from "../nodes.worker.ts";
+import { answersIn, ask, askAll, askHubs, throwIfAllStopped } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { problem } from "../problems.ts";
 import { jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
 import { healthSchema, statsSchema } from "../schemas.ts";
 import { advisedTops } from "./advice.worker.ts";
-import { drainedBy } from "./regions.worker.ts";
+import { drainedBy, hubStates } from "./regions.worker.ts";
 import { statsAnswer, withheldOn } from "./stats.ts";
 import { topsAnswer, topsSchema } from "./top.ts";
 import { trafficAnswer, trafficSchema } from "./traffic.ts";
@@ -44,6 +44,7 @@ export function mountObservation(on: Mount): void {
   });
   mount(on, ROUTES.stats, async () => {
     const answers = await askAll<MeterTotals>(ports, ports.meter, { path: "/totals" });
+    throwIfAllStopped(answers);
     const regions = answers.map((answer) =>
       answer.kind === "answer" ? { region: answer.region, totals: answer.body } : { region: answer.region },
     );
@@ -82,7 +83,7 @@ export function mountObservation(on: Mount): void {
     // Advice comes from other visitors' misses, and says nothing about a request that reaches no cache.
     if (explanation.edgeAnswer !== undefined) return Response.json(explanation);
     const [meters, { advice, tops }] = await Promise.all([
-      askEach<MeterTotals>(ports, ports.meter, { path: "/totals" }),
+      askAll<MeterTotals>(ports, ports.meter, { path: "/totals" }),
       advisedTops(ports, token, explanation.url),
     ]);
     const counted = answersIn(meters).bodies.map(({ totals }) => totals);
@@ -117,8 +118,8 @@ async function healthOf(ports: ControlPorts): Promise<Health> {
 
 async function gather(ports: ControlPorts): Promise<readonly RegionMetrics[]> {
   const [states, totals, purges] = await Promise.all([
-    askEach<HubState>(ports, ports.hub, { path: "/state" }),
-    askEach<MeterTotals>(ports, ports.meter, { path: "/totals" }),
+    hubStates(ports),
+    askAll<MeterTotals>(ports, ports.meter, { path: "/totals" }),
     latestPurges(ports),
   ]);
   const zeroes = zeroSeries(Object.keys(ports.config.origins));

@@ -5,7 +5,7 @@ import type { TokenRecord } from "../../access/access.ts";
 import { isLimited, readableHosts } from "../../access/token-limits.ts";
 import type { RolloutState } from "../../hub/rollout/messages.ts";
 import { sumTraffic, type Traffic } from "../../meter/history.ts";
-import { answersIn, askAll, askHubs } from "../nodes.worker.ts";
+import { answersIn, askAll, askHubs, throwIfAllStopped } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { spansOf, type TrafficFacts } from "./traffic.ts";
 
@@ -16,6 +16,7 @@ export async function trafficFacts(ports: ControlPorts, token: TokenRecord, hour
     askAll<Traffic>(ports, ports.meter, { path: `/traffic?hours=${hours}${only}` }),
     isLimited(token) ? undefined : askHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" }),
   ]);
+  throwIfAllStopped(meters);
   const { bodies, missing } = answersIn(meters);
   const traffic = sumTraffic(bodies, ports.now());
   const regions = meters.flatMap((meter) => (meter.kind === "answer" ? [{ ...meter.body, region: meter.region }] : []));

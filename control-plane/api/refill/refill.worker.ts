@@ -12,7 +12,7 @@ import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { authorize, type TokenRecord } from "../../access/access.ts";
 import { isLimited, mayRead } from "../../access/token-limits.ts";
 import type { Receipt } from "../../hub/commands.ts";
-import { ask, askEach, type NodeFailure } from "../nodes.worker.ts";
+import { ask, askAll, type NodeFailure } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import type { PrefetchResult } from "../prefetch/lines.ts";
 import { matchingUrls, type RefillVisit } from "./choice.ts";
@@ -46,7 +46,7 @@ export async function refill(
   // A deployment's counts take too long to wait for, because visitors would miss the cache meanwhile.
   const uncountedSeconds = ports.localMode ? 0 : Math.ceil(uncounted / 1000);
   if (ports.localMode && uncounted > 0) await ports.pause(millis(uncounted));
-  const answers = await askEach<PopularUrl[]>(ports, ports.meter, { path: "/popular" });
+  const answers = await askAll<PopularUrl[]>(ports, ports.meter, { path: "/popular" });
   const matching = matchingUrls(
     answers.flatMap((one) => (one.kind === "answer" ? [{ region: one.region, popular: one.body }] : [])),
     { purges, purgedUrls: ports.purgedUrls },

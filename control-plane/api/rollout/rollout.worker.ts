@@ -26,7 +26,15 @@ import type { EndTrialCommand, RolloutState, VersionCommand } from "../../hub/ro
 import { requesterOf } from "../access/request-facts.worker.ts";
 import { readAs } from "../body.worker.ts";
 import { invalidBody } from "../json-body.ts";
-import { answersIn, askAll, askEach, askHubs, type NodeAnswer, problemOf, reasonOf } from "../nodes.worker.ts";
+import {
+  answersIn,
+  askAll,
+  askHubs,
+  type NodeAnswer,
+  problemOf,
+  reasonOf,
+  throwIfAllStopped,
+} from "../nodes.worker.ts";
 import { countedTops } from "../observe/advice.worker.ts";
 import { topsAnswer } from "../observe/top.ts";
 import type { ControlPorts } from "../ports.worker.ts";
@@ -74,7 +82,7 @@ async function acceptedAnswer(
   accepted: NodeAnswer<RolloutState>,
   written?: VersionId,
 ): Promise<Response> {
-  const answers = await askEach<RolloutState>(ports, ports.hub, { path: "/rollout" });
+  const answers = await askAll<RolloutState>(ports, ports.hub, { path: "/rollout" });
   const latest = answers.map((one) => (one.kind !== "answer" && one.region === accepted.region ? accepted : one));
   return stateAnswer(ports, latest, 202, written);
 }
@@ -85,6 +93,7 @@ async function stateAnswer(
   status = 200,
   written?: VersionId,
 ): Promise<Response> {
+  throwIfAllStopped(answers);
   const state = configState(
     answers.map((answer) =>
       answer.kind === "answer"
@@ -237,7 +246,7 @@ const pointed = ({ path, detail }: ConfigError) => ({
 
 /** The region with the fewest requests of late that still has enough to judge a version; the busiest if none has. */
 async function quietRegion(ports: ControlPorts): Promise<RegionId | undefined> {
-  const answers = await askEach<MeterTotals>(ports, ports.meter, { path: "/totals" });
+  const answers = await askAll<MeterTotals>(ports, ports.meter, { path: "/totals" });
   const busy = answers.map((answer) => ({
     region: answer.region,
     requests: answer.kind === "answer" ? answer.body.samples.reduce((sum, { requests }) => sum + requests, 0) : 0,

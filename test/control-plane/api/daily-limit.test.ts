@@ -7,6 +7,15 @@ const stopped = () => ({
   fetch: () => Promise.reject(new Error("Exceeded allowed volume of requests in Durable Objects free tier.")),
 });
 
+const NEW_VERSION = {
+  method: "POST",
+  headers: { "content-type": "application/json" },
+  body: JSON.stringify({
+    origins: { shop: { url: "http://127.0.0.1:8799" } },
+    routes: [{ name: "new", origin: "shop" }],
+  }),
+};
+
 test("an accepted purge gets its receipt, although a limit stops its refill", async () => {
   const world = await Deployment.start({ meter: stopped });
   const { id, refill } = await (await world.purge({ everything: true, refill: 3 })).json();
@@ -28,15 +37,7 @@ test("a version is accepted without the meters, although a limit stops the hubs 
     hub: (region) => (isWritten() ? stopped() : (world.hubs.get(region) ?? expect.unreachable())),
     meter: stopped,
   });
-  const response = await world.request("/v1/config/versions", {
-    as: "config",
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body: JSON.stringify({
-      origins: { shop: { url: "http://127.0.0.1:8799" } },
-      routes: [{ name: "new", origin: "shop" }],
-    }),
-  });
+  const response = await world.request("/v1/config/versions", { ...NEW_VERSION, as: "config" });
   expect([response.status, await response.json()]).toMatchObject([202, { written: expect.any(String) }]);
 });
 
@@ -47,3 +48,18 @@ test("metrics show that the nodes are down, and the list of regions names the li
   const regions = await world.request("/v1/regions", { as: "read" });
   expect(await regions.json()).toMatchObject({ status: 507, code: "daily-limit" });
 });
+
+test("a version is previewed without the meters", async () => {
+  const world = await Deployment.start({ meter: stopped });
+  const response = await world.request("/v1/config/preview", { ...NEW_VERSION, as: "admin" });
+  expect(await response.json()).toEqual({ checked: 0, changed: [] });
+});
+
+test.each(["regions/weur", "stats", "traffic", "top", "config", "diagnosis", "requests/r"])(
+  "the report /v1/%s names the limit instead of being empty",
+  async (path) => {
+    const world = await Deployment.start({ hub: stopped, meter: stopped });
+    const response = await world.request(`/v1/${path}`, { as: "admin" });
+    expect(await response.json()).toMatchObject({ status: 507, code: "daily-limit" });
+  },
+);
