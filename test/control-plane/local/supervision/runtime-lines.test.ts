@@ -179,3 +179,11 @@ test("a file that a full disk refuses is reported without the runtime's source l
     "it cannot write a file: its disk is full; free space (/m)",
   );
 });
+
+test.each([
+  "upload failed: No space left on device",
+  "Uncaught exception: workerd/jsg/value.h:1480: failed: jsg.Error: Disk quota exceeded",
+])("a team's own error about another disk is shown as it is: %s", (message) => {
+  const line = { level: "error", message };
+  expect(storageNews(line, "/m") ?? screenText(line)).toBe(message);
+});
