@@ -25,19 +25,20 @@ export const limitOfError = (cause: unknown): ObjectLimit | undefined =>
     String(cause).includes(`Exceeded allowed ${OBJECT_WORDS[limit]} in Durable Objects free tier`),
   );
 
-/** Whether a response with this status may be Cloudflare's page for a limit. Only its body tells. */
-export const mayBeLimit = (status: number): boolean => status === 429 || status === 503;
+/** Whether a response may be Cloudflare's page for a limit of this account. One that has passed Meridian is the origin's. */
+export const mayBeLimit = (status: number, fields: Readonly<Record<string, unknown>> | undefined): boolean =>
+  (status === 429 || status === 503) && fields?.["meridian-request-id"] === undefined;
 
 /** The error's number in plain text, in JSON and in the two kinds of page. */
 const ERROR_NUMBER = /(?:^error code: |"error_code": *|class="cf-error-code"[^>]*>|>\s*Error )(1027|1102)\b/;
 
-/** The limit that a response reports. One that has passed Meridian is the origin's, and says nothing about this account. */
+/** The limit that a response reports. */
 export function limitOfResponse(response: {
   readonly status: number;
   readonly fields?: Readonly<Record<string, unknown>>;
   readonly body?: string;
 }): PlanLimit | undefined {
-  if (!mayBeLimit(response.status) || response.fields?.["meridian-request-id"] !== undefined) return undefined;
+  if (!mayBeLimit(response.status, response.fields)) return undefined;
   const number = ERROR_NUMBER.exec(response.body ?? "")?.[1];
   if (number === undefined) return undefined;
   return number === "1027" ? "worker-requests" : "processor-time";

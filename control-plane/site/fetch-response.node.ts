@@ -34,8 +34,8 @@ export interface FetchOptions {
   readonly signal?: AbortSignal;
   /** The part of the body that arrives within this time is enough. With 0, none is read. */
   readonly bodyMillis?: number;
-  /** Only the bodies of these statuses are read. */
-  readonly readsBody?: (status: number) => boolean;
+  /** Only the bodies of these responses are read. */
+  readonly readsBody?: (status: number, fields: SeenResponse["fields"]) => boolean;
   /** Longer headers are a failure. A `dispatcher` has its own limit. */
   readonly headerBytes?: number;
   /** Connects in another way, as through a proxy. It is destroyed afterwards. */
@@ -78,7 +78,11 @@ async function fetchOnce(
     const fields = Object.fromEntries(
       Object.entries(headers).map(([name, value]) => [name, [value].flat().join(", ")]),
     );
-    const content = await contentOf(body, fields, options.readsBody?.(status) === false ? 0 : options.bodyMillis);
+    const content = await contentOf(
+      body,
+      fields,
+      options.readsBody?.(status, fields) === false ? 0 : options.bodyMillis,
+    );
     return { status, fields, setCookies: [headers["set-cookie"] ?? []].flat(), ...content };
   } catch (error) {
     const { code: given = "", message } = error as NodeJS.ErrnoException;

@@ -159,3 +159,19 @@ test("a host is asked through the proxy, whose refusal is a fault and no excepti
   expect(wanted).toEqual(["localhost:1"]);
   expect(answer).toMatchObject({ fault: { kind: "connection" } });
 });
+
+test.each([
+  [
+    "an origin's error keeps its status although its body is broken",
+    { "meridian-request-id": "1", "content-encoding": "gzip" },
+    "",
+  ],
+  ["an error that has not passed Meridian is read", {}, "error code: 1102"],
+])("%s", async (_, fields, body) => {
+  const site = createServer((_request, response) => response.writeHead(503, fields).end("error code: 1102"));
+  await once(site.listen(0, "127.0.0.1"), "listening");
+  vi.stubEnv("no_proxy", "*");
+  const answer = await arrivalPorts().ask?.(`http://127.0.0.1:${(site.address() as AddressInfo).port}/`, {});
+  site.close();
+  expect(answer).toMatchObject({ status: 503, body });
+});
