@@ -60,7 +60,12 @@ beforeAll(async () => {
     entry: PATIENT,
     config,
     rules: { connections: false },
-    bindings: { MERIDIAN_TRIAL_SITE: "trial.test", ORIGIN_KEY: SECRETS.origin, CLUSTER_KEY: SECRETS.cluster },
+    bindings: {
+      MERIDIAN_TRIAL: "bound",
+      MERIDIAN_TRIAL_SITE: "trial.test",
+      ORIGIN_KEY: SECRETS.origin,
+      CLUSTER_KEY: SECRETS.cluster,
+    },
     intercept({ url }, answer) {
       if (new URL(url).port !== "8799") return false;
       answer.writeHead(shopStatus, PAGE).end("Shop");

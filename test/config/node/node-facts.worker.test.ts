@@ -1,7 +1,9 @@
 // What the probe of the Cache API concludes from what it reads back.
 
 import { expect, test } from "vitest";
-import { observeCache } from "../../../config/node/node-facts.worker.ts";
+import type { Environment } from "../../../config/node/environment.worker.ts";
+import { observeCache, trialFacts } from "../../../config/node/node-facts.worker.ts";
+import { compiledText } from "../../../config/version/compiled.ts";
 
 test.each<[string, (written: readonly string[]) => string | undefined, object]>([
   ["the last write", (written) => written.at(-1), { cacheApi: "works", cacheOverwrite: "at-once" }],
@@ -15,4 +17,16 @@ test.each<[string, (written: readonly string[]) => string | undefined, object]>(
     delete: async () => true,
   };
   expect(await observeCache(cache, "https://site.test/key")).toEqual(facts);
+});
+
+test("a real deployment that has kept a trial's variable is no trial", () => {
+  const config = compiledText({
+    origins: { site: { url: "https://origin.test" } },
+    regions: { weur: {} },
+    routes: [{ name: "all", origin: "site" }],
+  });
+  const factsWith = (bindings: object) =>
+    trialFacts({ MERIDIAN_CONFIG: config, MERIDIAN_TRIAL_SITE: "trial.test", ...bindings } as unknown as Environment);
+  expect(factsWith({})).toBeUndefined();
+  expect(factsWith({ MERIDIAN_TRIAL: {} })?.site).toBe("https://trial.test");
 });
