@@ -136,7 +136,7 @@ test.each([
   expect(contentOf(recorded({ ...at(path), method, fields: { accept } }, response))).toBe(content);
 });
 
-test.each([401, 403, 429])("a scanner that gets %i counts for its route, and evicts no URL from `top`", (status) => {
+test.each([301, 403, 429, 502])("an edge's own %i counts for its route, and evicts no URL from `top`", (status) => {
   const refusal = { status, answered: { outcome: "refused", by: "edge" } } as const;
   const scan = Array.from({ length: 1_000 }, (_, index) => recorded(at(`/scan/${index}`), refusal));
   const { tops } = new Tally("test", "weur");
