@@ -194,7 +194,9 @@ const NEXT: VersionId = "next";
 
 /** The most requested URLs that a token may see. */
 async function topUrls(ports: ControlPorts, token: TokenRecord): Promise<readonly string[]> {
-  return topsAnswer({ ...(await countedTops(ports)), routes: [] }, token).urls.map(({ name }) => name);
+  const { answers, ...counted } = await countedTops(ports);
+  throwIfAllStopped(answers);
+  return topsAnswer({ ...counted, routes: [] }, token).urls.map(({ name }) => name);
 }
 
 /** Like `commandFor`, for settings that no version has yet. A rollback may return to what an earlier release took. */

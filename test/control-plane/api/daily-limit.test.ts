@@ -49,10 +49,16 @@ test("metrics show that the nodes are down, and the list of regions names the li
   expect(await regions.json()).toMatchObject({ status: 507, code: "daily-limit" });
 });
 
-test("a version is previewed without the meters", async () => {
+test("a preview does not take stopped meters for a site without requests", async () => {
   const world = await Deployment.start({ meter: stopped });
   const response = await world.request("/v1/config/preview", { ...NEW_VERSION, as: "admin" });
-  expect(await response.json()).toEqual({ checked: 0, changed: [] });
+  expect(await response.json()).toMatchObject({ status: 507, code: "daily-limit" });
+});
+
+test("a purge's dry run does not take stopped hubs for an empty cache", async () => {
+  const world = await Deployment.start({ hub: stopped });
+  const response = await world.purge({ everything: true, dryRun: true });
+  expect(await response.json()).toMatchObject({ status: 507, code: "daily-limit" });
 });
 
 test.each(["regions/weur", "stats", "traffic", "top", "config", "diagnosis", "requests/r"])(
