@@ -5,7 +5,7 @@
 
 import { between, type EpochMillis } from "../../config/runtime/units.ts";
 import { equalsStrongly } from "./entity-tag.ts";
-import type { Fields } from "./fields.ts";
+import { Fields } from "./fields.ts";
 import { parseHttpDate } from "./http-date.ts";
 
 /** Ranges of one request; zsync sends 20. A field with more is ignored: hundreds of small parts are a known attack. */
@@ -91,6 +91,10 @@ export function rangeSpecs(rangeHeader: string): readonly RangeSpec[] | undefine
   return specs;
 }
 
+/** Whether a `Range` gets any other response than a 416 from a body of `length` bytes (RFC 9110 section 14.1.2). */
+export const isSatisfiable = (rangeHeader: string, length: number): boolean =>
+  selectRange(rangeHeader, undefined, { status: 200, fields: new Fields() }, length).kind !== "unsatisfiable";
+
 /** The bytes that a member selects from `length` bytes; undefined if none. */
 function resolve(spec: RangeSpec, length: number): ByteRange | undefined {
   const first = spec.kind === "suffix" ? Math.max(0, length - spec.wanted) : spec.first;
@@ -139,4 +143,10 @@ export function readContentRange(value: string | undefined): (ByteRange & { read
   if (match === null) return undefined;
   const [first, last, total] = [Number(match[1]), Number(match[2]), Number(match[3])];
   return first <= last && last < total ? { first, last, total } : undefined;
+}
+
+/** The body's length in the `Content-Range` of a 416; undefined if it names none (section 14.4). */
+export function readUnsatisfiedLength(value: string | undefined): number | undefined {
+  const length = /^bytes \*\/(\d+)$/i.exec(value?.trim() ?? "")?.[1];
+  return length === undefined ? undefined : Number(length);
 }

@@ -7,7 +7,7 @@
 
 import { MiB } from "../../config/runtime/units.ts";
 import type { Fields } from "../http/fields.ts";
-import { type ByteRange, rangeSpecs, readContentRange } from "../http/range.ts";
+import { type ByteRange, rangeSpecs, readContentRange, readUnsatisfiedLength } from "../http/range.ts";
 import { tagOfSegments } from "../sharing/ranges.ts";
 import type { SegmentAsked, SegmentSet } from "../tier/wire.ts";
 
@@ -105,7 +105,7 @@ export function mismatchOf({ status, fields }: AnswerHead, { etag, total }: Segm
     }
     // The requested range lies within the object, so a server that answers 416 does not support ranges.
     case 416:
-      return matchesLength(/^bytes \*\/(\d+)$/i.exec(contentRange ?? "")?.[1], total) ? "unranged" : "replaced";
+      return (readUnsatisfiedLength(contentRange) ?? total) === total ? "unranged" : "replaced";
     default:
       return "replaced";
   }

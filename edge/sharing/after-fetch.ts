@@ -3,6 +3,7 @@
 //
 // - The origin has been down for a while, and sends 503. Both take that error.
 // - The origin sends `Cache-Control: private`. Neither takes it, because the fill lacked their headers and cookies.
+// - The origin refuses the segment to which Ann's range was widened. Each then fetches alone, with the range as written.
 //
 // decide.ts makes the decision before a fetch, and for stored responses. The shard checks purges and leases.
 
@@ -23,6 +24,9 @@ import { equalsFill, type Head, type Shareability } from "./suitability.ts";
  * request, with all its headers. `scout`: a whole request for which others wait, to learn whether the URL is cacheable.
  */
 export type FlightKind = "shared-fill" | "own-fill" | "own-request" | "scout";
+
+/** The `reason` of a 416 that may be due only to Meridian's widening of a range (shard/fetch/part-fill.ts). */
+export const WIDENED_RANGE = "widened-range";
 
 /** The request that got an error which others may share. */
 export interface ErrorMadeFor extends MadeFor {
@@ -84,6 +88,7 @@ export function decideUnstored(known: Known, waiter: Waiter, fetched: Unstored, 
   const { answer, madeFor, vary, reason } = fetched;
   if (waiter.isWhole) return isLeader ? TAKE : { kind: "retry" };
   if (contradictsWord(waiter, fetched)) return retryAs("own-request");
+  if (reason === WIDENED_RANGE) return retryAs("own-fill");
   const isLimitedItself = known.limitedClients?.includes(shortHash(waiter.sender));
   if (mayBeLimitOfFills(known, waiter, fetched) && !isLimitedItself)
     return mayWaitFor(waiter.waits, "fill") ? DECIDE_AGAIN : retryAs("own-request");

@@ -2,6 +2,10 @@
 // segment. `bytes 0-99/100` is stored as a 200. Any other part of a small object is stored as it is, until more is
 // needed. Parts are joined only under one strong ETag (RFC 9111 section 3.4, RFC 9110 section 15.3.7.3). A 206 without
 // a valid `Content-Range` is forwarded and never stored.
+//
+// Some origins send 416 for a range that ends after the file, against RFC 9110 section 14.1.2. So a client gets the 416
+// of a widened range only if that shows its own range to be beyond the end too. Otherwise its own range is fetched, in
+// a flight that no other request waits for. That range may cause an error, which must not reach other clients.
 
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
@@ -10,11 +14,12 @@ import { pump } from "../../body/pump.ts";
 import { discard } from "../../body/source.ts";
 import { equalsStrongly } from "../../http/entity-tag.ts";
 import { Fields } from "../../http/fields.ts";
-import { type ByteRange, readContentRange } from "../../http/range.ts";
+import { type ByteRange, isSatisfiable, readContentRange, readUnsatisfiedLength } from "../../http/range.ts";
 import { decideStore } from "../../http/store.ts";
 import type { StoredResponse } from "../../http/terms.ts";
 import { mergeNotModified } from "../../http/validate.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
+import { WIDENED_RANGE } from "../../sharing/after-fetch.ts";
 import { isReusable } from "../../sharing/ranges.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
@@ -50,11 +55,7 @@ export async function concludePart(
   const { part, request } = fetch;
   const { answer, seen, bornAt } = fetched;
   const where = answer.status === 206 ? readContentRange(answer.fields.get("content-range")) : undefined;
-  if (answer.status === 416 && part.kind !== "rest" && (part.kind === "verbatim" || !request.fields.has("if-range"))) {
-    // One client's range beyond the end says nothing about what others get.
-    ports.finished(fetch.flight);
-    return { kind: "unkept", answer, seen, shared: false, reason: "status" };
-  }
+  if (answer.status === 416 && part.kind !== "rest") return concludeRefusal(ports, fetch, fetched);
   const isWhole = where?.first === 0 && where.last === where.total - 1;
   if (!isWhole && leavesStored(ports, fetch, answer)) {
     ports.finished(fetch.flight);
@@ -95,6 +96,36 @@ export async function concludePart(
       return combine(ports, fetch, fetched, { where, held: part.held });
   }
 }
+
+/** The result of a 416. It is never shared: one client's range beyond the end says nothing about what others get. */
+function concludeRefusal(
+  ports: FetchPorts,
+  fetch: Fetch & { readonly part: PartWanted },
+  { answer, seen }: Fetched,
+): FetchResult | AskAgain {
+  const isFinal = refusesOwnRange(fetch, answer);
+  if (!isFinal && !fetch.flight.shared) return fetchAgain(fetch, answer, "verbatim");
+  ports.finished(fetch.flight);
+  return { kind: "unkept", answer, seen, shared: false, reason: isFinal ? "status" : WIDENED_RANGE };
+}
+
+/** Whether a 416 also holds for the range as the client wrote it. */
+function refusesOwnRange(
+  { part, request }: Fetch & { readonly part: PartWanted },
+  { fields }: UpstreamAnswer,
+): boolean {
+  if (part.kind === "verbatim") return true;
+  // The fill has omitted `If-Range`, with which the client may get the whole file.
+  if (request.fields.has("if-range")) return false;
+  const range = request.fields.get("range") ?? "";
+  if (range === part.range) return true;
+  const length = readUnsatisfiedLength(fields.get("content-range"));
+  return length !== undefined && !isSatisfiable(range, length);
+}
+
+/** Whether a response is an error to one client's own fill, with its own range. It must not be stored for others. */
+export const mayBeErrorOfRange = ({ part, flight }: Fetch, { status }: UpstreamAnswer): boolean =>
+  status >= 400 && part?.kind === "verbatim" && !flight.shared;
 
 /** Whether the stored file stays, although its revalidation has brought a 206 (`UNCONFIRMED_MILLIS`). */
 const leavesStored = ({ now }: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): boolean =>

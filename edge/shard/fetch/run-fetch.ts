@@ -22,7 +22,7 @@ import { type FetchResult, SUPERSEDED } from "./flight.ts";
 import { onceRead } from "./form-pages.ts";
 import { type Fetch, type Fetched, type FetchPorts, keep, listing, passOn } from "./keep.ts";
 import { shareabilityOfAnswer } from "./observations.ts";
-import { concludePart } from "./part-fill.ts";
+import { concludePart, mayBeErrorOfRange } from "./part-fill.ts";
 import { ownByVary, selection, senderOf, withheldOf, withheldToReport, withWithheld } from "./selection.ts";
 import { wouldReplaceByError } from "./stored-errors.ts";
 
@@ -130,7 +130,7 @@ function conclude(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): Fetc
   if (wouldReplaceByError(ports, fetch, answer.status) || isOneClientsError(ports, fetch, answer)) {
     return passOn(ports, fetch, fetched, { reason: "status", isShareable: !fetch.personal });
   }
-  if (wouldEvictFile(ports, fetch, answer))
+  if (wouldEvictFile(ports, fetch, answer) || mayBeErrorOfRange(fetch, answer))
     return passOn(ports, fetch, fetched, { reason: "status", isShareable: false });
   return keep(ports, fetch, fetched, { status: answer.status, fields: answer.fields, terms: decision.terms });
 }
