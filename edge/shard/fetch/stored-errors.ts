@@ -5,13 +5,16 @@
 import { hash32 } from "../../../config/runtime/hash.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
+import type { Fields } from "../../http/fields.ts";
 import { isHtml } from "../../http/freshness.ts";
 import { isListedError, isOriginError } from "../../http/store.ts";
 import { ttlOf } from "../../http/terms.ts";
+import { fieldsOfVariant, variantKey } from "../../http/vary.ts";
 import { expectedOf, type Known } from "../../sharing/known.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { JudgePorts } from "../judge.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
+import type { HeldVariant } from "../store/shard-store.ts";
 
 /** Two clients' errors confirm each other within this time. */
 const CONFIRMED_WITHIN_MILLIS = 60_000;
@@ -27,23 +30,39 @@ type Asked = Pick<ShardRequest, "key" | "url" | "policy"> & { readonly confirm?:
  */
 export function wouldReplaceByError(ports: Ports, asked: Asked, status: number): boolean {
   if (!isOriginError(status)) return false;
-  return goodEntries(ports, asked).some(
+  return goodEntries(ports, asked, ports.store.variantsOf(asked)).some(
     (entry) => !isListedError(status, asked.policy) || canAnswer(entry, ports.now()),
   );
 }
 
-/** Whether a stored page could still answer if the origin failed, and has been expired for less than `staleFor`. */
-export const hasUsablePage = (ports: Ports, asked: Asked, staleFor = millis(Infinity)): boolean =>
-  goodEntries(ports, asked).some(
+/**
+ * Whether a stored page could still answer a request if the origin failed, and has been expired for less than `staleFor`.
+ * Only the request's own variant counts, in any encoding: the fragment beside a whole page may rightly be empty.
+ */
+export function hasUsablePage(
+  ports: Ports,
+  asked: Asked & Pick<ShardRequest, "request">,
+  staleFor = millis(Infinity),
+): boolean {
+  const variants = ports.store.variantsOf(asked).filter((held) => hasSameContent(held, asked.request.fields));
+  return goodEntries(ports, asked, variants).some(
     (entry) =>
       entry.response.status === 200 &&
       isHtml(entry.response.fields.get("content-type")) &&
       ttlOf(entry.response.terms, ports.now()) + staleFor > 0 &&
       canAnswer(entry, ports.now()),
   );
+}
 
-const goodEntries = ({ store, knowledge }: Ports, asked: Asked): Entry[] =>
-  [asked.confirm ?? [], store.variantsOf(asked).map(({ entry }) => entry)]
+/** Whether a stored variant is the one that a request selects, apart from its encoding. */
+function hasSameContent({ vary, variant }: HeldVariant, request: Fields): boolean {
+  const names = vary.filter((name) => name !== "accept-encoding");
+  return variantKey(names, fieldsOfVariant(variant)) === variantKey(names, request);
+}
+
+/** The entries of `variants` and the one being revalidated, unless they are errors or purged. */
+const goodEntries = ({ knowledge }: Ports, asked: Asked, variants: readonly HeldVariant[]): Entry[] =>
+  [asked.confirm ?? [], variants.map(({ entry }) => entry)]
     .flat()
     .filter(
       ({ response, target, seen }) =>

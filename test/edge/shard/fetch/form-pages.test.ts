@@ -1,0 +1,46 @@
+// When a blank response counts as a failure of its page. page-lifetime.test.ts has the pages that the reading refuses.
+
+import { describe, expect, test } from "vitest";
+import { TwoTiers } from "../../../fixtures/two-tiers.ts";
+
+const BROWSER = { "user-agent": "Mozilla/5.0", accept: "text/html" };
+const HTML = { "content-type": "text/html" };
+const ttl = { pageSeconds: 300 };
+
+async function inTurn(cdn: TwoTiers, count: number, headers: Record<string, string> = BROWSER) {
+  const pages = [];
+  for (let visitor = 0; visitor < count; visitor++) pages.push(await cdn.get("/", headers));
+  return pages;
+}
+
+describe("a URL with a cached page, and a fragment for htmx", () => {
+  const HTMX = { ...BROWSER, "hx-request": "true" };
+  const vary = { vary: "HX-Request" };
+
+  test.each([
+    ["empty", { ...HTML, ...vary }, ""],
+    ["empty and without a type", vary, ""],
+    ["plain text", { ...HTML, ...vary }, "3 items"],
+  ])("passes a fragment that is %s, and keeps the page", async (_, fields, body) => {
+    const cdn = new TwoTiers({ ttl, framework: "htmx" }, (seen) =>
+      seen.fields.has("hx-request") ? { fields, body } : { fields: { ...HTML, ...vary }, body: "<p>Tea" },
+    );
+    await inTurn(cdn, 3);
+    for (const fragment of await inTurn(cdn, 4, HTMX)) expect(fragment).toMatchObject({ status: 200, text: body });
+    expect(await cdn.get("/", BROWSER)).toMatchObject({ text: "<p>Tea", cache: expect.stringContaining(";hit") });
+  });
+
+  test("gives no visitor the blank page of a dead program, whatever encoding they accept", async () => {
+    let isDead = false;
+    const cdn = new TwoTiers({ ttl, framework: "htmx" }, () => ({
+      fields: { ...HTML, vary: "HX-Request, Accept-Encoding" },
+      body: isDead ? "" : "<p>Tea",
+    }));
+    const cached = { ...BROWSER, "accept-encoding": "br" };
+    await inTurn(cdn, 3, cached);
+    await cdn.pass(301_000);
+    isDead = true;
+    expect(await cdn.get("/", cached)).toMatchObject({ status: 200, text: "<p>Tea" });
+    for (const { status } of await inTurn(cdn, 3, { ...BROWSER, "accept-encoding": "gzip" })) expect(status).toBe(502);
+  });
+});
