@@ -66,7 +66,8 @@ const RENDERING_FOR = seconds(2);
 export const isHeuristicallyCacheable = (status: number, selected: Selected): boolean =>
   HEURISTICALLY_CACHEABLE.has(status) || selected.directives.public;
 
-interface DatedResponse {
+/** The parts of a response that decide its lifetime. */
+export interface DatedResponse {
   readonly status: number;
   readonly fields: Fields;
   readonly bornAt: EpochMillis;

@@ -64,6 +64,8 @@ export interface UpstreamRequest extends KeyedRequest {
   readonly selecting?: readonly string[];
   /** The response is for one client alone, so the origin is sent all of the client's fields. */
   readonly isOwn?: boolean;
+  /** The request shares no fetch with requests in other encodings, because its page has a token for each visitor. */
+  readonly isAlone?: true | undefined;
   /** An edge sends it under a shard's slot, and needs to know for how long the origin is `busy`. */
   readonly hasLentSlot?: boolean;
   /** See `OriginRequest`. */

@@ -10,6 +10,7 @@ export type Gate = (typeof GATES)[number];
 export const MUTANT_TESTS: readonly string[] = [
   "test/sim/mutants.test.ts",
   "test/cost/mechanisms.test.ts",
+  "test/cost/page-gate.test.ts",
   "test/cost/replicas.test.ts",
   "test/cost/warming.test.ts",
 ];

@@ -20,6 +20,7 @@ import {
   isStrong,
   isTaggedFile,
   outlineOf,
+  wholeStatus,
   withContent,
 } from "../../sharing/outline.ts";
 import type { Disagreement } from "../../sharing/reasons.ts";
@@ -102,7 +103,8 @@ function verdictOn(
   const fill = outlineOf(answer);
   // An origin that never expected a cache chooses the language without saying so in `Vary`.
   const isTranslated = outlines.some((other) => haveOtherLanguages(fill, other));
-  if (isTranslated && hasPageLifetime({ ...answer, bornAt: answer.responseAt }, policy, url)) return "different";
+  const page = { status: wholeStatus(status), fields, bornAt: answer.responseAt };
+  if (isTranslated && hasPageLifetime(page, policy, url)) return "different";
   const isUnproven = expects.follows === "scout" || expects.follows === "doubt";
   const doubts = { mayBeOneOff: isUnproven && mayBeOneOff(answer, { policy, url }) };
   const byHeader = judgeFill(withContent(fill, answer, undefined), outlines, doubts);

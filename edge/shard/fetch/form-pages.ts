@@ -1,6 +1,6 @@
-// Reads each page that would get its lifetime from `ttl.pageSeconds`, and marks those with a form's token or a nonce as
-// not to be shared. That setting covers pages which nobody has seen yet, and their origin never expected a cache. Only the
-// tier that asks the origin reads a page. In doubt it is marked: a page that is too long or too slow stays uncached.
+// Reads each page that would get its TTL from `ttl.pageSeconds`, and marks it as shareable or not (http/page-marks.ts).
+// A page with a form's token or a nonce is not shareable. Nor is one that is too long or too slow to be read. A page
+// that has a mark is not read again, so usually only the shield reads.
 // A page that breaks off is a failure of the origin, and so is a refresh that stalls, is blank or cannot be decoded:
 // the stored page stays. A blank one may be meant, like a withdrawn notice, so it is believed after `staleIfErrorSeconds`.
 
@@ -9,14 +9,15 @@ import { hasFormToken } from "../../advice/form-token.ts";
 import { type Body, discard } from "../../body/source.ts";
 import { type Gathered, gathered } from "../../body/whole-body.ts";
 import { Fields } from "../../http/fields.ts";
-import { hasPageLifetime } from "../../http/freshness.ts";
+import type { DatedResponse } from "../../http/freshness.ts";
 import { hasNonceInMeta } from "../../http/nonce.ts";
-import { FORM_TOKEN_FIELD } from "../../http/store.ts";
+import { FORM_TOKEN_MARK, lacksReading, READ_MARK } from "../../http/page-marks.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import { wholeStatus } from "../../sharing/outline.ts";
+import type { Entry } from "../../store/entry.ts";
 import { ORIGIN_FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer, UpstreamResult } from "../../tier/tier.ts";
-import type { Fetch, FetchPorts } from "./keep.ts";
+import { discardsPrivate, type Fetch, type FetchPorts } from "./keep.ts";
 import { hasUsablePage } from "./stored-errors.ts";
 
 /** The longest page that is read, as it is sent. */
@@ -29,15 +30,15 @@ const TAG = /<[^\s\d=]/;
 /** The answer, once its body has been read; undefined if it need not be. Never rejects. */
 export function onceRead(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): Promise<UpstreamResult> | undefined {
   const { policy, url, request } = fetch;
-  const { status, fields, body, facts, madeOf, responseAt: bornAt } = answer;
+  const { status, fields, body, madeOf, responseAt: bornAt } = answer;
   const isWhole = status === 200 && request.method === "GET" && madeOf !== "header";
-  if (facts !== undefined || (body.kind === "none" && !isWhole)) return undefined;
+  if (fields.has(FORM_TOKEN_MARK) || (body.kind === "none" && !isWhole)) return undefined;
   // mutant: troubled-refresh-deletes
   const isRefresh = (): boolean => isWhole && fetch.own === undefined && hasUsablePage(ports, fetch);
   // A program that dies before its first byte may not even name a type.
   const typed =
     !fields.has("content-type") && isRefresh() ? Fields.from([...fields, ["content-type", "text/html"]]) : fields;
-  if (!hasPageLifetime({ status: wholeStatus(status), fields: typed, bornAt }, policy, url)) return undefined;
+  if (!lacksReading({ status: wholeStatus(status), fields: typed, bornAt }, policy, url)) return undefined;
   const patience = millis(isRefresh() ? REFRESH_MILLIS : SHARD_LIMITS.contentMillis);
   const mayGather = body.kind === "stream" && (body.length ?? 0) <= READ_BYTES;
   return Promise.resolve<Gathered>(mayGather ? gathered(body, READ_BYTES, patience, ports.after) : body).then(
@@ -51,11 +52,38 @@ export function onceRead(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer
         discard(body);
         return ORIGIN_FAILURES.pageBroken;
       }
-      if (isPage && !hasFormToken(text, fetch.route) && !hasNonceInMeta(text)) return { ...answer, body };
-      return { ...answer, body, fields: Fields.from([...fields, [FORM_TOKEN_FIELD, "?1"]]) };
+      if (!isShareable(text, fetch)) return { ...answer, body, fields: marked(fields, FORM_TOKEN_MARK) };
+      // A range without a token says nothing about the rest of its page.
+      return { ...answer, body, fields: isWhole ? marked(fields, READ_MARK) : fields };
     },
   );
 }
+
+/**
+ * The headers of a stored response after a 304, with the mark of a reading if they need one; undefined if its body
+ * fails the reading. A page lacks the mark if the origin gave it a TTL before, or if an earlier release stored it.
+ */
+export function readForRenewal(
+  ports: FetchPorts,
+  fetch: Fetch,
+  stored: Entry,
+  renewed: DatedResponse,
+): Fields | undefined {
+  const { body, part, response } = stored;
+  if (!lacksReading(renewed, fetch.policy, fetch.url)) return renewed.fields;
+  if (body === undefined || part !== undefined || body.length > READ_BYTES) return undefined;
+  const text = textOf(ports, { kind: "bytes", bytes: body }, response.fields);
+  return isShareable(text, fetch) ? marked(renewed.fields, READ_MARK) : undefined;
+}
+
+/** Whether a fetch has joined one in another encoding, and would give that fetch's token to a second visitor. */
+export const hasBorrowedToken = (fetch: Fetch, { madeOf, fields }: UpstreamAnswer): boolean =>
+  madeOf === "under-way" && fields.has(FORM_TOKEN_MARK) && !discardsPrivate(fetch);
+
+const isShareable = (text: string | undefined, { route }: Fetch): boolean =>
+  text !== undefined && TAG.test(text) && !hasFormToken(text, route) && !hasNonceInMeta(text);
+
+const marked = (headers: Fields, mark: string): Fields => Fields.from([...headers, [mark, "?1"]]);
 
 /** Undefined if the body is not all there, or cannot be decoded. */
 function textOf(ports: FetchPorts, body: Body, fields: Fields): string | undefined {

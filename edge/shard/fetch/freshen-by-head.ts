@@ -1,9 +1,11 @@
 // What a response to HEAD does to the stored response to GET (RFC 9111 section 4.3.5): with the same validators it
 // freshens the stored response, with others it makes it stale. Without validators it changes nothing, although the RFC
-// would freshen: the body may have changed, and the old one would be served as fresh.
+// would freshen: the body may have changed, and the old one would be served as fresh. Nor does a HEAD give the TTL of
+// `pageSeconds` to a page that was never read (http/page-marks.ts). That page keeps the TTL that it has.
 
 import { millis } from "../../../config/runtime/units.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
+import { lacksReading } from "../../http/page-marks.ts";
 import { decideStore } from "../../http/store.ts";
 import { ageAt } from "../../http/terms.ts";
 import { headSays, mergeNotModified } from "../../http/validate.ts";
@@ -43,15 +45,16 @@ export function applyHead(
       if (!coversAll(knowledge.vector, seen)) return;
       if (isSettling(knowledge, entry.target, answer.fields, answer)) return;
       const fields = mergeNotModified(response, answer);
+      const renewed = { status: response.status, fields, bornAt, receivedAt: answer.responseAt };
       const decision = decideStore(
         { method: "GET", url: shardRequest.url, fields: shardRequest.request.fields, personal: false },
-        { status: response.status, fields, bornAt, receivedAt: answer.responseAt },
+        renewed,
         shardRequest.policy,
       );
       // The new fields may forbid storing it, or move it to another variant.
       if (decision.kind === "refuse" || !isAmong(varyOf(fields), names)) {
         store.delete(rowKey);
-      } else {
+      } else if (!lacksReading(renewed, shardRequest.policy, shardRequest.url)) {
         const target = purgeTargetOf(shardRequest.url, { ...response, fields });
         put({ response: { ...response, fields, terms: decision.terms }, seen, target, storedAt: now() });
       }

@@ -24,7 +24,17 @@ import { isReusable } from "../../sharing/ranges.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { FetchResult } from "./flight.ts";
-import { type Fetch, type Fetched, type FetchPorts, keep, keepInSegments, listing, passOn, sourceOf } from "./keep.ts";
+import {
+  discardsPrivate,
+  type Fetch,
+  type Fetched,
+  type FetchPorts,
+  keep,
+  keepInSegments,
+  listing,
+  passOn,
+  sourceOf,
+} from "./keep.ts";
 import { shareabilityOfAnswer } from "./observations.ts";
 import { type PartWanted, partToAsk } from "./part-wanted.ts";
 
@@ -137,10 +147,8 @@ const leavesStored = ({ now }: FetchPorts, fetch: Fetch, answer: UpstreamAnswer)
   shareabilityOfAnswer(fetch, answer).kind === "shareable";
 
 /** Whether an answer is private and will be discarded, because its visitor then sends their whole request. */
-function isDropped(fetch: Fetch, answer: UpstreamAnswer): boolean {
-  const hasVisitor = fetch.visitor.isFill ? fetch.whole.context.fill?.like !== undefined : fetch.expects !== undefined;
-  return hasVisitor && shareabilityOfAnswer(fetch, answer).kind === "private";
-}
+const isDropped = (fetch: Fetch, answer: UpstreamAnswer): boolean =>
+  discardsPrivate(fetch) && shareabilityOfAnswer(fetch, answer).kind === "private";
 
 /** Asks once more: for the client's range as it was written, or for everything. */
 function fetchAgain(

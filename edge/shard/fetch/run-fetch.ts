@@ -19,7 +19,7 @@ import { answerByConditions, hidesCondition } from "./beyond-the-end.ts";
 import { digested, disagreementOf, onceComparable } from "./compared-bodies.ts";
 import { fromDroppedFile, isDropped, wouldEvictFile } from "./dropped-file.ts";
 import { type FetchResult, SUPERSEDED } from "./flight.ts";
-import { onceRead } from "./form-pages.ts";
+import { hasBorrowedToken, onceRead, readForRenewal } from "./form-pages.ts";
 import { type Fetch, type Fetched, type FetchPorts, keep, listing, passOn } from "./keep.ts";
 import { shareabilityOfAnswer } from "./observations.ts";
 import { concludePart, mayBeErrorOfRange } from "./part-fill.ts";
@@ -45,7 +45,7 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
   if (confirm !== undefined) for (const [name, value] of conditionsOf(confirm.response) ?? []) fields.set(name, value);
   const stored = confirm?.response.fields;
   const context = request.context.tier === "shard" ? { ...request.context, ...TAKES_OVERTAKEN } : request.context;
-  const asked = { ...request, context, keyed, fields, vector, selecting, isOwn, stored };
+  const asked = { ...request, context, keyed, fields, vector, selecting, isOwn, stored, isAlone: fetch.isAlone };
   const result = await ports.upstream(asked);
   if (result.kind === "failure") return { kind: "failed", failure: result };
   const conditional = hidesCondition(fetch, result) ? await answerByConditions(ports, fetch, asked) : undefined;
@@ -61,6 +61,11 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
   const reading = onceRead(ports, fetch, result);
   const read = reading === undefined ? result : await reading;
   if (read.kind === "failure") return { kind: "failed", failure: read };
+  // mutant: encodings-share-a-token
+  if (hasBorrowedToken(fetch, read)) {
+    discard(read.body);
+    return runFetch(ports, { ...fetch, isAlone: true });
+  }
   const answer: UpstreamAnswer =
     facts !== undefined && isUnvetted(fetch.route, facts) ? { ...read, facts: { ...facts, personal: true } } : read;
   const withheld = withheldOf(fetch, answer);
@@ -179,12 +184,15 @@ async function mergeConfirmation(
     return runFetch(ports, { ...fetch, vector, confirm: undefined, isRepetition: true });
   }
   if (!answers) return runFetch(ports, { ...fetch, confirm: undefined });
-  const fields = mergeNotModified(confirm.response, answer);
+  const merged = mergeNotModified(confirm.response, answer);
   const guestCookies = answer.fields.get(GUEST_COOKIES_FIELD);
-  if (guestCookies !== undefined) fields.set(GUEST_COOKIES_FIELD, guestCookies);
+  if (guestCookies !== undefined) merged.set(GUEST_COOKIES_FIELD, guestCookies);
+  const renewed = { status: confirm.response.status, fields: merged, bornAt: bornAtOfAnswer(answer) };
+  const fields = readForRenewal(ports, fetch, confirm, renewed);
+  if (fields === undefined) return runFetch(ports, { ...fetch, confirm: undefined });
   const decision = decideStore(
     { method: "GET", url: fetch.url, fields: fetch.request.fields, personal: fetch.personal },
-    { status: confirm.response.status, fields, bornAt: bornAtOfAnswer(answer), receivedAt: answer.responseAt },
+    { ...renewed, fields, receivedAt: answer.responseAt },
     fetch.policy,
   );
   const whole = { ...answer, status: confirm.response.status, fields };

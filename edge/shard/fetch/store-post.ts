@@ -6,7 +6,7 @@
 import { normalizeUrl, partsOfUrl, withTarget, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
 import type { Conditions } from "../../../config/schema/conditions.ts";
 import type { Route } from "../../../config/schema/schema.ts";
-import { hasExplicitLifetime } from "../../http/freshness.ts";
+import { hasExplicitLifetime, hasPageLifetime } from "../../http/freshness.ts";
 import { decideStore } from "../../http/store.ts";
 import { bornAt, type Terms } from "../../http/terms.ts";
 import { cacheKey } from "../../request/cache-key.ts";
@@ -32,6 +32,8 @@ export function termsOfPost(
     receivedAt: answer.responseAt,
   };
   if (!hasExplicitLifetime(response, policy)) return undefined;
+  // With `max-age=0`, a page has only the TTL of `pageSeconds`. Its path does not matter: `/cart` has none at all.
+  if (hasPageLifetime(response, policy, "")) return undefined;
   const decision = decideStore({ method: "GET", fields: request.fields, personal }, response, policy);
   return decision.kind === "store" ? decision.terms : undefined;
 }

@@ -133,7 +133,8 @@ export class Negotiation {
     if (request.fields.has("range")) return origin(request, route);
     const wanted = this.#wanted(request, route);
     const hasPassed = loopOf(request.fields.get("cdn-loop")) > 0;
-    const mayShare = request.method === "GET" && !wanted.personal && isReported(request.context.url);
+    const mayShare =
+      request.method === "GET" && !wanted.personal && !request.isAlone && isReported(request.context.url);
     // mutant: a-fill-for-each-encoding
     if (!mayShare || hasPassed) return this.#alone(wanted);
     if (knowledge.isPending(route) && siblingOf(this.#ports, wanted) !== undefined) await knowledge.ensure({}, route);
