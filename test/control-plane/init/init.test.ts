@@ -423,6 +423,14 @@ describe("a lifetime", () => {
     expect(await secondsFor(site, path, seen("<p>", {}))).toBe(seconds);
   });
 
+  test("for WordPress's pages is one that reads them, also on paths that the look has not seen", async () => {
+    const site: Site = () => wordPress("site.test");
+    expect((await routesOf(site)).at(-1)?.ttl).toEqual({ pageSeconds: 300 });
+    const withNonce = seen("<p>", { "content-security-policy": "script-src 'nonce-abcdefgh1'" });
+    expect(await secondsFor(site, "/map/", withNonce)).toBe(0);
+    expect(await secondsFor(site, "/shop/cart/", seen("<p>", {}))).toBe(0);
+  });
+
   test("for WordPress's pages leaves unknown cookies to comparisons, and is not given if the first page has a token", async () => {
     expect((await routesOf(() => wordPress(DOOR))).at(-1)).not.toHaveProperty("unknownCookies");
     expect(await withLifetime(() => ({ ...wordPress(DOOR), body: FORM }))).toEqual(["files"]);
