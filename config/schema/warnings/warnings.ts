@@ -12,9 +12,10 @@ import { checkPaths } from "./literal-paths.ts";
 import { checkOverridden } from "./overridden.ts";
 import { checkResidency } from "./residency.ts";
 import { checkReach } from "./unreachable.ts";
+import { checkUnreadPages } from "./unread-pages.ts";
 import { checkWarming } from "./warming.ts";
 
-/** A line for each setting without effect, which begins with the setting's place. */
+/** A line for each such setting, which begins with the setting's place. */
 export function settingWarnings(config: Config): string[] {
   const byPlace = new Map<string, string>();
   const report: Report = (detail, ...path) => {
@@ -28,6 +29,7 @@ export function settingWarnings(config: Config): string[] {
     checkReach,
     checkHiddenRules,
     checkOverridden,
+    checkUnreadPages,
     checkResidency,
     checkWarming,
   ])

@@ -1,0 +1,30 @@
+// Finds TTLs that undo the check of `pageSeconds`. That setting leaves out pages such as `/cart`, and those with a nonce.
+// The route's other TTLs then apply to exactly those pages, and nothing searches them for a form's token.
+// **Decided: no warning for `byStatus: { 404: … }`.** Error pages never get `pageSeconds`, so the pair changes nothing.
+
+import type { Report } from "../rules.ts";
+import type { Config, Route } from "../schema.ts";
+import { whyUncached } from "./overridden.ts";
+
+/** The settings that would cache the pages which `pageSeconds` leaves out, each as its path below `ttl`. */
+export function ttlsOfUnreadPages(ttl: Route["ttl"]): string[][] {
+  const servesStale = ttl.staleWhileRevalidateSeconds > 0 && ttl.maxStaleSeconds !== 0;
+  return [
+    ...(ttl.defaultSeconds ? [["defaultSeconds"]] : []),
+    ...(ttl.byStatus[200] ? [["byStatus", "200"]] : []),
+    ...(servesStale ? [["staleWhileRevalidateSeconds"]] : []),
+  ];
+}
+
+const RISK = "also caches pages that pageSeconds leaves out, such as /cart, so guests may share a form's token";
+
+/** Reports each such setting on a route with `pageSeconds`. */
+export function checkUnreadPages(config: Config, report: Report): void {
+  for (const [index, route] of config.routes.entries()) {
+    if (route.ttl.pageSeconds === undefined || whyUncached(route) !== undefined) continue;
+    for (const path of ttlsOfUnreadPages(route.ttl)) {
+      const forPages = path[0] === "staleWhileRevalidateSeconds" ? "write pageStaleSeconds instead" : "remove it";
+      report(`${RISK}; ${forPages}, or move it to a route for paths without pages`, "routes", index, "ttl", ...path);
+    }
+  }
+}
