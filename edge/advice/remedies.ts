@@ -1,7 +1,7 @@
 // The remedies that the advisor tries: settings of a route, and changes to the origin's headers. Each defines the
 // misses for which it is safe, what it changes, and its price. Only a forecast shows whether it helps (forecast.ts).
 // No remedy overrides a lifetime or limit that the owner has set, or changes what a logged-in visitor gets, or what
-// browsers and other caches may store.
+// browsers and other caches may store. The exception is a TTL that must not stand beside the new one (page-check.ts).
 
 import type { Advice, AdviceStep } from "../../config/runtime/advice.ts";
 import { FILL_AGENT } from "../../config/runtime/browser-fields.ts";
@@ -26,6 +26,7 @@ import { isDeletion } from "../sharing/guest-cookies.ts";
 import type { Evidence } from "./evidence.ts";
 import { campaignParametersIn, lacksStrongTag, type RoutedMiss } from "./forecast.ts";
 import { isHtml, isRendered, mayBeSession, responseOf, withoutQuery } from "./miss.ts";
+import { coversAllTypes, isAlsoPage, type LifetimeSetting, removalPrice, withoutConflicts } from "./page-check.ts";
 
 /** Short enough for a site that does not purge. */
 const LIFETIME_SECONDS = 300;
@@ -180,8 +181,6 @@ function ownersSeconds({ route, miss }: RoutedMiss, { misses, hitUrls }: Evidenc
   );
 }
 
-type LifetimeSetting = "edgeSeconds" | "defaultSeconds" | "fileSeconds" | "assetSeconds" | "pageSeconds";
-
 /** No other setting may cache a page that `pageSeconds` leaves out. Only a short lifetime of the origin's is replaced. */
 function suits(setting: LifetimeSetting, one: RoutedMiss): boolean {
   if (!isHtml(one.miss)) return setting !== "pageSeconds";
@@ -189,12 +188,14 @@ function suits(setting: LifetimeSetting, one: RoutedMiss): boolean {
 }
 
 function lifetime(setting: LifetimeSetting): SettingRemedy {
-  /** Pages are served stale only if their lifetime is the advice's own. */
+  /** Pages are served stale only if their lifetime is the advice's own, or for as long as the owner has allowed. */
   function ttlOf([first]: Misses, evidence: Evidence): Partial<Route["ttl"]> {
     const seconds = ownersSeconds(first, evidence);
-    const { pageStaleSeconds = PAGE_STALE_SECONDS } = first.route.ttl;
-    if (seconds !== undefined) return { [setting]: seconds };
-    return { [setting]: LIFETIME_SECONDS, ...(setting === "pageSeconds" && { pageStaleSeconds }) };
+    if (setting !== "pageSeconds") return { [setting]: seconds ?? LIFETIME_SECONDS };
+    const { ttl } = first.route;
+    const usualStale = seconds === undefined ? PAGE_STALE_SECONDS : undefined;
+    const pageStaleSeconds = ttl.pageStaleSeconds ?? (ttl.staleWhileRevalidateSeconds || usualStale);
+    return { pageSeconds: seconds ?? LIFETIME_SECONDS, ...(pageStaleSeconds !== undefined && { pageStaleSeconds }) };
   }
   return {
     kind: "setting",
@@ -204,13 +205,16 @@ function lifetime(setting: LifetimeSetting): SettingRemedy {
       suits(setting, one) &&
       mayGetLifetime(one, evidence) &&
       one.route.ttl[setting] === undefined &&
-      !hasRouteLifetime(one),
-    settings: ({ ttl }, misses, evidence) => ({ ttl: { ...ttl, ...ttlOf(misses, evidence) } }),
+      !hasRouteLifetime(one) &&
+      !(coversAllTypes(setting) && isAlsoPage(one, evidence)),
+    settings: ({ ttl }, misses, evidence) => ({
+      ttl: { ...withoutConflicts(ttl, setting), ...ttlOf(misses, evidence) },
+    }),
     finding: lifetimeFinding,
     price(misses, evidence) {
       const ttl = ttlOf(misses, evidence);
       const stale = ttl.pageStaleSeconds === PAGE_STALE_SECONDS ? ", or an hour more if rarely visited" : "";
-      return lifetimePrice(misses, ttl[setting], stale);
+      return lifetimePrice(misses, ttl[setting], stale) + removalPrice(misses[0].route.ttl, setting);
     },
   };
 }

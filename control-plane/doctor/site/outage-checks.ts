@@ -4,6 +4,7 @@
 
 import { seconds as asSeconds, toMillis } from "../../../config/runtime/units.ts";
 import { configSchema } from "../../../config/schema/schema.ts";
+import { conflictsOfPageSeconds } from "../../../edge/advice/page-check.ts";
 import type { Directives } from "../../../edge/http/cache-control.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { decideStore, type StoreDecision } from "../../../edge/http/store.ts";
@@ -51,7 +52,9 @@ function outageOf(observed: ObservedUrl): CheckResult[] {
   // pageSeconds leaves out carts, pages with a nonce and the like, which are meant to need their origin.
   const advised = decisionOn(url, page, { ...policy, pageSeconds: asSeconds(1), forceStaleIfError: true });
   if (advised.kind !== "store" || advised.terms.freshFor === 0) return [];
-  const advice = `If guests may share the page, set ttl.pageSeconds and ${setting}`;
+  const unread = conflictsOfPageSeconds(route.ttl).map((name) => `ttl.${name}`);
+  const removal = unread.length > 0 ? `, and remove its ${unread.join(" and ")}` : "";
+  const advice = `If guests may share the page, set ttl.pageSeconds and ${setting}${removal}`;
   return [failure("at once", "the page has no TTL", advice)];
 }
 

@@ -60,15 +60,43 @@ describe("a lifetime", () => {
 
   const ON_DISK = { "accept-ranges": "bytes", etag: '"5f3a1b2c-264"', "last-modified": new Date(0).toUTCString() };
   test.each([
-    [{ defaultSeconds: 3600 }, {}, { pageSeconds: 3600 }],
-    [{ defaultSeconds: 60 }, {}, { pageSeconds: 60 }],
-    [{ byStatus: { 200: 900 }, defaultSeconds: 60 }, {}, { pageSeconds: 900 }],
     [{ fileSeconds: 86_400 }, ON_DISK, { pageSeconds: 86_400 }],
     [{ fileSeconds: 86_400 }, {}, { pageSeconds: 300, pageStaleSeconds: 3600 }],
     [{ staleIfErrorSeconds: 7, pageStaleSeconds: 0 }, {}, { pageSeconds: 300 }],
   ])("beside the owner's %j, and a page with %j, adds only %j", (ttl, other, added) => {
     const advice = probed({ "/about": control("max-age=0"), "/other": other }, { route: { ttl } });
     expect(followed([{ ...ALL, ttl }], printed(advice)).map((route) => route.ttl)).toEqual([{ ...ttl, ...added }]);
+  });
+
+  test.each([
+    [{ defaultSeconds: 3600 }, { pageSeconds: 3600 }, "defaultSeconds"],
+    [{ defaultSeconds: 60 }, { pageSeconds: 60 }, "defaultSeconds"],
+    [{ byStatus: { 200: 900 }, defaultSeconds: 60 }, { pageSeconds: 900 }, "defaultSeconds and byStatus.200"],
+    [{ staleWhileRevalidateSeconds: 30 }, { pageSeconds: 300, pageStaleSeconds: 30 }, "staleWhileRevalidateSeconds"],
+    [
+      { byStatus: { 301: 60, 404: 5 } },
+      { pageSeconds: 300, pageStaleSeconds: 3600, byStatus: { 301: 60 } },
+      "byStatus.404",
+    ],
+  ])("for pages replaces the owner's %j, which reads no page, by %j and says so", (ttl, replaced, names) => {
+    const text = printed(probed({ "/about": control("max-age=0") }, { route: { ttl }, cause: "stale" }));
+    expect(followed([{ ...ALL, ttl }], text).map((route) => route.ttl)).toEqual([replaced]);
+    expect(text).toContain(`The route loses ${names}, which`);
+  });
+
+  const FOR_PAGES = { pageSeconds: 600, pageStaleSeconds: 60 };
+  test.each([
+    [FEED, { defaultSeconds: 300 }],
+    [{ ...FEED, ...control("max-age=0") }, { edgeSeconds: 300 }],
+  ])("for a feed with %j gets a route without the pageSeconds of the present one", (fields, ttl) => {
+    const text = printed(probed({ "/feed/": fields }, { route: { ttl: FOR_PAGES } }));
+    expect(followed([{ ...ALL, ttl: FOR_PAGES }], text).map((route) => route.ttl)).toEqual([ttl, FOR_PAGES]);
+    expect(text).toContain("not searched for a form's token");
+  });
+
+  test("for a feed comes from the origin if its path also has a page, which pageSeconds must go on reading", () => {
+    const advice = probed({ "/news": {}, "/news?feed=atom": FEED }, { route: { ttl: FOR_PAGES } });
+    expect(linesOf(advice)).toBe("Meridian-CDN-Cache-Control: max-age=300");
   });
 
   test.each([{ pragma: "no-cache" }, control("s-maxage=0"), { "content-security-policy": "script-src 'nonce-abc'" }])(

@@ -1,0 +1,62 @@
+// Keeps advice from undoing the check of `pageSeconds`, the only TTL that searches a page for a form's token. Advice
+// copies a route's other settings, and some of them would cache the pages that `pageSeconds` leaves out.
+// Invariant: advice never puts `pageSeconds` and such a TTL on one route, and its price names what it removes.
+
+import type { Route } from "../../config/schema/schema.ts";
+import type { Evidence } from "./evidence.ts";
+import type { RoutedMiss } from "./forecast.ts";
+import { isHtml, withoutQuery } from "./miss.ts";
+
+type Ttl = Route["ttl"];
+
+/** The TTLs that advice sets. */
+export type LifetimeSetting = "edgeSeconds" | "defaultSeconds" | "fileSeconds" | "assetSeconds" | "pageSeconds";
+
+/** Whether a TTL applies to every response of its route, and so to pages too. */
+export const coversAllTypes = (setting: LifetimeSetting): boolean =>
+  setting === "edgeSeconds" || setting === "defaultSeconds";
+
+/** The statuses in `byStatus` under which a site sends its ordinary layout, with any form in it. */
+const PAGE_STATUSES = ["200", "404"];
+
+/** A route's TTLs without those that must not stand beside `setting`. */
+export function withoutConflicts(ttl: Ttl, setting: LifetimeSetting): Ttl {
+  if (coversAllTypes(setting)) return { ...ttl, pageSeconds: undefined, pageStaleSeconds: undefined };
+  if (setting !== "pageSeconds") return ttl;
+  const byStatus = Object.entries(ttl.byStatus).filter(
+    ([status, seconds]) => !seconds || !PAGE_STATUSES.includes(status),
+  );
+  return {
+    ...ttl,
+    defaultSeconds: ttl.defaultSeconds === 0 ? 0 : undefined,
+    staleWhileRevalidateSeconds: 0,
+    byStatus: Object.fromEntries(byStatus),
+  };
+}
+
+/** The names of the TTLs that a route loses when it gets `pageSeconds`. */
+export function conflictsOfPageSeconds(ttl: Ttl): string[] {
+  const kept = withoutConflicts(ttl, "pageSeconds");
+  return [
+    ...(["defaultSeconds", "staleWhileRevalidateSeconds"] as const).filter((name) => kept[name] !== ttl[name]),
+    ...PAGE_STATUSES.filter((status) => kept.byStatus[status] !== ttl.byStatus[status]).map((one) => `byStatus.${one}`),
+  ];
+}
+
+/** The sentences about what `withoutConflicts` removes, after a space. Empty if it removes nothing. */
+export function removalPrice(ttl: Ttl, setting: LifetimeSetting): string {
+  const losesCheck = coversAllTypes(setting) && ttl.pageSeconds !== undefined;
+  if (losesCheck) return " A page at these paths is not searched for a form's token.";
+  const removed = setting === "pageSeconds" ? conflictsOfPageSeconds(ttl) : [];
+  if (removed.length === 0) return "";
+  return ` The route loses ${removed.join(" and ")}, which would cache pages with a form's token. If JSON, feeds or files need that, give them a route of their own first.`;
+}
+
+/** Whether `pageSeconds` covers another response at the path of a miss that is no page. A route cannot tell them apart. */
+export function isAlsoPage({ miss, route }: RoutedMiss, { misses, hitUrls }: Evidence): boolean {
+  if (route.ttl.pageSeconds === undefined || isHtml(miss)) return false;
+  const isHere = (url: string): boolean => withoutQuery(url) === withoutQuery(miss.url);
+  // Hits name no type. They are a page's, unless the response has a short TTL of its own.
+  const hasOwnHits = Object.values(miss.fields).some((value) => /max-?age=0*[1-9]/i.test(value));
+  return (!hasOwnHits && hitUrls.some(isHere)) || misses.some((other) => isHtml(other.miss) && isHere(other.miss.url));
+}
