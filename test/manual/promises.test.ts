@@ -90,17 +90,17 @@ const TABLE: readonly (readonly [section: string, results: string[], resource?: 
 
   ["recipes: WordPress", targeted(10 * HOUR), ownTtl(10 * HOUR)],
   ["recipes: Ghost", override(HOUR)],
-  ["recipes: Wagtail", fallback(300)],
+  ["recipes: Wagtail", overZero(300)],
   ["recipes: A static site", online(override(DAY)), outageOf(6 * DAY)],
   ["recipes: A static site", online(fallback(60)), { path: "/missing", status: 404 }],
   ["recipes: Images", override(6 * DAY, "old"), PHOTO],
   ["recipes: An API", ORIGINS_TTL, json("/products/7")],
   ["recipes: GraphQL", ORIGINS_TTL, json("/graphql?query=%7Btea%7D")],
   ["recipes: A search API", override(60, "old"), { ...json("/search"), method: "POST" }],
-  ["recipes: Next.js", ORIGINS_TTL.with(1, "600 old up")],
+  ["recipes: Next.js", ORIGINS_TTL],
   [
     "recipes: A session for every visitor",
-    fallback(60),
+    overZero(60),
     { path: "/posts/1", headers: { "set-cookie": "JSESSIONID=1" } },
   ],
 

@@ -99,7 +99,7 @@ routes: [{ name: "all", origin: "shop" }],`,
     title: "`routes[].ttl`",
     constant: "ttlSchema",
     schema: ttlSchema,
-    example: 'routes: [{ name: "all", origin: "shop", ttl: { pageSeconds: 3600, byStatus: { 404: 60 } } }],',
+    example: 'routes: [{ name: "all", origin: "shop", ttl: { pageSeconds: 3600, assetSeconds: 86_400 } }],',
   },
   {
     title: "`routes[].images`",
