@@ -130,6 +130,8 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     ...platform("connections objects"),
     "sim/simulate",
     "cost/fallback",
+    "cost/late-crowds",
+    "cost/strict-ranges",
     "sim/exhaustive",
   ],
   "edge/shard/encoding/": ["scenario/compression", ...platform("coders compression")],

@@ -2,7 +2,13 @@
 
 import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
-import { type RangeSelection, readContentRange, selectRange } from "../../../edge/http/range.ts";
+import {
+  isSatisfiable,
+  type RangeSelection,
+  readContentRange,
+  readUnsatisfiedLength,
+  selectRange,
+} from "../../../edge/http/range.ts";
 import { dateIn, fieldsOf } from "./exchange.ts";
 
 const STORED = { status: 200, fields: fieldsOf({ etag: '"a"', "last-modified": dateIn(-60), date: dateIn(0) }) };
@@ -155,4 +161,26 @@ it("a selected part always lies within the body", () => {
       expect(selection.last).toBeLessThan(length);
     }),
   );
+});
+
+test.each([
+  ["bytes=9-", 10, true],
+  ["bytes=10-", 10, false],
+  ["bytes=20-29,5-99", 10, true],
+  ["bytes=-1", 10, true],
+  ["bytes=-0", 10, false],
+  ["bytes=0-", 0, false],
+  ["bytes=-1", 0, true],
+])("whether %s is satisfiable with %i bytes is %s", (range, length, expected) => {
+  expect(isSatisfiable(range, length)).toBe(expected);
+});
+
+test.each([
+  ["bytes */10", 10],
+  ["Bytes */0", 0],
+  ["bytes */*", undefined],
+  ["bytes 0-9/10", undefined],
+  [undefined, undefined],
+])("the length in a 416's Content-Range %s is %s", (value, length) => {
+  expect(readUnsatisfiedLength(value)).toBe(length);
 });
