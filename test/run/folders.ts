@@ -96,6 +96,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/http/": [
     ...scenarios("conformance differential"),
     "fuzz/fuzz",
+    "cost/ways",
     ...platform("fields tags"),
     "sites/live-stream",
   ],
@@ -132,9 +133,10 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "cost/fallback",
     "cost/late-crowds",
     "cost/strict-ranges",
+    "cost/ways",
     "sim/exhaustive",
   ],
-  "edge/shard/encoding/": ["scenario/compression", ...platform("coders compression")],
+  "edge/shard/encoding/": ["scenario/compression", "cost/ways", ...platform("coders compression")],
   "edge/shard/segments/": ["scenario/large-objects", "platform/downloads"],
   "edge/shard/disk-cache/": scenarios("restart upgrade"),
   "edge/sharing/": [
@@ -143,6 +145,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "cost/conditions",
     "cost/popular-pages",
     "cost/slow-requests",
+    "cost/ways",
     ...sites("express wordpress"),
   ],
   "edge/store/": scenarios("memory restart"),

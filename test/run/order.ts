@@ -11,6 +11,7 @@ export const LONG_FILES: readonly string[] = [
   "test/sim/simulate.test.ts",
   "test/sim/mutants.test.ts",
   "test/sim/exhaustive.test.ts",
+  "test/cost/ways.test.ts",
   "test/cost/mechanisms.test.ts",
   "test/cost/current.test.ts",
   "test/scenario/memory.test.ts",
