@@ -1,4 +1,5 @@
 // A team's own code on both sides of the cache, in workerd. The code is own-code/meridian.worker.ts.
+// The gate for pages is tried here too, because a hook is one of those that must not get around it.
 
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -8,6 +9,8 @@ import { gzipSync, zstdDecompressSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { WebSocketServer } from "ws";
 import { type Cdn, startCdn } from "../../control-plane/testing/cdn.node.ts";
+import { READ_MARK } from "../../edge/http/page-marks.ts";
+import { navigationFields } from "../fixtures/browser-fields.ts";
 
 const page = (title, paragraphs = 4_000) => `<h1>${title}</h1>${"<p>tea</p>".repeat(paragraphs)}`;
 const LARGE = page("old", 600_000);
@@ -15,6 +18,8 @@ const received = [];
 const askedFor = (path) => received.filter(({ url }) => url === path);
 let extra = {};
 let isDown = false;
+/** Pages below /read/ name no TTL. They may have a form, and they may be held until a test releases them. */
+const unaware = { hasForm: false, arrived: () => undefined, released: Promise.resolve() };
 
 /** Words in the path say how it answers. Like nginx, it sends no media type with a 304. */
 const site = createServer(async (request, response) => {
@@ -26,6 +31,14 @@ const site = createServer(async (request, response) => {
   };
   if (isDown || has("drops")) return request.socket.destroy();
   if (has("empty")) return send(200, { "content-encoding": "gzip", "content-length": 0 });
+  if (has("/read/")) {
+    unaware.arrived();
+    await unaware.released;
+    const token = `<form method="post"><input type="hidden" name="csrf_token" value="a1b2c3d4e5f6-${received.length}"></form>`;
+    const etag = unaware.hasForm ? '"form"' : '"1"';
+    if (headers["if-none-match"]?.includes(etag.slice(0, -1))) return send(304, { etag });
+    return send(200, { "content-type": "text/html", etag, ...extra }, page("old") + (unaware.hasForm ? token : ""));
+  }
   if (has("521")) return send(521, {});
   if (method === "POST") return send(200, {}, `${headers["content-length"]} ${(await text(request)).length}`);
   if (has("missing")) return send(403, { etag: '"403"' }, "Access denied");
@@ -298,5 +311,90 @@ describe("behind the cache", () => {
       expect(await (await cdn.fetch(`${path}?hook=rescues`)).text()).toBe("Sorry");
     expect(await codeOf("/passed/drops")).toBe("origin-connection-terminated");
     expect(await codeOf("/passed/521")).toBe("origin-connection-refused");
+  });
+});
+
+describe("with pageSeconds", () => {
+  const ENCODINGS = ["gzip", "br"];
+  const MARK = { [READ_MARK]: "?1" };
+  const tokenIn = (body) => /value="(.+?)"/.exec(body)?.[1];
+  /** Unlike `cdn.fetch`, this does not wait for earlier requests. A fill has no `X-Visitor`. */
+  async function visit(path, encoding, more) {
+    const headers = { ...navigationFields(), "accept-encoding": encoding, "x-visitor": "1", ...more };
+    const response = await fetch(cdn.url + path, { headers });
+    return response.text();
+  }
+
+  /** Caches a page and purges it, so that its next visitors share a fill. */
+  async function known(path, headers) {
+    unaware.hasForm = false;
+    await cdn.cached(path, { headers: { "x-visitor": "1", ...headers } });
+    await cdn.purge({ urls: [path] });
+    await cdn.advance(30);
+  }
+
+  /** The bodies of two visitors with different encodings, who both wait for one fill. */
+  async function overlapping(path, headers) {
+    const [arrival, release] = [Promise.withResolvers(), Promise.withResolvers()];
+    Object.assign(unaware, { arrived: arrival.resolve, released: release.promise });
+    const before = askedFor(path).length;
+    const visits = ENCODINGS.map((encoding) => visit(path, encoding, headers));
+    await arrival.promise;
+    // This request follows both to the only shard.
+    await (await cdn.fetch("/afterwards")).text();
+    release.resolve();
+    const bodies = await Promise.all(visits);
+    const asked = askedFor(path).slice(before);
+    expect(asked.filter(({ headers }) => headers["x-visitor"] === undefined)).toHaveLength(1);
+    return bodies;
+  }
+
+  test("an ordinary page costs overlapping gzip and Brotli clients one request, and is then a hit for both", async () => {
+    const path = "/read/ordinary";
+    await known(path);
+    expect(await overlapping(path)).toEqual([page("old"), page("old")]);
+    for (const encoding of ENCODINGS) {
+      const { cache, headers } = await cdn.fetch(path, { headers: { "accept-encoding": encoding } });
+      expect([cache.outcome, headers.get("content-encoding")]).toEqual(["hit", encoding]);
+    }
+  });
+
+  test.for([
+    { claimant: "nobody", path: "/read/form" },
+    { claimant: "the origin", path: "/read/by-origin", ofOrigin: MARK },
+    { claimant: "the hook", path: `/read/by-hook?hook=sets&header=${READ_MARK}` },
+    { claimant: "each visitor", path: "/read/by-visitor", ofVisitor: MARK },
+  ])(
+    "overlapping and later clients each get their own token, if $claimant claims that the page was read",
+    async ({ path, ofOrigin = {}, ofVisitor }, { onTestFinished }) => {
+      extra = ofOrigin;
+      onTestFinished(() => {
+        extra = {};
+      });
+      await known(path, ofVisitor);
+      unaware.hasForm = true;
+      const bodies = await overlapping(path, ofVisitor);
+      for (const encoding of [...ENCODINGS, ...ENCODINGS, ...ENCODINGS])
+        bodies.push(await visit(path, encoding, ofVisitor));
+      expect(new Set(bodies.map(tokenIn).filter(Boolean)).size).toBe(8);
+      expect(askedFor(path).filter(({ headers }) => READ_MARK in headers)).toEqual([]);
+    },
+  );
+
+  test("no visitor, handler, hook or origin sees the mark of a reading, and a refresh is a 304", async () => {
+    const path = "/read/seen?hook=lists";
+    unaware.hasForm = false;
+    const responses = [await cdn.fetch(path, front("lists")), await cdn.cached(path, front("lists"))];
+    await cdn.advance(301);
+    responses.push(await cdn.fetch(path, front("lists")), await cdn.cached(path, front("lists")));
+    expect(askedFor(path).at(-1).status).toBe(304);
+    for (const { headers } of responses) {
+      expect([headers.get("x-seen-in-front"), headers.get("x-seen-behind")]).toEqual([
+        expect.stringContaining("etag"),
+        expect.stringContaining("etag"),
+      ]);
+      expect(JSON.stringify([...headers])).not.toContain(READ_MARK);
+    }
+    expect(JSON.stringify(askedFor(path))).not.toContain(READ_MARK);
   });
 });

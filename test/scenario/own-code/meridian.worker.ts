@@ -12,6 +12,8 @@ const retitled = (response) =>
 const edited = async (response, text = response.text()) => new Response((await text).replace("old", "new"), response);
 const unzipped = ({ body }) => new Response(body.pipeThrough(new DecompressionStream("gzip"))).text();
 
+const namesIn = (...messages) => messages.flatMap(({ headers }) => [...headers.keys()]).join(" ");
+
 const app = new Hono()
   .use(cors(), etag(), secureHeaders())
   .all("*", (c) => meridian.fetch(c.req.raw, c.env, c.executionCtx));
@@ -19,6 +21,7 @@ const app = new Hono()
 const FRONT = {
   untouched: (response) => response,
   marks: (response) => response.headers.set("x-mark", "1") ?? response,
+  lists: (response) => response.headers.set("x-seen-in-front", namesIn(response)) ?? response,
   copy: (response) => new Response(response.body, response),
   status: ({ body, headers, status }) => new Response(body, { status: status === 200 ? 410 : status, headers }),
   clone: (response) => response.clone(),
@@ -66,6 +69,16 @@ const HOOKS: Record<string, FetchOrigin> = {
   async swaps(request, next) {
     const response = await next(request);
     return new Response((await next(new Request(new URL("/found", response.url)))).body, response);
+  },
+  async lists(request, next) {
+    const response = await next(request);
+    response.headers.set("x-seen-behind", namesIn(request, response));
+    return response;
+  },
+  async sets(request, next) {
+    const response = await next(request);
+    response.headers.set(new URL(request.url).searchParams.get("header"), "?1");
+    return response;
   },
   inspects: async (request, next) => FRONT.cloned(await next(request)),
   async wantsGzip(request, next) {
