@@ -2,6 +2,7 @@
 // the history, and prints the table and the comparison. Returns the exit code.
 
 import { writeFile } from "node:fs/promises";
+import { shellWord } from "../input/shell-word.ts";
 import { processClock } from "../latency/clock.node.ts";
 import { compareRuns } from "../latency/compare/compare.ts";
 import { exceeding, isChecked, isMachineToBlame } from "../latency/compare/slowdown-limit.ts";
@@ -31,7 +32,6 @@ import type { Terminal } from "./terminal.node.ts";
 import { busierText, comparisonText, slowdownText } from "./text/comparison-text.node.ts";
 import { latencyText } from "./text/latency-text.node.ts";
 import { progressBar } from "./text/progress-bar.node.ts";
-import { shellWord } from "./text/shell-word.ts";
 import { describeTargetFault } from "./text/target-fault.node.ts";
 
 /** Measures once. `client` looks up where named places are. */

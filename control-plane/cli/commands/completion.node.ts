@@ -5,9 +5,9 @@
 
 import { Argument, type Command, type Option } from "commander";
 import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import { quoted, shellWord } from "../../input/shell-word.ts";
 import { installedFile } from "../../package/locations.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
-import { quoted, shellWord } from "../text/shell-word.ts";
 import { verbatim } from "../text/wrap.node.ts";
 
 const ENTRY = installedFile("control-plane/cli/meridian.mjs");

@@ -13,11 +13,11 @@ import { API_LIMITS } from "../../api/limits.ts";
 import type { AnswerOf } from "../../api/route.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { makeToken } from "../../deploy/secrets/new-token.node.ts";
+import { shellWord } from "../../input/shell-word.ts";
 import { addCommonOptions, type CommonOptions, callApi, connect, done, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { interval } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
-import { shellWord } from "../text/shell-word.ts";
 import { drawTable, optional } from "../text/table.node.ts";
 import { verbatim } from "../text/wrap.node.ts";
 

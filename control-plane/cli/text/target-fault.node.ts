@@ -4,9 +4,9 @@
 import { explainLimit } from "../../../config/runtime/plan-limits.ts";
 import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
 import { CHALLENGE_ADVICE } from "../../client/cloudflare-challenge.ts";
+import { shellWord } from "../../input/shell-word.ts";
 import type { ProbeFailure } from "../../latency/summary.ts";
 import { EXIT, type ExitCode } from "../exit-codes.ts";
-import { shellWord } from "./shell-word.ts";
 
 export interface TargetFault {
   readonly code: "unreachable" | "tls" | "certificate" | "redirects" | "status" | "not-http";

@@ -2,13 +2,13 @@
 // run's events. As text for people, or as one JSON object per line. The last line of a start is fixed.
 
 import pc from "picocolors";
+import { shellWord } from "../../input/shell-word.ts";
 import type { Cluster } from "../../local/cluster.node.ts";
 import type { Activity, LaunchEvent } from "../../local/events.ts";
 import type { LaunchOptions } from "../../local/launcher.node.ts";
 import { DEFAULT_STATE_FOLDER } from "../../local/state/state-folder.node.ts";
 import { type ActivityLine, ActivityLines } from "./activity-lines.ts";
 import { forTerminal, ownColours } from "./colours.node.ts";
-import { shellWord } from "./shell-word.ts";
 import { columnsOf, wrap } from "./wrap.node.ts";
 
 export interface Display {

@@ -5,6 +5,7 @@
 import * as z from "zod";
 import { environmentOption, type PlatformSettings, sectionOf } from "../../../config/deployment/platform-settings.ts";
 import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
+import { unsetVariables } from "../../input/shell-variables.node.ts";
 import { type Account, LOG_IN, openAccount } from "../account/account.node.ts";
 import { openTemporaryAccount, type TemporaryAccount } from "../account/temporary-account.node.ts";
 import { arrivalPorts } from "../arrival/arrival.node.ts";
@@ -14,7 +15,7 @@ import { type DeployOutcome, seekHit } from "../publish/publish.node.ts";
 import { trialInput } from "./configuration.ts";
 import { deleteTrial, findTrial, type Inventory, rememberTrial } from "./inventory.node.ts";
 import { obstacles } from "./obstacles.ts";
-import { describeNextSteps, describeSiblings, describeTrial } from "./text.ts";
+import { describeNextSteps, describeSiblings, describeTrial } from "./text.node.ts";
 import { type TrialUpload, type UploadedTrial, uploadTrial } from "./upload-trial.node.ts";
 import { shopBindings, siblingBindings, trialNames } from "./workers.ts";
 
@@ -53,7 +54,10 @@ export async function deployTrial(wanted: WantedTrial, dialogue: TrialDialogue):
   };
   // wrangler would upload both Workers under that name, which is production's.
   if (settings.nameVariable !== undefined)
-    return stop([`error: a trial needs names of its own: unset ${settings.nameVariable}`], "usage");
+    return stop(
+      ["error: a trial needs names of its own. Remove this variable:", ...unsetVariables([settings.nameVariable])],
+      "usage",
+    );
   const errors = obstacles(config, settings).map((cause) => `error: ${cause}`);
   if (errors.length > 0) return stop([...errors, STAGING, "Nothing was deployed."], "usage");
   const trial = await agree(wanted, dialogue);

@@ -2,6 +2,7 @@
 // left, so it can be repeated. It never creates a temporary account.
 
 import type { PlatformSettings } from "../../../config/deployment/platform-settings.ts";
+import { unsetVariables } from "../../input/shell-variables.node.ts";
 import { LOG_IN, openAccount } from "../account/account.node.ts";
 import { keptTemporaryAccount } from "../account/temporary-account.node.ts";
 import { deleteTrial, findTrial } from "./inventory.node.ts";
@@ -46,7 +47,9 @@ export async function undeployTrial({ settings, isTemporary, confirm }: Unwanted
     ...removed.map((name) => `Deleted ${name}.`),
     ...foreign.map((name) => `${name} stays, because no trial has made it.`),
     ...remaining.values(),
-    ...(removed.length > 0 ? ["To use the local run again:  unset MERIDIAN_API MERIDIAN_TOKEN"] : []),
+    ...(removed.length > 0
+      ? ["To use the local run again:", ...unsetVariables(["MERIDIAN_API", "MERIDIAN_TOKEN"])]
+      : []),
   ];
   return { kind: "finished", removed, remaining: [...remaining.keys()], lines };
 }

@@ -1,7 +1,8 @@
-// What `deploy --trial` says before it asks, and when it has finished. Pure.
+// What `deploy --trial` says before it asks, and when it has finished.
 
 import type { ServiceBinding } from "../../../config/deployment/platform-settings.ts";
 import type { Config } from "../../../config/schema/schema.ts";
+import { setVariables } from "../../input/shell-variables.node.ts";
 import { isExampleOrigin } from "../../local/prepare/effective-config.ts";
 import { differences } from "./configuration.ts";
 import type { TrialNames } from "./workers.ts";
@@ -34,8 +35,7 @@ export const describeNextSteps = ({ site, control }: TrialNames, adminToken: str
   `The dashboard:  https://${control}`,
   "",
   "The dashboard and the commands need this token, which is shown only once:",
-  `  export MERIDIAN_API=https://${control}`,
-  `  export MERIDIAN_TOKEN=${adminToken}`,
+  ...setVariables({ MERIDIAN_API: `https://${control}`, MERIDIAN_TOKEN: adminToken }),
   "",
   "To purge:    npx meridian purge --everything --wait complete",
   `To measure:  npx meridian latency --url https://${site} --probes globalping`,
