@@ -9,3 +9,14 @@ export const isChallenge = (field: (name: string) => string | undefined): boolea
 /** What the zone's owner can do, without a final full stop. */
 export const CHALLENGE_ADVICE =
   "The zone's Security Events name the cause. Bot Fight Mode cannot be skipped for one host: allow this machine's address with an IP Access rule, or turn it off. For Super Bot Fight Mode or a WAF rule, add a custom rule with the action Skip";
+
+/** What helps on workers.dev, without a final full stop. */
+export const WORKERS_DEV_CHALLENGE_ADVICE =
+  "No setting of yours turns that off on workers.dev. Use a browser, or try again later or from another network";
+
+/** Whether a URL is on workers.dev, as a trial is. Such a host is in no zone of the user's. */
+export const isOnWorkersDev = (url: string): boolean => /^https?:\/\/[^/?#]+\.workers\.dev\.?(?:[:/?#]|$)/i.test(url);
+
+/** What helps against a challenge at this URL, without a final full stop. */
+export const challengeAdvice = (url: string): string =>
+  isOnWorkersDev(url) ? WORKERS_DEV_CHALLENGE_ADVICE : CHALLENGE_ADVICE;

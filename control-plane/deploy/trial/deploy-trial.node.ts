@@ -8,15 +8,14 @@ import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 import { unsetVariables } from "../../input/shell-variables.node.ts";
 import { type Account, LOG_IN, openAccount } from "../account/account.node.ts";
 import { openTemporaryAccount, type TemporaryAccount } from "../account/temporary-account.node.ts";
-import { arrivalPorts } from "../arrival/arrival.node.ts";
-import { targetsOf } from "../arrival/arrival.ts";
-import { checkHosts, type Output } from "../arrival/check-hosts.node.ts";
-import { type DeployOutcome, seekHit } from "../publish/publish.node.ts";
+import type { Output } from "../arrival/check-hosts.node.ts";
+import { checkTrialHosts } from "../arrival/check-trial.node.ts";
+import type { DeployOutcome } from "../publish/publish.node.ts";
 import { trialInput } from "./configuration.ts";
 import { deleteTrial, findTrial, type Inventory, rememberTrial } from "./inventory.node.ts";
 import { obstacles } from "./obstacles.ts";
 import { describeNextSteps, describeSiblings, describeTrial } from "./text.node.ts";
-import { type TrialUpload, type UploadedTrial, uploadTrial } from "./upload-trial.node.ts";
+import { type TrialUpload, uploadTrial } from "./upload-trial.node.ts";
 import { shopBindings, siblingBindings, trialNames } from "./workers.ts";
 
 /** The project whose trial is wanted. */
@@ -41,7 +40,6 @@ interface AgreedTrial extends TrialUpload {
 
 /** Cloudflare's code for an account that has no workers.dev name. */
 const NO_SUBDOMAIN = 10007;
-const NO_ZONES = { attachments: [], zones: [], records: [], lookedUp: [], gaps: [] };
 const STAGING = "Staging has its own host, secrets and bindings:  npx meridian deploy --env staging";
 const WITHOUT_LOGIN = "Or without a login (experimental):  npx meridian deploy --temporary";
 
@@ -76,7 +74,7 @@ export async function deployTrial(wanted: WantedTrial, dialogue: TrialDialogue):
       removal,
     ]);
 
-  const faults = await verify(trial, uploaded, dialogue);
+  const faults = await checkTrialHosts(uploaded.hosts, uploaded.version, dialogue);
   const claim = "claimUrl" in account ? [`To keep it beyond the hour:  ${account.claimUrl}`] : [];
   for (const line of [...describeNextSteps(uploaded.hosts, uploaded.adminToken), removal, ...claim]) dialogue.out(line);
   return faults.length === 0 ? "done" : stop(["", "The trial is public, but did not pass its check:", ...faults]);
@@ -115,17 +113,4 @@ async function agree(wanted: WantedTrial, { err, confirm }: TrialDialogue): Prom
   }
   const services = [...shopBindings(config, names), ...siblings];
   return { ...wanted, account, accountId: account.id, earlier, names, services, input: trialInput(wanted.input) };
-}
-
-/** Checks both hosts, and shows a hit. Returns what is wrong or unverified. */
-async function verify({ names }: AgreedTrial, { hosts, version }: UploadedTrial, output: Output): Promise<string[]> {
-  const routes = Object.values(hosts).map((pattern) => ({ pattern, kind: "domain" }) as const);
-  const { faults, doubts } = await checkHosts(
-    targetsOf(routes, [], hosts.control),
-    { worker: names.site, version, hosts: NO_ZONES, isTaking: true },
-    { portsFor: arrivalPorts, interrupt: new AbortController().signal },
-    output,
-  );
-  if (faults.length === 0) for (const line of await seekHit(`https://${hosts.site}/`)) output.out(line);
-  return [...faults, ...doubts.map((doubt) => `${doubt}.`)];
 }

@@ -1,0 +1,33 @@
+// Checks a trial that was just uploaded, and reports the result. trial-readiness.ts decides how long to wait.
+// A timeout never advises another deployment: that deletes the Workers, so Cloudflare would begin to spread them again.
+
+import { arrivalPorts, hostVisitor } from "./arrival.node.ts";
+import type { Output } from "./check-hosts.node.ts";
+import { awaitTrial } from "./trial-readiness.ts";
+
+/** Waits for the trial at these hosts, and shows a hit. Returns the lines that say what is wrong, if anything is. */
+export async function checkTrialHosts(
+  hosts: Readonly<Record<"site" | "control", string>>,
+  version: string,
+  output: Output,
+): Promise<string[]> {
+  const [{ ask, now, pause }, visit] = [arrivalPorts(), hostVisitor()];
+  if (ask === undefined || visit === undefined) return ["Cloudflare's API is on this machine, so no host was asked."];
+  const [site, control] = [`https://${hosts.site}`, `https://${hosts.control}`];
+  output.err("Checking the trial. Cloudflare may need five minutes to spread a new Worker.");
+  const result = await awaitTrial({ site, control, version }, { ask, visit, now, pause, progress: output.err });
+  switch (result.kind) {
+    case "ready":
+      for (const url of [site, control]) output.out(`${url} reaches this deployment.`);
+      for (const line of result.hit) output.out(line);
+      return [];
+    case "broken":
+      return [`${result.cause}.`];
+    case "timeout":
+      return [
+        `${result.cause}.`,
+        "Five minutes have passed, but Cloudflare may need longer. Deploying again would restart the wait.",
+        "To check again, set the two variables above, and run:  npx meridian doctor",
+      ];
+  }
+}
