@@ -4,7 +4,7 @@
 // or the query of a redirect.
 
 import { limitOfResponse, PLAN_LIMITS, type PlanLimit } from "../../config/runtime/plan-limits.ts";
-import { CHALLENGE_ADVICE, isChallenge } from "./cloudflare-challenge.ts";
+import { challengeAdvice, isChallenge, isOnWorkersDev, WORKERS_DEV_CHALLENGE_ADVICE } from "./cloudflare-challenge.ts";
 
 /** A service token of Cloudflare Access. Both parts may be unset variables: then none is sent. */
 export interface ServiceToken {
@@ -76,7 +76,7 @@ export function diversionOf(
   }
   if (isChallenge(field)) {
     const summary = `Cloudflare answered the request to ${api} with a challenge, which only a browser passes.`;
-    return { code: "not-the-api", summary, advice: `${CHALLENGE_ADVICE}.` };
+    return { code: "not-the-api", summary, advice: `${challengeAdvice(api)}.` };
   }
   const limit = limitOfResponse({ status, body });
   if (limit !== undefined) {
@@ -87,7 +87,9 @@ export function diversionOf(
     return {
       code: "not-the-api",
       summary: `Cloudflare's Browser Integrity Check did not let the request through to ${api} (error 1010).`,
-      advice: "In the zone's settings, add a configuration rule that turns the check off for this hostname.",
+      advice: isOnWorkersDev(api)
+        ? `${WORKERS_DEV_CHALLENGE_ADVICE}.`
+        : "In the zone's settings, add a configuration rule that turns the check off for this hostname.",
     };
   }
   const location = status >= 300 && status < 400 ? field("location") : undefined;

@@ -3,7 +3,7 @@
 
 import { explainLimit } from "../../../config/runtime/plan-limits.ts";
 import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
-import { CHALLENGE_ADVICE } from "../../client/cloudflare-challenge.ts";
+import { challengeAdvice } from "../../client/cloudflare-challenge.ts";
 import { shellWord } from "../../input/shell-word.ts";
 import type { ProbeFailure } from "../../latency/summary.ts";
 import { EXIT, type ExitCode } from "../exit-codes.ts";
@@ -29,7 +29,7 @@ export function describeTargetFault(url: URL, failure: ProbeFailure): TargetFaul
           : `${url} only redirects (${status}). Measure its target: --url ${shellWord(target)}`;
       return { code: "redirects", exit: EXIT.redirects, detail };
     }
-    const ofZone = status === 403 && !isLoopback(url.hostname) ? CHALLENGED : "";
+    const ofZone = status === 403 && !isLoopback(url.hostname) ? mayBeChallenged(url) : "";
     const detail = `${url} answers with status ${status}, so there is nothing to measure.${STATUS_ADVICE.get(status) ?? ""}${ofZone}`;
     return { code: "status", exit: EXIT.failed, detail };
   }
@@ -60,7 +60,8 @@ export function describeTargetFault(url: URL, failure: ProbeFailure): TargetFaul
   }
 }
 
-const CHALLENGED = `   If a browser gets this page, Cloudflare may be challenging programs. ${CHALLENGE_ADVICE}.`;
+const mayBeChallenged = (url: URL): string =>
+  `   If a browser gets this page, Cloudflare may be challenging programs. ${challengeAdvice(url.href)}.`;
 
 const STATUS_ADVICE: ReadonlyMap<number, string> = new Map([
   [
