@@ -36,7 +36,13 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/client/": ["scenario/client-package", ...sites("api next wordpress-plugin")],
   "control-plane/cost/": ["cost/current", "cost/quiet-site"],
   "control-plane/dashboard/": [...DASHBOARD, "cost/watched-site"],
-  "control-plane/deploy/": ["package/guide", "package/first-deployment", "package/failed-deployment", "package/trial"],
+  "control-plane/deploy/": [
+    "package/guide",
+    "package/first-deployment",
+    "package/failed-deployment",
+    "package/trial",
+    "package/new-trial",
+  ],
   "control-plane/doctor/": [
     ...scenarios("local/doctor local/doctor-site"),
     ...platform("doctor doctor-trial origin-times"),

@@ -19,6 +19,7 @@ import {
 } from "miniflare";
 import { API_TOKEN, type ScriptVersion, StandInAccount } from "./account.node.ts";
 import { ZONE_CERTIFICATE, ZONE_KEY } from "./certificate.ts";
+import { HANDSHAKE_FAILURE, spreadingResponse, throwingObjects } from "./new-workers.ts";
 import { type ExceededLimit, limitedObjects, limitResponse } from "./plan-limits.ts";
 import type { StandInResolver } from "./resolver.node.ts";
 
@@ -62,6 +63,12 @@ export class StandInNetwork {
   exceeded: ExceededLimit | undefined;
   /** For how many requests routes still spread, so that every second one goes straight to the server. */
   spreading = 0;
+  /** For how many requests to workers.dev a new Worker still spreads, so that only every third one reaches it. */
+  spreadingWorkers = 0;
+  /** How many TLS handshakes for workers.dev still fail, because the account's new name has no certificate. */
+  handshakesWithoutCertificate = 0;
+  /** Whether every call of an object throws, as while its machine does not know the class. A change restarts them. */
+  objectsThrow = false;
   /** Called with each request from the user's machine, when its response is ready. The response waits for it. */
   beforeResponse: ((request: Request) => Promise<void> | void) | undefined;
   readonly #runtimes = new Map<string, { readonly id: string; readonly runtime: Promise<Miniflare> }>();
@@ -73,8 +80,13 @@ export class StandInNetwork {
   readonly #server = createDoor((socket) => {
     this.#sockets.add(socket.on("error", () => socket.destroy()).on("close", () => this.#sockets.delete(socket)));
     socket.once("readable", () => {
-      const first: Buffer | null = socket.read(1);
+      const first: Buffer | null = socket.read();
       if (first === null) return;
+      const isForWorkersDev = first[0] === TLS_HANDSHAKE && first.includes(".team.workers.dev");
+      if (isForWorkersDev && this.handshakesWithoutCertificate > 0) {
+        this.handshakesWithoutCertificate -= 1;
+        return void socket.end(HANDSHAKE_FAILURE);
+      }
       socket.unshift(first);
       (first[0] === TLS_HANDSHAKE ? this.#secure : this.#plain).emit("connection", socket);
     });
@@ -146,7 +158,11 @@ export class StandInNetwork {
       return records.has(hostname)
         ? new Response(...fromServer(this.page, request.url, ray))
         : new Response(null, { status: 530 });
-    const refusal = limitResponse(this.exceeded, request.headers.get("accept") ?? "");
+    const accept = request.headers.get("accept") ?? "";
+    const isSpreading = devName !== hostname && this.spreadingWorkers > 0;
+    const refusal =
+      (isSpreading ? spreadingResponse(this.spreadingWorkers--, accept) : undefined) ??
+      limitResponse(this.exceeded, accept);
     if (refusal !== undefined) return refusal;
     const { method, url } = request;
     const body = request.body && (await request.arrayBuffer());
@@ -195,7 +211,11 @@ export class StandInNetwork {
         ofObjects: isBehind ? deployments[1] : undefined,
       };
     });
-    const id = [this.exceeded, ...group.flatMap(({ version, ofObjects }) => [version.id, ofObjects?.id])].join();
+    const id = [
+      this.exceeded,
+      this.objectsThrow,
+      ...group.flatMap(({ version, ofObjects }) => [version.id, ofObjects?.id]),
+    ].join();
     const running = this.#runtimes.get(worker);
     if (running?.id === id) return running.runtime;
     // Two runtimes must not share the storage.
@@ -235,7 +255,10 @@ export class StandInNetwork {
     const { id, script, wasm, secrets, metadata } = version;
     const of = (kind: string) => metadata.bindings.filter(({ type }) => type === kind);
     const classes = new Set(of("durable_object_namespace").map(({ class_name = "" }) => class_name));
-    const limited = limitedObjects(this.exceeded, ofObjects === undefined ? "worker.js" : "entry.js", [...classes]);
+    const main = ofObjects === undefined ? "worker.js" : "entry.js";
+    const limited = this.objectsThrow
+      ? throwingObjects(main, [...classes])
+      : limitedObjects(this.exceeded, main, [...classes]);
     return {
       name,
       modules: [
