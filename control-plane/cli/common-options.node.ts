@@ -7,6 +7,7 @@
 import type { Command } from "commander";
 import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
 import { faultOfServiceToken, isTokenText } from "../client/cloudflare-access.ts";
+import { InvalidProxyError } from "../client/proxy.node.ts";
 import { bareValue } from "../input/bare-value.ts";
 import { readAdminToken, readRun } from "../local/installation.node.ts";
 import { ACCESS_VARIABLES, ApiClient, type FailedAnswer } from "../operations/client.node.ts";
@@ -52,8 +53,13 @@ export function connect(command: Command, options: CommonOptions, terminal: Term
   };
   const fault = faultOfServiceToken(access, ACCESS_VARIABLES);
   if (fault !== undefined) usage(fault);
-  const given = token?.value;
-  return new ApiClient(origin, given ?? (isLoopback(hostname) ? readAdminToken(terminal.folder) : undefined), access);
+  const sent = token?.value ?? (isLoopback(hostname) ? readAdminToken(terminal.folder) : undefined);
+  try {
+    return new ApiClient(origin, sent, access);
+  } catch (error) {
+    if (error instanceof InvalidProxyError) usage(error.message);
+    throw error;
+  }
 }
 
 /** The bare value of an option or its variable, and which of the two it came from. Empty is a usage error. */

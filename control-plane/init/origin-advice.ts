@@ -9,6 +9,7 @@ import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
 import { READS_FORWARDED_HOST } from "../../config/schema/frameworks.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import type { ConfigInput } from "../../config/schema/schema.ts";
+import { shellWord } from "../input/shell-word.ts";
 import { hasForm, hasLogin } from "../site/page-facts.ts";
 import { isFromZoneCache, isThroughCloudflare } from "../site/zone-signs.ts";
 import { namesOf } from "./naming.ts";
@@ -113,7 +114,7 @@ function originHeaderFor(survey: SiteSurvey, { framework }: Recognized): "host" 
 function loginWarnings({ start, door, loginHost }: SiteSurvey): readonly string[] {
   if (loginHost === undefined || [door, aliasOf(door)].includes(loginHost)) return [];
   return [
-    `better-auth has ${loginHost} as its address, for logins and for the links in its mails. To try it here, set its baseURL to http://${door}, and run: npx meridian init ${start} --force`,
+    `better-auth has ${loginHost} as its address, for logins and for the links in its mails. To try it here, set its baseURL to http://${door}, and run: npx meridian init ${shellWord(start)} --force`,
   ];
 }
 
@@ -156,7 +157,7 @@ function addressWarnings(survey: SiteSurvey, site: Recognized): string[] {
       `The site refuses requests with X-Forwarded-Host: ${door}. Add that host and the public name to the hosts that it allows (config.hosts in Rails, ALLOWED_HOSTS in Django).`,
     ];
   }
-  const remedy = `To try it here, set ${baseUrlSetting(site)} to http://${door}, and run: npx meridian init ${start} --force`;
+  const remedy = `To try it here, set ${baseUrlSetting(site)} to http://${door}, and run: npx meridian init ${shellWord(start)} --force`;
   const isFixed = naming === "fixed" || naming === "host";
   if (isFixed && namedIn === "links") {
     const [, port] = /^(?:localhost|127\.0\.0\.1):(\d+)$/.exec(host) ?? [];

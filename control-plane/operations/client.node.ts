@@ -5,7 +5,7 @@
 
 import { lookup } from "node:dns";
 import type { LookupFunction } from "node:net";
-import { Agent, type Dispatcher, request } from "undici";
+import { Agent, type Dispatcher, Pool, ProxyAgent, request } from "undici";
 import type { z } from "zod";
 import { upgradeAnswer } from "../../config/legacy/outputs.ts";
 import { parseJson } from "../../config/runtime/parse-json.ts";
@@ -13,6 +13,7 @@ import { readShape } from "../../config/runtime/read-shape.ts";
 import { type AnswerOf, type ApiRoute, type Given, type LineOf, schemaOf } from "../api/route.ts";
 import { problemSchema } from "../api/schemas.ts";
 import type { ServiceToken, ServiceTokenNames } from "../client/cloudflare-access.ts";
+import { proxyFor } from "../client/proxy.node.ts";
 import {
   type ApiCall,
   type ApiEndpoint,
@@ -57,23 +58,33 @@ export const ACCESS_VARIABLES: ServiceTokenNames = {
   clientSecret: "MERIDIAN_ACCESS_CLIENT_SECRET",
 };
 
-/** Direct connections. The transport has the timeouts for answers. */
-const directAgent = (): Dispatcher =>
-  new Agent({
-    connect: { timeout: CLI_CONNECT_MILLIS, lookup: lookUp },
-    keepAliveTimeout: 1000,
-    headersTimeout: 0,
-    bodyTimeout: 0,
+/** The transport has the timeouts for responses. */
+const TIMEOUTS = { keepAliveTimeout: 1000, headersTimeout: 0, bodyTimeout: 0 };
+
+function agentFor(proxy: URL | undefined): Dispatcher {
+  if (proxy === undefined) return new Agent({ ...TIMEOUTS, connect: { timeout: CLI_CONNECT_MILLIS, lookup: lookUp } });
+  return new ProxyAgent({
+    ...TIMEOUTS,
+    uri: proxy.href,
+    connectTimeout: CLI_CONNECT_MILLIS,
+    // Without this timeout, a proxy that never opens the tunnel would keep the process alive.
+    clientFactory: (origin, options) => new Pool(origin, { ...options, headersTimeout: CLI_CONNECT_MILLIS }),
   });
+}
 
 export class ApiClient {
   readonly api: string;
   readonly #endpoint: ApiEndpoint;
   readonly #dispatcher: Dispatcher;
+  readonly #proxy: URL | undefined;
 
-  /** `api` is scheme, host and port. Without a token or a service token, only public routes answer. */
-  constructor(api: string, token: string | undefined, access?: ServiceToken, dispatcher: Dispatcher = directAgent()) {
-    this.#dispatcher = dispatcher;
+  /**
+   * `api` is scheme, host and port. Without a token or a service token, only public routes answer. Without a dispatcher,
+   * it uses the environment's proxy, and throws if that is no URL.
+   */
+  constructor(api: string, token: string | undefined, access?: ServiceToken, dispatcher?: Dispatcher) {
+    this.#proxy = dispatcher === undefined ? proxyFor(api) : undefined;
+    this.#dispatcher = dispatcher ?? agentFor(this.#proxy);
     this.api = api;
     this.#endpoint = { api, token, access: { ...access, names: ACCESS_VARIABLES }, fetch: this.#fetch };
   }
@@ -144,7 +155,10 @@ export class ApiClient {
 
   #failure({ path }: ApiRoute, failure: CallFailure): CommandFailure {
     const { api, token } = this.#endpoint;
-    if (failure.kind === "unreachable") return { kind: "unreachable", api, ...causeOf(failure.cause) };
+    if (failure.kind === "unreachable") {
+      // The proxy's URL may contain a password.
+      return { kind: "unreachable", api, ...causeOf(failure.cause), ...(this.#proxy && { proxy: this.#proxy.host }) };
+    }
     const { status, json, diversion, retryAfterMillis } = failure;
     const problem = readAs(problemSchema, json)?.data;
     if (problem) return { kind: "problem", problem, tokenGiven: token !== undefined, retryAfterMillis };

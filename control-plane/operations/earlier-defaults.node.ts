@@ -37,7 +37,7 @@ export function earlierDefaultsLines({ version, settings }: CheckedVersion): str
     `Version ${version} of the configuration was stored with the defaults of an earlier release.`,
     ...unsafe.map((one) => `Unsafe: ${written(one)} on ${routesText(one.names)}: ${one.risk}.`),
     ...(others.length === 0 ? [] : [`Outdated: ${others.map(written).join(", ")}.`]),
-    "To get the present defaults, apply your file again: npx meridian config apply --canary none [FILE]",
+    "To get the present defaults, apply your file again: npx meridian config apply --canary none",
   ];
 }
 

@@ -9,7 +9,14 @@ import { connectionFault } from "../site/connection-faults.ts";
 
 export type CommandFailure =
   /** No answer came. `code` is the system's or the HTTP client's (ECONNREFUSED, UND_ERR_HEADERS_TIMEOUT). */
-  | { readonly kind: "unreachable"; readonly api: string; readonly code: string; readonly detail: string }
+  | {
+      readonly kind: "unreachable";
+      readonly api: string;
+      readonly code: string;
+      readonly detail: string;
+      /** The host and port of the proxy that was used. */
+      readonly proxy?: string;
+    }
   /** The API answered with a problem. */
   | {
       readonly kind: "problem";
@@ -32,6 +39,7 @@ export const OLDER_RELEASE =
 export function describeFailure(failure: CommandFailure, options: object = {}): string[] {
   switch (failure.kind) {
     case "unreachable":
+      if (failure.proxy !== undefined) return describeProxied(failure.api, failure.proxy, failure.code, failure.detail);
       return describeUnreachable(failure.api, failure.code, failure.detail);
     case "not-the-api":
       return [
@@ -62,13 +70,24 @@ export const isBadUsage = (failure: CommandFailure, options: object): boolean =>
 export const maybeSent = (failure: CommandFailure): boolean =>
   failure.kind === "unreachable" && connectionFault(failure.code, failure.detail).sent === "perhaps";
 
+function describeProxied(api: string, proxy: string, code: string, detail: string): string[] {
+  const fault = connectionFault(code, detail);
+  // undici reports a proxy's refusal only in its message.
+  const status = /^Proxy .*\((\d{3})\)/.exec(detail)?.[1];
+  const reason = status === undefined ? fault.clause : `the proxy responded with ${status}`;
+  return [
+    `${api} could not be reached through the proxy ${proxy}: ${reason}.`,
+    fault.advice ?? `Check HTTPS_PROXY and HTTP_PROXY. To connect directly, add ${new URL(api).hostname} to NO_PROXY.`,
+  ];
+}
+
 function describeUnreachable(api: string, code: string, detail: string): string[] {
   const fault = connectionFault(code, detail);
   switch (code) {
     case "ECONNREFUSED":
       return [
         `Nothing listens at ${api}.`,
-        "Is Meridian running? Start it with: npx meridian up   (or give its address: --api URL)",
+        "Is Meridian running? Give its address with --api URL, or start it with: npx meridian up",
       ];
     case "ENOTFOUND":
     case "EAI_AGAIN":

@@ -4,6 +4,7 @@
 import { parseArgs } from "node:util";
 import { printable } from "../../config/runtime/printable.ts";
 import { faultOfServiceToken, isTokenText } from "../client/cloudflare-access.ts";
+import { proxyGlobalFetch } from "../client/proxy.node.ts";
 import type { ApiEndpoint } from "../client/transport.web.ts";
 import { lineOf } from "./log.ts";
 import { DEFAULT_LISTEN, defaultState, RELAY_HELP, readListen, readSite } from "./options.node.ts";
@@ -62,6 +63,7 @@ function readOptions(): RelayOptions | undefined {
 try {
   process.exitCode = 2;
   const options = readOptions();
+  if (options !== undefined) proxyGlobalFetch(options.endpoint.api);
   process.exitCode = 1;
   if (options === undefined) console.log(USAGE);
   else {

@@ -86,7 +86,8 @@ test("npm start runs the shop behind five regions", async () => {
 
 test.each(steps)("$command", async ({ command, lines }) => {
   // A reader takes longer to repeat a request than the CDN takes to cache the page.
-  if (command.endsWith("# twice")) await expect.poll(() => outputOf(command)).toMatch(patternOf(lines));
+  if (readme.includes(`twice:\n\n\`\`\`console\n$ ${command}\n`))
+    await expect.poll(() => outputOf(command)).toMatch(patternOf(lines));
   else expect(await outputOf(command)).toMatch(patternOf(lines));
 });
 

@@ -38,6 +38,8 @@ interface Example {
 }
 
 const CONFIG = "meridian.config.ts";
+/** Below a command, this line asks the reader to repeat it. The lines after it are from the last output. */
+const THREE_TIMES = "(run it three times)";
 const NEEDS_ACCOUNT_OR_TERMINAL =
   /^(?:npm install |npm ci$|export |curl -si https:|(?:\w+=\S+ )*npx (?:--no-install )?meridian (?:up|deploy|undeploy|wrangler|status|doctor)\b)/;
 /** A whole workflow needs an account, unlike a single step. */
@@ -114,7 +116,8 @@ test("every block is a file that has a check, a check, an origin's headers, test
   expect([...linesOf("sh"), ...steps].filter((line) => !NEEDS_ACCOUNT_OR_TERMINAL.test(line))).toEqual([]);
   const sent = Object.entries({ ...OWN_TTL, ...TAGS }).map((field) => field.join(": "));
   expect(linesOf("http").map((line) => line.toLowerCase())).toEqual(sent);
-  expect(examples.filter(({ checks }) => !checks.some(({ text }) => /^[^$\n]/m.test(text)))).toEqual([]);
+  const hasOutput = ({ text }: Block) => /^[^$\n]/m.test(text.replaceAll(THREE_TIMES, ""));
+  expect(examples.filter(({ checks }) => !checks.some(hasOutput))).toEqual([]);
   const saved = examples.flatMap(({ files }) => Object.values(files));
   expect(blocks.filter(({ file, text }) => file !== undefined && !saved.includes(text))).toEqual([]);
   expect(examples.length).toBeGreaterThan(20);
@@ -227,11 +230,12 @@ class Terminal {
     await this.#run(variables.join("") + script);
   }
 
-  async #check(command: string, lines: readonly string[]): Promise<void> {
+  async #check(command: string, below: readonly string[]): Promise<void> {
     if (command.startsWith("sleep ")) return this.#cdn?.advance(Number(command.slice("sleep ".length)));
+    const [runs, lines] = below[0] === THREE_TIMES ? [3, below.slice(1)] : [1, below];
     const check = async (): Promise<void> => {
       let output = "";
-      for (let left = command.endsWith("# three times") ? 3 : 1; left > 0; left--) output = await this.#run(command);
+      for (let left = runs; left > 0; left--) output = await this.#run(command);
       expect(missingIn(output, lines), `${command}\n${output}`).toEqual([]);
     };
     // These report what the CDN learns a moment after a request.

@@ -63,9 +63,12 @@ Faults:
 ${kinds.join("\n")}
 
 Examples:
-  npx meridian chaos                            the most common faults, for ten seconds each
-  npx meridian chaos kill:weur                  test failover to another region
-  npx meridian chaos origin-down:shop           test failover to a backup origin
+  npx meridian chaos
+      Try the most common faults, for ten seconds each.
+  npx meridian chaos kill:weur
+      Test failover to another region.
+  npx meridian chaos origin-down:shop
+      Test failover to a backup origin.
   npx meridian chaos slow:apac:400 origin-down --for 30 --rate 20 --path /a /b
 
 Requests are sent at a fixed rate. One in ${UNCACHED_EVERY} is for an uncached URL.

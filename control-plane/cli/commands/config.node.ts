@@ -64,7 +64,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   subcommand(
     "diff",
     "show what a file would change",
-    `  npx meridian config diff                      ${CONFIG_NAME}\n  npx meridian config diff new.json --json`,
+    `  npx meridian config diff\n      Compare with ${CONFIG_NAME}.\n  npx meridian config diff new.json --json`,
   )
     .argument(...FILE)
     .action((file: string | undefined, _options: unknown, command: Command) =>
@@ -74,9 +74,9 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   subcommand(
     "apply",
     "roll out a file's routes and origins, with one region as the canary",
-    "  npx meridian config apply\n  npx meridian config apply --dry-run                     which frequent URLs would change\n" +
+    "  npx meridian config apply\n  npx meridian config apply --dry-run\n      Show which frequent URLs would change.\n" +
       "  npx meridian config apply --dry-run --urls urls.txt\n  npx meridian config apply --canary weur --watch 300\n" +
-      "  npx meridian config apply --canary none                 in all regions at once",
+      "  npx meridian config apply --canary none\n      Apply it in all regions at once.",
   )
     .argument(...FILE)
     .option("--comment <text>", "a comment to record in the history")
@@ -110,7 +110,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   subcommand(
     "rollback",
     "abort a canary, or roll back to an earlier version",
-    "  npx meridian config rollback                  undoes the latest version; again: undoes that\n  npx meridian config rollback 0                to the compiled configuration",
+    "  npx meridian config rollback\n      Undo the latest version. A second rollback undoes the first.\n  npx meridian config rollback 0\n      Return to the compiled configuration.",
   )
     .argument("[version]", "its id in `config history`")
     .option("--comment <text>", "a comment to record in the history")

@@ -73,11 +73,16 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       "after",
       `
 Examples:
-  npx meridian doctor                                          this machine, and the local run if there is one
-  npx meridian doctor --url /shop/                             start at another page
-  MERIDIAN_COOKIE="sid=..." npx meridian doctor                also as a logged-in user
-  npx meridian doctor --api http://control.localhost:8787      wrangler dev
-  npx meridian doctor --api https://cdn-control.example.com    a deployment; needs a token with the admin scope
+  npx meridian doctor
+      Check this machine, and the local run if there is one.
+  npx meridian doctor --url /shop/
+      Start at another page.
+  MERIDIAN_COOKIE="sid=..." npx meridian doctor
+      Check also as a logged-in user.
+  npx meridian doctor --api http://control.localhost:8787
+      Check wrangler dev.
+  npx meridian doctor --api https://cdn-control.example.com
+      Check a deployment. That needs a token with the admin scope.
   npx meridian doctor --json | jq '.results[] | select(.severity != "ok")'
 
 Exit codes: 0 no problem, 1 a problem, 2 bad usage, 3 the page of --url or the cookie's login was not compared.

@@ -54,10 +54,12 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       "after",
       `
 Examples:
-  npx meridian explain /products/7      a path of the local run
+  npx meridian explain /products/7
+      Explain a path of the local run.
   npx meridian explain /products/7 --from DE --verbose
   npx meridian explain "https://shop.example/a.jpg?v=2" --live --header "Accept: image/avif" --json
-  npx meridian explain 5f0c8a2be1d94c7fa3b6e2d81c0947aa    trace a request by its Meridian-Request-Id
+  npx meridian explain 5f0c8a2be1d94c7fa3b6e2d81c0947aa
+      Trace a request by its Meridian-Request-Id.
 
 Exit codes: 0 done, 1 failed, 2 bad usage, 3 a region did not answer --live.`,
     )

@@ -76,11 +76,14 @@ Examples:
   npx meridian latency
   npx meridian latency --places JP,DE,BR --samples 100 --html latency.html
   npx meridian latency --url https://cdn.example --direct https://origin.example --path /a.css --json
-  npx meridian latency --save before.json                               save a baseline
+  npx meridian latency --save before.json
+      Save a baseline.
   npx meridian latency --compare before.json --fail-if p90+10% cold:p50+20ms
-  npx meridian latency --rate 50                                        measure under load
+  npx meridian latency --rate 50
+      Measure under load.
   npx meridian latency --url https://cdn.example --probes globalping --places JP,DE,BR --samples 10
-  npx meridian latency --every 10m                                      record a trend for npx meridian latency history
+  npx meridian latency --every 10m
+      Record a trend for latency history.
 
 Rows:
   cold    a URL never requested before, with the query parameter meridian-probe

@@ -46,8 +46,10 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       "after",
       `
 Examples:
-  npx meridian observe                                                          the local run
-  npx meridian observe --api https://control.example.com --token-file token     a deployment
+  npx meridian observe
+      Watch the local run.
+  npx meridian observe --api https://control.example.com --token-file token
+      Watch a deployment.
 
 Prometheus is installed from Debian's packages if it is missing, into a cache folder and without root. Data and logs are stored in
 .meridian/observe/ for at most 15 days.

@@ -36,9 +36,9 @@ export function addShards(region: Command, terminal: Terminal): void {
       "\nResharding moves as few keys as possible. On a miss, the new owner of a key asks its previous owner,\n" +
         "for an hour after the change. Purges stay in effect. The shard count holds until the next change, or until a deploy changes\n" +
         `\`shards\` of this region in ${CONFIG_NAME}.\n\n` +
-        "Examples:\n  npx meridian region shards weur          show the shard count and any pending change\n" +
+        "Examples:\n  npx meridian region shards weur\n      Show the shard count and any pending change.\n" +
         "  npx meridian region shards weur 8\n" +
-        "  npx meridian region shards weur 1,1,0,1  takes the third out\n\n" +
+        "  npx meridian region shards weur 1,1,0,1\n      Take the third shard out.\n\n" +
         "Exit codes: 0 done, 1 failed, 2 bad usage, 3 the change is logged, but not in effect yet.",
     )
     .action(async (id: string, written: string | undefined, _options: unknown, command: Command) => {

@@ -44,14 +44,14 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .description("drain and reshard regions; in the local run, also stop, start and partition them")
     .addHelpText(
       "after",
-      "\nExamples:\n  npx meridian region drain apac      its clients go to the next region; it still serves as a shield and receives purges\n" +
+      "\nExamples:\n  npx meridian region drain apac\n      Its clients go to the next region; it still serves as a shield and receives purges.\n" +
         "  npx meridian region undrain apac\n" +
-        "  npx meridian region shards apac 8   reshard to eight shards, without downtime\n" +
-        "  npx meridian region replace apac    show how to recreate misplaced shards\n" +
-        "  npx meridian region stop apac       like a power failure; local run only\n" +
-        "  npx meridian region isolate apac    cut off from all other regions; its clients still reach it; local run only\n" +
+        "  npx meridian region shards apac 8\n      Reshard to eight shards, without downtime.\n" +
+        "  npx meridian region replace apac\n      Show how to recreate misplaced shards.\n" +
+        "  npx meridian region stop apac\n      Like a power failure; local run only.\n" +
+        "  npx meridian region isolate apac\n      Cut off from all other regions; its clients still reach it; local run only.\n" +
         "  npx meridian region rejoin apac\n" +
-        "  npx meridian region cut weur apac   requests from weur to apac are lost, but not those from apac to weur\n" +
+        "  npx meridian region cut weur apac\n      Requests from weur to apac are lost, but not those from apac to weur.\n" +
         "  npx meridian region heal weur apac\n\n" +
         "Exit codes: 0 done, 1 failed, 2 bad usage, 3 the change is logged, but not in effect.",
     );

@@ -62,7 +62,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .addHelpText(
       "after",
       "\nA token cannot have more rights than its creator.\n\nExamples:\n  npx meridian token create --name ci --scopes purge,read --expires 366d\n" +
-        "  npx meridian token create --name cms --scopes webhook --tags meridian-pages:www.example.com   # prints a webhook URL\n" +
+        "  npx meridian token create --name cms --scopes webhook --tags meridian-pages:www.example.com\n      Print a webhook URL.\n" +
         "  npx meridian token create --name news --scopes purge --prefixes https://www.example.com/news --tags 'news-*'\n" +
         "  npx meridian token create --name ci --scopes purge --hosts shop.example",
     )

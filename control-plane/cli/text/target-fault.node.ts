@@ -54,7 +54,7 @@ export function describeTargetFault(url: URL, failure: ProbeFailure): TargetFaul
         detail:
           `Nothing answers at ${url.origin}: ${reason}. ` +
           (isLoopback(url.hostname)
-            ? "Is Meridian running? Start it with: npx meridian up   (or give its address: --url URL)"
+            ? "Is Meridian running? Give its address with --url URL, or start it with: npx meridian up"
             : "Check the address, and this machine's network."),
       };
   }

@@ -123,10 +123,9 @@ function commands(cluster: Cluster): string[] {
   const isUsual = cluster.stateFolder === DEFAULT_STATE_FOLDER;
   const api = isUsual ? "" : ` --api ${control} --token "$(cat ${shellWord(`${cluster.stateFolder}/token`)})"`;
   const rows: (readonly [command: string, meaning: string])[] = [
-    [`curl -i ${frontDoor}/ -H 'Meridian-From: JP'`, "as a client in Japan; Cache-Status says what happened"],
-    [`npx meridian purge ${frontDoor}/${api}`, "invalidate it in every region"],
-    [`npx meridian latency${isUsual ? "" : ` --url ${frontDoor}`}`, "measure from every region"],
+    [`curl -i ${frontDoor}/ -H 'Meridian-From: JP'`, "Visit from Japan. Cache-Status says what happened."],
+    [`npx meridian purge ${frontDoor}/${api}`, "Invalidate the page in every region."],
+    [`npx meridian latency${isUsual ? "" : ` --url ${frontDoor}`}`, "Measure from every region."],
   ];
-  const width = Math.max(...rows.map(([command]) => command.length)) + 2;
-  return rows.map(([command, meaning]) => `  ${command.padEnd(width)}${colours.dim(meaning)}`);
+  return rows.flatMap(([command, meaning]) => [`  ${command}`, `      ${colours.dim(meaning)}`]);
 }

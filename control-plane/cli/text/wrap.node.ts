@@ -9,8 +9,8 @@ const COLOUR = /\u001b\[[\d;]*m/g;
 const DOUBLE_WIDTH = /[\u2e80-\ua4cf\uac00-\ud7a3\uff01-\uff60\p{Emoji_Presentation}]/gu;
 /** A sentence is not code. A line with a deeper indent continues the text beside a label. */
 const CODE = /^ {4,11}(?![A-Z].*\.$)\S/;
-/** An indented command, and perhaps its description after a gap. */
-const EXAMPLE = /^( {2}(?:[A-Z_]+=\S+ |\S.* (?:&&|\|) )?(?:npx|curl) .*?)(?: {2,}(\S.*))?$/;
+/** An indented command. */
+const EXAMPLE = /^ {2}(?:[A-Z_]+=\S+ |\S.* (?:&&|\|) )?(?:npx|curl) /;
 /** What the rest of a line hangs below: a short label with its gap, or else the indent with any bullet. */
 const LABEL = /^(?:.{1,39}[^:]|.{1,16}) {2}(?=\S)|^ *(?:->? |\+ )?/;
 /** A command or options after a colon; a command in a sentence; quoted text; a number with its unit. */
@@ -38,16 +38,13 @@ export const columnsOf = (
 export const verbatim = (text: string, { columns }: { readonly columns?: number | undefined }): string =>
   columns === undefined ? text : MARK + text.replaceAll("\n", `\n${MARK}`);
 
-/** `text` within `columns`. If one example is too wide, the description of each goes below its command. */
+/** `text` within `columns`. */
 export function wrap(text: string, columns = Number.POSITIVE_INFINITY): string {
-  const lines = text.split("\n");
-  const isStacked = lines.some((line) => line.length > columns && EXAMPLE.exec(line)?.[2] && widthOf(line) > columns);
-  return lines
+  return text
+    .split("\n")
     .flatMap((line) => {
       if (line.startsWith(MARK)) return line.slice(MARK.length);
-      const [, command, description] = EXAMPLE.exec(line) ?? [];
-      if (command === undefined) return CODE.test(line.replace(COLOUR, "")) ? line : wrapProse(line, columns);
-      return isStacked && description ? [command, ...wrapProse(`      ${description}`, columns)] : line;
+      return EXAMPLE.test(line) || CODE.test(line.replace(COLOUR, "")) ? line : wrapProse(line, columns);
     })
     .join("\n");
 }

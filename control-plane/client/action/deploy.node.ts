@@ -10,6 +10,7 @@ import { batchesOf, fieldsOf, withoutForeignHosts } from "../../lists/batches.ts
 import { type Listed, type ReadList, urlsOf } from "../../lists/scopes.ts";
 import { maySpare } from "../../purge/sparing.ts";
 import { MeridianClient, MeridianError, type PurgeRequest, type Receipt } from "../client.web.ts";
+import { proxyGlobalFetch } from "../proxy.node.ts";
 import { faultOfRefill, NOTHING_TO_REFILL, refillFaults, refillNotes } from "../refill-result.ts";
 import { readInput } from "./read-input.node.ts";
 
@@ -48,6 +49,7 @@ async function deploy(): Promise<void> {
   const names = { clientId: "access-client-id", clientSecret: "access-client-secret" };
   const access = { clientId: input(names.clientId), clientSecret: input(names.clientSecret), names };
   const client = new MeridianClient({ api: input("api"), token: input("token"), access });
+  if (URL.canParse(input("api"))) proxyGlobalFetch(input("api"));
   const scopes = [
     ...listed("urls", readInput),
     ...listed("prefixes", (text) => readInput(text, { usual: "prefix" })),

@@ -44,8 +44,10 @@ test("marked lines are written as they are", () => {
   expect(wrap(verbatim("// a b c\n// d e f", { columns: 4 }), 4)).toBe("// a b c\n// d e f");
 });
 
-test("the descriptions of all examples go below their commands if one is too wide", () => {
-  expect(wrap("  npx a  one\n  npx b  two three", 16)).toBe("  npx a\n      one\n  npx b\n      two three");
+test("an example stays whole, and the note below it wraps", () => {
+  expect(wrap("  npx a --one --two\n      Two and three.", 16)).toBe(
+    "  npx a --one --two\n      Two and\n      three.",
+  );
 });
 
 test("the lines of a sentence in a help text are joined, but nothing is joined to a command", () => {

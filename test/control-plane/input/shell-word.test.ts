@@ -2,7 +2,7 @@
 
 import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
-import { shellWord } from "../../../../control-plane/input/shell-word.ts";
+import { shellWord } from "../../../control-plane/input/shell-word.ts";
 
 test.each(["/a b/before.json", "https://shop.example/?a=b&c=d", "it's $HOME", "*", "~", "", "a\\b"])(
   "a shell reads %j as one word, unchanged",

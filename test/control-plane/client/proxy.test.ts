@@ -1,0 +1,134 @@
+// Calls to the control API through a real proxy on loopback. The API's host exists only behind that proxy.
+
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer, type Server } from "node:http";
+import { createServer as createTlsServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { proxyFor } from "../../../control-plane/client/proxy.node.ts";
+import { ZONE_CERTIFICATE, ZONE_KEY } from "../../package/cloudflare/certificate.ts";
+import { ROOT } from "../../tidy/source-tree.ts";
+
+/** The certificate covers this name, which exists nowhere. */
+const HOST = "api.cloudflare.test";
+const REFUSAL = {
+  type: "about:blank",
+  title: "Unauthorized",
+  status: 401,
+  code: "token-unknown",
+  detail: "Unknown token.",
+};
+
+let folder: string;
+let proxy: Server;
+let address: string;
+/** What the proxy was asked for. */
+let asked: string[];
+/** The Authorization headers that the API received. */
+let received: unknown[];
+let isRefusing: boolean;
+
+const refuse: Parameters<typeof createTlsServer>[1] = (request, response) => {
+  received.push(request.headers.authorization);
+  response.writeHead(401, { "content-type": "application/problem+json" }).end(JSON.stringify(REFUSAL));
+};
+
+async function listen(server: Server): Promise<string> {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+beforeEach(async () => {
+  [asked, received, isRefusing, folder] = [[], [], false, mkdtempSync(join(tmpdir(), "meridian-proxy-"))];
+  writeFileSync(join(folder, "ca.pem"), ZONE_CERTIFICATE);
+  const api = createTlsServer({ cert: ZONE_CERTIFICATE, key: ZONE_KEY }, refuse);
+  proxy = createServer((request, response) => {
+    asked.push(`${request.url}`);
+    refuse(request, response);
+  }).on("connect", (request, socket) => {
+    asked.push(`CONNECT ${request.url}`);
+    if (isRefusing) return void socket.end("HTTP/1.1 407 Proxy Authentication Required\r\n\r\n");
+    socket.write("HTTP/1.1 200 OK\r\n\r\n");
+    api.emit("connection", socket);
+  });
+  address = await listen(proxy);
+});
+afterEach(() => {
+  proxy.close();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+/** Runs a script with only these variables, and returns its output and exit code. */
+const run = ([script, ...words]: readonly string[], variables: NodeJS.ProcessEnv): Promise<string> =>
+  new Promise((resolve) => {
+    const env = { MERIDIAN_TOKEN: "mrd_a", NODE_EXTRA_CA_CERTS: join(folder, "ca.pem"), HOME: folder, ...variables };
+    const child = execFile(
+      process.execPath,
+      [`${ROOT}control-plane/${script}`, ...words],
+      { cwd: folder, env },
+      (error, out, err) => resolve(`${out}${err}exit ${error?.code ?? 0}`),
+    );
+    onTestFinished(() => void child.kill());
+  });
+const PURGE = ["cli/meridian.mjs", "purge", "--tag", "a"];
+const programs = [
+  ["the command line", PURGE],
+  ["the standalone relay", ["relay/main.node.ts", "--listen", "127.0.0.1:0", "--site", "https://www.example.com"]],
+  ["the GitHub Action", ["client/action/deploy.node.ts"]],
+] as const;
+const at = (api: string) => ({ MERIDIAN_API: api, INPUT_API: api, INPUT_TOKEN: "mrd_a", INPUT_TAGS: "a" });
+
+test.each(programs)("%s reaches the API through HTTPS_PROXY", async (_, words) => {
+  const output = await run(words, { ...at(`https://${HOST}`), HTTPS_PROXY: `http://${address}` });
+  expect(received, output).toEqual(["Bearer mrd_a"]);
+  expect(asked).toEqual([`CONNECT ${HOST}:443`]);
+});
+
+test.each(programs)("%s calls loopback directly, whatever NO_PROXY says", async (_, words) => {
+  const local = createServer(refuse);
+  onTestFinished(() => void local.close());
+  const variables = { ...at(`http://${await listen(local)}`), HTTP_PROXY: `http://${address}`, NO_PROXY: "other.test" };
+  const output = await run(words, variables);
+  expect(received, output).toEqual(["Bearer mrd_a"]);
+  expect(asked).toEqual([]);
+});
+
+test("plain HTTP goes through HTTP_PROXY, which needs no scheme", async () => {
+  const output = await run(PURGE, { ...at("http://control.test"), HTTP_PROXY: address });
+  expect(received, output).toEqual(["Bearer mrd_a"]);
+  expect(asked).toEqual(["http://control.test/v1/purges"]);
+});
+
+test("a refusal names the proxy, but not its password", async () => {
+  isRefusing = true;
+  const output = await run(PURGE, { ...at(`https://${HOST}`), HTTPS_PROXY: `http://ann:secret@${address}` });
+  expect(output).toContain(`through the proxy ${address}: the proxy responded with 407.`);
+  expect(output).not.toMatch(/secret|exit 0/);
+});
+
+test("a proxy that is no URL is a usage error", async () => {
+  const output = await run(PURGE, { ...at(`https://${HOST}`), HTTPS_PROXY: "http://a b" });
+  expect(output).toMatch(/HTTPS_PROXY must be a proxy's URL.*exit 2/s);
+});
+
+test.each([
+  ["https://a.b.test", { NO_PROXY: "c.test, b.test" }, undefined],
+  ["https://b.test", { no_proxy: ".B.test" }, undefined],
+  ["https://b.test", { NO_PROXY: "*" }, undefined],
+  ["https://b.test", { NO_PROXY: "b.test:443" }, undefined],
+  ["https://[2001:db8::1]", { NO_PROXY: "2001:db8::1" }, undefined],
+  ["https://b.test", { NO_PROXY: "b.test:80" }, "secure"],
+  ["https://b.test", { NO_PROXY: "*.b.test" }, "secure"],
+  ["https://ab.test", { NO_PROXY: "b.test" }, "secure"],
+  ["https://b.test", { https_proxy: "http://lower" }, "lower"],
+  ["https://b.test", { HTTPS_PROXY: "" }, "plain"],
+  ["http://b.test", {}, "plain"],
+  ["http://control.localhost:8787", {}, undefined],
+  ["https://[::1]", { HTTPS_PROXY: "http://a b" }, undefined],
+])("%s with %j has the proxy %s", (api, variables, host) => {
+  expect(proxyFor(api, { HTTPS_PROXY: "http://secure", HTTP_PROXY: "http://plain", ...variables })?.host).toBe(host);
+});
