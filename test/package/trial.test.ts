@@ -1,7 +1,7 @@
 // A trial on the Free plan and without a zone, with the installed package and the real wrangler, against the stand-in for
 // Cloudflare. The uploaded scripts run in workerd. The tests run in order: first the shop, and after `init` a site.
 
-import { readdirSync, rmSync } from "node:fs";
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, inject, onTestFinished, test } from "vitest";
 import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
@@ -107,11 +107,29 @@ test("doctor passes without an argument, and its report has no secret", async ()
     expect(report).not.toContain(secret);
 });
 
+test("before init, undeploy names the trial", async () => {
+  expect(await meridian("undeploy --yes")).toMatch(new RegExp(`trial ${SHOP} .*undeploy --trial\\nexit 2`));
+});
+
 test("after init, a trial says what becomes public, and Enter changes nothing", async () => {
   await meridian("init https://www.example.com --place weur");
   const { shown, code } = await atTerminal(project, `${MERIDIAN} deploy --trial`, "");
   expect(shown).toMatch(/^A trial is a public second way to https:\/\/www\.example\.com/);
   expect([code, workers()]).toEqual([1, [SHOP, `${SHOP}-control`]]);
+});
+
+test.each(["| tee ../log", "2>&1 | tee ../log", "> ../log 2>&1", "< /dev/null"])(
+  "with %s, a trial asks at the terminal, and names the Workers that it would delete",
+  async (redirection) => {
+    const { shown } = await atTerminal(project, `${MERIDIAN} deploy --trial ${redirection}`, "no");
+    expect(shown).toMatch(new RegExp(`public second way[^]*delete ${SHOP} and ${SHOP}-control\\?`));
+    expect(workers()).toEqual([SHOP, `${SHOP}-control`]);
+  },
+);
+
+test("with its output in a file, --temporary asks before it accepts Cloudflare's terms", async () => {
+  const { shown, code } = await atTerminal(project, `${LOGGED_OUT} ${MERIDIAN} deploy --temporary > ../log`, "no");
+  expect([shown, code, account.temporaryAccounts]).toEqual([expect.stringContaining("Cloudflare's terms"), 1, 0]);
 });
 
 test("production is still refused on the Free plan, and names the trial", async () => {
@@ -156,6 +174,15 @@ test("the commands purge and measure the site", async () => {
   expect(await meridian(`latency --url ${addressOf(SITE)} --samples 3`)).toMatch(/warm +100 %[\s\S]*exit 0/);
 });
 
+test("config apply and undeploy name the trial, with the commands that change and delete it", async () => {
+  const applied = await meridian("config apply --canary none");
+  expect(applied).toMatch(/is a trial.*deploy --trial\n[\s\S]*exit 0/);
+  expect(applied).not.toContain("differs");
+  edit("meridian.config.ts", "routes: [", "strictPaths: false, routes: [");
+  expect(await meridian("config diff")).toMatch(/in strictPaths\. .*deploy --trial\nexit 3/);
+  expect(await meridian("undeploy --yes")).toMatch(new RegExp(`${SITE} stays public.*undeploy --trial\\nexit 1`));
+});
+
 test("undeploy leaves the trial of another environment", async () => {
   expect(await meridian("undeploy --trial --env staging --yes")).toMatch(/has no trial named.*\nexit 0/);
   expect(workers()).toEqual([SITE, `${SITE}-control`]);
@@ -167,6 +194,21 @@ test("undeploy reports what it could not delete, and then leaves nothing", async
   account.forbidden = undefined;
   expect(await meridian("undeploy --trial --yes")).toContain("exit 0");
   expect(workers()).toEqual([]);
+});
+
+test("a trial reads and uploads with the login that is bound to the project's folder", async () => {
+  const logins = join(project.variables.HOME, ".wrangler/config");
+  const expiry = new Date(Date.now() + 3_600_000).toISOString();
+  mkdirSync(logins, { recursive: true });
+  writeFileSync(join(logins, "work.toml"), `oauth_token = "${account.renewLogin()}"\nexpiration_time = "${expiry}"\n`);
+  onTestFinished(() => {
+    rmSync(join(logins, ".."), { recursive: true });
+    account.workers.clear();
+  });
+  expect(await meridian("wrangler auth activate work", LOGGED_OUT)).toContain("exit 0");
+  const before = readdirSync(project.folder);
+  const { code } = await atTerminal(project, `${LOGGED_OUT} ${MERIDIAN} deploy --trial > ../log 2>&1`, "yes");
+  expect([code, workers(), readdirSync(project.folder)]).toEqual([0, [SITE, `${SITE}-control`], before]);
 });
 
 test.each([

@@ -7,6 +7,8 @@ import type { FixedSettings } from "../../../config/version/fixed-settings.ts";
 import { whyTooLarge } from "../../../config/version/size.ts";
 import type { ConfigState } from "../../api/rollout/schemas.ts";
 import { ROUTES } from "../../api/routes.ts";
+import { trialInput } from "../../deploy/trial/configuration.ts";
+import { redeployCommand } from "../../deploy/trial/reminders.node.ts";
 import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
 import { fieldsOf } from "../../lists/batches.ts";
 import { readUrls } from "../../lists/read-list.ts";
@@ -25,7 +27,7 @@ import {
   whyNoTrial,
 } from "../../operations/rollout.node.ts";
 import { checkSettings, type WrittenSettings } from "../../operations/written-settings.ts";
-import { CONFIG_NAME } from "../../package/locations.node.ts";
+import { CONFIG_NAME, PROJECT } from "../../package/locations.node.ts";
 import { addCommonOptions, type CommandResult, type CommonOptions, callApi, done } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { readListFile } from "../list-file.node.ts";
@@ -142,6 +144,8 @@ interface ReadFile {
   readonly fixed: FixedSettings;
   /** Why they cannot be a version. */
   readonly tooLarge: string | undefined;
+  /** If the CDN is a trial: the command that deploys it again. */
+  readonly redeploy: string | undefined;
 }
 
 async function readFileOf({ client, command, terminal }: ConfigCall, file?: string): Promise<ReadFile> {
@@ -149,7 +153,10 @@ async function readFileOf({ client, command, terminal }: ConfigCall, file?: stri
   const started = run?.control === client.api ? run.startedFrom : undefined;
   const path = file ?? started?.file ?? DEFAULT_CONFIG;
   const refuse = ({ lines }: Unusable): never => command.error(`error: ${lines.join("\n")}`, { exitCode: EXIT.usage });
-  const read = await readSettingsFile(path);
+  const redeploy = redeployCommand(client.api, PROJECT.state);
+  if (redeploy !== undefined)
+    terminal.err(`${client.api} is a trial. To change more than its routes and origins:  ${redeploy}`);
+  const read = await readSettingsFile(path, redeploy === undefined ? undefined : trialInput);
   if (read.kind === "unusable") return refuse(read);
   noteOldSettings(command, read.notices);
   const checked = checkSettings(read.settings);
@@ -159,7 +166,8 @@ async function readFileOf({ client, command, terminal }: ConfigCall, file?: stri
   // Earlier releases refuse `actions`, so `{}` is sent only to remove some.
   const removesActions = read.isWhole && own.actions === undefined && (await hasSiteActions(client));
   const settings = removesActions ? { ...own, actions: {} } : own;
-  return { settings, fixed: read.fixed, tooLarge: checked.kind === "valid" ? whyTooLarge(checked.config) : undefined };
+  const tooLarge = checked.kind === "valid" ? whyTooLarge(checked.config) : undefined;
+  return { settings, fixed: read.fixed, tooLarge, redeploy };
 }
 
 /**
@@ -168,17 +176,18 @@ async function readFileOf({ client, command, terminal }: ConfigCall, file?: stri
  */
 function withUnapplied(
   result: CommandResult | FailedAnswer,
-  fixed: FixedSettings,
+  { fixed, redeploy }: ReadFile,
   state: ConfigState,
 ): CommandResult | FailedAnswer {
   if (result.kind === "failed") return result;
   const left = unapplied(fixed, state.fixedSettings);
   const code = result.code === EXIT.done && left.needsDeployment !== undefined ? EXIT.partial : result.code;
-  return done({ ...result.value, ...left }, [result.text, ...unappliedText(left)].join("\n"), code);
+  return done({ ...result.value, ...left }, [result.text, ...unappliedText(left, redeploy)].join("\n"), code);
 }
 
 async function diff(call: ConfigCall, file?: string): Promise<CommandResult | FailedAnswer> {
-  const { settings, fixed } = await readFileOf(call, file);
+  const read = await readFileOf(call, file);
+  const { settings } = read;
   const state = await call.client.ask(ROUTES.config, {});
   if (state.kind === "failed") return state;
   const { version: id } = state.value;
@@ -186,7 +195,7 @@ async function diff(call: ConfigCall, file?: string): Promise<CommandResult | Fa
   if (present.kind === "failed") return present;
   const found = differences(present.value, { actions: present.value.actions, ...settings });
   const shown = done({ version: id, differences: found }, differencesText(id, found, call.terminal));
-  return withUnapplied(shown, fixed, state.value);
+  return withUnapplied(shown, read, state.value);
 }
 
 async function apply(call: ConfigCall, file?: string): Promise<CommandResult | FailedAnswer> {
@@ -197,7 +206,8 @@ async function apply(call: ConfigCall, file?: string): Promise<CommandResult | F
   if (canary !== undefined && region === undefined)
     return usage(`unknown region ${canary}; use one of ${REGION_IDS.join(" ")}, or none`);
   if (urls !== undefined && !dryRun) return usage("--urls needs --dry-run");
-  const { settings, fixed, tooLarge } = await readFileOf(call, file);
+  const read = await readFileOf(call, file);
+  const { settings, fixed, tooLarge } = read;
   if (tooLarge !== undefined) return usage(`the file is too large: ${tooLarge}`);
   if (dryRun) {
     const use = { command, terminal, api: client.api };
@@ -208,7 +218,7 @@ async function apply(call: ConfigCall, file?: string): Promise<CommandResult | F
     const shown = done(answer.value, previewText(answer.value, terminal));
     if (Object.keys(fixed).length === 0) return shown;
     const state = await client.ask(ROUTES.config, {});
-    return state.kind === "failed" ? state : withUnapplied(shown, fixed, state.value);
+    return state.kind === "failed" ? state : withUnapplied(shown, read, state.value);
   }
   const isChosen = region !== undefined || command.getOptionValueSource("watch") !== "default";
   const reason = isChosen ? undefined : await whyNoTrial(client, settings);
@@ -219,7 +229,7 @@ async function apply(call: ConfigCall, file?: string): Promise<CommandResult | F
     answer = await client.ask(ROUTES.applyVersion, { body });
   return answer.kind === "failed"
     ? answer
-    : withUnapplied(await follow(call, answer.value, settings), fixed, answer.value);
+    : withUnapplied(await follow(call, answer.value, settings), read, answer.value);
 }
 
 /** Shows a rollout's progress, and how it has ended. */

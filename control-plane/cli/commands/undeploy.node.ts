@@ -4,6 +4,8 @@
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
 import { hostPattern } from "../../../config/deployment/public-routes.ts";
+import { describeRecorded } from "../../deploy/trial/reminders.node.ts";
+import type { Undeployment } from "../../deploy/undeploy.node.ts";
 import { readTextLeniently } from "../../input/read-text.node.ts";
 import { PROJECT, shown } from "../../package/locations.node.ts";
 import { wranglerFile } from "../../package/wrangler-file.node.ts";
@@ -52,36 +54,54 @@ async function run(
   command: Command,
   terminal: Terminal,
 ): Promise<void> {
-  if (!existsSync(wranglerFile()))
-    command
-      .showHelpAfterError(false)
-      .error(`error: there is no ${shown(wranglerFile())}: run this in the project that you deploy`);
+  if (!existsSync(wranglerFile())) {
+    const error = `error: there is no ${shown(wranglerFile())}: run this in the project that you deploy`;
+    command.showHelpAfterError(false).error([error, ...describeRecorded(PROJECT.state)].join("\n"));
+  }
   const settings = await wranglerSettings(options.env, command, "undeploy");
   const { openAccount } = await import("../../deploy/account/account.node.ts");
   const { undeploy } = await import("../../deploy/undeploy.node.ts");
-  const { err } = terminal;
+  const { describePublicTrial } = await import("../../deploy/trial/inventory.node.ts");
   const confirm = confirmation(terminal, options);
   if (confirm === undefined)
-    command.error("error: without a terminal, confirm with --yes that the site loses Meridian's cache and rules");
+    command.error(
+      [
+        "error: without a terminal, confirm with --yes that the site loses Meridian's cache and rules",
+        ...describeRecorded(PROJECT.state),
+      ].join("\n"),
+    );
   const account = await openAccount(settings);
   if (!("call" in account))
     return giveUp(
       terminal,
-      [...account.filter((line) => !line.includes("--dry-run")), "Nothing was changed."].join("\n"),
+      [
+        ...account.filter((line) => !line.includes("--dry-run")),
+        "Nothing was changed.",
+        ...describeRecorded(PROJECT.state),
+      ].join("\n"),
     );
   const result = await undeploy(account, {
     settings,
     configuration: existsSync(PROJECT.configuration) ? readTextLeniently(PROJECT.configuration) : "",
     hosts: hosts.map((pattern) => hostPattern({ pattern })),
-    confirm(lines) {
-      for (const line of lines) err(line);
-      return confirm(`Take ${settings.name} off?`);
-    },
+    confirm: (lines) => confirm(`Take ${settings.name} off?`, lines),
   });
-  if (result.kind === "refused") return giveUp(terminal, result.lines.join("\n"));
+  if (result.kind === "refused") giveUp(terminal, result.lines.join("\n"));
+  else report(result, settings.name, options, terminal);
+  // This comes last, so that taking the site off never waits for it.
+  const trials = [...(await describePublicTrial(account, settings)), ...describeRecorded(PROJECT.state, "--temporary")];
+  for (const line of trials) terminal.err(line);
+}
+
+function report(
+  result: Extract<Undeployment, { kind: "ended" }>,
+  worker: string | undefined,
+  options: UndeployOptions,
+  terminal: Terminal,
+): void {
   const { removed, remaining, controlHost = null, lines } = result;
-  for (const line of lines) (options.json || remaining.length > 0 ? err : terminal.out)(line);
-  if (options.json) terminal.out(JSON.stringify({ worker: settings.name, removed, remaining, controlHost }));
+  for (const line of lines) (options.json || remaining.length > 0 ? terminal.err : terminal.out)(line);
+  if (options.json) terminal.out(JSON.stringify({ worker, removed, remaining, controlHost }));
   terminal.exit(remaining.length === 0 ? EXIT.done : removed.length === 0 ? EXIT.failed : EXIT.partial);
 }
 

@@ -33,14 +33,14 @@ export function differencesText(version: string, found: readonly Difference[], {
   return [...lines, ...(more > 0 ? [`${more} more differences: --json lists all.`] : [])].join("\n");
 }
 
-/** A line for each kind of setting that a file has, and that no version changes. */
-export function unappliedText({ needsDeployment, notCompared }: Unapplied): string[] {
-  const remedy = "a deployment, or a restart of the local run";
+/** A line for each kind of setting that a file has, and that no version changes. `redeploy`: a trial's command. */
+export function unappliedText({ needsDeployment, notCompared }: Unapplied, redeploy?: string): string[] {
+  const remedy = redeploy === undefined ? "a deployment, or a restart of the local run." : `a new trial:  ${redeploy}`;
   return [
-    needsDeployment && `The file differs from the running CDN in ${needsDeployment.join(", ")}. That needs ${remedy}.`,
+    needsDeployment && `The file differs from the running CDN in ${needsDeployment.join(", ")}. That needs ${remedy}`,
     notCompared &&
       `This CDN has an earlier release, so these were not compared: ${notCompared.join(", ")}. ` +
-        `A change of them needs ${remedy}.`,
+        `A change of them needs ${remedy}`,
   ].filter((line) => line !== undefined);
 }
 

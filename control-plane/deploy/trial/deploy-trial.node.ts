@@ -6,15 +6,21 @@ import * as z from "zod";
 import { environmentOption, type PlatformSettings, sectionOf } from "../../../config/deployment/platform-settings.ts";
 import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 import { unsetVariables } from "../../input/shell-variables.node.ts";
+import { makeStateFolder } from "../../package/locations.node.ts";
 import { type Account, LOG_IN, openAccount } from "../account/account.node.ts";
-import { openTemporaryAccount, type TemporaryAccount } from "../account/temporary-account.node.ts";
+import {
+  keptTemporaryAccount,
+  openTemporaryAccount,
+  type TemporaryAccount,
+} from "../account/temporary-account.node.ts";
 import type { Output } from "../arrival/check-hosts.node.ts";
 import { checkTrialHosts } from "../arrival/check-trial.node.ts";
 import type { DeployOutcome } from "../publish/publish.node.ts";
 import { trialInput } from "./configuration.ts";
-import { deleteTrial, findTrial, type Inventory, rememberTrial } from "./inventory.node.ts";
+import { deleteTrial, describeDoubt, describeSpared, findTrial, type Inventory } from "./inventory.node.ts";
 import { obstacles } from "./obstacles.ts";
-import { describeNextSteps, describeSiblings, describeTrial } from "./text.node.ts";
+import { writeRecord } from "./record.node.ts";
+import { deployQuestion, describeNextSteps, describeSiblings, describeTrial, TEMPORARY_NOTES } from "./text.node.ts";
 import { type TrialUpload, uploadTrial } from "./upload-trial.node.ts";
 import { shopBindings, siblingBindings, trialNames } from "./workers.ts";
 
@@ -28,8 +34,8 @@ export interface WantedTrial {
 
 /** The user's terminal. */
 export interface TrialDialogue extends Output {
-  /** Whether the answer is yes. Absent if nobody can answer. */
-  readonly confirm: ((question: string) => Promise<boolean>) | undefined;
+  /** Shows `context`, and returns whether the answer is yes. Absent if nobody can answer. */
+  readonly confirm: ((question: string, context: readonly string[]) => Promise<boolean>) | undefined;
 }
 
 /** A trial to which the user has agreed. */
@@ -40,6 +46,7 @@ interface AgreedTrial extends TrialUpload {
 
 /** Cloudflare's code for an account that has no workers.dev name. */
 const NO_SUBDOMAIN = 10007;
+const NEEDS_NAME = "The account has no workers.dev name yet. wrangler asks for one, if its output goes to a terminal.";
 const STAGING = "Staging has its own host, secrets and bindings:  npx meridian deploy --env staging";
 const WITHOUT_LOGIN = "Or without a login (experimental):  npx meridian deploy --temporary";
 
@@ -62,11 +69,13 @@ export async function deployTrial(wanted: WantedTrial, dialogue: TrialDialogue):
   if (!("account" in trial)) return stop([...trial, "Nothing was deployed."]);
 
   const { account, earlier } = trial;
-  const removal = `To remove:   npx meridian undeploy ${isTemporary ? "--temporary" : "--trial"}${environmentOption(settings)}`;
+  const options = `${isTemporary ? "--temporary" : "--trial"}${environmentOption(settings)}`;
+  const removal = `To remove:   npx meridian undeploy ${options}`;
   if (earlier.own.length > 0) dialogue.err(`Deleting the earlier trial: ${earlier.own.join(", ")}.`);
   const remaining = await deleteTrial(account, earlier);
   if (remaining.size > 0) return stop([...remaining.values(), "Nothing was deployed.", removal]);
-  rememberTrial(earlier);
+  makeStateFolder();
+  writeRecord(earlier.recordFile, { project: earlier.project, options });
   const uploaded = await uploadTrial(trial, dialogue.err);
   if (uploaded === undefined)
     return stop([
@@ -80,12 +89,18 @@ export async function deployTrial(wanted: WantedTrial, dialogue: TrialDialogue):
   return faults.length === 0 ? "done" : stop(["", "The trial is public, but did not pass its check:", ...faults]);
 }
 
-/** Asks the user, and reads the account. Returns the lines that say why there is no trial, if there is none. */
+/** Reads the account, and asks the user. Returns the lines that say why there is no trial, if there is none. */
 async function agree(wanted: WantedTrial, { err, confirm }: TrialDialogue): Promise<AgreedTrial | readonly string[]> {
   const { config, settings, isTemporary } = wanted;
-  for (const line of describeTrial(config)) err(line);
-  if (isTemporary) err("--temporary is experimental. Cloudflare deletes the account after an hour.");
-  if ((await confirm?.("Deploy the trial?")) === false) return [];
+  const agrees = async (question: string, context: readonly string[]): Promise<boolean> => {
+    if (confirm !== undefined) return confirm(question, context);
+    for (const line of context) err(line);
+    return true;
+  };
+  const description = [...describeTrial(config), ...(isTemporary ? TEMPORARY_NOTES : [])];
+  // There is no account to read yet, and creating one accepts Cloudflare's terms.
+  const createsAccount = isTemporary && keptTemporaryAccount() === undefined;
+  if (createsAccount && !(await agrees("Deploy the trial?", description))) return [];
 
   const account = await (isTemporary ? openTemporaryAccount() : openAccount(settings));
   if (!("call" in account)) return account.map((line) => (line === LOG_IN[1] ? WITHOUT_LOGIN : line));
@@ -101,15 +116,23 @@ async function agree(wanted: WantedTrial, { err, confirm }: TrialDialogue): Prom
     ];
 
   const named = await account.call(`/accounts/${account.id}/workers/subdomain`, z.object({ subdomain: z.string() }));
-  if (named.kind === "failed") {
-    if (!named.codes.includes(NO_SUBDOMAIN)) return [`Cloudflare did not tell your workers.dev name: ${named.detail}.`];
-    err("The account has no workers.dev name yet. At a terminal, wrangler asks for one.");
-  }
+  if (named.kind === "failed" && !named.codes.includes(NO_SUBDOMAIN))
+    return [`Cloudflare did not tell your workers.dev name: ${named.detail}.`];
+  const context = [
+    ...(createsAccount ? [] : description),
+    ...(named.kind === "failed" ? [NEEDS_NAME] : []),
+    ...describeSpared(earlier, settings),
+    ...describeDoubt(earlier, settings),
+  ];
+  const isAgreed = createsAccount && earlier.own.length === 0;
+  if (isAgreed) for (const line of context) err(line);
+  else if (!(await agrees(deployQuestion(earlier.own, names), context))) return [];
+
   const siblings = siblingBindings(config, settings, named.kind === "value" ? named.value.subdomain : undefined);
   if (siblings.length > 0) {
-    for (const line of describeSiblings(siblings)) err(line);
-    if (confirm === undefined) return ["Without a terminal, confirm that with --yes."];
-    if (!(await confirm("Bind it?"))) return [];
+    const binding = describeSiblings(siblings);
+    if (confirm === undefined) return [...binding, "Without a terminal, confirm that with --yes."];
+    if (!(await confirm("Bind it?", binding))) return [];
   }
   const services = [...shopBindings(config, names), ...siblings];
   return { ...wanted, account, accountId: account.id, earlier, names, services, input: trialInput(wanted.input) };

@@ -1,17 +1,15 @@
 // Finds a project's trial in an account, and deletes it. Invariant: a Worker is deleted only if the account shows the
-// trial's mark on it. The project remembers the name under which it has deployed, because `init` or an edit may rename
-// its own Worker while a trial is public.
+// trial's mark on it. One with another name than today's is deleted only if this folder has deployed it.
 
-import { existsSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { rmSync } from "node:fs";
 import * as z from "zod";
-import type { PlatformSettings } from "../../../config/deployment/platform-settings.ts";
+import { environmentOption, type PlatformSettings, sectionOf } from "../../../config/deployment/platform-settings.ts";
 import { TRIAL_BINDING } from "../../../config/deployment/trial.ts";
-import { readTextLeniently } from "../../input/read-text.node.ts";
-import { makeStateFolder, PROJECT } from "../../package/locations.node.ts";
+import { PROJECT } from "../../package/locations.node.ts";
 import { workerName } from "../../package/wrangler-file.node.ts";
 import type { Account } from "../account/account.node.ts";
 import { describeUnread, liveWorker } from "../account/live-worker.node.ts";
+import { readRecord, recordFileOf, type TrialRecord } from "./record.node.ts";
 import { trialNames } from "./workers.ts";
 
 /** The Workers that have a trial's names. */
@@ -20,40 +18,72 @@ export interface Inventory {
   readonly project: string;
   /** The file that remembers the name. Each account and environment has its own. */
   readonly recordFile: string;
-  /** Those that a trial has made. A site comes before its control Worker. */
+  readonly record: TrialRecord | undefined;
+  /** The trial's Workers that a command may delete. A site comes before its control Worker. */
   readonly own: readonly string[];
+  /** The Workers of a trial with another name, which may belong to the project that this one was copied from. */
+  readonly spared: readonly string[];
+  /** Those that no trial has made. */
   readonly foreign: readonly string[];
 }
 
-const recordOf = ({ id }: Account, { environment = "" }: PlatformSettings): string =>
-  join(PROJECT.state, encodeURIComponent(`trial-${id}-${environment}`));
-
-/** Notes that the project has a trial under this name. */
-export function rememberTrial({ project, recordFile }: Inventory): void {
-  makeStateFolder();
-  writeFileSync(recordFile, project);
-}
-
-/** The Workers with today's names and with the remembered ones, or the lines that say why they are unknown. */
-export async function findTrial(account: Account, settings: PlatformSettings): Promise<Inventory | readonly string[]> {
+/** The Workers with today's names and with the recorded ones, or the lines that say why they are unknown. */
+export async function findTrial(
+  account: Account,
+  settings: PlatformSettings,
+  state: string = PROJECT.state,
+): Promise<Inventory | readonly string[]> {
   const project = settings.name ?? workerName(PROJECT.folder);
-  const recordFile = recordOf(account, settings);
-  const record = existsSync(recordFile) ? readTextLeniently(recordFile).trim() : "";
-  const projects = /^[\w-]+$/.test(record) ? [record, project] : [project];
-  const [own, foreign]: [string[], string[]] = [[], []];
-  for (const name of new Set(projects.flatMap((one) => Object.values(trialNames(one))))) {
+  const recordFile = recordFileOf(state, account.id, settings.environment);
+  const record = readRecord(recordFile);
+  const current = Object.values(trialNames(project));
+  const recorded = Object.values(trialNames(record?.project ?? project));
+  const [own, spared, foreign]: [string[], string[], string[]] = [[], [], []];
+  for (const name of new Set([...recorded, ...current])) {
     const live = await liveWorker(account, name);
     if (live.kind === "failed") return describeUnread(live, { name });
     const { code, bindings } = live.value;
-    if (code !== "none") (bindings.includes(TRIAL_BINDING) ? own : foreign).push(name);
+    if (code === "none") continue;
+    if (!bindings.includes(TRIAL_BINDING)) foreign.push(name);
+    else if (current.includes(name) || record?.owner === "this-folder") own.push(name);
+    else spared.push(name);
   }
-  return { project, recordFile, own, foreign };
+  return { project, recordFile, record, own, spared, foreign };
+}
+
+/** Says why the spared Workers stay, and under which name they belong to a project. */
+export function describeSpared({ spared, record }: Inventory, settings: PlatformSettings): string[] {
+  if (spared.length === 0 || record === undefined) return [];
+  const stays = `The trial ${trialNames(record.project).site} stays public`;
+  const name = `name = "${record.project}"`;
+  if (record.owner === "another-folder") return [`${stays}, because another folder deployed it, with ${name}.`];
+  return [
+    `${stays}, because this project may be a copy of the one that deployed it.`,
+    `To delete it, set ${name} ${sectionOf(settings)} while you run:  npx meridian undeploy --trial${environmentOption(settings)}`,
+  ];
+}
+
+/** Warns that the Workers which a command is about to delete may be another project's. */
+export function describeDoubt({ own, record }: Inventory, settings: PlatformSettings): string[] {
+  if (own.length === 0 || record?.owner === "unknown") return [];
+  const deployedHere = record?.owner === "this-folder" ? Object.values(trialNames(record.project)) : [];
+  const other = own.find((name) => !deployedHere.includes(name));
+  if (other === undefined) return [];
+  return [`${other} was not deployed from this folder. To keep it, change name ${sectionOf(settings)}.`];
+}
+
+/** Names the trial that the account has for this project, with the command that deletes it. Nothing if it is unreadable. */
+export async function describePublicTrial(account: Account, settings: PlatformSettings): Promise<string[]> {
+  const found = await findTrial(account, settings);
+  if (!("own" in found) || found.own.length === 0) return [];
+  const command = `npx meridian undeploy --trial${environmentOption(settings)}`;
+  return [`The trial ${found.own[0]} stays public. To delete it:  ${command}`];
 }
 
 /** Deletes a trial's Workers, with their objects and secrets. Returns those that remain, each with the cause. */
 export async function deleteTrial(
   account: Account,
-  { own, recordFile }: Inventory,
+  { own, spared, recordFile }: Inventory,
 ): Promise<ReadonlyMap<string, string>> {
   const remaining = new Map<string, string>();
   await account.renew?.();
@@ -63,6 +93,6 @@ export async function deleteTrial(
     const answer = await account.call(path, z.unknown(), "DELETE");
     if (answer.kind === "failed") remaining.set(name, `Cloudflare did not delete ${name}: ${answer.detail}.`);
   }
-  if (remaining.size === 0) rmSync(recordFile, { force: true });
+  if (remaining.size === 0 && spared.length === 0) rmSync(recordFile, { force: true });
   return remaining;
 }

@@ -21,6 +21,26 @@ export function describeTrial(config: Config): string[] {
   ];
 }
 
+/** What `--temporary` adds. wrangler asks for the terms itself only if its output is a terminal. */
+export const TEMPORARY_NOTES: readonly string[] = [
+  "--temporary is experimental. Cloudflare deletes the account after an hour.",
+  "By using it, you accept Cloudflare's terms and privacy policy: https://www.cloudflare.com/terms/",
+];
+
+/** The names of Workers within a sentence. */
+export const listWorkers = (names: readonly string[]): string => new Intl.ListFormat("en-GB").format(names);
+
+/** The question before a trial. It names each Worker that the deployment replaces or deletes. */
+export function deployQuestion(earlier: readonly string[], names: TrialNames): string {
+  const replaced = earlier.filter((name) => Object.values(names).includes(name));
+  const deleted = earlier.filter((name) => !replaced.includes(name));
+  const losses = [
+    ...(replaced.length > 0 ? [`replace ${listWorkers(replaced)}`] : []),
+    ...(deleted.length > 0 ? [`delete ${listWorkers(deleted)}`] : []),
+  ];
+  return `${["Deploy the trial", ...losses].join(", and ")}?`;
+}
+
 /** What it means to bind other Workers of the account. */
 export const describeSiblings = (siblings: readonly ServiceBinding[]): string[] => [
   "Your origin is a Worker of this account, so the trial needs a binding:",

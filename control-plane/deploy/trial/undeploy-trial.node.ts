@@ -5,14 +5,15 @@ import type { PlatformSettings } from "../../../config/deployment/platform-setti
 import { unsetVariables } from "../../input/shell-variables.node.ts";
 import { LOG_IN, openAccount } from "../account/account.node.ts";
 import { keptTemporaryAccount } from "../account/temporary-account.node.ts";
-import { deleteTrial, findTrial } from "./inventory.node.ts";
+import { deleteTrial, describeDoubt, describeSpared, findTrial } from "./inventory.node.ts";
+import { listWorkers } from "./text.node.ts";
 import { trialNames } from "./workers.ts";
 
 /** The trial to delete. */
 export interface UnwantedTrial {
   readonly settings: PlatformSettings;
   readonly isTemporary: boolean;
-  readonly confirm: (question: string) => Promise<boolean>;
+  readonly confirm: (question: string, context: readonly string[]) => Promise<boolean>;
 }
 
 /** What was deleted, by the Workers' names. */
@@ -38,18 +39,22 @@ export async function undeployTrial({ settings, isTemporary, confirm }: Unwanted
   if (!("call" in account)) return refused(account);
   const found = await findTrial(account, settings);
   if (!("own" in found)) return refused(found);
-  const { own, foreign, project } = found;
-  if (own.length > 0 && !(await confirm(`Delete ${own.join(" and ")}?`))) return refused([]);
+  const { own, spared, foreign, project, record } = found;
+  if (own.length > 0 && !(await confirm(`Delete ${listWorkers(own)}?`, describeDoubt(found, settings))))
+    return refused([]);
   const remaining = await deleteTrial(account, found);
   const removed = own.filter((name) => !remaining.has(name));
   const lines = [
     ...(own.length === 0 ? [`The account has no trial named ${trialNames(project).site}.`] : []),
     ...removed.map((name) => `Deleted ${name}.`),
     ...foreign.map((name) => `${name} stays, because no trial has made it.`),
+    ...describeSpared(found, settings),
     ...remaining.values(),
     ...(removed.length > 0
       ? ["To use the local run again:", ...unsetVariables(["MERIDIAN_API", "MERIDIAN_TOKEN"])]
       : []),
   ];
-  return { kind: "finished", removed, remaining: [...remaining.keys()], lines };
+  // These may be the project's own, and then the command has not done its job.
+  const doubtful = record?.owner === "unknown" ? spared : [];
+  return { kind: "finished", removed, remaining: [...remaining.keys(), ...doubtful], lines };
 }

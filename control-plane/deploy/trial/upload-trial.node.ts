@@ -4,8 +4,7 @@
 
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import {
   environmentsOf,
   type PlatformSettings,
@@ -18,6 +17,7 @@ import { bundleWorker, COMPATIBILITY } from "../../local/bundle/bundle.node.ts";
 import { moduleFile } from "../../package/locations.node.ts";
 import { type UploadResult, upload } from "../publish/upload.node.ts";
 import { makeToken } from "../secrets/new-token.node.ts";
+import { fileForLogin } from "../wrangler/wrangler.node.ts";
 import { controlWorker, siteWorker, type TrialNames } from "./workers.ts";
 
 /** What to upload, and where. */
@@ -66,7 +66,8 @@ async function uploadWorker(
   script: string,
   secrets: Readonly<Record<string, string>> = {},
 ): Promise<UploadResult> {
-  const folder = mkdtempSync(join(tmpdir(), "meridian-trial-"));
+  // wrangler chooses the login by the folder of its file. A folder inherits the login of its parent.
+  const folder = mkdtempSync(join(dirname(fileForLogin()), ".meridian-trial-"));
   const file = join(folder, "wrangler.json");
   const common = {
     main: "worker.js",

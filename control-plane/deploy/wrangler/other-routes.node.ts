@@ -1,6 +1,6 @@
 // Gives wrangler other routes than those of its file. `wrangler deploy` sets all routes together with the upload, and its
-// options cannot name an empty list. So it gets a copy of the file, which lies beside it because of relative paths.
-// The user's file is never changed.
+// options cannot name an empty list. So it gets a copy of the file, which lies beside it because of relative paths,
+// and because wrangler chooses the login by that folder. The user's file is never changed.
 
 import { randomUUID } from "node:crypto";
 import { rmSync, writeFileSync } from "node:fs";

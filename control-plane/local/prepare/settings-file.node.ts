@@ -5,6 +5,7 @@ import { resolve } from "node:path";
 import { isJsonObject } from "../../../config/runtime/parse-json.ts";
 import { upgradeSettings } from "../../../config/schema/earlier-settings.ts";
 import { lostCharacters } from "../../../config/schema/lost-characters.ts";
+import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { type FixedSettings, fixedSettings } from "../../../config/version/fixed-settings.ts";
 import { ALL_REGIONS, asWritten, checkSettings, type WrittenSettings } from "../../operations/written-settings.ts";
@@ -29,12 +30,20 @@ const ANY_SETTINGS = { origins: { any: { url: "https://any.example" } }, routes:
 /** What the control API says about a version besides its settings, so that a saved answer can be applied. */
 const ABOUT_A_VERSION = ["id", "at", "by", "comment", "replaces"];
 
-/** Reads a configuration, or a part of one that has origins and routes. Never rejects. */
-export async function readSettingsFile(path: string): Promise<SettingsFile> {
+/**
+ * Reads a configuration, or a part of one that has origins and routes. `adapt` gives a whole configuration the form in
+ * which the CDN runs it. Never rejects.
+ */
+export async function readSettingsFile(
+  path: string,
+  adapt?: (input: ConfigInput) => ConfigInput,
+): Promise<SettingsFile> {
   const file = resolve(path);
   const read = await readConfiguration(file);
   if (read.kind === "unusable") return read;
-  const { origins, routes, actions, ...rest } = isJsonObject(read.content) ? read.content : {};
+  const isAdaptable = adapt !== undefined && validate(read.content).kind === "valid";
+  const content: unknown = isAdaptable ? adapt(read.content as ConfigInput) : read.content;
+  const { origins, routes, actions, ...rest } = isJsonObject(content) ? content : {};
   if (!isJsonObject(origins) || !Array.isArray(routes)) {
     return { kind: "unusable", lines: [`${file} has no origins or no routes`] };
   }

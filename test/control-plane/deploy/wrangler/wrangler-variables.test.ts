@@ -50,3 +50,8 @@ test("CLOUDFLARE_ENV is ambiguous only if the option would select something else
   expect(select("staging", shell, ACCOUNTS).ambiguous).toEqual([]);
   expect(select(undefined, shell, { ...ACCOUNTS, ".env.staging": "DATABASE=2" }).ambiguous).toEqual([]);
 });
+
+test("an environment's file can select the login, which then holds for uploads without that environment", () => {
+  const files = { ".env.staging": "CLOUDFLARE_AUTH_PROFILE=work" };
+  expect(select("staging", {}, files).variables).toEqual({ CLOUDFLARE_AUTH_PROFILE: "work" });
+});

@@ -1,0 +1,22 @@
+// Names a trial in the commands that are made for production: `config` and `undeploy`. Without that, `undeploy` would
+// seem to leave nothing public. It changes nothing, and does not load wrangler.
+
+import { recordedTrials } from "./record.node.ts";
+import { trialNames } from "./workers.ts";
+
+/** The command that deploys the trial with this control API again. Undefined if the address is not a trial's. */
+export function redeployCommand(api: string, state: string): string | undefined {
+  const worker = /^([\w-]+-trial-control)\.[\w.-]+\.workers\.dev$/.exec(URL.parse(api)?.hostname ?? "")?.[1];
+  if (worker === undefined) return undefined;
+  const record = recordedTrials(state).find(({ project }) => trialNames(project).control === worker);
+  return `npx meridian deploy ${record?.options ?? "--trial"}`;
+}
+
+/** Names the recorded trials, for when their account cannot be read. `option` selects those that were deployed with it. */
+export const describeRecorded = (state: string, option: "--temporary" | "" = ""): string[] =>
+  recordedTrials(state)
+    .filter(({ options }) => options.startsWith(option))
+    .map(
+      ({ project, options }) =>
+        `The trial ${trialNames(project).site} may still be public. To delete it:  npx meridian undeploy ${options}`,
+    );
