@@ -21,9 +21,7 @@ const ofPages = readTree(".md").flatMap(({ text }) => commandsOfPage(text));
 const ofHelp = helpTexts(await buildProgram()).flatMap(commandsOfHelp);
 const ofMessages = readTree(".ts", ".mjs")
   .filter(({ path }) => !path.startsWith("test/"))
-  .flatMap(({ text }) => commandsOfSource(text))
-  // The one known exception: the note after `LOG_IN` belongs on a line of its own.
-  .filter((command) => !command.endsWith("(or set CLOUDFLARE_API_TOKEN"));
+  .flatMap(({ text }) => commandsOfSource(text));
 
 test.each([
   ["the pages", ofPages],

@@ -21,6 +21,7 @@ export const LONG_FILES: readonly string[] = [
   "test/package/guide.test.ts",
   "test/package/first-deployment.test.ts",
   "test/package/trial.test.ts",
+  "test/package/new-trial.test.ts",
   "test/package/tasks.test.ts",
   "test/sites/sveltekit.test.ts",
   "test/package/failed-deployment.test.ts",

@@ -103,7 +103,7 @@ async function agree(wanted: WantedTrial, { err, confirm }: TrialDialogue): Prom
   if (createsAccount && !(await agrees("Deploy the trial?", description))) return [];
 
   const account = await (isTemporary ? openTemporaryAccount() : openAccount(settings));
-  if (!("call" in account)) return account.map((line) => (line === LOG_IN[1] ? WITHOUT_LOGIN : line));
+  if (!("call" in account)) return account.map((line) => (line === LOG_IN.at(-1) ? WITHOUT_LOGIN : line));
   const earlier = await findTrial(account, settings);
   if (!("own" in earlier)) return earlier;
   const names = trialNames(earlier.project);

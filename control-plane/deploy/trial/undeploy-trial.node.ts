@@ -30,7 +30,7 @@ const WITHOUT_LOGIN = "For a trial without a login:  npx meridian undeploy --tem
 
 const refused = (lines: readonly string[]): TrialRemoval => ({
   kind: "refused",
-  lines: [...lines.map((line) => (line === LOG_IN[1] ? WITHOUT_LOGIN : line)), "Nothing was changed."],
+  lines: [...lines.map((line) => (line === LOG_IN.at(-1) ? WITHOUT_LOGIN : line)), "Nothing was changed."],
 });
 
 /** Deletes the project's trial. */
