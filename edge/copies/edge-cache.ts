@@ -7,6 +7,7 @@ import { hash32 } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { bytes, type EpochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { Config } from "../../config/schema/schema.ts";
 import { coversAll } from "../../control-plane/purge/vector.ts";
 import { sourceOf } from "../body/body-parts.ts";
 import { NO_BODY } from "../body/source.ts";
@@ -45,13 +46,14 @@ type CopyContent = Pick<UpstreamAnswer, "status" | "fields" | "body" | "segments
 export class EdgeCache {
   readonly leases: Leases;
   readonly #now: () => EpochMillis;
-  readonly #copies = new EntryStore<Copy>(bytes(EDGE_LIMITS.copiesBytes));
+  readonly #copies: EntryStore<Copy>;
   /** By the hash of a URL, until when the store is not asked for it: it probably has nothing, or something outdated. */
   readonly #unstored = new Map<number, number>();
   /** By the same hash, when a request through this isolate has last changed it. */
   readonly #changedAt = new Map<number, EpochMillis>();
 
-  constructor(now: () => EpochMillis) {
+  constructor(now: () => EpochMillis, eviction: Config["eviction"]) {
+    this.#copies = new EntryStore<Copy>(bytes(EDGE_LIMITS.copiesBytes), undefined, eviction);
     this.leases = new Leases(now);
     this.#now = now;
   }

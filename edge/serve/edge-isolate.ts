@@ -35,7 +35,7 @@ export class EdgeIsolate {
   readonly logins = new KnownLogins();
   readonly privateRequests = new PrivateRequests();
   /** Copies under the latest version of the configuration: another one may have other keys, and may forbid some. */
-  #copies: { readonly version: VersionId | undefined; readonly cache: EdgeCache };
+  #copies: { readonly version: VersionId | undefined; readonly cache: EdgeCache } | undefined;
 
   constructor(now: () => EpochMillis, common: CommonMemory = {}) {
     this.now = now;
@@ -43,16 +43,17 @@ export class EdgeIsolate {
     this.version = common.version ?? new EdgeVersion(now);
     this.handshakes = common.handshakes ?? new Handshakes();
     this.crowds = new Crowds(now);
-    this.#copies = { version: undefined, cache: new EdgeCache(now) };
   }
 
   get bytesOfCopies(): number {
-    return this.#copies.cache.bytes;
+    return this.#copies?.cache.bytes ?? 0;
   }
 
-  copiesUnder({ handledUnder }: Config): EdgeCache {
+  copiesUnder({ handledUnder, eviction }: Config): EdgeCache {
     const version = handledUnder?.version;
-    if (version !== this.#copies.version) this.#copies = { version, cache: new EdgeCache(this.now) };
+    if (this.#copies === undefined || version !== this.#copies.version) {
+      this.#copies = { version, cache: new EdgeCache(this.now, eviction) };
+    }
     return this.#copies.cache;
   }
 
@@ -90,7 +91,8 @@ export class EdgeIsolate {
 
   /** After a hit, renews the lease in the background if that is due. */
   renewLease({ admitted, requestId }: AdmittedRequest, region: RegionId, ports: EdgePorts): void {
-    if (this.#copies.cache.leases.of(region).isDue(admitted.route)) this.#renew({ admitted, region }, requestId, ports);
+    const isDue = this.#copies?.cache.leases.of(region).isDue(admitted.route);
+    if (isDue) this.#renew({ admitted, region }, requestId, ports);
   }
 
   /** Any shard can grant a lease, so `key` only spreads the requests. */

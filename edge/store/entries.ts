@@ -1,5 +1,6 @@
 // Everything this isolate stores, for all its shards, bounded in bytes. `lru-cache` holds the items and counts their
-// bytes; worth.ts decides what is evicted, and what is not stored at all. Freshness and purges are decided elsewhere.
+// bytes. By default worth.ts decides what is evicted, and what is not stored at all. With `eviction: "lru"`, the order of
+// `lru-cache` decides, and everything that fits is stored. Freshness and purges are decided elsewhere.
 // The isolate's memory outlives a Durable Object instance, and so do the entries; a new instance first needs knowledge
 // of purges, not entries. Clients choose URLs, key fields and variants, so an item is charged for its strings
 // (held-bytes.ts) as well as for its body. Each string is held once: shards, keys and variants are nested maps, not
@@ -8,6 +9,7 @@
 import { LRUCache } from "lru-cache";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
 import { type Bytes, bytes, KiB } from "../../config/runtime/units.ts";
+import type { Config } from "../../config/schema/schema.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Entry } from "./entry.ts";
 import { bytesHeld } from "./held-bytes.ts";
@@ -68,12 +70,14 @@ export class EntryStore<Of extends Entry = Entry> {
   readonly #shards = new Map<string, ShardEntries>();
   readonly #capacity: Bytes;
   readonly #lent: () => Bytes;
+  readonly #eviction: Config["eviction"];
 
   /**
    * `capacity`: bytes that all items together may take, keys and structures included. `lent`: how many of them are in
    * use for something else; call `evict` when they have grown.
    */
-  constructor(capacity: Bytes, lent = (): Bytes => bytes(0)) {
+  constructor(capacity: Bytes, lent = (): Bytes => bytes(0), eviction?: Config["eviction"]) {
+    this.#eviction = eviction;
     this.#capacity = capacity;
     this.#lent = lent;
     this.#items = new LRUCache<StoredItem, StoredItem>({
@@ -137,7 +141,7 @@ export class EntryStore<Of extends Entry = Entry> {
 
   /** Evicts items until the others fit beside what is lent. */
   evict(): void {
-    while (this.#items.size > 0 && !this.#hasRoomFor(0)) this.#evict(this.#worth.victim());
+    while (this.#items.size > 0 && !this.#hasRoomFor(0)) this.#evict(this.#victim());
   }
 
   delete(shard: string, key: string, variant: string): void {
@@ -181,18 +185,22 @@ export class EntryStore<Of extends Entry = Entry> {
     return { items: this.#items.size, bytes: bytes(this.#items.calculatedSize) };
   }
 
-  /**
-   * Evicts what is worth less than the new item. Returns false if that is too little, or if the item is too large for
-   * any.
-   */
+  /** Evicts items for a new one. Returns false if the policy prefers those that are left, or if the item can never fit. */
   #makeRoomFor(held: StoredItem, size: number): boolean {
-    if (size > this.#items.maxEntrySize) return false;
+    if (size > Math.min(this.#items.maxEntrySize, this.#capacity - this.#lent())) return false;
     while (!this.#hasRoomFor(size)) {
-      const victim = this.#worth.victim(held);
+      const victim = this.#victim(held);
       if (victim === undefined) return false;
       this.#evict(victim);
     }
     return true;
+  }
+
+  /** The next item to evict; undefined if there is none, or if `candidate` should rather be refused. */
+  #victim(candidate?: StoredItem): StoredItem | undefined {
+    if (this.#eviction !== "lru") return this.#worth.victim(candidate);
+    const [leastRecentlyUsed] = this.#items.rvalues();
+    return leastRecentlyUsed;
   }
 
   #hasRoomFor(size: number): boolean {

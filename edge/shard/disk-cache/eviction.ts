@@ -1,16 +1,22 @@
-// Evicts rows when a shard's disk is full. As in memory (`../../store/worth.ts`), a row is worth more if it is popular
-// and small, and the least valuable of a random sample are deleted. Ids are hashes, so consecutive rows are such a
-// sample.
+// Makes room on a shard's full disk. Hard-purged rows go first, because nothing can serve them. Expired and softly purged
+// rows do not, since such a row may be the only copy in an outage. Then the rows that the policy ranks lowest are evicted
+// (eviction-policy.ts). Both steps look at samples: ids are hashes, so consecutive rows are a random sample.
+//
+// **Decided: age is no reason to evict.** A library that is read in a loop would lose all its hits, and an old popular
+// file would give way to a crawler's downloads.
 
-import type { Bytes } from "../../../config/runtime/units.ts";
-import { SHARD_LIMITS } from "../../limits.ts";
-import type { Frequencies } from "./frequencies.ts";
-import { type DiskCacheRows, keyHashOf } from "./row.ts";
+import type { Bytes, EpochMillis } from "../../../config/runtime/units.ts";
+import type { PurgeSet, Verdict } from "../../../control-plane/purge/purge-set.ts";
+import type { Entry } from "../../store/entry.ts";
+import { countVictim, type EvictionCounts, noEvictions } from "../../store/eviction-counts.ts";
+import type { EvictionPolicy } from "./eviction-policy.ts";
+import { type DiskCacheRows, entryOf, keyHashOf, parseHead } from "./row.ts";
 
-/** The rows in a sample, the most that are evicted from it, and the most samples for one write. */
-const DISK_CACHE_SAMPLED_ROWS = 64;
-const DISK_CACHE_EVICTED_TOGETHER = 16;
-const DISK_CACHE_EVICTION_ROUNDS = 8;
+/** The rows in a sample, and the most that are evicted from it. */
+const SAMPLED_ROWS = 64;
+const EVICTED_TOGETHER = 16;
+/** The samples after which a write is refused, unless the policy admits every row. */
+const SAMPLES_FOR_A_WRITE = 8;
 
 /** `size`: bytes of the body. */
 interface SizedRow {
@@ -18,45 +24,108 @@ interface SizedRow {
   readonly size: number;
 }
 
+/** What the shard knows at the time of a write. */
+export interface WriteContext {
+  readonly now: EpochMillis;
+  readonly purges: PurgeSet | undefined;
+}
+
 export class Eviction {
   readonly #rows: DiskCacheRows;
   readonly #capacity: Bytes;
-  readonly #frequencies: Frequencies;
-  /** The id after the last sample. */
+  readonly #policy: EvictionPolicy;
+  /** The id after the last sample for eviction. */
   #next = 0;
-  evicted = 0;
+  /** The search for purged rows: the id after its last sample, and the purge set's version when it left the first row. */
+  #search = { next: 0, version: -1 };
+  /** The last version of the purge set under which all rows were searched. */
+  #searchedVersion = -1;
+  /** Since this instance began. */
+  readonly counts: EvictionCounts = noEvictions();
 
-  constructor(rows: DiskCacheRows, capacity: Bytes, frequencies: Frequencies) {
+  constructor(rows: DiskCacheRows, capacity: Bytes, policy: EvictionPolicy) {
     this.#rows = rows;
     this.#capacity = capacity;
-    this.#frequencies = frequencies;
+    this.#policy = policy;
   }
 
-  /** Evicts rows that are worth less than the new one until `needed` bytes are free. Returns whether they are. */
-  makeRoomFor(row: SizedRow, needed: number): boolean {
-    if (needed > this.#capacity) return false;
+  /** Deletes rows until `needed` bytes are free for the new `row`. Returns whether they are. */
+  makeRoomFor(row: SizedRow, needed: number, context: WriteContext): boolean {
     const fits = (): boolean => this.#rows.size + needed <= this.#capacity;
-    const worth = this.#worthOf(row);
-    for (let round = 0; round < DISK_CACHE_EVICTION_ROUNDS && !fits(); round += 1) {
-      const sample = this.#sample().map((one) => ({ id: one.id, worth: this.#worthOf(one) }));
-      sample.sort((one, other) => one.worth - other.worth);
-      for (const { id, worth: min } of sample.slice(0, DISK_CACHE_EVICTED_TOGETHER)) {
-        if (fits() || min > worth) break;
-        this.#rows.delete(id);
-        this.evicted += 1;
+    if (needed <= this.#capacity) {
+      this.#deletePurged(fits, context.purges);
+      this.#evictFor(row, fits, context);
+    }
+    const hasRoom = fits();
+    if (hasRoom) this.#policy.used?.(keyHashOf(row.id));
+    else this.counts.refused += 1;
+    return hasRoom;
+  }
+
+  /** Reading heads is slow, so the search pauses at the first full sample without a purged row. The next write resumes it. */
+  #deletePurged(fits: () => boolean, purges: PurgeSet | undefined): void {
+    if (purges === undefined || purges.isEmpty) return;
+    while (!fits() && this.#searchedVersion !== purges.version) {
+      const sample = this.#nextHeads(purges.version);
+      const purged = sample.filter(({ head }) => inspect(head, purges)?.verdict === "hard");
+      for (const { id } of purged) this.#rows.delete(id);
+      this.counts.purged += purged.length;
+      if (purged.length === 0 && sample.length === SAMPLED_ROWS) return;
+    }
+  }
+
+  /** The next sample of the search for purged rows. */
+  #nextHeads(version: number): ReturnType<DiskCacheRows["rowsIn"]> {
+    const { next: first, version: beganUnder } = this.#search.next === 0 ? { next: 0, version } : this.#search;
+    const sample = this.#rows.rowsFrom(first, SAMPLED_ROWS);
+    const last = sample.at(-1)?.id ?? first;
+    const isLast = sample.length < SAMPLED_ROWS;
+    this.#search = { next: isLast ? 0 : last + 1, version: beganUnder };
+    if (isLast) this.#searchedVersion = beganUnder;
+    return this.#rows.rowsIn({ first, last });
+  }
+
+  #evictFor(row: SizedRow, fits: () => boolean, context: WriteContext): void {
+    const { admitsAll } = this.#policy;
+    const rank = ({ id, size }: SizedRow): number => this.#policy.rankOf(keyHashOf(id), size);
+    const limit = admitsAll ? Number.POSITIVE_INFINITY : rank(row);
+    // If every row is admitted, each sample loses a row. So the loop ends with an empty disk at the latest.
+    for (let samples = 0; !fits() && (admitsAll || samples < SAMPLES_FOR_A_WRITE); samples += 1) {
+      const sample = this.#sample().map((one) => ({ id: one.id, rank: rank(one) }));
+      if (sample.length === 0) return;
+      sample.sort((one, other) => one.rank - other.rank);
+      for (const victim of sample.slice(0, EVICTED_TOGETHER)) {
+        if (fits() || victim.rank > limit) break;
+        this.#evict(victim.id, context);
       }
     }
-    return fits();
   }
 
-  #worthOf({ id, size }: SizedRow): number {
-    return (this.#frequencies.of(keyHashOf(id)) + 1) * Math.max(1, size) ** -SHARD_LIMITS.sizeExponent;
+  #evict(id: number, { now, purges }: WriteContext): void {
+    const [row] = this.#rows.rowsIn({ first: id, last: id });
+    const victim = row && inspect(row.head, purges);
+    this.#rows.delete(id);
+    if (victim !== undefined) countVictim(this.counts, victim.entry, victim.verdict, now);
   }
 
   #sample(): readonly SizedRow[] {
-    const next = this.#rows.rowsFrom(this.#next, DISK_CACHE_SAMPLED_ROWS);
-    const rows = next.length > 0 ? next : this.#rows.rowsFrom(0, DISK_CACHE_SAMPLED_ROWS);
+    const next = this.#rows.rowsFrom(this.#next, SAMPLED_ROWS);
+    const rows = next.length > 0 ? next : this.#rows.rowsFrom(0, SAMPLED_ROWS);
     this.#next = (rows.at(-1)?.id ?? 0) + 1;
     return rows;
+  }
+}
+
+/** A row's entry without its body, and whether a purge has invalidated it. Undefined if the row cannot be read. */
+function inspect(json: string, purges: PurgeSet | undefined): { entry: Entry; verdict: Verdict } | undefined {
+  try {
+    const head = parseHead(json);
+    if (head === undefined) return undefined;
+    const entry = entryOf(head, undefined, undefined);
+    // A segment's row lacks its file's tags and headers. As an immutable one, it matches no purge that spares the file.
+    const target = entry.objectBytes === undefined ? entry.target : { ...entry.target, isImmutable: true as const };
+    return { entry, verdict: purges?.verdict(target, entry.seen) ?? "alive" };
+  } catch {
+    return undefined;
   }
 }

@@ -114,15 +114,15 @@ export function rowOf({ key, url, vary, variant }: RowKey, entry: Entry, policy:
   return { id: rowId({ key, url }, variant), head: JSON.stringify(head), body };
 }
 
-/** What a row's head says; undefined if it is damaged, or of another key or another version of this format. */
-export function headOf(json: string, key: string): RowHead | undefined {
+/** What a row's head says; undefined if it is damaged, or of another version of this format. */
+export function parseHead(json: string): RowHead | undefined {
   let head: RowHead | null;
   try {
     head = JSON.parse(json) as RowHead | null;
   } catch {
     return undefined;
   }
-  return head?.v === 2 && head.key === key ? head : undefined;
+  return head?.v === 2 ? head : undefined;
 }
 
 /** Whether a row may stay after a 304: tags, `Vary`, lifetimes and immutability are unchanged. Its old age is safe. */
