@@ -108,9 +108,11 @@ export class Eviction {
     if (victim !== undefined) countVictim(this.counts, victim.entry, victim.verdict, now);
   }
 
+  /** A sample continues at the first row. Otherwise the last few rows would be compared only with each other. */
   #sample(): readonly SizedRow[] {
-    const next = this.#rows.rowsFrom(this.#next, SAMPLED_ROWS);
-    const rows = next.length > 0 ? next : this.#rows.rowsFrom(0, SAMPLED_ROWS);
+    const last = this.#rows.rowsFrom(this.#next, SAMPLED_ROWS);
+    const first = last.length < SAMPLED_ROWS ? this.#rows.rowsFrom(0, SAMPLED_ROWS - last.length) : [];
+    const rows = [...last, ...first.filter(({ id }) => id < this.#next)];
     this.#next = (rows.at(-1)?.id ?? 0) + 1;
     return rows;
   }
