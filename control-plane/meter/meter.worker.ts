@@ -21,7 +21,7 @@ import { METER_DATABASE } from "../../config/runtime/stored/databases.ts";
 import { migrateDatabase } from "../../config/runtime/stored/migrate-database.ts";
 import { within } from "../../config/runtime/timers.worker.ts";
 import { RecentResponses } from "../../config/runtime/traced-response.ts";
-import { epochMillis, KiB } from "../../config/runtime/units.ts";
+import { epochMillis, KiB, MiB } from "../../config/runtime/units.ts";
 import { shardCount } from "../../config/schema/places.ts";
 import { endOfKeeping, isOver } from "./history.ts";
 import { MeterLedger, type StoredLedger } from "./ledger.ts";
@@ -244,7 +244,7 @@ export class Meter extends NodeObject {
     if (this.#ledger !== undefined) return this.#ledger;
     const stored = await this.ctx.storage.get<StoredLedger>(KEY);
     // Another request may have loaded the ledger meanwhile and counted in it: keep that one.
-    this.#ledger ??= new MeterLedger(stored, epochMillis(Date.now()), isolateName());
+    this.#ledger ??= new MeterLedger(stored, epochMillis(Date.now()), isolateName(), configOf(this.env).shelfMiB * MiB);
     return this.#ledger;
   }
 

@@ -2,6 +2,7 @@
 // `write-dashboard.node.ts` writes it to grafana-dashboard.json. So queries share their parts here, and users import
 // the file without building anything. A test runs every query in a real Prometheus.
 
+import { CACHE_METRICS } from "../../config/runtime/metrics/cache-metrics.ts";
 import { METRICS, ORIGIN_HEALTH } from "../../config/runtime/metrics/metric-catalogue.ts";
 import { bands, chart, DATA_SOURCE, figure, heading, type PlacelessPanel } from "./panels.ts";
 
@@ -240,7 +241,36 @@ const PURGES: readonly PlacelessPanel[] = [
   }),
 ];
 
+/** Shards may share their memory, so the fullest one stands for its region. */
+const fullest = (cache: "memory" | "disk") => ({
+  expr: `max by (region) (${chosen(CACHE_METRICS[cache].used)} / (${chosen(CACHE_METRICS[cache].capacity)} > 0))`,
+  legend: `{{region}} ${cache}`,
+});
+
+const evictionsChart = (title: string, cache: keyof typeof CACHE_METRICS, advice: string): PlacelessPanel =>
+  chart({
+    title,
+    about: `Fresh and refused responses show a lack of room, and expired ones only short TTLs. ${advice}`,
+    queries: [
+      { expr: `60 * sum by (freshness) (${rate(CACHE_METRICS[cache].evictions)})`, legend: "evicted {{freshness}}" },
+      { expr: `60 * sum(${rate(CACHE_METRICS[cache].refusals)})`, legend: "refused" },
+    ],
+    unit: "cpm",
+    width: 6,
+    stacked: true,
+  });
+
 const STORAGE: readonly PlacelessPanel[] = [
+  chart({
+    title: "Cache fill",
+    about: "The fullest shard of each region. A full cache is normal: its evictions show whether it is too small.",
+    queries: [fullest("memory"), fullest("disk")],
+    unit: "percentunit",
+    width: 6,
+  }),
+  evictionsChart("Memory evictions", "memory", "For more room, raise `memoryMiB`."),
+  evictionsChart("Disk evictions", "disk", "For more room, raise `shelfMiB`, or add shards."),
+  evictionsChart("Edge evictions", "edge", "An edge's memory has a fixed size, and shards answer the rest."),
   chart({
     title: "Memory cache size",
     about: "Bytes of the responses in the memory of each region's shards.",

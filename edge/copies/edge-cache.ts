@@ -4,6 +4,8 @@
 // (shard/answer/copy-grant.ts); the HTTP code of all tiers decides whether a copy answers a request.
 
 import { hash32 } from "../../config/runtime/hash.ts";
+import { CACHE_METRICS } from "../../config/runtime/metrics/cache-metrics.ts";
+import type { Tally } from "../../config/runtime/metrics/tally.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { bytes, type EpochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
@@ -43,6 +45,9 @@ export interface FoundCopy {
 
 type CopyContent = Pick<UpstreamAnswer, "status" | "fields" | "body" | "segmentsName">;
 
+/** The tally in which an edge counts for a region. */
+export type TallyOf = (region: RegionId) => Tally;
+
 export class EdgeCache {
   readonly leases: Leases;
   readonly #now: () => EpochMillis;
@@ -52,8 +57,21 @@ export class EdgeCache {
   /** By the same hash, when a request through this isolate has last changed it. */
   readonly #changedAt = new Map<number, EpochMillis>();
 
-  constructor(now: () => EpochMillis, eviction: Config["eviction"]) {
-    this.#copies = new EntryStore<Copy>(bytes(EDGE_LIMITS.copiesBytes), undefined, eviction);
+  constructor(now: () => EpochMillis, eviction: Config["eviction"], tallyOf?: TallyOf) {
+    // Copies are listed under their region.
+    this.#copies = new EntryStore<Copy>(
+      bytes(EDGE_LIMITS.copiesBytes),
+      undefined,
+      eviction,
+      tallyOf && {
+        evicted: (region, copy) => {
+          if (this.leases.of(region as RegionId).isInvalidated(copy)) return;
+          const freshness = ttlOf(copy.response.terms, now()) > 0 ? "fresh" : "expired";
+          tallyOf(region as RegionId).count(CACHE_METRICS.edge.evictions, { freshness });
+        },
+        refused: (region) => tallyOf(region as RegionId).count(CACHE_METRICS.edge.refusals, {}),
+      },
+    );
     this.leases = new Leases(now);
     this.#now = now;
   }

@@ -140,6 +140,11 @@ export class EdgeLease {
     return true;
   }
 
+  /** Whether a known purge or change may have invalidated a copy. Before the first lease, none is known. */
+  isInvalidated(copy: Copy): boolean {
+    return this.#news !== undefined && !this.isAlive(copy);
+  }
+
   #isValid(lease: Lease | undefined): lease is Lease {
     return lease !== undefined && timeLeft(lease, this.#now()) > 0;
   }

@@ -144,23 +144,26 @@ export function addCounts(region: RegionId, push: MeterPush): MeterAcknowledgeme
   return { v: 1, sequence: push.sequence };
 }
 
-/** Pushes the shard's counts, unless the meter collects them anyway. */
+/** Pushes the shard's counts, unless the meter collects them anyway. `measure` adds the latest figures first. */
 export function announce(
   { region, shard }: { readonly region: RegionId; readonly shard: number },
   env: Environment,
   waitUntil: (work: Promise<unknown>) => void,
+  measure: (region: RegionId) => void,
 ): void {
   const now = Date.now();
   // A meter that has restarted does not know of this shard any more.
   if (now - (collectedAt.get(region) ?? 0) < 3 * collectMillis(env)) return;
   collectedAt.set(region, now);
+  measure(region);
   waitUntil(pushTally(shardTally(region), nodesOf(env).meter(region), { shard }));
 }
 
 /** The meter collects: it has counted the push `last`, and gets what was counted since; null if there is nothing. */
-export function collected(region: RegionId, last: PushId): MeterPush | null {
+export function collected(region: RegionId, last: PushId, measure: (region: RegionId) => void): MeterPush | null {
   const tally = shardTally(region);
   tally.acknowledge(last.sequence, last.source);
+  measure(region);
   const push = tally.takeDeltas() ?? null;
   collectedAt.set(region, push === null ? 0 : Date.now());
   return push;

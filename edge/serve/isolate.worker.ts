@@ -6,6 +6,7 @@ import { TokenChecker } from "../../config/runtime/json-web-token.worker.ts";
 import { now } from "../../config/runtime/timers.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { RateTable } from "../action/rate-limit.ts";
+import { edgeTally } from "../observe/tally.worker.ts";
 import { Handshakes } from "../request/handshakes.ts";
 import { knownNodes } from "../upstream/known-nodes.worker.ts";
 import { EdgeVersion } from "../version/edge-version.ts";
@@ -18,6 +19,7 @@ const common = {
   drained: { regions: new Set<RegionId>() },
   version: new EdgeVersion(now),
   handshakes: new Handshakes(),
+  tallyOf: edgeTally,
   rates: new RateTable(),
   tokens: new TokenChecker(),
   sample: new OriginSample(Math.random),

@@ -62,6 +62,12 @@ interface StoredItem extends Valued {
   readonly variant: string;
 }
 
+/** Hears what a store loses for lack of room, and nothing of what is deleted or replaced. It must not change the store. */
+export interface EvictionListener<Of> {
+  readonly evicted: (shard: string, item: Of) => void;
+  readonly refused: (shard: string) => void;
+}
+
 /** `Of`: the type of the entries, if it extends `Entry`. */
 export class EntryStore<Of extends Entry = Entry> {
   /** Every item once: recency and bytes. The shards' maps find items by key. */
@@ -71,12 +77,19 @@ export class EntryStore<Of extends Entry = Entry> {
   readonly #capacity: Bytes;
   readonly #lent: () => Bytes;
   readonly #eviction: Config["eviction"];
+  readonly #listener: EvictionListener<Of> | undefined;
 
   /**
    * `capacity`: bytes that all items together may take, keys and structures included. `lent`: how many of them are in
    * use for something else; call `evict` when they have grown.
    */
-  constructor(capacity: Bytes, lent = (): Bytes => bytes(0), eviction?: Config["eviction"]) {
+  constructor(
+    capacity: Bytes,
+    lent = (): Bytes => bytes(0),
+    eviction?: Config["eviction"],
+    listener?: EvictionListener<Of>,
+  ) {
+    this.#listener = listener;
     this.#eviction = eviction;
     this.#capacity = capacity;
     this.#lent = lent;
@@ -128,6 +141,7 @@ export class EntryStore<Of extends Entry = Entry> {
     if (!this.#makeRoomFor(held, size)) {
       this.#worth.note(key + variant, held);
       this.#unlist(held);
+      this.#listener?.refused(shard);
       return;
     }
     this.#worth.add(held);
@@ -185,6 +199,11 @@ export class EntryStore<Of extends Entry = Entry> {
     return { items: this.#items.size, bytes: bytes(this.#items.calculatedSize) };
   }
 
+  /** Bytes that items may take at the moment, without what is lent. */
+  get capacity(): Bytes {
+    return bytes(Math.max(0, this.#capacity - this.#lent()));
+  }
+
   /** Evicts items for a new one. Returns false if the policy prefers those that are left, or if the item can never fit. */
   #makeRoomFor(held: StoredItem, size: number): boolean {
     if (size > Math.min(this.#items.maxEntrySize, this.#capacity - this.#lent())) return false;
@@ -211,6 +230,7 @@ export class EntryStore<Of extends Entry = Entry> {
     if (victim === undefined) return;
     this.#worth.note(victim.bucket.key + victim.variant, victim);
     this.#items.delete(victim);
+    this.#listener?.evicted(victim.bucket.shard.name, victim.item as Of);
   }
 
   /**

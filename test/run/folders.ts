@@ -71,7 +71,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/local/own-code/": OWN_CODE,
   "control-plane/local/watch/": ["scenario/local/up", "package/edits"],
   "control-plane/membership/": [...scenarios("hub drain"), "sim/gossip-scale"],
-  "control-plane/meter/": [...scenarios("control-plane top-cookies idle"), "cost/current", "cost/counts"],
+  "control-plane/meter/": [...scenarios("control-plane top-cookies idle evictions"), "cost/current", "cost/counts"],
   "control-plane/monitoring/": scenarios("alerts"),
   "control-plane/operations/": scenarios("local/tokens one-cdn rollout"),
   "control-plane/package/": ["scenario/own-node", "package/install"],
@@ -144,7 +144,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   ],
   "edge/shard/encoding/": ["scenario/compression", "cost/ways", ...platform("coders compression")],
   "edge/shard/segments/": ["scenario/large-objects", "platform/downloads"],
-  "edge/shard/disk-cache/": scenarios("restart upgrade"),
+  "edge/shard/disk-cache/": scenarios("restart upgrade evictions"),
   "edge/sharing/": [
     ...scenarios("differential one-cdn sharing"),
     "platform/coders",
@@ -154,7 +154,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "cost/ways",
     ...sites("express wordpress"),
   ],
-  "edge/store/": scenarios("memory restart"),
+  "edge/store/": scenarios("memory restart evictions"),
   "edge/tier/": [...scenarios("deploys one-cdn overload"), "platform/scenarios", "sim/simulate", "cost/frequent-edits"],
   "edge/trial/": ["scenario/public-shop", "package/trial"],
   "edge/upstream/": [

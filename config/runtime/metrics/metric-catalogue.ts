@@ -38,6 +38,8 @@ export const LABEL_VALUES = {
   into: ["host", "subdomains", "tags", "everything"],
   /** Whether something stored was found. */
   found: ["yes", "no"],
+  /** Whether an evicted response could still have been served without its origin. */
+  freshness: ["fresh", "expired"],
   /** What was done with a row. */
   change: ["written", "evicted"],
   /**
@@ -293,7 +295,39 @@ export const METRICS = {
   meridian_shard_bytes: {
     kind: "gauge",
     labels: ["shard"],
-    help: "Bytes of the entries in a shard's memory.",
+    help: "Bytes of the bodies that a shard has in memory.",
+  },
+  meridian_shard_memory_used_bytes: {
+    kind: "gauge",
+    labels: ["shard"],
+    help: "Bytes of all responses in a shard's isolate, with headers and keys. Shards may share an isolate, so do not sum it.",
+  },
+  meridian_shard_memory_capacity_bytes: {
+    kind: "gauge",
+    labels: ["shard"],
+    help: "Bytes that responses may take in a shard's isolate: their share of memoryMiB, less what is lent to other uses.",
+  },
+  meridian_shard_memory_evictions_total: {
+    kind: "counter",
+    labels: ["shard", "freshness"],
+    help: "A shard's responses that were evicted from memory to make room. Purged ones are not counted.",
+  },
+  meridian_shard_memory_refusals_total: {
+    kind: "counter",
+    labels: ["shard"],
+    help: "Responses that a shard did not store in memory for lack of room.",
+  },
+  meridian_edge_memory_evictions_total: {
+    kind: "counter",
+    labels: ["freshness"],
+    help: "Copies that edges evicted from memory to make room. Purged ones are not counted.",
+    fromZero: true,
+  },
+  meridian_edge_memory_refusals_total: {
+    kind: "counter",
+    labels: [],
+    help: "Copies that edges did not store in memory for lack of room.",
+    fromZero: true,
   },
   meridian_shelf_lookups_total: {
     kind: "counter",
@@ -306,6 +340,21 @@ export const METRICS = {
     help: "Stored responses that a shard wrote to its disk, or deleted there to make room.",
   },
   meridian_shelf_bytes: { kind: "gauge", labels: ["shard"], help: "Bytes of a shard's stored responses on disk." },
+  meridian_shelf_capacity_bytes: {
+    kind: "gauge",
+    labels: ["shard"],
+    help: "Bytes that a shard's stored responses may take on disk: shelfMiB.",
+  },
+  meridian_shelf_evictions_total: {
+    kind: "counter",
+    labels: ["shard", "freshness"],
+    help: "Responses that a shard evicted from its disk to make room. Purged ones are not counted.",
+  },
+  meridian_shelf_refusals_total: {
+    kind: "counter",
+    labels: ["shard"],
+    help: "Responses that a shard did not write to its disk for lack of room.",
+  },
   meridian_metric_updates_dropped_total: {
     kind: "counter",
     labels: [],

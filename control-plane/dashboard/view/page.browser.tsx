@@ -9,6 +9,7 @@ import { accessView } from "./access.browser.tsx";
 import { cachingView } from "./caching.browser.tsx";
 import { submitted } from "./fields.browser.tsx";
 import { header, wordmark } from "./header.browser.tsx";
+import { cachesPanel } from "./network/caches.browser.tsx";
 import { mapPanel } from "./network/map.browser.tsx";
 import { originsPanel } from "./network/origins.browser.tsx";
 import { regionsPanel } from "./network/regions.browser.tsx";
@@ -63,7 +64,13 @@ function view(state: PageState, controls: PageControls): readonly (JSX.Element |
       return [purgeFormPanel(state, controls), purgeListPanel(state)];
     case "network":
       if (isLimitedIn(state)) return [regionsPanel(state, controls)];
-      return [mapPanel(state), originsPanel(state), versionsPanel(state), regionsPanel(state, controls)];
+      return [
+        mapPanel(state),
+        originsPanel(state),
+        versionsPanel(state),
+        regionsPanel(state, controls),
+        cachesPanel(state),
+      ];
     case "access":
       return accessView(state);
   }

@@ -8,6 +8,8 @@ import { log } from "../../../config/runtime/log.worker.ts";
 import type { Tally } from "../../../config/runtime/metrics/tally.ts";
 import type { After } from "../../../config/runtime/timers.ts";
 import { addMillis, type Bytes, bytes, type EpochMillis, MiB, millis } from "../../../config/runtime/units.ts";
+import { type EvictionCounts, noEvictions } from "../../store/eviction-counts.ts";
+import type { DiskUsage } from "../cache-usage.ts";
 import { DiskCache, type DiskCachePorts } from "./disk-cache.ts";
 import type { DiskCacheRow, DiskCacheRows } from "./row.ts";
 
@@ -19,12 +21,23 @@ export const DISK_CACHE_PAUSE_MILLIS = 600_000;
 /** The shards of this isolate that are writing, or whose last write has failed: when they may write again. */
 const pausedUntil = new Map<string, EpochMillis>();
 
+interface ShellPorts extends DiskCachePorts {
+  readonly after: After;
+  /** Gets the disk's size and counts. */
+  readonly usage: DiskUsage;
+}
+
 export class DiskCacheShell {
   readonly diskCache: DiskCache;
   readonly #ctx: DurableObjectState;
   readonly #now: () => EpochMillis;
   readonly #after: After;
-  #counted: DiskCache["counts"] = { hits: 0, misses: 0, written: 0, evicted: 0 };
+  readonly #usage: DiskUsage;
+  readonly #capacity: Bytes;
+  #countedLookups = { hits: 0, misses: 0 };
+  #countedRows: EvictionCounts & { readonly written: number } = { ...noEvictions(), written: 0 };
+  /** Whether `#usage` has the current size. Reading it is a query, which a hit must not pay for. */
+  #isMeasured = false;
   readonly #name: string;
   /** Nothing is written until then, because a write of this instance or an earlier one has failed. */
   #resumesAt: EpochMillis | undefined;
@@ -33,9 +46,14 @@ export class DiskCacheShell {
   #isWaiting = false;
   #answeredAt: EpochMillis | undefined;
 
-  constructor(ctx: DurableObjectState, megabytes: number, ports: DiskCachePorts & { readonly after: After }) {
+  constructor(ctx: DurableObjectState, megabytes: number, ports: ShellPorts) {
     const onOffer = (): void => this.#schedule();
-    this.diskCache = new DiskCache(diskCacheRows(ctx.storage), bytes(megabytes * MiB), { ...ports, onOffer });
+    const rows = diskCacheRows(ctx.storage, () => {
+      this.#isMeasured = false;
+    });
+    this.#usage = ports.usage;
+    this.#capacity = bytes(megabytes * MiB);
+    this.diskCache = new DiskCache(rows, this.#capacity, { ...ports, onOffer });
     this.#ctx = ctx;
     this.#now = ports.now;
     this.#after = ports.after;
@@ -72,6 +90,7 @@ export class DiskCacheShell {
     this.#unconfirmed += 1;
     try {
       this.diskCache.write();
+      this.#measure();
       await this.#ctx.storage.sync();
       if (this.#unconfirmed === 1) pausedUntil.delete(this.#name);
     } catch (fault) {
@@ -84,15 +103,31 @@ export class DiskCacheShell {
   }
 
   /** Adds what has happened since the last call. */
-  count(tally: Tally, shard: string): void {
-    const { hits, misses, written, evicted } = this.diskCache.counts;
-    const before = this.#counted;
+  count(tally: Tally): void {
+    const { hits, misses } = this.diskCache.counts;
+    const before = this.#countedLookups;
     tally.count("meridian_shelf_lookups_total", { found: "yes" }, hits - before.hits);
     tally.count("meridian_shelf_lookups_total", { found: "no" }, misses - before.misses);
-    tally.count("meridian_shelf_rows_total", { change: "written" }, written - before.written);
-    tally.count("meridian_shelf_rows_total", { change: "evicted" }, evicted - before.evicted);
-    if (written !== before.written) tally.set("meridian_shelf_bytes", { shard }, this.diskCache.size);
-    this.#counted = { hits, misses, written, evicted };
+    this.#countedLookups = { hits, misses };
+    if (!this.#isMeasured) this.#measure();
+  }
+
+  /** Leaves the size, and what was written or evicted since the last call, for the next push. */
+  #measure(): void {
+    const counted = { ...this.diskCache.evictions, written: this.diskCache.counts.written };
+    const usage = this.#usage;
+    usage.written += counted.written - this.#countedRows.written;
+    for (const kind of ["fresh", "expired", "purged", "refused"] as const) {
+      usage.evictions[kind] += counted[kind] - this.#countedRows[kind];
+    }
+    this.#countedRows = counted;
+    this.#isMeasured = true;
+    try {
+      usage.size = { used: this.diskCache.size, capacity: this.#capacity };
+    } catch {
+      // A disk that cannot be read must not fail a response from memory. Its gauges keep their last values.
+      usage.size = undefined;
+    }
   }
 }
 
@@ -102,7 +137,7 @@ export const deleteDiskCache = ({ sql }: Pick<DurableObjectStorage, "sql">): voi
 
 type StoredHead = { id: number; head: string };
 
-function diskCacheRows({ sql }: Pick<DurableObjectStorage, "sql">): DiskCacheRows {
+function diskCacheRows({ sql }: Pick<DurableObjectStorage, "sql">, onDelete: () => void): DiskCacheRows {
   // Rows are found by a whole number: with a text as key, every look-up would read pieces of other rows' bodies.
   sql.exec("CREATE TABLE IF NOT EXISTS shelf (id INTEGER PRIMARY KEY, head TEXT NOT NULL, body BLOB)");
   const bodyOf = (id: number): Uint8Array | undefined => {
@@ -127,8 +162,14 @@ function diskCacheRows({ sql }: Pick<DurableObjectStorage, "sql">): DiskCacheRow
         count,
       ),
     ],
-    delete: (id) => void sql.exec("DELETE FROM shelf WHERE id = ?", id),
-    deleteRange: ({ first, last }) => void sql.exec("DELETE FROM shelf WHERE id BETWEEN ? AND ?", first, last),
+    delete(id) {
+      sql.exec("DELETE FROM shelf WHERE id = ?", id);
+      onDelete();
+    },
+    deleteRange({ first, last }) {
+      sql.exec("DELETE FROM shelf WHERE id BETWEEN ? AND ?", first, last);
+      onDelete();
+    },
     get size(): Bytes {
       return bytes(sql.databaseSize);
     },

@@ -3,6 +3,7 @@
 import { expect, test } from "vitest";
 import { epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
 import { policyOf } from "../../../edge/http/terms.ts";
+import { ShardUsage } from "../../../edge/shard/cache-usage.ts";
 import { DISK_CACHE_SEGMENT_BURST } from "../../../edge/shard/disk-cache/disk-cache.ts";
 import {
   DISK_CACHE_AFTER_MILLIS,
@@ -47,6 +48,7 @@ class Disk {
         this.held += byteLength;
       },
       frequencies: new Frequencies(),
+      usage: new ShardUsage(this.#name, 0).disk,
       after: (delay, act) => {
         this.timers.push({ at: this.#now + delay, act });
         return () => undefined;

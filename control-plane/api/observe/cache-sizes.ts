@@ -1,0 +1,101 @@
+// Judges whether caches are large enough, in the same words for `status` and the dashboard. A cache that loses fresh
+// responses is too small. One that loses only expired responses would gain nothing from more room, but may from longer
+// TTLs. Shards may share their memory, so a region's fill is that of its fullest shard, and never a sum.
+
+import { LIMITS } from "../../../config/limits.ts";
+import type { Evictions, RegionCaches, ShardCache } from "./caches-schema.ts";
+
+/** No policy prefers expired victims, so a few fresh ones among them do not show a lack of room. */
+const MIN_FRESH_SHARE = 0.1;
+
+/** One kind of cache in one region, with its recent evictions. */
+export interface CacheRow extends Evictions {
+  readonly region: string;
+  readonly cache: "memory" | "disk" | "edge";
+  /** Of the fullest shard. Absent for edges, and if no shard has reported it. */
+  readonly fill: { readonly usedBytes: number; readonly capacityBytes: number; readonly ratio: number } | undefined;
+  readonly verdict: "too small" | "TTLs end first" | "large enough";
+}
+
+/** A row for each cache of a region. `shards` is their number in the ring, if known: the others serve nothing. */
+export function cacheRowsOf(region: string, caches: RegionCaches | undefined, shards = Infinity): readonly CacheRow[] {
+  if (caches === undefined) return [];
+  const serving = caches.shards.filter(({ shard }) => shard < shards);
+  const parts: readonly (readonly [CacheRow["cache"], readonly ShardCache[]])[] = [
+    ["memory", serving.map(({ memory }) => memory)],
+    ["disk", serving.flatMap(({ disk }) => disk ?? [])],
+    ["edge", [caches.edge]],
+  ];
+  return parts.flatMap(([cache, own]) => {
+    if (own.length === 0) return [];
+    const sum = (name: keyof Evictions): number => own.reduce((total, { recent }) => total + recent[name], 0);
+    const counts = {
+      evictedFresh: sum("evictedFresh"),
+      evictedExpired: sum("evictedExpired"),
+      refused: sum("refused"),
+    };
+    const [fill] = own.flatMap((one) => fillOf(one) ?? []).sort((a, b) => b.ratio - a.ratio);
+    return { region, cache, fill, ...counts, verdict: verdictOf(counts) };
+  });
+}
+
+function fillOf({ usedBytes, capacityBytes }: ShardCache): CacheRow["fill"] {
+  if (usedBytes === undefined || capacityBytes === undefined) return undefined;
+  return { usedBytes, capacityBytes, ratio: capacityBytes > 0 ? Math.min(1, usedBytes / capacityBytes) : 1 };
+}
+
+function verdictOf({ evictedFresh, evictedExpired, refused }: Evictions): CacheRow["verdict"] {
+  const lost = evictedFresh + refused;
+  if (lost + evictedExpired === 0) return "large enough";
+  return lost >= MIN_FRESH_SHARE * (lost + evictedExpired) ? "too small" : "TTLs end first";
+}
+
+/** Whether a cache is too small and no other in its region is behind it, so that responses are fetched again. */
+export function costsFetches({ region, cache, verdict }: CacheRow, rows: readonly CacheRow[]): boolean {
+  if (verdict !== "too small" || cache === "edge") return false;
+  return cache === "disk" || !rows.some((row) => row.region === region && row.cache === "disk");
+}
+
+/** What to change. Settings stand in backticks. */
+export interface CacheAdvice {
+  readonly text: string;
+  readonly isWarning: boolean;
+}
+
+/** One piece of advice for each kind of shortage, with the regions that have it. */
+export function cacheAdvice(rows: readonly CacheRow[]): readonly CacheAdvice[] {
+  const raiseMemory = `\`memoryMiB\` (at most ${LIMITS.memoryMiB.max})`;
+  const advice = (matches: (row: CacheRow) => boolean, isWarning: boolean, text: (where: string) => string) => {
+    const regions = new Set(rows.filter(matches).map(({ region }) => region));
+    return regions.size === 0 ? [] : [{ text: text([...regions].join(", ")), isWarning }];
+  };
+  const isSmall = (row: CacheRow, cache: CacheRow["cache"]): boolean =>
+    row.cache === cache && row.verdict === "too small";
+  return [
+    ...advice(
+      (row) => isSmall(row, "disk"),
+      true,
+      (where) => `The disk cache is too small in ${where}. Raise \`shelfMiB\`, or add shards.`,
+    ),
+    ...advice(
+      (row) => isSmall(row, "memory") && costsFetches(row, rows),
+      true,
+      (where) => `Memory is too small in ${where}. Raise ${raiseMemory}, or add a disk cache with \`shelfMiB\`.`,
+    ),
+    ...advice(
+      (row) => isSmall(row, "memory") && !costsFetches(row, rows),
+      false,
+      (where) => `Memory is too small in ${where}, but the disk is behind it. To keep more, raise ${raiseMemory}.`,
+    ),
+    ...advice(
+      (row) => isSmall(row, "edge"),
+      false,
+      (where) => `Edges have no room for all copies from ${where}. Their size is fixed, and shards answer the rest.`,
+    ),
+    ...advice(
+      (row) => row.cache !== "edge" && row.verdict === "TTLs end first",
+      false,
+      (where) => `In ${where}, most evicted responses had expired. For more hits, raise their \`ttl\`, not the size.`,
+    ),
+  ];
+}

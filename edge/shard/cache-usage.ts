@@ -1,0 +1,95 @@
+// How full the memory and the disks of an isolate's shards are, and what they have evicted. A request only marks its
+// shard. The figures are read when a push leaves anyway, so they cause no request and no timer. Shards in one isolate
+// share its memory, and one shard's response evicts another's. So each report covers the neighbours too.
+
+import { CACHE_METRICS } from "../../config/runtime/metrics/cache-metrics.ts";
+import type { Tally } from "../../config/runtime/metrics/tally.ts";
+import type { Bytes, EpochMillis } from "../../config/runtime/units.ts";
+import type { EntryStore } from "../store/entries.ts";
+import { type EvictionCounts, noEvictions } from "../store/eviction-counts.ts";
+
+/** A shard that was silent for longer may run in another isolate, whose fill must not be overwritten from here. */
+export const NEIGHBOUR_MILLIS = 900_000;
+/** The most series that one shard's report adds to a tally. */
+const SERIES_OF_SHARD = 14;
+
+/** A shard's disk. Only its own Durable Object may read the database, so it leaves these figures for the others. */
+export interface DiskUsage {
+  size: { readonly used: Bytes; readonly capacity: Bytes } | undefined;
+  /** Since the last report, like `evictions`. */
+  written: number;
+  evictions: EvictionCounts;
+}
+
+/** One shard's figures. They outlive its Durable Object. */
+export class ShardUsage {
+  /** Whether the shard has answered a request since the last report. */
+  isRequested = false;
+  /** What memory has lost of this shard's responses since the last report. */
+  memory: EvictionCounts = noEvictions();
+  readonly disk: DiskUsage = { size: undefined, written: 0, evictions: noEvictions() };
+  readonly #name: string;
+  readonly #shard: string;
+  #requestedAt = Number.NEGATIVE_INFINITY;
+  #reportedHeld = { entries: 0, bytes: 0 };
+
+  constructor(name: string, index: number) {
+    this.#name = name;
+    this.#shard = String(index);
+  }
+
+  /** Adds the shard's counts to the tally, and sets the gauges that this isolate can vouch for. */
+  report(tally: Tally, store: EntryStore, now: EpochMillis): void {
+    const labels = { shard: this.#shard };
+    const { isRequested, disk } = this;
+    if (isRequested) this.#requestedAt = now;
+    const held = store.heldBy(this.#name);
+    const hasChanged = held.entries !== this.#reportedHeld.entries || held.bytes !== this.#reportedHeld.bytes;
+    if (isRequested || hasChanged) {
+      tally.set("meridian_shard_entries", labels, held.entries);
+      tally.set("meridian_shard_bytes", labels, held.bytes);
+    }
+    if (hasChanged || now - this.#requestedAt <= NEIGHBOUR_MILLIS) {
+      tally.set(CACHE_METRICS.memory.used, labels, store.held.bytes);
+      tally.set(CACHE_METRICS.memory.capacity, labels, store.capacity);
+    }
+    const hasDiskChanged = disk.written > 0 || Object.values(disk.evictions).some((count) => count > 0);
+    if (disk.size !== undefined && (isRequested || hasDiskChanged)) {
+      tally.set(CACHE_METRICS.disk.used, labels, disk.size.used);
+      tally.set(CACHE_METRICS.disk.capacity, labels, disk.size.capacity);
+    }
+    tally.count("meridian_shelf_rows_total", { change: "written" }, disk.written);
+    tally.count("meridian_shelf_rows_total", { change: "evicted" }, disk.evictions.fresh + disk.evictions.expired);
+    this.#count(tally, "memory", this.memory);
+    this.#count(tally, "disk", disk.evictions);
+    this.isRequested = false;
+    this.#reportedHeld = held;
+    this.memory = noEvictions();
+    disk.written = 0;
+    disk.evictions = noEvictions();
+  }
+
+  #count(tally: Tally, cache: "memory" | "disk", { fresh, expired, refused }: EvictionCounts): void {
+    const { evictions, refusals } = CACHE_METRICS[cache];
+    const shard = this.#shard;
+    tally.count(evictions, { shard, freshness: "fresh" }, fresh);
+    tally.count(evictions, { shard, freshness: "expired" }, expired);
+    tally.count(refusals, { shard }, refused);
+  }
+}
+
+/**
+ * Reports one region's shards, unless the push would be empty otherwise. If the tally runs out of room, the remaining
+ * shards go first next time: `shards` is kept in that order.
+ */
+export function reportUsage(shards: Map<string, ShardUsage>, tally: Tally, store: EntryStore, now: EpochMillis): void {
+  if (!tally.dirty && ![...shards.values()].some(({ isRequested }) => isRequested)) return;
+  // What is lent may have grown since the last request.
+  store.evict();
+  for (const [name, usage] of [...shards]) {
+    if (tally.room < SERIES_OF_SHARD) return;
+    usage.report(tally, store, now);
+    shards.delete(name);
+    shards.set(name, usage);
+  }
+}
