@@ -45,14 +45,14 @@ interface Run {
   readonly notices: readonly string[];
 }
 
-async function start(stateFolder: string, { stoppedAt }: Recorded): Promise<Run> {
+async function start(stateFolder: string, { stoppedAt }: Recorded, written = CONFIG): Promise<Run> {
   const ahead = stoppedAt + 60_000 - realNow();
   vi.spyOn(Date, "now").mockImplementation(() => realNow() + ahead);
   const frontDoor = await freeFrontDoor();
   const notices: string[] = [];
   const cluster = await launch({
-    config: configSchema.parse(CONFIG),
-    written: CONFIG,
+    config: configSchema.parse(written),
+    written,
     distances: "none",
     frontDoor,
     stateFolder,
@@ -145,6 +145,15 @@ describe.each(RELEASES)("with the state of release %s", (release) => {
     for (const kind of ["Hub", "Shard", "Meter"])
       expect(inDatabases(join(folder, "state/weur"), kind, read)).toEqual([1]);
   });
+});
+
+test("a disk of 0.22.0 is served under LRU, and again after a switch back", async () => {
+  const folder = unpack("0.22.0");
+  for (const eviction of ["lru", "frequency"]) {
+    const { cluster, site } = await start(folder, recordedBy("0.22.0"), { ...CONFIG, eviction });
+    const { text } = await site.get("/kept").finally(() => cluster.stop());
+    expect(text).toBe("before the upgrade");
+  }
 });
 
 describe("state of a newer format", () => {
