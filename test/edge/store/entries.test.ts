@@ -58,3 +58,20 @@ test("the number of variants per key is limited, and the oldest is deleted first
   expect(store.heldBy("s0").entries).toBe(MAX_VARIANTS);
   expect(store.get("s0", "k", "accept:0\n")).toBeUndefined();
 });
+
+test("a listener hears of evictions and refusals, but not of replaced or deleted items", () => {
+  const heard: string[] = [];
+  const store = new EntryStore(bytes(250 * KiB), undefined, "lru", {
+    evicted: (shard) => heard.push(`evicted from ${shard}`),
+    refused: (shard) => heard.push(`refused for ${shard}`),
+  });
+  const put = (shard: string, key: string, size = 100 * KiB) =>
+    store.put({ ...PLACE, shard, key, vary: [], variant: "" }, entry(size));
+  for (const key of ["a", "a", "b"]) put("s0", key);
+  store.delete("s0", "b", "");
+  put("s1", "c");
+  expect(heard).toEqual([]);
+  put("s1", "d");
+  put("s1", "e", 300 * KiB);
+  expect(heard).toEqual(["evicted from s0", "refused for s1"]);
+});

@@ -1,0 +1,64 @@
+// What shards that share an isolate report about its memory, and when they report nothing.
+
+import { expect, test } from "vitest";
+import { deltasOf, TALLY_SERIES, Tally } from "../../../config/runtime/metrics/tally.ts";
+import { bytes, epochMillis, KiB } from "../../../config/runtime/units.ts";
+import { NEIGHBOUR_MILLIS, reportUsage, ShardUsage } from "../../../edge/shard/cache-usage.ts";
+import { EntryStore } from "../../../edge/store/entries.ts";
+import { plainEntry } from "../../fixtures/plain-entry.ts";
+
+/** An isolate with room for two responses. */
+function isolate(count = 2) {
+  const all = Array.from({ length: count }, (_, index) => new ShardUsage(`${index}`, index));
+  const shards = new Map(all.map((usage, index) => [`${index}`, usage]));
+  const store = new EntryStore(bytes(250 * KiB), undefined, "lru");
+  const tally = new Tally("isolate-a", "weur");
+  const request = (shard: number, key: string): void => {
+    store.put({ shard: `${shard}`, key, url: key, vary: [], variant: "" }, plainEntry(new Uint8Array(100 * KiB)));
+    (all[shard] as ShardUsage).isRequested = true;
+  };
+  const push = (at = 0) => {
+    reportUsage(shards, tally, store, epochMillis(at));
+    const taken = tally.takeDeltas();
+    tally.acknowledge(taken?.sequence ?? 0);
+    return taken && deltasOf(taken);
+  };
+  return { request, push, tally };
+}
+
+test("a quiet shard's size falls when its neighbour evicts its responses", () => {
+  const { request, push } = isolate();
+  for (const key of ["a", "b"]) request(0, key);
+  expect(push()?.gauges).toMatchObject({ "meridian_shard_bytes|0": 200 * KiB });
+  for (const key of ["c", "d"]) request(1, key);
+  expect(push()?.gauges).toMatchObject({ "meridian_shard_bytes|0": 0, "meridian_shard_bytes|1": 200 * KiB });
+});
+
+test("without a request there is nothing to push, so the meter stops collecting", () => {
+  const { request, push } = isolate();
+  request(0, "a");
+  push();
+  expect(push()).toBeUndefined();
+});
+
+test("neighbours show the same fill, until one has been silent for so long that it may have moved", () => {
+  const { request, push } = isolate();
+  request(0, "a");
+  push();
+  request(1, "b");
+  const { gauges = {} } = push(NEIGHBOUR_MILLIS) ?? {};
+  expect(gauges["meridian_shard_memory_used_bytes|0"]).toBeGreaterThan(200 * KiB);
+  request(1, "b");
+  expect(Object.keys(push(NEIGHBOUR_MILLIS + 1)?.gauges ?? {}).filter((key) => key.endsWith("|0"))).toEqual([]);
+});
+
+test("shards that find no room in a push go into the next one, and nothing is dropped", () => {
+  const { request, push, tally } = isolate(8);
+  for (let route = 0; route < TALLY_SERIES - 20; route += 1)
+    tally.set("meridian_shard_entries", { shard: `x${route}` }, 1);
+  for (let shard = 0; shard < 8; shard += 1) request(shard, "a");
+  const [first, second] = [push(), push()];
+  expect(first?.counters).toEqual({});
+  expect(first?.gauges).not.toHaveProperty(["meridian_shard_entries|7"]);
+  expect(second?.gauges).toHaveProperty(["meridian_shard_entries|7"], 1);
+});
