@@ -23,6 +23,7 @@ import {
 } from "../fixtures/replay-tiers.node.ts";
 import { steadySite, withNewUrls } from "../fixtures/trace-sites.ts";
 import { readOptions, wholeNumber } from "./options.node.ts";
+import { spreadOf } from "./ratios.ts";
 
 const HELP = `Usage: npm run bench -- eviction [options]
 
@@ -34,9 +35,10 @@ const HELP = `Usage: npm run bench -- eviction [options]
 
 const PERIODS = 5;
 const MEMORY = bytes(40 * MiB);
-/** The rows of the full disk. The search for purged rows reads 64 for each write, so it outlasts the measurement. */
+/** The rows of the full disk. They are so many that the search for purged rows outlasts the measurement. */
 const FULL_ROWS = 20_000;
-const REFUSED_WRITES = 300;
+const ROUNDS = 9;
+const REFUSED_WRITES = 30;
 const NOW = epochMillis(0);
 
 const options = readOptions(HELP, () => {
@@ -91,7 +93,7 @@ function timeRefusals(tags: number) {
   }
   const eviction = new Eviction(rows, rows.size, byFrequency(new Frequencies()));
   const purges = new PurgeSet();
-  const measure = (): number => {
+  const round = (): number => {
     const before = process.cpuUsage();
     for (let id = 0; id < REFUSED_WRITES; id += 1) {
       if (eviction.makeRoomFor({ id, size: MiB }, MiB, { now: NOW, purges })) throw new Error("The disk had room.");
@@ -99,7 +101,8 @@ function timeRefusals(tags: number) {
     const { user, system } = process.cpuUsage(before);
     return (user + system) / 1_000 / REFUSED_WRITES;
   };
-  // The first round only warms up the compiler.
+  const measure = (): number => spreadOf(Array.from({ length: ROUNDS }, round)).median;
+  // The first rounds only warm up the compiler.
   measure();
   const withoutPurgeMillis = measure();
   purge(purges, { kind: "tag", tag: "unused" }, NOW);
@@ -114,7 +117,9 @@ function printTable(head: string[], rows: readonly string[][]): void {
 
 if (options.help) console.log(HELP);
 else {
-  const [sites, refusals] = [compareSites(), [3, 60].map(timeRefusals)];
+  // The timing comes first, because collecting the replays' garbage would count as its processor time.
+  const refusals = [3, 60].map(timeRefusals);
+  const sites = compareSites();
   if (options.json) console.log(JSON.stringify({ sites, refusals }, undefined, 2));
   else {
     const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
