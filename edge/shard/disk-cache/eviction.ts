@@ -17,6 +17,8 @@ const SAMPLED_ROWS = 64;
 const EVICTED_TOGETHER = 16;
 /** The samples after which a write is refused, unless the policy admits every row. */
 const SAMPLES_FOR_A_WRITE = 8;
+/** The rows in a sample of the search for purged rows. It is smaller, because each row's headers and tags are parsed. */
+const SEARCHED_ROWS = 32;
 
 /** `size`: bytes of the body. */
 interface SizedRow {
@@ -70,16 +72,16 @@ export class Eviction {
       const purged = sample.filter(({ head }) => inspect(head, purges)?.verdict === "hard");
       for (const { id } of purged) this.#rows.delete(id);
       this.counts.purged += purged.length;
-      if (purged.length === 0 && sample.length === SAMPLED_ROWS) return;
+      if (purged.length === 0 && sample.length === SEARCHED_ROWS) return;
     }
   }
 
   /** The next sample of the search for purged rows. */
   #nextHeads(version: number): ReturnType<DiskCacheRows["rowsIn"]> {
     const { next: first, version: beganUnder } = this.#search.next === 0 ? { next: 0, version } : this.#search;
-    const sample = this.#rows.rowsFrom(first, SAMPLED_ROWS);
+    const sample = this.#rows.rowsFrom(first, SEARCHED_ROWS);
     const last = sample.at(-1)?.id ?? first;
-    const isLast = sample.length < SAMPLED_ROWS;
+    const isLast = sample.length < SEARCHED_ROWS;
     this.#search = { next: isLast ? 0 : last + 1, version: beganUnder };
     if (isLast) this.#searchedVersion = beganUnder;
     return this.#rows.rowsIn({ first, last });

@@ -161,7 +161,7 @@ describe("the search for purged rows", () => {
     const { shard, heads } = fullDisk();
     shard.purge({ kind: "tag", tag: "nothing" });
     shard.get(segments("film", 1));
-    expect(heads.read).toBe(64);
+    expect(heads.read).toBe(32);
     shard.get(segments("films", 40));
     expect([heads.read, shard.disk.evictions.refused >= 41]).toEqual([shard.rows.rows.size, true]);
   });
