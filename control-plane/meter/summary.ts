@@ -2,6 +2,7 @@
 // or stale) or shared with another request's fill. Bypassed and refused requests are not cacheable.
 // Quantiles are estimates: exact to the bucket, linear within it.
 
+import { addEndings, type EndingCounts, endingOf } from "../../config/runtime/metrics/endings.ts";
 import {
   ANY_BREAKER,
   BREAKER_STATES,
@@ -66,6 +67,7 @@ const OPTIONAL_COUNTS = [
 export function addSample(sample: MeterSample, more: SampleCounts): MeterSample {
   const optional = OPTIONAL_COUNTS.map((name) => [name, (sample[name] ?? 0) + (more[name] ?? 0)] as const);
   const timeToFirstByte = addDistributions(sample.timeToFirstByte ?? EMPTY, more.timeToFirstByte ?? EMPTY);
+  const endings = addEndings(sample.endings, more.endings);
   return {
     at: sample.at,
     requests: sample.requests + more.requests,
@@ -76,6 +78,7 @@ export function addSample(sample: MeterSample, more: SampleCounts): MeterSample 
     originRequests: sample.originRequests + more.originRequests,
     ...addOriginBytes(sample, more),
     ...Object.fromEntries(optional.filter(([, count]) => count > 0)),
+    ...(Object.keys(endings).length > 0 && { endings }),
     ...(timeToFirstByte.buckets.some((count) => count > 0) && { timeToFirstByte }),
   };
 }
@@ -98,7 +101,7 @@ export function sumSamples(samples: readonly MeterSample[], spanMillis: number):
 }
 
 /** The figures that are the sum of all series of one metric. */
-const SUMMED: Readonly<Partial<Record<MetricName, Exclude<keyof Summary, "timeToFirstByte">>>> = {
+const SUMMED: Readonly<Partial<Record<MetricName, Exclude<keyof Summary, "timeToFirstByte" | "endings">>>> = {
   meridian_requests_total: "requests",
   meridian_confirmed_hits_total: "confirmedHits",
   meridian_client_bytes_total: "clientBytes",
@@ -147,6 +150,7 @@ export function summarise(totals: Measurements): Summary {
     entries: 0,
     entryBytes: 0,
     timeToFirstByte: EMPTY,
+    endings: {} as EndingCounts,
   };
   for (const [key, value] of [...Object.entries(totals.counters), ...Object.entries(totals.gauges)]) {
     const series = parseSeriesKey(key);
@@ -161,7 +165,11 @@ export function summarise(totals: Measurements): Summary {
     }
     if (content === "page" || content === "file")
       for (const own of BY_CONTENT[content].slice(0, hit === "yes" ? 2 : 1)) result[own] += value;
+    if (figure === "coalescedFollowers" && series.labels.tier === "shield")
+      result.endings = addEndings(result.endings, { coalescedAtShield: value });
     if (series.name !== "meridian_requests_total") continue;
+    const ending = endingOf(series.labels.tier ?? "", series.labels.outcome ?? "");
+    result.endings = addEndings(result.endings, { [ending]: value });
     if (!NOT_CACHEABLE.has(series.labels.outcome ?? "")) result.cacheable += value;
     if (HIT_OUTCOMES.has(series.labels.outcome ?? "")) result.hits += value;
     if (series.labels.outcome === "hit" && series.labels.tier === "edge") result.edgeHits += value;

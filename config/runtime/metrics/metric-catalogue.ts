@@ -174,7 +174,7 @@ export const METRICS = {
   meridian_coalesced_followers_total: {
     kind: "counter",
     labels: ["tier"],
-    help: "Requests that waited for another request's fill instead of being forwarded.",
+    help: "Requests that waited for another request's fill instead of being forwarded, by where they waited.",
   },
   meridian_vary_withheld_total: {
     kind: "counter",

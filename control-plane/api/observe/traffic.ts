@@ -5,6 +5,7 @@
 
 import * as z from "zod";
 import { explainCause } from "../../../config/runtime/causes.ts";
+import { endingsOf } from "../../../config/runtime/metrics/endings.ts";
 import { LABEL_VALUES } from "../../../config/runtime/metrics/metric-catalogue.ts";
 import type { MeterSample } from "../../../config/runtime/metrics/tally.ts";
 import { hitsOf, mainCauseOf, PATH_CHARACTERS, type TopCounts } from "../../../config/runtime/metrics/tops.ts";
@@ -17,7 +18,7 @@ import type { ActivationSummary } from "../../hub/rollout/messages.ts";
 import { MINUTE_MILLIS, QUARTER_MILLIS, startOfHistory, type Traffic } from "../../meter/history.ts";
 import { addSample, emptySample, quantileOf, sumSamples } from "../../meter/summary.ts";
 import { EXAMPLES } from "../examples.ts";
-import { hitCountsSchema } from "../schemas.ts";
+import { endedAtSchema, hitCountsSchema } from "../schemas.ts";
 import { failuresOf, type SiteFault, siteFaultOf } from "./site-fault.ts";
 import { contentHitsOf } from "./stats.ts";
 
@@ -88,7 +89,7 @@ export const trafficSchema = z
         "Present for a limited token, with the time of the answer. `total` is then the sum of `urls`, in which every miss counts as an origin request. There are no series, marks or countries",
     }),
     since: at.meta({ description: "When the first span with traffic began, or else the time that was asked for" }),
-    total: z.strictObject(figures),
+    total: z.strictObject({ ...figures, endedAt: endedAtSchema }),
     spanSeconds: z.number().meta({ description: "60 if all traffic is in the last hour, and otherwise 900" }),
     series: z.array(z.strictObject({ at, ...figures })).meta({
       description: "Consecutive spans, oldest first. The last one is still growing",
@@ -153,7 +154,8 @@ export function trafficAnswer(facts: TrafficFacts, token: TokenRecord, hours: nu
   const requested = sitesOf(urls);
   const configured = new Set(facts.sites.filter((site) => mayRead(token, `${site}/`)));
   const sites = requested.length > 0 ? requested : [...configured];
-  const total = figuresOf(samples.reduce(addSample, emptySample(from)));
+  const sum = samples.reduce(addSample, emptySample(from));
+  const total = { ...figuresOf(sum), endedAt: endingsOf(sum.requests, sum.endings) };
   const paths = Object.entries(tops.paths ?? {}).filter(([url]) => isReadable(url));
   const servedPerListed = isLimited(token) ? 1 : Math.max(1, servedIn([total]) / Math.max(1, servedIn(listed)));
   const fault = siteFaultOf({ paths, configured: facts.sites, servedPerListed }, now);

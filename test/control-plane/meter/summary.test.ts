@@ -2,9 +2,11 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { endingsOf } from "../../../config/runtime/metrics/endings.ts";
 import { TIME_BUCKETS } from "../../../config/runtime/metrics/metric-catalogue.ts";
 import { bucketOf, type Distribution } from "../../../config/runtime/metrics/tally.ts";
-import { quantileOf, ratio, summarise } from "../../../control-plane/meter/summary.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
+import { addSample, emptySample, quantileOf, ratio, summarise } from "../../../control-plane/meter/summary.ts";
 
 const of = (times: readonly number[]): Distribution => {
   const buckets = new Array<number>(TIME_BUCKETS.length + 1).fill(0);
@@ -71,6 +73,39 @@ test("only what an edge has answered from its copies is a hit at the edge", () =
     edgeHits: 5,
     confirmedHits: 2,
   });
+});
+
+const counted = (counters: Record<string, number>) => summarise({ counters, distributions: {}, gauges: {} });
+
+test.each([
+  ["edge|hit", "edge"],
+  ["shard|hit", "region"],
+  ["shard|stale", "region"],
+  ["shield|miss", "shield"],
+  ["origin|collapsed", "coalesced"],
+  ["shield|collapsed", "coalesced"],
+  ["origin|miss", "origin"],
+  ["origin|revalidated", "origin"],
+  ["origin|bypass", "origin"],
+  ["none|refused", "blocked"],
+  ["none|bypass", "redirected"],
+  ["none|error", "failed"],
+])("requests of %s have the one ending %s", (labels, ending) => {
+  const { requests, endings } = counted({ [`meridian_requests_total|${labels}|2xx|all`]: 3 });
+  expect(Object.entries(endingsOf(requests, endings)).filter(([, count]) => count !== 0)).toEqual([[ending, 3]]);
+});
+
+test("requests that waited at the shield are coalesced, and add up even if that is reported first", () => {
+  const first = addSample(emptySample(epochMillis(0)), counted({ "meridian_coalesced_followers_total|shield": 4 }));
+  expect(endingsOf(first.requests, first.endings)).toMatchObject({ coalesced: 0, origin: 0, unknown: 0 });
+  const both = addSample(first, counted({ "meridian_requests_total|origin|miss|2xx|all": 5 }));
+  expect(endingsOf(both.requests, both.endings)).toMatchObject({ coalesced: 4, origin: 1, unknown: 0 });
+});
+
+test("the requests in a sample of 0.22.0 have an unknown ending", () => {
+  const earlier = { ...emptySample(epochMillis(0)), requests: 7, hits: 6 };
+  const sum = addSample(earlier, counted({ "meridian_requests_total|edge|hit|2xx|all": 2 }));
+  expect(endingsOf(sum.requests, sum.endings)).toMatchObject({ edge: 2, origin: 0, unknown: 7 });
 });
 
 test("only answers with 5xx are errors, and not those of a waiting room", () => {

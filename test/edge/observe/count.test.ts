@@ -58,6 +58,20 @@ test.each([
   expect(tally.takeDeltas()?.deltas.distributions["meridian_origin_page_wait_seconds|shop"]?.sum).toBe(seconds);
 });
 
+test("a miss that has waited for another region's fetch is a follower at the shield", () => {
+  const tally = new Tally("test", "weur");
+  const requests = new RequestSums(tally);
+  for (const shield of [";stored", ";collapsed", ";collapsed"]) {
+    const cacheStatus = [`meridian-enam;fwd=uri-miss${shield}`, "meridian-weur;fwd=uri-miss;stored"];
+    requests.add(recorded({}, given({ cacheStatus })));
+  }
+  requests.flush();
+  expect(tally.takeDeltas()?.deltas.counters).toMatchObject({
+    "meridian_requests_total|origin|miss|2xx|all": 3,
+    "meridian_coalesced_followers_total|shield": 2,
+  });
+});
+
 test("a confirmed copy is a shard's hit, and is counted and shown as confirmed", () => {
   const tally = new Tally("test", "weur");
   const requests = new RequestSums(tally);

@@ -1,0 +1,76 @@
+// Where client requests ended: in a cache, in another request's fetch, at an origin, or with Meridian's own response.
+// Invariant: each request has one ending, so the endings add up to the requests. They follow from the labels of
+// `meridian_requests_total`, which every release counts.
+
+/** The endings, in the order in which screens show them. `unknown`: counted by a release that did not tell them apart. */
+export const ENDINGS = [
+  "edge",
+  "region",
+  "shield",
+  "coalesced",
+  "origin",
+  "blocked",
+  "redirected",
+  "failed",
+  "unknown",
+] as const;
+export type Ending = (typeof ENDINGS)[number];
+
+/** Requests by their ending. */
+export type Endings = Readonly<Record<Ending, number>>;
+
+/**
+ * Endings as a meter adds them up, without zeros. An edge reports in a series of its own which requests waited at the
+ * shield, perhaps in a later push. So `coalescedAtShield` is still a part of `origin` here.
+ */
+export type EndingCounts = Readonly<Partial<Record<Exclude<Ending, "unknown"> | "coalescedAtShield", number>>>;
+
+const TIER_ENDINGS: Readonly<Record<string, keyof EndingCounts>> = {
+  edge: "edge",
+  shard: "region",
+  shield: "shield",
+  origin: "origin",
+};
+
+/** The ending of the requests with these labels. */
+export function endingOf(tier: string, outcome: string): keyof EndingCounts {
+  if (outcome === "collapsed") return "coalesced";
+  if (outcome === "refused") return "blocked";
+  if (outcome === "error") return "failed";
+  return TIER_ENDINGS[tier] ?? "redirected";
+}
+
+/** The sum of two counts. */
+export function addEndings(one: EndingCounts = {}, other: EndingCounts = {}): EndingCounts {
+  const sum = { ...one };
+  for (const [name, count] of Object.entries(other) as [keyof EndingCounts, number][])
+    if (count > 0) sum[name] = (sum[name] ?? 0) + count;
+  return sum;
+}
+
+/** All endings of `requests`. Those that `counts` leaves out are unknown. */
+export function endingsOf(requests: number, counts: EndingCounts = {}): Endings {
+  const {
+    edge = 0,
+    region = 0,
+    shield = 0,
+    coalesced = 0,
+    origin = 0,
+    blocked = 0,
+    redirected = 0,
+    failed = 0,
+  } = counts;
+  const atShield = Math.min(origin, counts.coalescedAtShield ?? 0);
+  const known = edge + region + shield + coalesced + origin + blocked + redirected + failed;
+  return {
+    edge,
+    region,
+    shield,
+    coalesced: coalesced + atShield,
+    origin: origin - atShield,
+    blocked,
+    redirected,
+    failed,
+    unknown: Math.max(0, requests - known),
+  };
+}

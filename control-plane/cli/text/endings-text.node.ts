@@ -1,0 +1,40 @@
+// The table of `status` that says where requests ended. Its rows add up to the requests, like the dashboard's bar.
+
+import type { z } from "zod";
+import type { Endings } from "../../../config/runtime/metrics/endings.ts";
+import { millis } from "../../../config/runtime/units.ts";
+import { ENDING_TEXTS, partsOf } from "../../api/observe/ending-parts.ts";
+import type { statsSchema } from "../../api/schemas.ts";
+import type { Terminal } from "../terminal.node.ts";
+import { formatAge, formatCount, formatShare } from "./measures.ts";
+import { drawTable, optional, right } from "./table.node.ts";
+
+type Stats = z.output<typeof statsSchema>;
+
+/** The table, after an empty line. No lines without requests. */
+export function endingLines({ total }: Stats, terminal: Terminal): readonly string[] {
+  if (total.requests === 0) return [];
+  const rows = partsOf(total.endedAt ?? earlierEndings(total)).map(({ ending, requests, share }) => [
+    ending,
+    formatCount(requests),
+    formatShare(share),
+    ENDING_TEXTS[ending],
+  ]);
+  return ["", drawTable(["ENDED AT", right("REQUESTS"), right("SHARE"), optional("MEANING")], rows, terminal)];
+}
+
+/** The period of the totals, as the end of a sentence. It begins with the oldest region's counters. */
+export function periodText({ at, regions }: Stats): string {
+  const starts = regions.flatMap(({ since }) => (since === undefined ? [] : Date.parse(since)));
+  if (starts.length === 0) return "in total";
+  return `since counting began ${formatAge(millis(Date.parse(at) - Math.min(...starts)))} ago`;
+}
+
+/** Releases up to 0.22.0 tell only hits apart, and count coalesced requests among those of the region. */
+function earlierEndings({ requests, hitsFrom, coalescedFollowers }: Stats["total"]): Partial<Endings> {
+  if (hitsFrom === undefined) return { unknown: requests };
+  const { edge } = hitsFrom;
+  const beyondEdge = Math.min(requests - edge, hitsFrom.confirmed + hitsFrom.region);
+  const coalesced = Math.min(beyondEdge, coalescedFollowers);
+  return { edge, region: beyondEdge - coalesced, coalesced, unknown: requests - edge - beyondEdge };
+}
