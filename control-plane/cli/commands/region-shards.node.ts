@@ -14,6 +14,7 @@ import { EXIT } from "../exit-codes.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { formatDuration } from "../text/measures.ts";
 import { type AnsweredRegion, namedShards, ringText, weightsIn } from "../text/ring-text.ts";
+import { sharesOf, sharesText } from "../text/shares-text.node.ts";
 
 /** How long a change of a region's shards is followed, and how often: it takes about three seconds. */
 export const RING_MILLIS = 30_000;
@@ -36,7 +37,7 @@ export function addShards(region: Command, terminal: Terminal): void {
       "\nResharding moves as few keys as possible. On a miss, the new owner of a key asks its previous owner,\n" +
         "for an hour after the change. Purges stay in effect. The shard count holds until the next change, or until a deploy changes\n" +
         `\`shards\` of this region in ${CONFIG_NAME}.\n\n` +
-        "Examples:\n  npx meridian region shards weur\n      Show the shard count and any pending change.\n" +
+        "Examples:\n  npx meridian region shards weur\n      Show each shard's share of the keys, and any pending change.\n" +
         "  npx meridian region shards weur 8\n" +
         "  npx meridian region shards weur 1,1,0,1\n      Take the third shard out.\n\n" +
         "Exit codes: 0 done, 1 failed, 2 bad usage, 3 the change is logged, but not in effect yet.",
@@ -50,7 +51,8 @@ export function addShards(region: Command, terminal: Terminal): void {
       return callApi(command, terminal, async (client) => {
         const read = await client.ask(ROUTES.region, { parameters: { id } });
         if (read.kind === "failed") return read;
-        if (shards === undefined) return done(read.value, ringText(read.value));
+        if (shards === undefined)
+          return withShares(read.value, ringText(read.value), read.value.ring?.before, terminal);
         return change(client, { before: read.value, id, shards }, terminal);
       });
     });
@@ -84,8 +86,24 @@ async function change(
   }
   const region = answer.value;
   const took = formatDuration(millis(performance.now() - begunAt));
-  const text = isDone(region)
-    ? `${id} has ${namedShards(weightsOf(shards))}, in effect after ${took}`
-    : `The change is logged, but ${region.reason ?? "another one is under way"}: see npx meridian region shards ${id}`;
-  return done(region, text, isDone(region) ? EXIT.done : EXIT.partial);
+  if (!isDone(region)) {
+    const why = region.reason ?? "another one is under way";
+    return done(region, `The change is logged, but ${why}: see npx meridian region shards ${id}`, EXIT.partial);
+  }
+  // If these weights were already in force, `ring.before` belongs to an earlier change.
+  const earlier = isDone(before) ? before.ring?.weights : (region.ring?.before ?? before.ring?.weights);
+  return withShares(region, `${id} has ${namedShards(weightsOf(shards))}, in effect after ${took}`, earlier, terminal);
+}
+
+/** The region with its shares, compared with the `earlier` weights. Only its hub knows the weights in force. */
+function withShares(
+  region: AnsweredRegion,
+  headline: string,
+  earlier: readonly number[] | undefined,
+  terminal: Terminal,
+): CommandResult {
+  const { id, ring, reason = "its hub did not report them" } = region;
+  if (ring === undefined) return done(region, `${headline}\nTheir shares of the keys are unknown: ${reason}`);
+  const shares = sharesOf(id, { weights: ring.weights, next: ring.next, before: earlier });
+  return done({ ...region, ...shares }, `${headline}\n\n${sharesText(shares, terminal)}`);
 }
