@@ -7,9 +7,9 @@ import { nodesOf } from "../../config/node/nodes.worker.ts";
 import { after, now } from "../../config/runtime/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Config } from "../../config/schema/schema.ts";
+import { shieldRegions } from "../../config/schema/shields.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { ringOf } from "../ring/ring.ts";
-import { shieldRegions } from "../route/shields.ts";
 import { giveTurn, type TurnAsked, type TurnGiven } from "./turns.ts";
 import type { RoomOwner } from "./waiting-room.ts";
 

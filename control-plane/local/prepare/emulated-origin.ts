@@ -12,7 +12,7 @@ export interface EmulatedOrigin {
   readonly assumedIn?: RegionId;
 }
 
-/** An origin's place in a run. Without `place` and `shield`, the shield is the first region (edge/route/shields.ts). */
+/** An origin's place in a run. Without `place` and `shield`, the shield is the first region (config/schema/shields.ts). */
 export function emulatedOrigin(config: Pick<Config, "regions">, origin: Origin): EmulatedOrigin {
   const { place } = origin;
   if (place !== undefined) return { place: typeof place === "string" ? regionPlace(config, place) : place };

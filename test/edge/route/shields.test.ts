@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { regionSchema } from "../../../config/schema/schema.ts";
-import { shieldRegions, shieldsBefore, shieldsByHealth, shieldsToTry } from "../../../edge/route/shields.ts";
+import { shieldRegions, shieldsBefore, shieldsByHealth, shieldsToTry } from "../../../config/schema/shields.ts";
 
 const configOf = (...regions: RegionId[]) => ({
   origins: {},

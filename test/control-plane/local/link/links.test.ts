@@ -2,10 +2,10 @@
 
 import { expect, test } from "vitest";
 import { REGIONS } from "../../../../config/runtime/world/regions.ts";
+import { shieldRegions } from "../../../../config/schema/shields.ts";
 import { validate } from "../../../../config/schema/validate.ts";
 import { layLinks } from "../../../../control-plane/local/link/links.node.ts";
 import { emulatedOrigin } from "../../../../control-plane/local/prepare/emulated-origin.ts";
-import { shieldRegions } from "../../../../edge/route/shields.ts";
 
 test.each([
   [{}, "enam", "enam"],

@@ -3,12 +3,12 @@
 // regions. A route's residency applies to shields as it does to shards, because they see the same responses.
 // With `replicas`, only regions with the same nearest server shield each other.
 
-import { memoizedFor } from "../../config/runtime/memoized.ts";
-import { roundTrip } from "../../config/runtime/world/distance.ts";
-import type { RegionId } from "../../config/runtime/world/regions.ts";
-import { nearestFirst } from "../../config/schema/origin-group.ts";
-import { configuredShields, originPlace, regionPlace, regionsOf } from "../../config/schema/places.ts";
-import type { Config, Origin } from "../../config/schema/schema.ts";
+import { memoizedFor } from "../runtime/memoized.ts";
+import { roundTrip } from "../runtime/world/distance.ts";
+import type { RegionId } from "../runtime/world/regions.ts";
+import { nearestFirst } from "./origin-group.ts";
+import { configuredShields, originPlace, regionPlace, regionsOf } from "./places.ts";
+import type { Config, Origin } from "./schema.ts";
 
 /** The first shield and one to replace it, unless the origin names more. Each costs every change a message. */
 const MIN_SHIELDS = 2;
@@ -17,7 +17,7 @@ type Places = Pick<Config, "regions" | "origins">;
 
 /**
  * The shields through which region `own` may fetch, in their order. **Decided**: these are few, and never depend on which
- * regions are lost, because a change by an unsafe method must reach all of them (changes/report-change.ts). If they are
+ * regions are lost, because a change by an unsafe method must reach all of them (edge/changes/report-change.ts). If they are
  * lost, the region contacts the origin itself.
  */
 export function shieldsBefore(
