@@ -17,6 +17,9 @@ export type CauseTexts = Readonly<Record<string, CauseText>>;
 /** For causes whose remedy depends on the site's headers and settings. The advisor (edge/advice/) finds it by trying. */
 export const ASK_THE_ADVISOR = "npx meridian top says which setting or header would give hits, if any does.";
 
+/** The cause of the misses that a measurement makes. They say nothing about the site, so rankings put them last. */
+export const MEASURED = "measurement";
+
 /** The response may be cached, but the cache has none for this request. */
 export const UNUSABLE_CAUSES: CauseTexts = {
   new: {
@@ -32,6 +35,7 @@ export const UNUSABLE_CAUSES: CauseTexts = {
     text: "each query string is cached separately",
     advice: ASK_THE_ADVISOR,
   },
+  [MEASURED]: { text: "test requests of meridian latency or chaos" },
   "vary-miss": {
     text: "cached, but for other values of the headers in Vary",
     advice: "Let the origin vary by fewer headers, or by headers with few values.",

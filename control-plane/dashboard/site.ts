@@ -1,8 +1,9 @@
 // What the page says of the site: its name, what the cache saves it, and which URLs the table shows in which order.
 
+import { endingsOf } from "../../config/runtime/metrics/endings.ts";
 import { pathStart } from "../../config/runtime/spelling/normal-url.ts";
 import { failuresOf } from "../api/observe/site-fault.ts";
-import { formatMillis, formatRatio } from "./format.ts";
+import { formatBytes, formatCount, formatMillis, formatRatio } from "./format.ts";
 import type { SiteTraffic, UrlRow } from "./model.ts";
 
 /** What the person has chosen to see. */
@@ -65,12 +66,43 @@ export function urlFor(text: string, sites: readonly string[]): string {
 export const formatHits = ({ hits, requests }: Pick<UrlRow, "hits" | "requests">): string =>
   formatRatio(requests > 0 ? hits / requests : null);
 
-/** Whether the cache makes pages faster, as the end of a sentence. */
-export function speedOf({ total }: SiteTraffic): string {
-  const { cachedPageMillis: cached, originPageMillis: fetched, pages } = total;
-  const [fromCache, fromOrigin] = [cached, fetched].map((time = 0) => (time < 1 ? "under 1 ms" : formatMillis(time)));
-  const none = pages.hits > 0 ? "no page from the cache was timed." : "no page came from the cache.";
-  if (cached === undefined)
-    return fetched === undefined ? none : `pages took ${fromOrigin} from your origin, and ${none}`;
-  return `pages took ${fromCache} from the cache, and ${fetched === undefined ? "none came" : fromOrigin} from your origin.`;
+/** A large figure of the first panel. */
+export interface Saving {
+  readonly name: string;
+  readonly value: string;
+  /** What the value is compared with. */
+  readonly beside: string;
 }
+
+/** What the cache saves the site: requests to its origin, bytes and time. */
+export function savingsOf({ total }: SiteTraffic): readonly Saving[] {
+  const { edge, region, shield, coalesced, unknown } = total.endedAt ?? endingsOf(total.requests);
+  // Of requests with an unknown ending, only the hits are certain.
+  const saved = Math.max(total.hits, edge + region + shield + coalesced);
+  return [
+    {
+      name: "Origin requests saved",
+      value: `${unknown > 0 ? "≥ " : ""}${formatCount(saved)}`,
+      beside: `of ${formatCount(total.requests)} in total`,
+    },
+    {
+      name: "Sent to visitors",
+      value: formatSum(total.clientBytes, total.clientUnsized),
+      beside: `from the origin: ${formatSum(total.originBytes, total.originUnsized)}`,
+    },
+    {
+      name: "Cached page, mean time",
+      value: formatPageTime(total.cachedPageMillis),
+      beside: `from the origin: ${formatPageTime(total.originPageMillis)}`,
+    },
+  ];
+}
+
+/** A sum that leaves out responses of unknown size is never shown as exact. */
+function formatSum(bytes: number | undefined, unsized: number | undefined): string {
+  if (unsized === 0) return formatBytes(bytes);
+  return bytes ? `≥ ${formatBytes(bytes)}` : "unknown";
+}
+
+const formatPageTime = (time: number | undefined): string =>
+  time !== undefined && time < 1 ? "< 1 ms" : formatMillis(time);

@@ -5,9 +5,11 @@
 // signatures, and the configuration decides how much of an address is shown.
 
 import { LIMITS } from "../../config/limits.ts";
+import { MEASURED } from "../../config/runtime/causes.ts";
 import type { HitSource } from "../../config/runtime/metrics/hit-source.ts";
 import type { TailLine } from "../../config/runtime/metrics/tail.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
+import { isColdKey } from "../../config/runtime/spelling/cold-path.ts";
 import { pathStart } from "../../config/runtime/spelling/normal-url.ts";
 import { withoutSignature } from "../../config/runtime/spelling/signed-url.ts";
 import type { TracedResponse } from "../../config/runtime/traced-response.ts";
@@ -75,12 +77,15 @@ export class RequestRecord {
   /** Why it is our own answer, or why the region's store did not answer. Undefined if the store did. */
   cause(): string | undefined {
     const { admitted } = this.request;
-    const { answered, given, bytes = 0, code } = this.response;
+    const { answered, given, bytes = 0, code, status } = this.response;
     if (code !== undefined || answered === undefined) return code;
-    return causeOf(answered, given?.facts?.cacheStatus ?? [], {
+    const cause = causeOf(answered, given?.facts?.cacheStatus ?? [], {
       hasQuery: () => admitted.kind === "admitted" && keyedUrl(admitted).includes("?"),
       isTooLarge: !given?.facts?.inSegments && bytes > EDGE_LIMITS.entryBytes,
     });
+    // A made-up URL misses on purpose. An error keeps its cause, because visitors may get it too.
+    const isMadeUp = cause !== undefined && admitted.kind === "admitted" && isColdKey(admitted.url);
+    return isMadeUp && status < 500 ? MEASURED : cause;
   }
 
   /** What operators may see of the request: in `meridian tail`, in the request log and in traces. */

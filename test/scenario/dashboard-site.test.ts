@@ -120,15 +120,21 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     const summary = page.getByRole("region", { name: new URL(cdn.cluster.frontDoor).host });
     const [hits, requests] = [sumOf("hits"), sumOf("requests")];
     expect(hits).toBeGreaterThan(300);
+    expect(await summary.innerText()).toMatch(
+      new RegExp(`Origin requests saved\\s+${hits}\\s+of ${requests} in total`),
+    );
+    expect(await summary.innerText()).toMatch(/Sent to visitors\s+≥ [\d.]+ (Ki)?B\s+from the origin: unknown/);
+    expect(await summary.innerText()).toMatch(/mean time\s+.* m?s\s+from the origin: .* m?s/);
+    expect(await summary.innerText()).not.toContain("were hits;");
+    await page.getByRole("radio", { name: "Day" }).focus();
+    await page.keyboard.press("Tab");
+    await page.keyboard.press("Enter");
     expect(await summary.innerText()).toContain(
-      ` ${hits} of ${requests} requests (${percent(hits, requests)}) were edge or region hits; hits at the shield count as misses.`,
+      `${hits} of ${requests} requests (${percent(hits, requests)}) were hits;`,
     );
     // This origin sends no Content-Length.
     expect(await summary.innerText()).toMatch(/sent at least [\d.]+ (Ki)?B, and fetched an unknown amount/);
     expect(await summary.innerText()).toContain(` ${originRequests} fetched responses is unknown.`);
-    expect(await summary.innerText()).toMatch(
-      /Since .*, pages took .* m?s from the cache, and .* m?s from your origin\./,
-    );
     const fileHits = counted.get("/site.css")?.hits ?? 0;
     expect(await summary.innerText()).toContain(
       `File hit ratio: ${percent(fileHits, 300)}. Page hit ratio: ${percent(hits - fileHits, 29)}.`,
@@ -141,6 +147,14 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
         `${row.errors}`,
       ]);
     await page.getByRole("img", { name: `Origin requests over time: ${originRequests}, errors 4;` }).waitFor();
+  });
+
+  it("shows where the requests ended, in parts that add up to them", async () => {
+    const endings = page.getByRole("region", { name: "Where requests ended" });
+    const [edge = 0, region = 0, ...rest] = (await endings.locator("dd span").allInnerTexts()).map(Number);
+    const misses = sumOf("requests") - sumOf("hits");
+    expect([edge + region, ...rest]).toEqual([sumOf("hits"), 0, 0, misses]);
+    await endings.getByRole("img", { name: `origin ${percent(misses, sumOf("requests"))}` }).waitFor();
   });
 
   it("shows the visitors' country and its region, beside the map", async () => {
@@ -269,10 +283,10 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     const { json } = await cdn.api("/v1/tokens", { name: "client", scopes: ["read"], hosts: ["client.example"] });
     await page.goto(`${cdn.cluster.control}/#token=${(json as { secret: string }).secret}`);
     const summary = page.getByRole("region", { name: "client.example" });
-    await summary.getByText(`, 0 of ${visits} requests were edge or region hits. Errors: 0.`).waitFor();
+    await summary.getByText(`, 0 of ${visits} requests were hits. Errors: 0.`).waitFor();
     await page.getByText("No known problems with your site").waitFor();
     expect(await names()).toEqual(["/about"]);
-    expect(await page.locator(".figures, .countries, .map").count()).toBe(0);
+    expect(await page.locator(".endings, .figures, .countries, .map").count()).toBe(0);
     await shoot("client");
   });
 

@@ -6,6 +6,7 @@ import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { MEASURING_HEADERS } from "../../config/runtime/metrics/measuring-agent.ts";
 import { coldPath } from "../../config/runtime/spelling/cold-path.ts";
+import type { StatsAnswer } from "../../control-plane/api/observe/stats.ts";
 import type { TopsAnswer } from "../../control-plane/api/observe/top.ts";
 import type { TrafficAnswer } from "../../control-plane/api/observe/traffic.ts";
 import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
@@ -36,7 +37,7 @@ const sum = (counts: readonly number[]): number => Math.round(counts.reduce((all
 
 test("every screen counts visitors, probes, writes, redirects and errors alike", async () => {
   const answers = [await cdn.prime("/cart", "DE", { method: "POST", body: "tea" })];
-  for (const path of ["/", "/", "/", "/cart", "/gone", "/old"]) answers.push(await cdn.prime(path, "DE"));
+  for (const path of ["/", "/", "/", "/cart", "/cart", "/gone", "/old"]) answers.push(await cdn.prime(path, "DE"));
   for (const token of "abcdef")
     for (const path of ["/", coldPath("/", token)])
       answers.push(await cdn.prime(path, "FR", { headers: MEASURING_HEADERS }));
@@ -45,8 +46,8 @@ test("every screen counts visitors, probes, writes, redirects and errors alike",
 
   const compare = async (): Promise<void> => {
     const { total, urls: paths, countries = [] } = (await cdn.api("/v1/traffic")).json as TrafficAnswer;
-    const { urls, routes, hosts = [], advice = [] } = (await cdn.api("/v1/top")).json as TopsAnswer;
-    const { regions } = (await cdn.api("/v1/stats")).json as { regions: { requests: number }[] };
+    const { urls, routes, missed, hosts = [], advice = [] } = (await cdn.api("/v1/top")).json as TopsAnswer;
+    const { regions, total: ofStatus } = (await cdn.api("/v1/stats")).json as StatsAnswer;
     const headers = { authorization: `Bearer ${cdn.cluster.token}` };
     const { text } = await cdn.ask(`${cdn.cluster.control}/metrics`, { headers });
     const metrics = [...text.matchAll(/^meridian_requests_total.* (\d+)$/gm)].map(([, n]) => ({ requests: Number(n) }));
@@ -55,6 +56,13 @@ test("every screen counts visitors, probes, writes, redirects and errors alike",
       expect(sum(rows.map((row) => row.requests)), name).toBe(answers.length - (name === "urls" ? REDIRECTS : 0));
     for (const [name, rows] of Object.entries(tables))
       expect(sum(rows.map((row) => ("hits" in row ? row.hits : row.hitRatio * row.requests))), name).toBe(hits);
+    expect(ofStatus.endedAt).toEqual(total.endedAt);
+    expect(total.endedAt).toMatchObject({ redirected: REDIRECTS, failed: 1, unknown: 0 });
+    expect(sum(Object.values(total.endedAt ?? {}))).toBe(answers.length);
+    const causes = routes.flatMap((route) => route.causes);
+    expect(causes).toContainEqual(expect.objectContaining({ cause: "measurement", misses: 6 }));
+    expect(causes.map(({ cause }) => cause)).not.toContain("query");
+    expect(missed[0]?.causes[0]?.cause).not.toBe("measurement");
     expect(JSON.stringify(advice)).not.toContain("meridian-probe");
   };
   await vi.waitFor(compare, { timeout: 40_000, interval: 1_000 });

@@ -15,8 +15,8 @@ export const ENDING_TEXTS: Readonly<Record<Ending, string>> = {
   unknown: "not told apart by an earlier release",
 };
 
-/** The way to the origin is shown even where no request has ended. */
-const ALWAYS_SHOWN: ReadonlySet<Ending> = new Set(["edge", "region", "shield", "coalesced", "origin"]);
+/** The endings on the way to the origin. Screens show them even if no request has ended there. */
+export const WAY_TO_ORIGIN: ReadonlySet<Ending> = new Set(["edge", "region", "shield", "coalesced", "origin"]);
 
 /** The requests with one ending, and their share of all requests, from 0 to 1. */
 export interface EndingPart {
@@ -30,7 +30,7 @@ export function partsOf(endings: Partial<Endings>): readonly EndingPart[] {
   const all = ENDINGS.reduce((sum, ending) => sum + (endings[ending] ?? 0), 0);
   return ENDINGS.flatMap((ending) => {
     const requests = endings[ending];
-    if (requests === undefined || (requests === 0 && !ALWAYS_SHOWN.has(ending))) return [];
+    if (requests === undefined || (requests === 0 && !WAY_TO_ORIGIN.has(ending))) return [];
     return { ending, requests, share: all > 0 ? requests / all : 0 };
   });
 }

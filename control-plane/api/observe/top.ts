@@ -4,7 +4,7 @@
 
 import * as z from "zod";
 import type { Advice, WithheldAdvice } from "../../../config/runtime/advice.ts";
-import { explainCause } from "../../../config/runtime/causes.ts";
+import { explainCause, MEASURED } from "../../../config/runtime/causes.ts";
 import { HAZARD_KINDS } from "../../../config/runtime/metrics/hazard.ts";
 import { mostFrequent, type TopCounts, type TopList, type Tops } from "../../../config/runtime/metrics/tops.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
@@ -48,7 +48,8 @@ export const topsSchema = z
   .strictObject({
     urls: z.array(topSchema).meta({ description: "The most requested URLs, as they are in cache keys" }),
     missed: z.array(topSchema).meta({
-      description: "URLs without their queries, with the most misses. Only their misses are counted",
+      description:
+        "URLs without their queries, with the most misses apart from measurements. Only their misses are counted",
     }),
     outdated: z.array(topSchema).meta({
       description:
@@ -118,7 +119,7 @@ export function topsAnswer(
     .sort((a, b) => b.requests - a.requests);
   return {
     urls: first(urlsIn("urls")).map(topOf),
-    missed: first(urlsIn("missed")).map(topOf),
+    missed: first(urlsIn("missed").sort(([, a], [, b]) => visitorsMissesOf(b) - visitorsMissesOf(a))).map(topOf),
     outdated: first(urlsIn("outdated")).map(topOf),
     ...(refused.length > 0 && { refusedPurges: first(refused).map(topOf) }),
     ...(hosts.length > 0 && { hosts: first(hosts) }),
@@ -131,6 +132,9 @@ export function topsAnswer(
     missing: [...missing],
   };
 }
+
+const visitorsMissesOf = ({ requests, before, causes }: TopCounts): number =>
+  requests + before - (causes[MEASURED] ?? 0);
 
 const hostOf = ([name, { requests, causes }]: readonly [string, TopCounts]): z.output<typeof hostSchema> => ({
   name,

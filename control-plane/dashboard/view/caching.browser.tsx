@@ -2,7 +2,7 @@
 // come from clients and origins: they are shown as text and never as markup.
 
 import type { JSX } from "preact";
-import { isAdvised } from "../../../config/runtime/causes.ts";
+import { isAdvised, MEASURED } from "../../../config/runtime/causes.ts";
 import { formatCount, formatRatio } from "../format.ts";
 import { DASHBOARD_LIMITS } from "../limits.ts";
 import type { TopLists } from "../model.ts";
@@ -103,7 +103,7 @@ function remedyOf({ cause, advice = "Nothing." }: MissCause, lists: TopLists): s
 }
 
 /**
- * All causes, the most frequent first. Each request has one route, so the routes' causes are those of all requests. A
+ * All causes, the most frequent first and measurements last. Each request has one route, so the routes' causes are those of all requests. A
  * token that is limited to some hosts sees no routes: then they are those of the URLs with the most misses.
  */
 function causesOf({ routes, missed }: TopLists): readonly MissCause[] {
@@ -111,5 +111,5 @@ function causesOf({ routes, missed }: TopLists): readonly MissCause[] {
   return [...Map.groupBy(all, ({ cause }) => cause).values()]
     .map((same) => ({ ...(same[0] as MissCause), misses: same.reduce((sum, { misses }) => sum + misses, 0) }))
     .filter(({ misses }) => misses > 0)
-    .sort((a, b) => b.misses - a.misses);
+    .sort((a, b) => Number(a.cause === MEASURED) - Number(b.cause === MEASURED) || b.misses - a.misses);
 }

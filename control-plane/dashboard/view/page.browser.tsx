@@ -19,6 +19,7 @@ import { purgeListPanel } from "./purges/purge-list.browser.tsx";
 import { questionDialog } from "./question.browser.tsx";
 import { errorsPanel, tailPanel } from "./requests.browser.tsx";
 import { countriesPanel } from "./site/countries.browser.tsx";
+import { endingsPanel } from "./site/endings.browser.tsx";
 import { figuresPanel } from "./site/figures.browser.tsx";
 import { summaryPanel } from "./site/summary.browser.tsx";
 import { urlDialog } from "./site/url.browser.tsx";
@@ -51,6 +52,7 @@ function view(state: PageState, controls: PageControls): readonly (JSX.Element |
     case "site":
       if (isLimitedIn(state)) return [urlsPanel(state, controls)];
       return [
+        endingsPanel(trafficIn(state)),
         urlsPanel(state, controls),
         figuresPanel(trafficIn(state)),
         countriesPanel(state, controls),

@@ -72,6 +72,27 @@ test("a miss that has waited for another region's fetch is a follower at the shi
   });
 });
 
+test.each([
+  [
+    "a made-up URL is a measurement's, also in a deployment",
+    "/a?meridian-probe=1",
+    200,
+    "visitor",
+    "measurement",
+    "measurement",
+  ],
+  ["a probe of a real URL keeps its cause, but not for the whole site", "/a", 200, "probe", "new", "measurement"],
+  ["a visitor's query is none", "/a?b=1", 200, "visitor", "query", "query"],
+  ["a probe that fails keeps its cause", "/a?meridian-probe=1", 500, "probe", "query", "query"],
+] as const)("the miss of %s", (_, path, status, sender, ofUrl, ofRoute) => {
+  const tops: Tops = {};
+  const response = { ...given({ cacheStatus: ["meridian-weur;fwd=uri-miss;stored"] }), status };
+  countTop(tops, recorded({ url: `https://shop.example${path}` }, response), new Sampler(), sender);
+  expect(Object.values(tops.urls ?? {})[0]?.causes).toEqual({ [ofUrl]: 1 });
+  expect(tops.routes?.all?.causes).toEqual({ [ofRoute]: 1 });
+  if (ofRoute === "measurement") expect(tops.misses).toBeUndefined();
+});
+
 test("a confirmed copy is a shard's hit, and is counted and shown as confirmed", () => {
   const tally = new Tally("test", "weur");
   const requests = new RequestSums(tally);

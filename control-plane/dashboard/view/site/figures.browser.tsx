@@ -11,6 +11,8 @@ interface Figure {
   /** The first line's total is the figure, and the others' stand beside it. */
   readonly lines: readonly ChartLine[];
   readonly format: (value: number | undefined) => string;
+  /** What the figure is, if its title does not say so. */
+  readonly measure?: string;
   readonly isCount?: true;
   readonly max?: number;
 }
@@ -39,6 +41,7 @@ const FIGURES: readonly Figure[] = [
     title: "Time to first byte",
     lines: [line("median", "main", (span) => span.medianMillis), line("p99", "faint", (span) => span.p99Millis)],
     format: formatMillis,
+    measure: "median",
   },
   {
     title: "Origin requests",
@@ -53,7 +56,6 @@ export const figuresPanel = (traffic: SiteTraffic | undefined): JSX.Element => (
   <section key="figures" class="panel figures" aria-label="History">
     {FIGURES.map((figure) => figureOf(figure, traffic))}
     <ul class="legend">
-      {traffic && <li>Origin requests include background fetches.</li>}
       {traffic && <li>{`Each bar is ${formatPlural(traffic.spanSeconds / 60, "minute")}.`}</li>}
       <li class="faint mark">purge</li>
       <li class="main mark">new version</li>
@@ -61,15 +63,18 @@ export const figuresPanel = (traffic: SiteTraffic | undefined): JSX.Element => (
   </section>
 );
 
-function figureOf({ title, lines, format, isCount, max }: Figure, traffic: SiteTraffic | undefined): JSX.Element {
+function figureOf(
+  { title, lines, format, measure, isCount, max }: Figure,
+  traffic: SiteTraffic | undefined,
+): JSX.Element {
   const [value, ...values] = lines.map(({ valueIn }) => format((traffic && valueIn(traffic.total)) ?? undefined));
   const beside = lines.slice(1).map(({ name, tone }, index) => ({ tone, text: `${name} ${values[index]}` }));
   const { purges = [], versions = [] } = traffic ?? {};
   const marks = `${formatPlural(purges.length, "purge")} and ${formatPlural(versions.length, "version")} marked`;
-  const label = `${title} over time: ${value}, ${beside.map(({ text }) => text).join(", ")}; ${marks}`;
+  const label = `${title} over time: ${measure ? `${measure} ` : ""}${value}, ${beside.map(({ text }) => text).join(", ")}; ${marks}`;
   return (
     <div key={title} class="figure">
-      <h2>{title}</h2>
+      <h2>{measure ? `${title}, ${measure}` : title}</h2>
       <p class="legend">
         <strong>{value}</strong>
         {beside.map(({ tone, text }) => (

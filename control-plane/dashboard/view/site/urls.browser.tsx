@@ -87,7 +87,7 @@ function rowsOf(traffic: SiteTraffic, state: PageState, { choose }: PageControls
           sorted("Requests", "requests", ({ requests }) => formatCount(requests)),
           sorted("Hits", "misses", formatHits),
           sorted("Errors", "errors", (row) => <span class="status">{formatCount(failuresOf(row))}</span>),
-          sorted("Time", "time", ({ meanMillis }) => formatMillis(meanMillis)),
+          sorted("Mean time", "time", ({ meanMillis }) => formatMillis(meanMillis)),
           {
             name: "Miss cause",
             kind: "wide",
@@ -96,7 +96,7 @@ function rowsOf(traffic: SiteTraffic, state: PageState, { choose }: PageControls
         ],
       })}
       <p class="note">
-        Errors are 4xx and 5xx. Time is the average until the first byte.
+        Errors are 4xx and 5xx. Times run until the first byte.
         {more > 0 && ` Search or sort to see ${more} more rows.`}
         {rest > 0 && ` ${formatCount(rest)} of ${formatCount(traffic.total.requests)} requests are in no row.`}
       </p>
