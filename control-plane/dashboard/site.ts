@@ -91,7 +91,7 @@ export function savingsOf({ total }: SiteTraffic): readonly Saving[] {
       beside: `from the origin: ${formatSum(total.originBytes, total.originUnsized)}`,
     },
     {
-      name: "Cached page, mean time",
+      name: "Cached page, mean",
       value: formatPageTime(total.cachedPageMillis),
       beside: `from the origin: ${formatPageTime(total.originPageMillis)}`,
     },

@@ -124,7 +124,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
       new RegExp(`Origin requests saved\\s+${hits}\\s+of ${requests} in total`),
     );
     expect(await summary.innerText()).toMatch(/Sent to visitors\s+≥ [\d.]+ (Ki)?B\s+from the origin: unknown/);
-    expect(await summary.innerText()).toMatch(/mean time\s+.* m?s\s+from the origin: .* m?s/);
+    expect(await summary.innerText()).toMatch(/Cached page, mean\s+.* m?s\s+from the origin: .* m?s/);
     expect(await summary.innerText()).not.toContain("were hits;");
     await page.getByRole("radio", { name: "Day" }).focus();
     await page.keyboard.press("Tab");

@@ -6,7 +6,7 @@ import { ENDINGS, type Ending, type Endings } from "../../../config/runtime/metr
 export const ENDING_TEXTS: Readonly<Record<Ending, string>> = {
   edge: "cached in the visitor's data centre",
   region: "cached in the visitor's region",
-  shield: "cached in the region near the origin",
+  shield: "cached near the origin",
   coalesced: "shared another request's fetch",
   origin: "answered by the origin",
   blocked: "refused by a rule or a limit",

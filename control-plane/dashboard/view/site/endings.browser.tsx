@@ -38,7 +38,7 @@ export function endingsPanel(traffic: SiteTraffic | undefined): JSX.Element {
               </dt>
               <dd>
                 <strong>{requests > 0 ? formatRatio(share) : UNKNOWN}</strong>
-                <span>{requests > 0 && formatCount(count)}</span>
+                <span class="count">{requests > 0 && formatCount(count)}</span>
               </dd>
               <dd class="hint">{ENDING_TEXTS[ending]}</dd>
             </div>
