@@ -88,12 +88,12 @@ export function savingsOf({ total }: SiteTraffic): readonly Saving[] {
     {
       name: "Sent to visitors",
       value: formatSum(total.clientBytes, total.clientUnsized),
-      beside: `from the origin: ${formatSum(total.originBytes, total.originUnsized)}`,
+      beside: `origin: ${formatSum(total.originBytes, total.originUnsized)}`,
     },
     {
       name: "Cached page, mean",
       value: formatPageTime(total.cachedPageMillis),
-      beside: `from the origin: ${formatPageTime(total.originPageMillis)}`,
+      beside: `origin: ${formatPageTime(total.originPageMillis)}`,
     },
   ];
 }

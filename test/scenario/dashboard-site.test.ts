@@ -123,8 +123,8 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     expect(await summary.innerText()).toMatch(
       new RegExp(`Origin requests saved\\s+${hits}\\s+of ${requests} in total`),
     );
-    expect(await summary.innerText()).toMatch(/Sent to visitors\s+≥ [\d.]+ (Ki)?B\s+from the origin: unknown/);
-    expect(await summary.innerText()).toMatch(/Cached page, mean\s+.* m?s\s+from the origin: .* m?s/);
+    expect(await summary.innerText()).toMatch(/Sent to visitors\s+≥ [\d.]+ (Ki)?B\s+origin: unknown/);
+    expect(await summary.innerText()).toMatch(/Cached page, mean\s+.* m?s\s+origin: .* m?s/);
     expect(await summary.innerText()).not.toContain("were hits;");
     await page.getByRole("radio", { name: "Day" }).focus();
     await page.keyboard.press("Tab");
