@@ -1,7 +1,8 @@
-// Places links and labels on the map. A cut link is an arc from one region towards the other, with an arrow at its end.
+// Places links and labels on the map. A link is an arc from one point towards another, with an arrow at its end.
 // The lines of both directions between two regions curve to opposite sides, since each curves to its own left.
 
-type MapPoint = readonly [x: number, y: number];
+/** In units of the map. */
+export type MapPoint = readonly [x: number, y: number];
 
 /** In units of the map: how far the line ends from the middle of a dot, and the length of its arrow. */
 const CLEARANCE = 11;
@@ -10,11 +11,15 @@ const ARROW = 9;
 const BEND = 0.12;
 
 /** SVG path data. Two regions in one place get a line of length zero, without NaN. */
-export function cutLine([x1, y1]: MapPoint, [x2, y2]: MapPoint): { readonly line: string; readonly arrow: string } {
+export function arrowLine(
+  [x1, y1]: MapPoint,
+  [x2, y2]: MapPoint,
+  endClearance = CLEARANCE,
+): { readonly line: string; readonly arrow: string } {
   const [dx, dy] = [x2 - x1, y2 - y1];
   const middle: MapPoint = [(x1 + x2) / 2 + dy * BEND, (y1 + y2) / 2 - dx * BEND];
   const start = towards([x1, y1], middle, CLEARANCE);
-  const end = towards([x2, y2], middle, CLEARANCE);
+  const end = towards([x2, y2], middle, endClearance);
   const base = towards(end, middle, ARROW);
   const [wx, wy] = [(end[1] - base[1]) / 2, (base[0] - end[0]) / 2];
   const wings: readonly MapPoint[] = [

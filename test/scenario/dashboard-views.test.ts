@@ -191,6 +191,38 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     ]);
   });
 
+  it("draw the path of a miss around a lost shield, and say it in words, for the origin that is chosen", async () => {
+    await open();
+    await show("network");
+    const paths = page.locator("#miss-paths dd");
+    expect(await paths.allInnerTexts()).toEqual([
+      "wnam, sam, weur, eeur, oc, afr, me → shield enam → origin shop",
+      "wnam, enam, sam, weur, eeur, afr, me → shield oc → origin media (place assumed)",
+    ]);
+    await page.getByLabel("Origin on the map").focus();
+    await page.keyboard.press("ArrowDown");
+    await expect.poll(() => paths.count()).toBe(1);
+    expect(await page.locator(".map .marker.shield text").allTextContents()).toEqual(["enam"]);
+    expect(await page.locator(".map .origin text").allTextContents()).toEqual(["shop", "media"]);
+    expect([await page.locator(".miss.to-shield").count(), await page.locator(".miss.to-origin").count()]).toEqual([
+      7, 1,
+    ]);
+  });
+
+  it("show each shard's share of the keys, in a table that the keyboard opens", async () => {
+    await open();
+    await show("network");
+    const shares = (region: string) =>
+      page
+        .getByRole("table", { name: `Shards of ${region}` })
+        .locator('[data-name="Share of keys"]')
+        .allInnerTexts();
+    expect((await shares("wnam")).map((share) => Math.round(Number.parseFloat(share)))).toEqual([25, 25, 0, 50]);
+    await page.locator(".shards summary", { hasText: "weur" }).press("Enter");
+    expect(await shares("weur")).toHaveLength(4);
+    expect(await page.locator(".shards summary", { hasText: "apac" }).innerText()).toMatch(/^apac\s+unknown\s*$/);
+  });
+
   it("can be reached with the keyboard, and the focus is visible", async () => {
     await open();
     await page.keyboard.press("Tab");

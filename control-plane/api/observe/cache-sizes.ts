@@ -39,7 +39,8 @@ export function cacheRowsOf(region: string, caches: RegionCaches | undefined, sh
   });
 }
 
-function fillOf({ usedBytes, capacityBytes }: ShardCache): CacheRow["fill"] {
+/** Undefined if the shard has not reported its size. */
+export function fillOf({ usedBytes, capacityBytes }: ShardCache): CacheRow["fill"] {
   if (usedBytes === undefined || capacityBytes === undefined) return undefined;
   return { usedBytes, capacityBytes, ratio: capacityBytes > 0 ? Math.min(1, usedBytes / capacityBytes) : 1 };
 }

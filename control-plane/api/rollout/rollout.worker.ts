@@ -36,6 +36,7 @@ import {
   throwIfAllStopped,
 } from "../nodes.worker.ts";
 import { countedTops } from "../observe/advice.worker.ts";
+import { missPathsIn } from "../observe/miss-paths.worker.ts";
 import { topsAnswer } from "../observe/top.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { contentOf, presentVersion, type VersionText } from "../present-version.worker.ts";
@@ -104,7 +105,10 @@ async function stateAnswer(
   );
   if (state === undefined) return problemResponse(problem("hub-unreachable", "no hub answers"));
   const fixed = ports.fixedSettings ?? (await fixedSettings(ports.config, sha256));
-  return jsonResponse(configStateSchema, { ...state, fixedSettings: fixed, ...(written && { written }) }, status);
+  // The response to a change does not wait for a version to be read.
+  const missPaths = status === 200 ? await missPathsIn(ports, state.version) : undefined;
+  const body = { ...state, fixedSettings: fixed, missPaths, ...(written && { written }) };
+  return jsonResponse(configStateSchema, body, status);
 }
 
 async function applyVersion(ports: ControlPorts, { context }: Call<unknown>): Promise<Response> {

@@ -6,6 +6,7 @@ import { isPlain } from "../../../config/runtime/printable.ts";
 import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
 import { EXAMPLES } from "../examples.ts";
+import { missPathsSchema } from "../observe/miss-paths-schema.ts";
 
 /** URLs that one preview compares: each is explained twice. */
 const PREVIEW_URLS = 200;
@@ -135,6 +136,7 @@ export const configStateSchema = z
         }),
       )
       .meta({ description: "Which region used which version from when, newest first" }),
+    missPaths: missPathsSchema.optional(),
   })
   .meta({ id: "ConfigState", example: EXAMPLES.configState });
 

@@ -13,6 +13,7 @@ import { cachesPanel } from "./network/caches.browser.tsx";
 import { mapPanel } from "./network/map.browser.tsx";
 import { originsPanel } from "./network/origins.browser.tsx";
 import { regionsPanel } from "./network/regions.browser.tsx";
+import { shardsPanel } from "./network/shards.browser.tsx";
 import { versionsPanel } from "./network/versions.browser.tsx";
 import { purgeFormPanel } from "./purges/purge-form.browser.tsx";
 import { purgeListPanel } from "./purges/purge-list.browser.tsx";
@@ -72,6 +73,7 @@ function view(state: PageState, controls: PageControls): readonly (JSX.Element |
         versionsPanel(state),
         regionsPanel(state, controls),
         cachesPanel(state),
+        shardsPanel(state),
       ];
     case "access":
       return accessView(state);

@@ -37,7 +37,8 @@ export function cachesPanel({ regions, sample }: PageState): JSX.Element {
   return panel("caches", "Caches", [...advice, list], NOTE);
 }
 
-function fillCell({ fill }: CacheRow): JSX.Element | string {
+/** A bar, and the fill in words. */
+export function fillCell({ fill }: Pick<CacheRow, "fill">): JSX.Element | string {
   if (fill === undefined) return UNKNOWN;
   return (
     <>

@@ -2,16 +2,18 @@
 // The world map: each region is a dot, coloured by health, in a halo whose area is its share of the traffic. A lost
 // region is a cross, and a cut link a dashed line with an arrow at the end that does not answer, so that neither relies
 // on colour. The land is drawn at build time (`build.node.ts`); only regions are projected here, by the same
-// projection. The map repeats the table's data, so for screen readers it is one image with a summary.
+// projection. For screen readers the map is one image with a summary, described by the paths of misses in words.
 
 import { geoEqualEarthRaw } from "d3-geo";
 import type { JSX } from "preact";
+import { useState } from "preact/hooks";
 import { formatPlural } from "../../../../config/runtime/wording.ts";
 import type { Coordinates } from "../../../../config/runtime/world/regions.ts";
 import { formatRate } from "../../format.ts";
-import { cutLine, labelSides } from "../../map-layout.ts";
-import { type CutLink, HEALTHS, healthOf, type PageHealth, type Region } from "../../model.ts";
+import { arrowLine, labelSides, type MapPoint } from "../../map-layout.ts";
+import { type CutLink, HEALTHS, healthOf, type PageHealth } from "../../model.ts";
 import type { PageState } from "../../state.ts";
+import { missCaption, missesIn, missLayer } from "./misses.browser.tsx";
 
 /** Filled in by the build. */
 declare const WORLD: {
@@ -31,8 +33,14 @@ function project({ latitude, longitude }: Coordinates): readonly [x: number, y: 
 }
 
 /** The panel with the map and its legend. */
-export function mapPanel(state: PageState): JSX.Element {
+export const mapPanel = (state: PageState): JSX.Element => <MapPanel key="map" state={state} />;
+
+function MapPanel({ state }: { readonly state: PageState }): JSX.Element {
   const regions = state.regions ?? [];
+  const [chosen, choose] = useState("");
+  const misses = missesIn(state, chosen);
+  const points = new Map(regions.map(({ id, place }) => [id, project(place)]));
+  const shields = misses?.flows.filter(({ kind }) => kind === "shielded").map(({ via }) => via) ?? [];
   return (
     <section class="panel map" aria-labelledby="map-title">
       <div class="title">
@@ -41,11 +49,18 @@ export function mapPanel(state: PageState): JSX.Element {
           {([...HEALTHS, "cut link"] as const).map(legendItem)}
         </ul>
       </div>
-      <svg viewBox={`0 0 ${WORLD.width} ${WORLD.height}`} role="img" aria-label={describe(state)}>
+      <svg
+        viewBox={`0 0 ${WORLD.width} ${WORLD.height}`}
+        role="img"
+        aria-label={describe(state)}
+        aria-describedby={misses && "miss-paths"}
+      >
         <path class="land" d={WORLD.path} />
-        {links(state, regions)}
-        {markers(state, regions)}
+        {misses && missLayer(misses, { project, width: WORLD.width, points })}
+        {links(state, points)}
+        {markers(state, shields)}
       </svg>
+      {misses && missCaption(misses, choose)}
     </section>
   );
 }
@@ -64,12 +79,11 @@ const legendItem = (name: PageHealth | "cut link"): JSX.Element =>
   );
 
 /** One line per cut link. Those of both directions curve to opposite sides, so neither covers the other. */
-function links({ cutLinks }: PageState, regions: readonly Region[]): readonly JSX.Element[] {
-  const places = new Map(regions.map(({ id, place }) => [id, project(place)]));
+function links({ cutLinks }: PageState, places: ReadonlyMap<string, MapPoint>): readonly JSX.Element[] {
   return cutLinks.flatMap(({ from, to }) => {
     const [start, end] = [places.get(from), places.get(to)];
     if (!start || !end) return [];
-    const { line, arrow } = cutLine(start, end);
+    const { line, arrow } = arrowLine(start, end);
     return [
       <g key={`${from}>${to}`} class="link cut">
         <title>{`The link ${from} → ${to} is cut`}</title>
@@ -80,7 +94,10 @@ function links({ cutLinks }: PageState, regions: readonly Region[]): readonly JS
   });
 }
 
-function markers({ rates: traffic, lostRegions }: PageState, regions: readonly Region[]): readonly JSX.Element[] {
+function markers(
+  { regions = [], rates: traffic, lostRegions }: PageState,
+  shields: readonly string[],
+): readonly JSX.Element[] {
   const points = regions.map(({ place }) => project(place));
   const sides = labelSides(points);
   const rates = regions.map(({ id }) => traffic[id]?.requestsPerSecond ?? 0);
@@ -92,10 +109,16 @@ function markers({ rates: traffic, lostRegions }: PageState, regions: readonly R
     const rate = rates[index] ?? 0;
     const halo = Math.max(SMALLEST_HALO, LARGEST_HALO * Math.sqrt(rate / max));
     const side = sides[index] ?? "below";
+    const isShield = shields.includes(id);
     return (
-      <g key={id} class={`marker ${health} ${side}`} transform={`translate(${x.toFixed(1)} ${y.toFixed(1)})`}>
+      <g
+        key={id}
+        class={`marker ${health} ${side}${isShield ? " shield" : ""}`}
+        transform={`translate(${x.toFixed(1)} ${y.toFixed(1)})`}
+      >
         <title>{`${id}, ${name} (${city}): ${health}, ${formatRate(rate)} requests per second`}</title>
         <circle class="halo" style={{ r: `${halo.toFixed(1)}px` }} />
+        {isShield && <circle class="ring" />}
         {health === "lost" ? <path class="cross" d={CROSS} /> : <circle class="core" />}
         <text text-anchor={ANCHORS[side]}>{id}</text>
       </g>

@@ -1,0 +1,47 @@
+// Where misses go at present: the configured paths, without the regions and links that have failed. A drained region
+// has no visitors, but is still a shield. A lost shield, or one behind a cut link, is replaced by the next one, and the
+// last by the region itself. An unreachable shield may or may not answer other regions, so nothing is claimed about it.
+
+import type { MissPath } from "../api/observe/miss-paths-schema.ts";
+import type { CutLink, PageHealth } from "./model.ts";
+
+/** The misses of the regions `from`. The region `via` may be among them. */
+export type MissFlow = { readonly from: readonly string[]; readonly via: string } & (
+  | { readonly kind: "shielded" | "direct"; readonly servers: readonly string[] }
+  | { readonly kind: "unknown" }
+);
+
+/** What the page knows of regions and links. */
+export interface NetworkHealth {
+  readonly healths: ReadonlyMap<string, PageHealth>;
+  readonly cutLinks: readonly CutLink[];
+}
+
+/** One flow for each region that contacts an origin. It is `direct` if that region has lost all its shields. */
+export function flowsOf({ regions }: MissPath, { healths, cutLinks }: NetworkHealth): readonly MissFlow[] {
+  const viaOf = ({ region, shields }: MissPath["regions"][number]): string => {
+    const isCut = (shield: string): boolean => cutLinks.some(({ from, to }) => from === region && to === shield);
+    return shields.find((shield) => healths.get(shield) !== "lost" && !isCut(shield)) ?? region;
+  };
+  const serving = regions.filter(({ region }) => healths.get(region) === "live");
+  return [...Map.groupBy(serving, viaOf)].map(([via, members]) => {
+    const from = members.map(({ region }) => region);
+    if (healths.get(via) === "unreachable") return { kind: "unknown", from, via };
+    const { servers = [], shields = [] } = regions.find(({ region }) => region === via) ?? {};
+    const isShield = shields.length === 0 || from.some((region) => region !== via);
+    return { kind: isShield ? "shielded" : "direct", from, via, servers };
+  });
+}
+
+/** A path's name: its origin, and its residency if it has one. */
+export const pathName = ({ origin, isRestricted, regions }: MissPath): string =>
+  isRestricted ? `${origin} (only in ${regions.map(({ region }) => region).join(", ")})` : origin;
+
+/** A flow as a sentence. `originName` may add a remark to a name. */
+export function flowText(flow: MissFlow, originName: (name: string) => string): string {
+  const others = flow.from.filter((region) => region !== flow.via).join(", ");
+  if (flow.kind === "unknown") return `The path from ${others} is unknown: the shield ${flow.via} is unreachable.`;
+  const origins = `origin ${flow.servers.map(originName).join(" or ")}`;
+  if (flow.kind === "direct") return `${flow.via} reaches no shield → ${origins}`;
+  return `${others && `${others} → `}shield ${flow.via} → ${origins}`;
+}

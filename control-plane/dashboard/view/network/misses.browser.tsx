@@ -1,0 +1,154 @@
+// The path of a miss on the map: lines from regions to their shield and on to the origin, and the same in words. The
+// lines of many origins would cover each other, so the reader then chooses one.
+
+import type { JSX } from "preact";
+import { formatPlural } from "../../../../config/runtime/wording.ts";
+import type { Coordinates } from "../../../../config/runtime/world/regions.ts";
+import type { MissPaths } from "../../../api/observe/miss-paths-schema.ts";
+import { arrowLine, type MapPoint } from "../../map-layout.ts";
+import { originMarkers } from "../../map-origins.ts";
+import { flowsOf, flowText, type MissFlow, pathName } from "../../miss-flows.ts";
+import { healthOf } from "../../model.ts";
+import type { PageState } from "../../state.ts";
+
+const MAX_PATHS_AT_ONCE = 3;
+/** The choice of all paths. No origin has this name. */
+const ALL = "all origins";
+
+/** What the map shows of misses. */
+export interface Misses extends Pick<MissPaths, "origins" | "omittedPaths"> {
+  readonly choices: readonly string[];
+  readonly choice: string;
+  readonly shown: readonly { readonly name: string; readonly flows: readonly MissFlow[] }[];
+  readonly flows: readonly MissFlow[];
+  /** Regions that do not use the stable version. */
+  readonly otherVersions: readonly string[];
+}
+
+/** The misses of the `chosen` path. Undefined outside the network view, which alone refreshes the configuration. */
+export function missesIn(state: PageState, chosen: string): Misses | undefined {
+  const { address, answers, regions = [], lostRegions, cutLinks } = state;
+  const config = address.view === "network" && answers.config?.kind === "value" ? answers.config.value : undefined;
+  if (config?.missPaths === undefined) return undefined;
+  const { paths, origins, omittedPaths } = config.missPaths;
+  const names = paths.map(pathName);
+  const choices = names.length > 1 && names.length <= MAX_PATHS_AT_ONCE ? [ALL, ...names] : names;
+  const choice = choices.includes(chosen) ? chosen : (choices[0] ?? ALL);
+  const healths = new Map(regions.map((region) => [region.id, healthOf(region, lostRegions)]));
+  const shown = paths
+    .filter((path) => choice === ALL || choice === pathName(path))
+    .map((path) => ({ name: pathName(path), flows: flowsOf(path, { healths, cutLinks }) }));
+  const otherVersions = config.regions
+    .filter(({ version = config.version }) => version !== config.version)
+    .map(({ region }) => region);
+  return { origins, omittedPaths, choices, choice, shown, flows: shown.flatMap(({ flows }) => flows), otherVersions };
+}
+
+/** The map's projection, its width, and the regions' points by their ids. */
+interface MapFrame {
+  readonly project: (place: Coordinates) => MapPoint;
+  readonly width: number;
+  readonly points: ReadonlyMap<string, MapPoint>;
+}
+
+/** The lines, and the origins' markers. */
+export function missLayer({ origins, flows }: Misses, { project, width, points }: MapFrame): JSX.Element {
+  const asked = new Set(flows.flatMap((flow) => (flow.kind === "unknown" ? [] : flow.servers)));
+  const placed = origins
+    .flatMap(({ name, place }) => (place ? [{ name, place: project(place) }] : []))
+    .sort((a, b) => Number(asked.has(b.name)) - Number(asked.has(a.name)));
+  const markers = originMarkers(placed, [...points.values()], width);
+  const lines = new Map<string, JSX.Element>();
+  const draw = (kind: "to-shield" | "to-origin", start: MapPoint | undefined, end: MapPoint | undefined): void => {
+    if (!start || !end || start === end) return;
+    const key = `${start} ${end}`;
+    const { line, arrow } = arrowLine(start, end, kind === "to-shield" ? 16 : 12);
+    lines.set(
+      key,
+      <g key={key} class={`miss ${kind}`}>
+        <path class="line" d={line} />
+        <path class="arrow" d={arrow} />
+      </g>,
+    );
+  };
+  for (const flow of flows) {
+    if (flow.kind === "unknown") continue;
+    const via = points.get(flow.via);
+    for (const region of flow.from) draw("to-shield", points.get(region), via);
+    for (const server of flow.servers) draw("to-origin", via, markers.find(({ names }) => names.includes(server))?.at);
+  }
+  const isAssumed = (name: string): boolean => origins.some((one) => one.name === name && one.isPlaceAssumed);
+  return (
+    <>
+      {[...lines.values()]}
+      {markers.map(({ names, place, at, label, room }) => {
+        const isAsked = names.some((name) => asked.has(name));
+        const classes = ["origin", `room-${room}`, names.every(isAssumed) && "assumed", !isAsked && "unasked"];
+        return (
+          <g key={names[0]} class={classes.filter(Boolean).join(" ")} transform={`translate(${at.join(" ")})`}>
+            <title>{`${names.length === 1 ? "Origin" : "Origins"} ${names.join(", ")}`}</title>
+            {!isAsked && <path class="leader" d={`M0 0L${place[0] - at[0]} ${place[1] - at[1]}`} />}
+            <rect x="-6" y="-6" width="12" height="12" rx="2" />
+            <text text-anchor="middle">{label}</text>
+          </g>
+        );
+      })}
+    </>
+  );
+}
+
+/** The legend, the choice among paths, and the paths in words. */
+export function missCaption(misses: Misses, choose: (choice: string) => void): JSX.Element {
+  const { origins, omittedPaths, choices, choice, shown, flows, otherVersions } = misses;
+  const originName = (name: string): string => {
+    const { place, isPlaceAssumed } = origins.find((origin) => origin.name === name) ?? {};
+    return place === undefined ? `${name} (place unknown)` : isPlaceAssumed ? `${name} (place assumed)` : name;
+  };
+  const legend = {
+    "to-shield": "to the shield",
+    shield: "shield",
+    "to-origin": "to the origin",
+    origin: "origin",
+    ...(origins.some(({ isPlaceAssumed }) => isPlaceAssumed) && { assumed: "place assumed" }),
+  };
+  const notes = [
+    shown.length === 0 && "No route caches, so every request goes to its origin.",
+    flows.length > 0 && "If an origin fails, its backups and replicas take over.",
+    otherVersions.length > 0 && `Paths may differ in ${otherVersions.join(", ")}, under another version.`,
+    omittedPaths > 0 && `Not listed: ${formatPlural(omittedPaths, "more path")}.`,
+  ].filter(Boolean);
+  return (
+    <div class="misses">
+      <div class="title">
+        <h3>Path of a miss</h3>
+        {choices.length > 1 && (
+          <select aria-label="Origin on the map" value={choice} onChange={(event) => choose(event.currentTarget.value)}>
+            {choices.map((name) => (
+              <option key={name}>{name}</option>
+            ))}
+          </select>
+        )}
+        <ul class="legend" aria-hidden="true">
+          {Object.entries(legend).map(([kind, text]) => (
+            <li key={kind}>
+              <span class={`key ${kind}`} />
+              {text}
+            </li>
+          ))}
+        </ul>
+      </div>
+      <div id="miss-paths">
+        {shown.map(({ name, flows: own }) => (
+          <dl key={name}>
+            <dt>{name}</dt>
+            {own.length === 0 && <dd>None of its regions is live.</dd>}
+            {own.map((flow) => (
+              <dd key={flow.via}>{flowText(flow, originName)}</dd>
+            ))}
+          </dl>
+        ))}
+        {notes.length > 0 && <p class="note">{notes.join(" ")}</p>}
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,83 @@
+// Each shard's share of its region's keys, beside the fill and the evictions of its caches. A region may have hundreds
+// of shards, so each region is a bar that opens to its table.
+
+import type { ComponentChildren, JSX } from "preact";
+import { keyShares } from "../../../../config/runtime/ring-shares.ts";
+import { formatPlural } from "../../../../config/runtime/wording.ts";
+import { fillOf } from "../../../api/observe/cache-sizes.ts";
+import type { RegionCaches, ShardCache } from "../../../api/observe/caches-schema.ts";
+import { formatCount, formatRatio, UNKNOWN } from "../../format.ts";
+import { type Region, reportOf } from "../../model.ts";
+import type { PageState } from "../../state.ts";
+import { type PageColumn, panel, table } from "../table.browser.tsx";
+import { fillCell } from "./caches.browser.tsx";
+
+interface ShardRow {
+  readonly shard: number;
+  readonly share: number;
+  readonly report: RegionCaches["shards"][number] | undefined;
+}
+
+const NOTE = "Consistent hashing gives each shard a share of its region's keys. The counts cover the last 15 minutes.";
+/** A narrower part of the bar has no room for its figure. */
+const MIN_LABELLED_SHARE = 0.07;
+
+/** The panel. */
+export function shardsPanel({ regions, sample }: PageState): JSX.Element {
+  const first = regions?.find(({ ring }) => ring);
+  const list = regions?.map((region) => shardsOf(region, reportOf(sample, region.id)?.caches, region === first));
+  return panel("shards", "Shards", list ?? <p class="empty">Loading.</p>, NOTE);
+}
+
+function shardsOf({ id, ring }: Region, caches: RegionCaches | undefined, isOpen: boolean): JSX.Element {
+  // Only a region's hub knows the weights in force.
+  const rows = (ring ? keyShares(id, ring.weights) : []).map(
+    (share, shard): ShardRow => ({ shard, share, report: caches?.shards.find((one) => one.shard === shard) }),
+  );
+  const list = table<ShardRow>({
+    label: `Shards of ${id}`,
+    rows,
+    keyOf: ({ shard }) => String(shard),
+    empty: "The region has not reported its shards.",
+    columns: [
+      { name: "Shard", cell: ({ shard }) => `${id} ${shard}` },
+      { name: "Share of keys", kind: "number", cell: ({ share }) => formatRatio(share) },
+      ...cacheColumns("Memory", ({ report }) => report?.memory),
+      ...(rows.some(({ report }) => report?.disk) ? cacheColumns("Disk", ({ report }) => report?.disk) : []),
+    ],
+  });
+  return (
+    <details key={id} open={isOpen}>
+      <summary>
+        <b>{id}</b>
+        <span class="count">{ring ? formatPlural(rows.length, "shard") : "unknown"}</span>
+        <span class="shares" aria-hidden="true">
+          {rows
+            .filter(({ share }) => share > 0)
+            .map(({ shard, share }) => (
+              <span key={shard} style={{ width: `${share * 100}%` }}>
+                {share >= MIN_LABELLED_SHARE && <span>{formatRatio(share)}</span>}
+              </span>
+            ))}
+        </span>
+      </summary>
+      {list}
+    </details>
+  );
+}
+
+function cacheColumns(name: string, cacheOf: (row: ShardRow) => ShardCache | undefined): PageColumn<ShardRow>[] {
+  const column = (title: string, show: (cache: ShardCache) => ComponentChildren): PageColumn<ShardRow> => ({
+    name: title,
+    cell: (row) => {
+      const cache = cacheOf(row);
+      return cache ? show(cache) : UNKNOWN;
+    },
+  });
+  return [column(name, (cache) => fillCell({ fill: fillOf(cache) })), column(`${name} evictions`, evictionsText)];
+}
+
+function evictionsText({ recent: { evictedFresh, evictedExpired, refused } }: ShardCache): string {
+  const counts = Object.entries({ fresh: evictedFresh, expired: evictedExpired, refused }).filter(([, n]) => n > 0);
+  return counts.map(([kind, count]) => `${formatCount(count)} ${kind}`).join(", ") || "0";
+}
