@@ -10,7 +10,7 @@ import type { Coordinates } from "./regions.ts";
 
 /** The land's outline in a box of the asked size, and the way from a place to a point in that box. */
 export interface WorldOutline {
-  /** The `d` of an SVG path: x to the right, y downward, one decimal. About 30 kB (10 kB gzipped) at a width of 960. */
+  /** The `d` of an SVG path: x to the right, y downward, in whole units. */
   readonly path: string;
   /** Where `place` lies in the drawing. */
   readonly project: (place: Coordinates) => readonly [x: number, y: number];
@@ -40,7 +40,7 @@ export function worldOutline(width: number, height: number): WorldOutline {
     ],
     land,
   );
-  const path = geoPath(projection).digits(1)(land);
+  const path = geoPath(projection).digits(0)(land);
   if (!path) throw new Error("the land has no outline");
   return {
     path: inSteps(path),
@@ -58,10 +58,9 @@ export function worldOutline(width: number, height: number): WorldOutline {
  * the deployed script.
  */
 function inSteps(path: string): string {
-  const number = (tenths: number): string => String(tenths / 10).replace(/^(-?)0\./, "$1.");
   return path.replaceAll(/M([^Z]*)Z/g, (_polygon, points: string) => {
-    const tenths = points.split(/[L,]/).map((value) => Math.round(Number(value) * 10));
-    const [x, y, ...steps] = tenths.map((value, at) => number(value - (tenths[at - 2] ?? 0)));
+    const values = points.split(/[L,]/).map(Number);
+    const [x, y, ...steps] = values.map((value, at) => value - (values[at - 2] ?? 0));
     return `M${x},${y}l${steps.join(" ").replaceAll(" -", "-")}Z`;
   });
 }
