@@ -12,8 +12,8 @@ import { healthOf } from "../../model.ts";
 import type { PageState } from "../../state.ts";
 
 const MAX_PATHS_AT_ONCE = 3;
-/** The choice of all paths. No origin has this name. */
-const ALL = "all origins";
+/** The choice of all paths. No path has this name. */
+const ALL = "all paths";
 
 /** What the map shows of misses. */
 export interface Misses extends Pick<MissPaths, "origins" | "omittedPaths"> {
@@ -30,9 +30,12 @@ export function missesIn(state: PageState, chosen: string): Misses | undefined {
   const { address, answers, regions = [], lostRegions, cutLinks } = state;
   const config = address.view === "network" && answers.config?.kind === "value" ? answers.config.value : undefined;
   if (config?.missPaths === undefined) return undefined;
-  const { paths, origins, omittedPaths } = config.missPaths;
+  const { origins, omittedPaths } = config.missPaths;
+  // Residency is the exception, so the map begins without it.
+  const paths = [...config.missPaths.paths].sort((a, b) => Number(a.isRestricted) - Number(b.isRestricted));
   const names = paths.map(pathName);
-  const choices = names.length > 1 && names.length <= MAX_PATHS_AT_ONCE ? [ALL, ...names] : names;
+  const all = names.length > 1 && names.length <= MAX_PATHS_AT_ONCE ? [ALL] : [];
+  const choices = paths.some(({ isRestricted }) => isRestricted) ? [...names, ...all] : [...all, ...names];
   const choice = choices.includes(chosen) ? chosen : (choices[0] ?? ALL);
   const healths = new Map(regions.map((region) => [region.id, healthOf(region, lostRegions)]));
   const shown = paths
@@ -87,7 +90,7 @@ export function missLayer({ origins, flows }: Misses, { project, width, points }
         return (
           <g key={names[0]} class={classes.filter(Boolean).join(" ")} transform={`translate(${at.join(" ")})`}>
             <title>{`${names.length === 1 ? "Origin" : "Origins"} ${names.join(", ")}`}</title>
-            {!isAsked && <path class="leader" d={`M0 0L${place[0] - at[0]} ${place[1] - at[1]}`} />}
+            <path class="leader" d={`M0 0L${place[0] - at[0]} ${place[1] - at[1]}`} />
             <rect x="-6" y="-6" width="12" height="12" rx="2" />
             <text text-anchor="middle">{label}</text>
           </g>
@@ -113,7 +116,7 @@ export function missCaption(misses: Misses, choose: (choice: string) => void): J
   };
   const notes = [
     shown.length === 0 && "No route caches, so every request goes to its origin.",
-    flows.length > 0 && "If an origin fails, its backups and replicas take over.",
+    flows.length > 0 && "These paths hold while the origins are healthy.",
     otherVersions.length > 0 && `Paths may differ in ${otherVersions.join(", ")}, under another version.`,
     omittedPaths > 0 && `Not listed: ${formatPlural(omittedPaths, "more path")}.`,
   ].filter(Boolean);

@@ -2,6 +2,7 @@
 // of shards, so each region is a bar that opens to its table.
 
 import type { ComponentChildren, JSX } from "preact";
+import { useRef } from "preact/hooks";
 import { keyShares } from "../../../../config/runtime/ring-shares.ts";
 import { formatPlural } from "../../../../config/runtime/wording.ts";
 import { fillOf } from "../../../api/observe/cache-sizes.ts";
@@ -18,14 +19,19 @@ interface ShardRow {
   readonly report: RegionCaches["shards"][number] | undefined;
 }
 
-const NOTE = "Consistent hashing gives each shard a share of its region's keys. The counts cover the last 15 minutes.";
+const NOTE = "Consistent hashing gives each shard a share of its region's keys. Shards may share their memory.";
 /** A narrower part of the bar has no room for its figure. */
 const MIN_LABELLED_SHARE = 0.07;
 
 /** The panel. */
-export function shardsPanel({ regions, sample }: PageState): JSX.Element {
-  const first = regions?.find(({ ring }) => ring);
-  const list = regions?.map((region) => shardsOf(region, reportOf(sample, region.id)?.caches, region === first));
+export const shardsPanel = (state: PageState): JSX.Element => <ShardsPanel key="shards" state={state} />;
+
+function ShardsPanel({ state: { regions, sample } }: { readonly state: PageState }): JSX.Element {
+  // The first region with figures is open. It is chosen once, so that no refresh closes what the user is reading.
+  const opened = useRef<string | undefined>(undefined);
+  const known = regions?.filter(({ ring }) => ring);
+  opened.current ??= (known?.find(({ id }) => reportOf(sample, id)?.caches?.shards.length) ?? known?.[0])?.id;
+  const list = regions?.map((region) => shardsOf(region, reportOf(sample, region.id)?.caches, region.id === opened.current));
   return panel("shards", "Shards", list ?? <p class="empty">Loading.</p>, NOTE);
 }
 
