@@ -31,7 +31,9 @@ function ShardsPanel({ state: { regions, sample } }: { readonly state: PageState
   const opened = useRef<string | undefined>(undefined);
   const known = regions?.filter(({ ring }) => ring);
   opened.current ??= (known?.find(({ id }) => reportOf(sample, id)?.caches?.shards.length) ?? known?.[0])?.id;
-  const list = regions?.map((region) => shardsOf(region, reportOf(sample, region.id)?.caches, region.id === opened.current));
+  const list = regions?.map((region) =>
+    shardsOf(region, reportOf(sample, region.id)?.caches, region.id === opened.current),
+  );
   return panel("shards", "Shards", list ?? <p class="empty">Loading.</p>, NOTE);
 }
 
