@@ -10,8 +10,8 @@ const ASIDE = 58;
 const LABEL_CHARACTERS = 14;
 /** The directions in which a marker may move. A region's label is below it, so none is straight down. */
 const DIRECTIONS = [-25, -155, -60, -120, -90, 10, 170].map((degrees) => (degrees * Math.PI) / 180);
-/** The size of a label's character, as in charts.css. */
-const CHARACTERS = { wide: { width: 9, height: 19 }, narrow: { width: 15, height: 30 } } as const;
+/** The size of a label's character, as in network.css. */
+const CHARACTERS = { wide: { width: 10, height: 19 }, narrow: { width: 17, height: 30 } } as const;
 
 export interface OriginMarker {
   readonly names: readonly string[];
@@ -55,7 +55,7 @@ export function originMarkers(
       return (
         Math.min(x, width - x) > half(marker.label) - size.height &&
         !regions.some(([rx, ry]) => covers([rx, ry], size.width) || covers([rx, ry + size.height], half("wnam"))) &&
-        !placed.some((other) => other !== marker && covers(other.at, size.width)) &&
+        !markers.some(({ at }) => covers(at, size.width)) &&
         !markers.some(({ at, label, room }) => room !== "none" && covers([at[0], at[1] - size.height], half(label)))
       );
     };
@@ -74,6 +74,7 @@ function beside([x, y]: MapPoint, taken: readonly MapPoint[]): MapPoint {
 }
 
 function labelOf([first = "", ...others]: readonly string[]): string {
-  const name = first.length > LABEL_CHARACTERS ? `${first.slice(0, LABEL_CHARACTERS - 1)}…` : first;
+  // Names of one family often differ only at their end.
+  const name = first.length > LABEL_CHARACTERS ? `${first.slice(0, LABEL_CHARACTERS - 5)}…${first.slice(-4)}` : first;
   return others.length === 0 ? name : `${name} +${others.length}`;
 }

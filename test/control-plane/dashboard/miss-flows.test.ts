@@ -94,7 +94,7 @@ describe("an origin's marker", () => {
   it("is shared by origins in one place, and has no label that would cover another", () => {
     const origins = [300, 305, 340].map((x) => ({ name: `a-very-long-name-${x}`, place: [x, 100] as const }));
     expect(originMarkers(origins, [], 960)).toMatchObject([
-      { label: "a-very-long-n… +1", room: "all" },
+      { label: "a-very-lo…-300 +1", room: "all" },
       { room: "none" },
     ]);
   });

@@ -12,6 +12,8 @@ import { healthOf } from "../../model.ts";
 import type { PageState } from "../../state.ts";
 
 const MAX_PATHS_AT_ONCE = 3;
+/** Among more markers, only the origins of the chosen path have a label. */
+const MAX_LABELLED_MARKERS = 5;
 /** The choice of all paths. No path has this name. */
 const ALL = "all paths";
 
@@ -86,7 +88,8 @@ export function missLayer({ origins, flows }: Misses, { project, width, points }
       {[...lines.values()]}
       {markers.map(({ names, place, at, label, room }) => {
         const isAsked = names.some((name) => asked.has(name));
-        const classes = ["origin", `room-${room}`, names.every(isAssumed) && "assumed", !isAsked && "unasked"];
+        const labelRoom = isAsked || markers.length <= MAX_LABELLED_MARKERS ? room : "none";
+        const classes = ["origin", `room-${labelRoom}`, names.every(isAssumed) && "assumed", !isAsked && "unasked"];
         return (
           <g key={names[0]} class={classes.filter(Boolean).join(" ")} transform={`translate(${at.join(" ")})`}>
             <title>{`${names.length === 1 ? "Origin" : "Origins"} ${names.join(", ")}`}</title>
