@@ -22,6 +22,11 @@ export interface PageControls {
   lookUp(text: string, from?: string): void;
   /** Purges the open URL. */
   purgeOpened(): void;
+  /** Requests the open receipt again. */
+  readReceipt(): void;
+  /** Saves the open receipt as a file, whole and current. */
+  downloadReceipt(): void;
+  closeReceipt(): void;
   /** Shows requests as they happen, by the current filters, until `pause`. */
   listen(): void;
   pause(): void;

@@ -16,6 +16,8 @@ export const DASHBOARD_LIMITS = {
   /** Polls of a receipt after a purge, and their interval: five seconds, by when it is applied or needs attention. */
   dashboardReceiptTries: 20,
   dashboardReceiptMillis: 250,
+  /** Scopes that an open receipt lists. The page is redrawn at each refresh, and the download has all of them. */
+  receiptScopeRows: 500,
   /** How long the purge of one URL waits to be applied. */
   dashboardPurgeSeconds: 5,
   /** Requests that the live tail keeps: two screens full. */

@@ -1,5 +1,6 @@
-// The dashboard's views, in the order of its navigation, and their addresses: `#purges`, or `#site?url=…` with a URL
-// that is open above the view. So both can be linked, and the browser's back button works.
+// The dashboard's views, in the order of its navigation, and their addresses: `#purges`, or `#site?url=…` and
+// `#purges?receipt=…` with a URL or a receipt that is open above the view. So all can be linked, and the browser's
+// back button works.
 
 /** Each with the answers that only it shows, by the last part of their paths. */
 export const VIEWS = {
@@ -23,16 +24,23 @@ export interface Address {
   readonly url?: string | undefined;
   /** The place of that URL's visitor: a country, an IP address or `latitude,longitude`. */
   readonly from?: string | undefined;
+  /** The id of a purge. An address has a URL or a receipt, never both. */
+  readonly receipt?: string | undefined;
 }
 
 /** What a page's fragment names. An unknown view is the site. */
 export function addressOf(fragment: string): Address {
   const [, name = "", query] = /^#?([^?]*)(.*)/.exec(fragment) ?? [];
-  const { url, from } = Object.fromEntries(new URLSearchParams(query));
+  const { url, from, receipt } = Object.fromEntries(new URLSearchParams(query));
   const view = IN_NETWORK.includes(name) ? "network" : (VIEW_NAMES.find((known) => known === name) ?? "site");
+  if (receipt) return { view, receipt };
   return { view, url: url || undefined, from: from || undefined };
 }
 
 /** The fragment of an address. */
 export const linkTo = ({ view, url, from }: Address): string =>
   url ? `#${view}?${new URLSearchParams({ url, ...(from && { from }) })}` : `#${view}`;
+
+/** The fragment that opens a purge's receipt above `view`. */
+export const linkToReceipt = (id: string, view: ViewName = "purges"): string =>
+  `#${view}?${new URLSearchParams({ receipt: id })}`;

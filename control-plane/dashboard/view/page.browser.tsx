@@ -17,6 +17,7 @@ import { shardsPanel } from "./network/shards.browser.tsx";
 import { versionsPanel } from "./network/versions.browser.tsx";
 import { purgeFormPanel } from "./purges/purge-form.browser.tsx";
 import { purgeListPanel } from "./purges/purge-list.browser.tsx";
+import { receiptDialog } from "./purges/receipt.browser.tsx";
 import { questionDialog } from "./question.browser.tsx";
 import { errorsPanel, tailPanel } from "./requests.browser.tsx";
 import { countriesPanel } from "./site/countries.browser.tsx";
@@ -43,6 +44,7 @@ export function page(state: PageState, controls: PageControls): JSX.Element | nu
         </div>
       </main>
       {urlDialog(state, controls)}
+      {receiptDialog(state, controls)}
       {questionDialog(state, controls)}
     </div>
   );

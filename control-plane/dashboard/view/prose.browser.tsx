@@ -1,18 +1,25 @@
 // Text in which commands stand between backticks, as in the rest of the documentation.
 
 import type { ComponentChild } from "preact";
+import { parseDot } from "../../purge/vector.ts";
+import { linkToReceipt } from "../views.ts";
 
 /** A command between backticks, or the path of a page of the manual. */
 const CODE = /(`[^`]*`|(?<=[\s(])docs\/(?:guide|reference)\/[\w-]+\.md(?:#[\w-]+)?)/;
 
-/** The text with its commands and the manual's paths as `code` elements. */
+/** The text with its commands and the manual's paths as `code` elements. A purge's id links to its receipt. */
 export const prose = (text: string): readonly ComponentChild[] =>
   text.split(CODE).map((part, index) => (index % 2 === 1 ? code(part) : part));
 
 /** A browser cannot know where the package is, so a path is that of a project which has installed it. */
 function code(part: string): ComponentChild {
-  if (part.startsWith("`")) return <code key={part}>{part.slice(1, -1)}</code>;
+  if (part.startsWith("`")) return quoted(part.slice(1, -1));
   return <code key={part} title={`In a clone: ${part}`}>{`node_modules/meridian/${part}`}</code>;
+}
+
+function quoted(text: string): ComponentChild {
+  const content = parseDot(text) === undefined ? text : <a href={linkToReceipt(text)}>{text}</a>;
+  return <code key={text}>{content}</code>;
 }
 
 const QUANTITY = /(\d[\d.]* (?:%|m?s\b|(?:[KMGTP]i)?B\b))/;

@@ -1,0 +1,118 @@
+// An open receipt as values: its time line, its state in words, and how the list of purges keeps it current. The list is
+// refreshed anyway, so an open receipt needs no recurring request. Nothing here verifies a signature.
+
+import { formatMillis } from "./format.ts";
+import { instantOf, type LostRegion, type PageAnswer, type PageProblem, type Purge } from "./model.ts";
+
+/** A receipt with all its scopes. */
+export interface OpenReceipt {
+  readonly purge: Purge;
+  /** The progress is newer than the signature, which therefore must not be shown. */
+  readonly isSignatureOutdated?: true;
+}
+
+/**
+ * The open receipt with the progress of `listed`, if that is the same purge. A list shortens the scopes of a large
+ * purge, and signs the shortened receipt.
+ */
+export function withProgress(open: OpenReceipt, listed: Purge): OpenReceipt {
+  const { purge } = open;
+  // A list that was requested before the receipt may arrive after it.
+  const isOlder = purge.state === "complete" && listed.state !== "complete";
+  if (listed.id !== purge.id || isOlder) return open;
+  const { omittedScopes, ...progress } = listed;
+  if (omittedScopes === undefined) return { purge: listed };
+  const next = { ...progress, scopes: purge.scopes, signature: purge.signature };
+  return JSON.stringify(next) === JSON.stringify(purge) ? open : { purge: next, isSignatureOutdated: true };
+}
+
+/** A response of `GET /v1/purges/{id}` as an open receipt. */
+export const openReceiptOf = (response: PageAnswer<Purge>): PageAnswer<OpenReceipt> =>
+  response.kind === "value" ? { kind: "value", value: { purge: response.value } } : response;
+
+/** The name of the downloaded file. */
+export const receiptFileName = (id: string): string => `receipt-${id}.json`;
+
+/** Why there is no receipt, if a retry would not help. */
+export function missingReceiptText({ status }: PageProblem): string | undefined {
+  if (status === 404) return "No purge with this id was found. Check the link, and that your token covers its site.";
+  if (status === 410) return "This purge is older than the log, so its receipt is gone. The purge stays in effect.";
+  return undefined;
+}
+
+/** What each state of a receipt promises, and its colour. */
+export const RECEIPT_STATES = {
+  accepted: { tone: "warn", name: "Accepted", meaning: "The purge is saved, and the regions are applying it." },
+  applied: { tone: "good", name: "Applied", meaning: "Every region has applied the purge." },
+  complete: { tone: "good", name: "Complete", meaning: "No visitor can get the old responses any more." },
+  partial: { tone: "warn", name: "Partial", meaning: "A region is unreachable. The purge is sent until it arrives." },
+} as const;
+
+/** The state's meaning. A soft purge lets caches serve the old responses while they revalidate. */
+export const meaningOf = ({ state, soft }: Purge): string =>
+  soft && state === "complete" ? "The old responses are stale everywhere." : RECEIPT_STATES[state].meaning;
+
+/** One region on the time line. */
+export interface TimelineRow {
+  readonly region: string;
+  readonly tone: "good" | "warn" | "bad";
+  /** Its place on the axis, from 0 to 1. Absent if the region has reported no time. */
+  readonly position?: number;
+  /** The time after the purge was accepted, or the region's state. */
+  readonly label: string;
+  readonly notes: readonly string[];
+}
+
+/** The regions in the order in which they applied the purge, and the length of the axis. */
+export function timelineOf(
+  purge: Purge,
+  lostRegions: readonly LostRegion[],
+): { readonly rows: readonly TimelineRow[]; readonly axisMillis: number } {
+  const delayOf = ({ appliedAt }: RegionProgress): number =>
+    appliedAt === undefined ? Number.MAX_VALUE : instantOf(appliedAt) - instantOf(purge.acceptedAt);
+  const timed = purge.regions.filter(({ appliedAt }) => appliedAt !== undefined);
+  const axisMillis = roundUp(Math.max(MIN_AXIS_MILLIS, ...timed.map(delayOf)));
+  const rows = purge.regions
+    .toSorted((one, other) => delayOf(one) - delayOf(other))
+    .map((one) =>
+      one.appliedAt === undefined
+        ? untimedRow(one, purge, lostRegions)
+        : timedRow(one, purge, delayOf(one), axisMillis),
+    );
+  return { rows, axisMillis };
+}
+
+type RegionProgress = Purge["regions"][number];
+
+/** Receipts count whole milliseconds, so a shorter axis would show only the rounding. */
+const MIN_AXIS_MILLIS = 10;
+
+/** The next number that makes a readable end of an axis, and has a readable half. */
+function roundUp(value: number): number {
+  const power = 10 ** Math.floor(Math.log10(value));
+  return power * ([1, 1.5, 2, 3, 4, 5, 6, 8].find((step) => step * power >= value) ?? 10);
+}
+
+function timedRow(one: RegionProgress, purge: Purge, delay: number, axisMillis: number): TimelineRow {
+  const { region, entries, spared } = one;
+  const notes = [
+    region === purge.hub && "accepted it",
+    entries !== undefined && entries > 0 && `${entries} ${purge.soft ? "marked stale" : "removed"}`,
+    spared !== undefined && spared > 0 && `${spared} spared`,
+    delay < 0 && `its clock is at least ${formatMillis(-delay)} behind`,
+  ].filter((note) => note !== false);
+  const shown = Math.max(0, delay);
+  return { region, tone: "good", position: shown / axisMillis, label: formatMillis(shown), notes };
+}
+
+function untimedRow(one: RegionProgress, purge: Purge, lostRegions: readonly LostRegion[]): TimelineRow {
+  const { region, state, reason } = one;
+  if (state === "complete" || state === "applied")
+    return { region, tone: "good", label: state, notes: ["it reported no time"] };
+  const isLost = lostRegions.some((lost) => lost.region === region);
+  const notes = [
+    isLost ? "the region is lost" : reason,
+    purge.state === "complete" ? "the purge is complete without it" : undefined,
+  ].filter((note) => note !== undefined);
+  return { region, tone: isLost ? "bad" : "warn", label: state === "accepted" ? "received" : "pending", notes };
+}
