@@ -1,9 +1,11 @@
 // The dashboard with a real cluster: three regions in three processes, and a person who watches, purges and drains. The
 // page is compared with what clients get at the front door. Edge cases are in dashboard.test.ts.
 
-import { mkdirSync } from "node:fs";
+import { execFile } from "node:child_process";
+import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
@@ -11,6 +13,7 @@ import { startBrowser, type WatchedPage, watchedPage } from "../fixtures/browser
 import { cacheStatusOf, HIT, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 
 const SHORT_HEARING = fileURLToPath(new URL("./short-hearing/local.worker.ts", import.meta.url));
+const MERIDIAN = fileURLToPath(new URL("../../control-plane/cli/meridian.mjs", import.meta.url));
 /** Edges learn of a listener within some seconds. */
 const LISTENED = { timeout: 30_000, interval: 500 };
 const executable = findBrowser();
@@ -112,6 +115,43 @@ describe.skipIf(executable === undefined)(`the dashboard of a running cluster${r
     await page.getByRole("button", { name: "Purge 2 URLs" }).click();
     await page.locator(".errors").getByText("Line 2:").waitFor();
     expect(watched.complaints).toEqual([]);
+  });
+
+  it("opens the receipt of a large purge from the form, and downloads a file that purge verify accepts", async () => {
+    const { page } = watched;
+    // Lists shorten a purge of more than 100 scopes.
+    const urls = Array.from({ length: 120 }, (_, index) => `${cdn.cluster.frontDoor}/tea/${index}`);
+    await page.getByRole("textbox", { name: "URLs" }).fill(urls.join("\n"));
+    await page.getByRole("button", { name: "Purge 120 URLs" }).click();
+    await page.locator(".receipt").getByRole("link").click();
+    const dialog = page.getByRole("dialog", { name: "Purge receipt" });
+    await dialog.getByText("Complete.").waitFor();
+    await dialog.getByText("120 scopes").waitFor();
+    const regions = dialog.getByRole("list", { name: "Regions" }).getByRole("listitem");
+    await expect.poll(() => regions.filter({ hasText: /\d m?s/ }).count(), LISTENED).toBe(3);
+
+    const downloading = page.waitForEvent("download");
+    await dialog.getByRole("button", { name: "Download" }).press("Enter");
+    const download = await downloading;
+    const file = await download.path();
+    const saved = JSON.parse(readFileSync(file, "utf8"));
+    expect(saved.scopes.urls).toEqual(urls);
+    await dialog.getByText(`purge verify --receipt ${download.suggestedFilename()}`).waitFor();
+    const env = { ...process.env, MERIDIAN_API: cdn.cluster.control, MERIDIAN_TOKEN: cdn.cluster.token };
+    const words = [MERIDIAN, "purge", "verify", "--receipt", file];
+    // A receipt that is forged, or not in every region, gives an exit code other than 0, which rejects.
+    const { stdout } = await promisify(execFile)(process.execPath, words, { env });
+    expect(stdout).toContain(`${saved.id}  complete`);
+    await page.keyboard.press("Escape");
+    await page.waitForURL(/#purges$/);
+  });
+
+  it("opens a receipt from the audit log", async () => {
+    const { page } = watched;
+    await open("Access");
+    await page.getByRole("row").filter({ hasText: "/tea/0" }).getByRole("link", { name: "purge" }).click();
+    await page.getByRole("dialog").getByText("120 scopes").waitFor();
+    await page.goBack();
   });
 
   it("drains a region, whose clients then go elsewhere, and undrains it", async () => {

@@ -88,6 +88,12 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     await page.getByText("apac serves this visitor").waitFor();
   }
 
+  async function openReceipt(): Promise<void> {
+    await show("purges");
+    await page.getByRole("link", { name: /^Receipt / }).click();
+    await page.getByText("the region is lost").waitFor();
+  }
+
   async function violations(colorScheme: Scheme): Promise<string[]> {
     await page.emulateMedia({ colorScheme });
     // Colours may change gradually.
@@ -104,8 +110,8 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
   it.each(SCREENS)("fit %s, and people can use them with any device", async (name, width, schemes) => {
     await open(width);
     await page.evaluate(AXE);
-    for (const view of [...VIEW_NAMES, "url"] as const) {
-      await (view === "url" ? openUrl() : show(view));
+    for (const view of [...VIEW_NAMES, "receipt", "url"] as const) {
+      await (view === "url" ? openUrl() : view === "receipt" ? openReceipt() : show(view));
       const height = await page.evaluate<number>("document.documentElement.scrollHeight");
       if (name === "a desk") expect([view, height <= 3 * 900]).toEqual([view, true]);
       const wider = `[...document.querySelectorAll("html, body, main, section, dialog, table, td, .why")].filter((box) => box.scrollWidth > box.clientWidth + 1).map((box) => box.tagName + "." + box.className)`;
@@ -118,6 +124,7 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
         mkdirSync(folder, { recursive: true });
         await page.screenshot({ path: join(folder, `${view}, ${name}, ${scheme}.png`), fullPage: true });
       }
+      if (view === "receipt") await page.goBack();
     }
     await page.keyboard.press("Escape");
     await page.getByRole("button", { name: "Sign out" }).click();

@@ -6,6 +6,7 @@ import type { Answers } from "../answers.ts";
 import { formatAgo, formatDate } from "../format.ts";
 import { instantOf } from "../model.ts";
 import { nowOf, type PageState } from "../state.ts";
+import { linkToReceipt } from "../views.ts";
 import { answered, panel, table } from "./table.browser.tsx";
 
 type AuditRow = Answers["audit"]["entries"][number];
@@ -40,7 +41,7 @@ const auditTable = (entries: readonly AuditRow[], state: PageState): JSX.Element
     columns: [
       { name: "Time", cell: ({ at }) => <span title={at}>{formatAgo(instantOf(at), nowOf(state))}</span> },
       { name: "Actor", kind: "name", cell: ({ by = "unknown" }) => by },
-      { name: "Action", cell: ({ action }) => action },
+      { name: "Action", cell: actionOf },
       { name: "Details", kind: "wide", cell: ({ about, of }) => someOf(about, of) },
       {
         name: "Outcome",
@@ -49,6 +50,10 @@ const auditTable = (entries: readonly AuditRow[], state: PageState): JSX.Element
       { name: "Address", cell: ({ client = "" }) => client },
     ],
   });
+
+/** A purge's entry in the log has the id of its receipt. */
+const actionOf = ({ id, action, outcome }: AuditRow): JSX.Element | string =>
+  action === "purge" && outcome === "done" ? <a href={linkToReceipt(id, "access")}>{action}</a> : action;
 
 const tokenTable = (tokens: readonly TokenRow[]): JSX.Element =>
   table<TokenRow>({
