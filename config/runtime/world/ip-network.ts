@@ -87,8 +87,11 @@ class NetworkSet {
 
 export type { NetworkSet };
 
-/** The set for a list of a configuration. All routes share the one for the site's list. */
-export const networkSet: (networks: readonly string[]) => NetworkSet = memoizedFor(
+/**
+ * The set for a list of a configuration. All routes share the one for the site's list. The annotation lets the
+ * dashboard's bundle drop this unused code.
+ */
+export const networkSet: (networks: readonly string[]) => NetworkSet = /* @__PURE__ */ memoizedFor(
   (networks) => new NetworkSet(networks),
 );
 
