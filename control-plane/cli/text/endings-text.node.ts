@@ -23,11 +23,11 @@ export function endingLines({ total }: Stats, terminal: Terminal): readonly stri
   return ["", drawTable(["ENDED AT", right("REQUESTS"), right("SHARE"), optional("MEANING")], rows, terminal)];
 }
 
-/** The period of the totals, as the end of a sentence. It begins with the oldest region's counters. */
+/** The period of the totals, as a sentence after a space. It begins with the oldest region's counters. */
 export function periodText({ at, regions }: Stats): string {
   const starts = regions.flatMap(({ since }) => (since === undefined ? [] : Date.parse(since)));
-  if (starts.length === 0) return "in total";
-  return `since counting began ${formatAge(millis(Date.parse(at) - Math.min(...starts)))} ago`;
+  if (starts.length === 0) return "";
+  return ` Counting began ${formatAge(millis(Date.parse(at) - Math.min(...starts)))} ago.`;
 }
 
 /** Releases up to 0.22.0 tell only hits apart, and count coalesced requests among those of the region. */
