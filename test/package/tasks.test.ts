@@ -1,7 +1,8 @@
 // Follows the tasks of docs/guide/ with the installed package, each in a CDN of its own, in front of stand-in origins. A block
 // whose first line names a file is saved. The commands of a `console` block run in a shell, and must print the lines below
 // them. A workflow's step runs too. `sh` blocks need an account or a terminal, so only their commands and options are checked.
-// Invariant: a block of any other kind fails the first test. tutorial.test.ts follows the tutorial.
+// Invariant: a block of any other kind fails the first test. tutorial.test.ts follows the tutorial, and
+// scenario/watch-it-work.test.ts its page.
 
 import { mkdirSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -46,7 +47,7 @@ const NEEDS_ACCOUNT_OR_TERMINAL =
 const isWorkflow = ({ text }: Block): boolean => text.startsWith("# .github/workflows/");
 const isCheck = (block: Block): boolean => /^(?:console|yaml)$/.test(block.language) && !isWorkflow(block);
 
-const pages = readTree(".md").filter(({ path }) => /^docs\/guide\/(?!tutorial)/.test(path));
+const pages = readTree(".md").filter(({ path }) => /^docs\/guide\/(?!tutorial|watch-it-work)/.test(path));
 const blocksOf = (section: string): Block[] =>
   [...section.matchAll(/^ *```(.*)\n([\s\S]*?)^ *```/gm)].map(([, language = "", text = ""]) => {
     return { language, text, file: /^(?:\/\/|#) (meridian\.\w+\.ts|\.dev\.vars)\n/.exec(text)?.[1] };

@@ -90,6 +90,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "docs/guide/site-rules.md": ["manual/promises", "package/tasks", "sites/staging"],
   "docs/guide/images.md": ["manual/promises", "package/tasks", "sites/resized-images"],
   "docs/guide/tutorial.md": ["manual/promises", "package/tutorial"],
+  "docs/guide/watch-it-work.md": scenarios("watch-it-work"),
   "docs/guide/video.md": ["manual/promises", "package/tasks", "sites/video"],
 
   "edge/": [...scenarios("overload memory"), ...platform("scenarios objects clock")],
