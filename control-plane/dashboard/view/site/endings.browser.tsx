@@ -19,7 +19,7 @@ export function endingsPanel(traffic: SiteTraffic | undefined): JSX.Element {
         <h2 id="endings-title">Where requests ended</h2>
         <ul class="legend">{parts.filter(({ ending }) => !WAY_TO_ORIGIN.has(ending)).map(otherPart)}</ul>
       </div>
-      <div class="shares" role="img" aria-label={`Shares of all requests: ${label || "none"}`}>
+      <div class="ending-bar" role="img" aria-label={`Shares of all requests: ${label || "none"}`}>
         {drawn.map(({ ending, share }) => (
           <div key={ending} style={{ flexGrow: 100 * share }} title={`${ending} ${formatRatio(share)}`}>
             <i class={`swatch at-${ending}`} />
