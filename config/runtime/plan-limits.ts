@@ -17,7 +17,7 @@ export type ObjectLimit = keyof typeof OBJECT_WORDS;
 export type PlanLimit = ObjectLimit | "worker-requests" | "processor-time";
 
 /** Every `ObjectLimit`. */
-export const OBJECT_LIMITS = Object.keys(OBJECT_WORDS) as readonly ObjectLimit[];
+export const OBJECT_LIMITS = /* @__PURE__ */ Object.keys(OBJECT_WORDS) as readonly ObjectLimit[];
 
 /** The limit because of which a call to a Durable Object has thrown; undefined for any other error. */
 export const limitOfError = (cause: unknown): ObjectLimit | undefined =>

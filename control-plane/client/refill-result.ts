@@ -3,7 +3,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import type { PrefetchResult } from "../api/prefetch/lines.ts";
-import { PrefetchRun } from "../api/prefetch/prefetch-run.ts";
+import { emptyPrefetchResult } from "../api/prefetch/prefetch-run.ts";
 
 /** Why this is no number of URLs for a refill. Check it before the purge, so that bad input changes nothing. */
 export const faultOfRefill = (count: number): string | undefined =>
@@ -13,7 +13,7 @@ export const faultOfRefill = (count: number): string | undefined =>
 
 /** The result of a refill whose request failed. `*` stands for all its URLs, which are unknown. */
 export const failedRefill = (reason: string): PrefetchResult => ({
-  ...new PrefetchRun([]).result,
+  ...emptyPrefetchResult(),
   failed: 1,
   failures: [{ url: "*", detail: `the refill got no result: ${reason}` }],
 });

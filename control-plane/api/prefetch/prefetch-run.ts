@@ -19,6 +19,20 @@ export interface PrefetchPart {
 
 const COUNTS = ["warm", "unstored", "passedOver", "failed", "bytes"] as const;
 
+/** The result before anything has been requested. */
+export const emptyPrefetchResult = (): PrefetchResult => ({
+  urls: 0,
+  regions: 0,
+  warm: 0,
+  alreadyWarm: 0,
+  unstored: 0,
+  passedOver: 0,
+  failed: 0,
+  bytes: 0,
+  omitted: 0,
+  failures: [],
+});
+
 const NOT_REQUESTED = {
   "other-host": "its host is not the sitemap's: request the sitemap at that host, or add the host to aliases",
   token: "it is outside the token's limits",
@@ -46,18 +60,7 @@ export const bodyOf = ({
 });
 
 export class PrefetchRun {
-  readonly result: PrefetchResult = {
-    urls: 0,
-    regions: 0,
-    warm: 0,
-    alreadyWarm: 0,
-    unstored: 0,
-    passedOver: 0,
-    failed: 0,
-    bytes: 0,
-    omitted: 0,
-    failures: [],
-  };
+  readonly result: PrefetchResult = emptyPrefetchResult();
   readonly #parts: PrefetchPart[];
   #current: PrefetchPart | undefined;
   /** Sitemaps, and locations in them that were refused. */
