@@ -20,6 +20,8 @@ export interface WorldOutline {
 
 /** Land south of this is Antarctica: polygons that lie wholly below it are not drawn. */
 const ANTARCTIC_LATITUDE = -60;
+/** In units of the drawing, of which three are about two pixels on the dashboard. */
+const MIN_STEP = 3;
 
 /** The outline of all land but Antarctica, as large as fits into `width` by `height`, in the middle of it. */
 export function worldOutline(width: number, height: number): WorldOutline {
@@ -59,8 +61,18 @@ export function worldOutline(width: number, height: number): WorldOutline {
  */
 function inSteps(path: string): string {
   return path.replaceAll(/M([^Z]*)Z/g, (_polygon, points: string) => {
-    const values = points.split(/[L,]/).map(Number);
+    const values = thinned(points.split("L").map((point) => point.split(",").map(Number))).flat();
     const [x, y, ...steps] = values.map((value, at) => value - (values[at - 2] ?? 0));
     return `M${x},${y}l${steps.join(" ").replaceAll(" -", "-")}Z`;
   });
+}
+
+/** A polygon without the points that lie too close to the one before to be seen. */
+function thinned(points: readonly number[][]): number[][] {
+  const visible = points.slice(0, 1);
+  for (const [x = 0, y = 0] of points) {
+    const [lastX = 0, lastY = 0] = visible.at(-1) ?? [];
+    if (Math.hypot(x - lastX, y - lastY) >= MIN_STEP) visible.push([x, y]);
+  }
+  return visible.length < 3 ? [...points] : visible;
 }
