@@ -59,7 +59,7 @@ function shardsOf({ id, ring }: Region, caches: RegionCaches | undefined, isOpen
       <summary>
         <b>{id}</b>
         <span class="count">{ring ? formatPlural(rows.length, "shard") : "unknown"}</span>
-        <span class="shares" aria-hidden="true">
+        <span class="key-shares" aria-hidden="true">
           {rows
             .filter(({ share }) => share > 0)
             .map(({ shard, share }) => (
