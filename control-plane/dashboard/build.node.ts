@@ -58,7 +58,7 @@ export async function bundleDashboard(): Promise<string> {
 }
 
 const CHECKED = new Set(
-  "$ref type enum const anyOf oneOf format minimum properties required additionalProperties items".split(" "),
+  "$ref type enum const anyOf oneOf format minimum properties additionalProperties items".split(" "),
 );
 /**
  * Omitted keywords: descriptions, patterns (the page parses instants itself), and other bounds, which the page does not
@@ -83,7 +83,7 @@ const mapped = (shapes: JsonMembers): Record<string, Shape> =>
 function reduced(schema: JsonMembers): Shape {
   const kept: Record<string, unknown> = {};
   for (const [keyword, value] of Object.entries(schema)) {
-    if (LEFT_OUT.has(keyword)) continue;
+    if (LEFT_OUT.has(keyword) || keyword === "required") continue;
     if (!CHECKED.has(keyword)) throw new Error(`the page cannot check the keyword ${keyword} of the API's schemas`);
     if (keyword === "properties") kept[keyword] = mapped(value as JsonMembers);
     // Alternatives exclude each other by a constant, so one of them matching is enough.
@@ -93,5 +93,8 @@ function reduced(schema: JsonMembers): Shape {
     else if (keyword !== "additionalProperties") kept[keyword] = value;
     else if (typeof value === "object") kept[keyword] = reduced(value as JsonMembers);
   }
-  return kept;
+  // Most members are required, so a list of the others keeps the page smaller.
+  const { properties = {}, required = [] } = schema as { properties?: JsonMembers; required?: readonly string[] };
+  const optional = Object.keys(properties).filter((name) => !required.includes(name));
+  return optional.length > 0 ? { ...kept, optional } : kept;
 }

@@ -17,7 +17,8 @@ export interface Shape {
   readonly format?: string;
   readonly minimum?: number;
   readonly properties?: Readonly<Record<string, Shape>>;
-  readonly required?: readonly string[];
+  /** The `properties` that may be absent. It stands for `required` in JSON Schema. */
+  readonly optional?: readonly string[];
   readonly additionalProperties?: Shape;
   readonly items?: Shape;
 }
@@ -91,7 +92,7 @@ function* childrenOf(value: unknown, shape: Shape, at: string): Iterable<readonl
   const members = new Map(Object.entries(value as object));
   const under = (name: string) => (at === "" ? name : `${at}.${name}`);
   for (const [name, member] of Object.entries(shape.properties ?? {})) {
-    if (members.has(name) || shape.required?.includes(name)) yield [members.get(name), member, under(name)];
+    if (members.has(name) || !shape.optional?.includes(name)) yield [members.get(name), member, under(name)];
   }
   for (const [name, member] of members) {
     if (shape.additionalProperties && !shape.properties?.[name])
