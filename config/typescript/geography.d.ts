@@ -25,8 +25,6 @@ declare module "d3-geo" {
     digits(digits: number): PathDrawer;
   }
   export function geoEqualEarth(): Projection;
-  /** The projection's formula alone: radians to units of the globe's radius, y upward. */
-  export function geoEqualEarthRaw(longitude: number, latitude: number): [number, number];
   export function geoPath(projection: Projection): PathDrawer;
   /** The middle of a feature, longitude first, in degrees. */
   export function geoCentroid(feature: unknown): [number, number];

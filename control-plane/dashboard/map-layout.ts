@@ -1,6 +1,8 @@
 // Places links and labels on the map. A link is an arc from one point towards another, with an arrow at its end.
 // The lines of both directions between two regions curve to opposite sides, since each curves to its own left.
 
+import type { Coordinates } from "../../config/runtime/world/regions.ts";
+
 /** In units of the map. */
 export type MapPoint = readonly [x: number, y: number];
 
@@ -61,4 +63,17 @@ export function labelSides(points: readonly (readonly [x: number, y: number])[])
     const west = x < neighbour[0] || (x === neighbour[0] && self < points.indexOf(neighbour));
     return west ? "left" : "right";
   });
+}
+
+/**
+ * The Equal Earth projection (Šavrič, Patterson and Jenny 2018), in radii of the globe and with y upward. d3-geo draws the
+ * land with it, but would add several kilobytes to the page.
+ */
+export function equalEarth({ latitude, longitude }: Coordinates): readonly [x: number, y: number] {
+  const [a1, a2, a3, a4] = [1.340264, -0.081106, 0.000893, 0.003796];
+  const [radians, m] = [Math.PI / 180, Math.sqrt(3) / 2];
+  const theta = Math.asin(m * Math.sin(latitude * radians));
+  const y = a1 * theta + a2 * theta ** 3 + a3 * theta ** 7 + a4 * theta ** 9;
+  const slope = a1 + 3 * a2 * theta ** 2 + 7 * a3 * theta ** 6 + 9 * a4 * theta ** 8;
+  return [(longitude * radians * Math.cos(theta)) / (m * slope), y];
 }

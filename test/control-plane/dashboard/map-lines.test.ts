@@ -1,7 +1,8 @@
-// The lines of cut links on the map.
+// The projection of the map, and the lines of cut links on it.
 
+import { geoEqualEarthRaw } from "d3-geo";
 import { describe, expect, it } from "vitest";
-import { arrowLine } from "../../../control-plane/dashboard/map-layout.ts";
+import { arrowLine, equalEarth } from "../../../control-plane/dashboard/map-layout.ts";
 
 const numbers = (path: string): number[] =>
   path
@@ -25,4 +26,14 @@ describe("the line of a cut link", () => {
     for (const path of Object.values(arrowLine([5, 5], [5, 5])))
       expect(numbers(path).every(Number.isFinite)).toBe(true);
   });
+});
+
+it.each([
+  [0, 0],
+  [52.4, 4.9],
+  [-33.9, 151.2],
+  [90, -180],
+])("the place %f, %f lies where d3-geo has drawn its land", (latitude, longitude) => {
+  const drawn = geoEqualEarthRaw((longitude * Math.PI) / 180, (latitude * Math.PI) / 180);
+  expect(equalEarth({ latitude, longitude })).toEqual(drawn.map((value) => expect.closeTo(value, 9)));
 });

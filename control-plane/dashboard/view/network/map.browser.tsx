@@ -1,16 +1,14 @@
-/// <reference path="../../../../config/typescript/geography.d.ts" />
 // The world map: each region is a dot, coloured by health, in a halo whose area is its share of the traffic. A lost
 // region is a cross, and a cut link a dashed line with an arrow at the end that does not answer, so that neither relies
 // on colour. The land is drawn at build time (`build.node.ts`); only regions are projected here, by the same
 // projection. For screen readers the map is one image with a summary, described by the paths of misses in words.
 
-import { geoEqualEarthRaw } from "d3-geo";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { formatPlural } from "../../../../config/runtime/wording.ts";
 import type { Coordinates } from "../../../../config/runtime/world/regions.ts";
 import { formatRate } from "../../format.ts";
-import { arrowLine, labelSides, type MapPoint } from "../../map-layout.ts";
+import { arrowLine, equalEarth, labelSides, type MapPoint } from "../../map-layout.ts";
 import { type CutLink, HEALTHS, healthOf, type PageHealth } from "../../model.ts";
 import type { PageState } from "../../state.ts";
 import { missCaption, missesIn, missLayer } from "./misses.browser.tsx";
@@ -26,8 +24,8 @@ declare const WORLD: {
 const LARGEST_HALO = 34;
 const SMALLEST_HALO = 7;
 
-function project({ latitude, longitude }: Coordinates): readonly [x: number, y: number] {
-  const [x, y] = geoEqualEarthRaw((longitude * Math.PI) / 180, (latitude * Math.PI) / 180);
+function project(place: Coordinates): readonly [x: number, y: number] {
+  const [x, y] = equalEarth(place);
   const { scale, translate } = WORLD.frame;
   return [translate[0] + scale * x, translate[1] - scale * y];
 }
