@@ -1,8 +1,8 @@
 // Limits the scopes that each token may purge, in addition to its request rate: one request may contain thousands, and
-// every hub and shard stores each. Two token buckets: one for scopes, and one for concurrently open settle windows,
-// refilled as windows close. **Decided**: they are in one isolate's memory, like the request rate
-// (admission.worker.ts): they guard against a runaway script, without a query to all hubs per purge. What exceeds them
-// is folded (../../purge/fold.ts).
+// every hub and shard stores each. A token has three buckets: for purged scopes, for concurrently open settle windows,
+// and for the scopes of dry runs. Those are apart, so that a preview never blocks its purge.
+// **Decided**: the buckets are in one isolate's memory, like the request rate (admission.worker.ts). They guard against a
+// runaway script, without a query to all hubs per purge. What exceeds them is folded (../../purge/fold.ts).
 
 import { LIMITS } from "../../../config/limits.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
@@ -22,6 +22,7 @@ export const API_SCOPES_PER_SECOND = 500;
 export const API_SETTLE_WINDOWS = 8_192;
 
 const SCOPES = { burst: API_SCOPE_BURST, perSecond: API_SCOPES_PER_SECOND };
+const SCOPE_RATE = `${SCOPES.burst} scopes at once and ${SCOPES.perSecond} a second`;
 const SETTLES = {
   burst: API_SETTLE_WINDOWS,
   perSecond: API_SETTLE_WINDOWS / LIMITS.purgeSettleSeconds,
@@ -36,15 +37,26 @@ export type QuotaTaken = { readonly limits: readonly AppliedLimit[] } & (
 export class PurgeQuota {
   readonly #scopes = new Map<string, Bucket>();
   readonly #settles = new Map<string, Bucket>();
+  readonly #dryRuns = new Map<string, Bucket>();
+
+  /** Charges a dry run of this many scopes, for each of which every shard searches its store. */
+  takeForDryRun(token: string, scopes: number, now: EpochMillis): QuotaTaken {
+    const { kind, bucket } = takeFrom(this.#dryRuns.get(token), SCOPES, now, scopes);
+    const limits: AppliedLimit[] = [{ name: "scopes", rate: SCOPES, bucket }];
+    if (kind === "refused") {
+      return refused(`a token's dry runs may name ${SCOPE_RATE}`, secondsUntil(bucket, SCOPES, scopes), limits);
+    }
+    keepBucket(this.#dryRuns, token, bucket);
+    return { kind: "taken", limits };
+  }
 
   /** Charges a purge of this many scopes to the token's quota. A refused one is not charged. */
   take(token: string, scopes: number, settleSeconds: number | undefined, now: EpochMillis): QuotaTaken {
     const taken = takeFrom(this.#scopes.get(token), SCOPES, now, scopes);
     const limits: AppliedLimit[] = [{ name: "scopes", rate: SCOPES, bucket: taken.bucket }];
     if (taken.kind === "refused") {
-      const rate = `${SCOPES.burst} scopes at once and ${SCOPES.perSecond} a second`;
       return refused(
-        `a token may purge ${rate}; a prefix or a host covers many URLs with one scope`,
+        `a token may purge ${SCOPE_RATE}; a prefix or a host covers many URLs with one scope`,
         secondsUntil(taken.bucket, SCOPES, scopes),
         limits,
       );

@@ -85,6 +85,20 @@ test("a dry run costs as many scopes as it names", async () => {
   expect((await deployment.purge(body, "shop")).status).toBe(429);
 });
 
+test.each([
+  ["dry runs", true],
+  ["purges", false],
+])("%s that use up their allowance leave that of the other kind whole", async (_, dryRun) => {
+  const deployment = await Deployment.start();
+  const send = async (isDryRun: boolean) =>
+    (await deployment.purge({ urls: urls(LIMITS.purgeScopes), dryRun: isDryRun }, "shop")).status;
+  for (const isDryRun of [dryRun, !dryRun]) {
+    for (let left = API_SCOPE_BURST; left > 0; left -= LIMITS.purgeScopes)
+      expect(await send(isDryRun)).toBeLessThan(300);
+    expect(await send(isDryRun)).toBe(429);
+  }
+});
+
 test("a token's settling scopes are limited, and freed as their windows close", () => {
   const quota = new PurgeQuota();
   const at = (seconds: number) => epochMillis(1_000_000 + seconds * 1_000);
