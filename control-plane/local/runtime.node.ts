@@ -194,7 +194,7 @@ export abstract class Runtime<Options extends RuntimeOptions = RuntimeOptions> {
         this.note(`${line.level}: ${line.message}`);
         if (!this.options.onLine?.(line)) this.heard(line);
       },
-      unsafeModuleFallbackService: ({ url }: { readonly url: string }) => moduleAt(url, script.code),
+      unsafeModuleFallbackService: (request: ModuleRequest) => moduleAt(request, script.code),
       workers: [
         {
           ...bindings,
@@ -232,10 +232,22 @@ export abstract class Runtime<Options extends RuntimeOptions = RuntimeOptions> {
  */
 const MAIN_MODULE = 'export * from "./worker.js"; export { default } from "./worker.js";';
 
-/** Answers the runtime's request for a module that its configuration lacks. */
-function moduleAt(url: string, script: string): Response {
-  const isScript = new URL(url).searchParams.get("specifier") === "/worker.js";
-  return isScript ? Response.json({ name: "worker.js", esModule: script }) : new Response(null, { status: 404 });
+type ModuleRequest = Pick<Request, "url" | "method" | "json">;
+
+/** How the runtime asks for the script, and the name that it expects back. The flag `new_module_registry` changes both. */
+const SCRIPT_NAMES: ReadonlyMap<unknown, string> = new Map([
+  ["/worker.js", "worker.js"],
+  ["file:///bundle/worker.js", "file:///bundle/worker.js"],
+]);
+
+/** Answers the runtime's request for a module that its configuration lacks. The new registry sends it as a POST. */
+async function moduleAt(request: ModuleRequest, script: string): Promise<Response> {
+  const specifier =
+    request.method === "POST"
+      ? ((await request.json()) as { readonly specifier?: unknown }).specifier
+      : new URL(request.url).searchParams.get("specifier");
+  const name = SCRIPT_NAMES.get(specifier);
+  return name === undefined ? new Response(null, { status: 404 }) : Response.json({ name, esModule: script });
 }
 
 /**

@@ -106,6 +106,16 @@ test("a flag that the runtime refuses is left out, and that restart keeps the ca
   expect(said).not.toContain("emptied");
 });
 
+test("with new_module_registry, the code keeps its other flags, and exceptions their lines", async () => {
+  const heardBefore = said.length;
+  save("wrangler.toml", WRANGLER.replace('"nodejs_compat"', '"nodejs_compat", "new_module_registry"'));
+  await expect.poll(() => said.slice(heardBefore)).toContain("wrangler.toml: changed");
+  expect(await textOf("/env")).toBe('[{"most":3},"of-env","yes","undefined"]');
+  await textOf("/hook");
+  await expect.poll(() => said.slice(heardBefore)).toContain("Error: hook (at meridian.worker.ts:11");
+  expect(said.slice(heardBefore)).not.toContain("without the flags");
+});
+
 test("a new .dev.vars replaces .env, and the pages that the hook has made", async () => {
   save(".dev.vars", "WORD=of-dev-vars\n");
   await hears(/\.dev\.vars: changed.*emptied the cache/);
