@@ -99,9 +99,8 @@ function section(heading: string, head: readonly string[], rows: readonly [strin
   const general = [...new Set(all)].filter(
     (one) => one.startsWith("npx meridian") && all.filter((other) => other === one).length >= REPEATED_FROM,
   );
-  const cells = rows.map(([first, meaning, advice], index) => {
-    const sentences = sentencesOf(advice).filter((one) => !general.includes(one));
-    const own = advice !== "" && sentences.length > 0 && advice === rows[index - 1]?.[2] ? ["As above."] : sentences;
+  const cells = rows.map(([first, meaning, advice]) => {
+    const own = sentencesOf(advice).filter((one) => !general.includes(one));
     return [...first, marked([sentence(meaning), ...own].join(" ").trim())];
   });
   return [`### ${heading}`, ...general.map(marked), table([...head, "meaning and remedy"], cells)];
