@@ -40,12 +40,20 @@ const OWN_DATA = /\/_?(?:orders?|wishlist|(?:my-?)?accounts?|profile|me|preferen
 /** Whether a URL is named like a login, a cart or a member's own data. */
 export const namesNoSave = (url: string): boolean => namesNoEdit(url) || OWN_DATA.test(partsOfUrl(url).path);
 
+/** Drupal's scripts send POSTs while members only read. Advice for any folder but these could cover such a POST. */
+function isNoSaveOfDrupal({ url, response }: AnsweredRequest): boolean {
+  const { path } = partsOfUrl(url);
+  const isDrupal = response.get("x-generator")?.startsWith("Drupal") || /\/history\/\d+\/read$/.test(path);
+  return isDrupal && !/^\/(?:admin|node|comment|block|media|taxonomy)\//.test(path);
+}
+
 /** What a request shows; nothing unless it is a write. */
 export function saveKindsOf(answered: AnsweredRequest): Save["kind"][] {
   const { method, url, status, response } = answered;
   if (!isWrite(answered)) return [];
   if (response.has("x-cache-invalidate")) return ["announced"];
   if (namesNoSave(withoutQuery(url)) || isEventStream(response.get("content-type"))) return ["public"];
+  if (isNoSaveOfDrupal(answered)) return [];
   const folder = firstFolderOf(partsOfUrl(url).path);
   // A save at the top level stands for the whole site. A search or a call of /graphql is too little for that.
   if (namesNoEdit(url) || (folder === "" && method === "POST" && [200, 204].includes(status))) return [];

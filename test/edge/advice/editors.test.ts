@@ -11,6 +11,7 @@ const ALL = { name: "all", origin: "shop" };
 const MEMBER = { cookie: "sessionid=ann" };
 const HTML = { fields: { "content-type": "text/html" } };
 const JSON_TYPE = { fields: { "content-type": "application/json" } };
+const DRUPAL = { status: 303, fields: { location: "/", "x-generator": "Drupal 10" } };
 const to = (location: string) => ({ status: 303, fields: { location } });
 
 /** Each write is a request's line, its headers, and the origin's response. */
@@ -41,6 +42,10 @@ test.each([
   ["POST /textpattern/index.php", MEMBER, HTML, ["/textpattern/*"]],
   ["POST /admin/new", { cookie: "CMS-KEY=1" }, { ...to("/admin/content"), status: 301 }, ["/admin/*"]],
   ["PUT /api/pages/tea", { authorization: "Bearer 1" }, {}, ["/api/*"]],
+  ["POST /node/1/edit", MEMBER, DRUPAL, ["/node/*"]],
+  ["POST /contact", MEMBER, DRUPAL, undefined],
+  ["POST /contextual/render", MEMBER, { ...DRUPAL, status: 200 }, undefined],
+  ["POST /history/1/read", MEMBER, JSON_TYPE, undefined],
   ["POST /suche", MEMBER, HTML, undefined],
   ["POST /graphql", MEMBER, JSON_TYPE, undefined],
   ["POST /login", MEMBER, to("/"), undefined],
