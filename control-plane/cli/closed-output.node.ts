@@ -1,7 +1,9 @@
-// Handles output that has lost its reader (`| head -1`, `| true`, a closed terminal). A command exits quietly at once,
-// with the code that a shell shows for a tool killed by SIGPIPE. A run of the whole CDN continues without output.
-// Output that cannot be written for another reason (a full disk) is an ordinary failure.
+// Decides what a command does when its output has lost its reader (`| head -1`, `| true`, a closed terminal).
+// A command that only prints exits quietly at once, with the code that a shell shows for a tool killed by SIGPIPE.
+// Every other command finishes its work without output, and its exit code reports that work. That is the default, so a
+// new command cannot be stopped halfway. Output that cannot be written for another reason (a full disk) is a failure.
 
+import type { Command } from "commander";
 import { EXIT } from "./exit-codes.ts";
 
 /**
@@ -9,15 +11,34 @@ import { EXIT } from "./exit-codes.ts";
  */
 const EXIT_CLOSED_PIPE = 141;
 
+/** The commands that change nothing. */
+const PRINTING_COMMANDS = [
+  ...["status", "top", "explain", "tail", "doctor", "audit", "sign", "cost", "distances", "completion"],
+  ...["purge show", "purge list", "purge verify", "config diff", "config history", "token list"],
+  ...["region list", "region replace", "latency history"],
+];
+
+/** With these options, any command only prints. `latency --every` has no end, and records each run before it prints. */
+const PRINTING_OPTIONS = ["dryRun", "print", "printRecord", "every"];
+
+/** These commands print a secret that cannot be shown again, so they fail without a reader. */
+const SECRET_COMMANDS = ["token create", "token rotate"];
+
 /** No reader: the other end of the pipe is closed, or the terminal is gone. */
 const isClosed = ({ code }: NodeJS.ErrnoException): boolean =>
   code === "EPIPE" || code === "EIO" || code === "ENXIO" || code === "ERR_STREAM_DESTROYED" || code === "EBADF";
 
-/** For commands: exits when the result has no reader. Messages on standard error may go unread. */
+const incompleteText = ({ message }: Error): string =>
+  `meridian: the output is incomplete, because it cannot be written: ${message}`;
+
+/** A command's words, such as `purge list`. */
+const wordsOf = (command: Command): string[] => (command.parent ? [...wordsOf(command.parent), command.name()] : []);
+
+/** Exits when the result has no reader. Messages on standard error may go unread. This holds until a command starts. */
 export function endWithReader(): void {
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
     if (isClosed(error)) process.exit(EXIT_CLOSED_PIPE);
-    console.error(`meridian: the output is incomplete, because it cannot be written: ${error.message}`);
+    console.error(incompleteText(error));
     process.exit(EXIT.failed);
   });
   process.stderr.on("error", (error: NodeJS.ErrnoException) => {
@@ -25,10 +46,22 @@ export function endWithReader(): void {
   });
 }
 
-/** For a run that others rely on: no output fault stops it. */
-export function outliveReader(): void {
-  for (const stream of [process.stdout, process.stderr]) {
-    stream.removeAllListeners("error");
-    stream.on("error", () => undefined);
-  }
+/** Lets a command that is about to start outlive its reader, unless it only prints. */
+export function protectChanges(command: Command): void {
+  const name = wordsOf(command).join(" ");
+  const hasPrintingOption = PRINTING_OPTIONS.some((option) => command.getOptionValue(option) !== undefined);
+  if (PRINTING_COMMANDS.includes(name) || hasPrintingOption) return;
+  const printsSecret = SECRET_COMMANDS.includes(name);
+  let hasFailed = false;
+  process.stderr.removeAllListeners("error").on("error", () => undefined);
+  process.stdout.removeAllListeners("error").on("error", (error: NodeJS.ErrnoException) => {
+    if (hasFailed || (isClosed(error) && !printsSecret)) return;
+    hasFailed = true;
+    console.error(incompleteText(error));
+    if (printsSecret)
+      console.error("If the token's secret is lost, get a new one with:  npx meridian token rotate NAME");
+  });
+  process.on("exit", (code) => {
+    if (hasFailed && code === EXIT.done) process.exitCode = EXIT.failed;
+  });
 }

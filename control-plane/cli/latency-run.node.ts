@@ -1,7 +1,7 @@
 // One run of `meridian latency`: looks at the target, measures, writes the files that were requested, adds the run to
 // the history, and prints the table and the comparison. Returns the exit code.
 
-import { writeFile } from "node:fs/promises";
+import { replaceFile } from "../input/replace-file.node.ts";
 import { shellWord } from "../input/shell-word.ts";
 import { processClock } from "../latency/clock.node.ts";
 import { compareRuns } from "../latency/compare/compare.ts";
@@ -165,11 +165,11 @@ async function writeFiles(
   if (options.html !== undefined) {
     // Imported here only: it loads a bundler, which no other command should wait for.
     const { reportHtml } = await import("../latency/report-html.node.ts");
-    await writeFile(options.html, await reportHtml(report, compared));
+    replaceFile(options.html, await reportHtml(report, compared));
     terminal.err(`Wrote ${options.html}.`);
   }
   if (options.save !== undefined) {
-    await writeFile(options.save, `${JSON.stringify(report)}\n`);
+    replaceFile(options.save, `${JSON.stringify(report)}\n`);
     terminal.err(
       `Saved this run in ${options.save}. To compare a later one, add to the same command: --compare ${shellWord(options.save)}`,
     );

@@ -5,7 +5,7 @@
 import { enableCompileCache } from "node:module";
 import { CommanderError } from "commander";
 import { COMPILE_CACHE } from "../package/locations.node.ts";
-import { endWithReader } from "./closed-output.node.ts";
+import { endWithReader, protectChanges } from "./closed-output.node.ts";
 import { printFailureAsJson } from "./json-failure.node.ts";
 import { buildProgram } from "./program.node.ts";
 import { write } from "./terminal.node.ts";
@@ -15,7 +15,8 @@ const failure = printFailureAsJson(process.argv.slice(2));
 // Compiling the commands takes a quarter of the time that `--help` needs.
 if (COMPILE_CACHE !== undefined) enableCompileCache(COMPILE_CACHE);
 try {
-  await (await buildProgram(process.argv[2])).parseAsync();
+  const program = await buildProgram(process.argv[2]);
+  await program.hook("preAction", (_program, command) => protectChanges(command)).parseAsync();
 } catch (error) {
   if (error instanceof CommanderError) {
     process.exitCode = error.exitCode === 0 ? 0 : 2;

@@ -67,6 +67,8 @@ try {
   process.exitCode = 1;
   if (options === undefined) console.log(USAGE);
   else {
+    // The site relies on the relay, even if nobody reads its log.
+    for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
     const interrupted = new Promise((resolve) => process.once("SIGINT", resolve).once("SIGTERM", resolve));
     const relay = await startRelay(options);
     await interrupted;

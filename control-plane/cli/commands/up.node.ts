@@ -19,7 +19,6 @@ import { usableMemory } from "../../local/prepare/usable-memory.node.ts";
 import type { UsableSource } from "../../local/sources/config-source.node.ts";
 import { lastSaved, type Stamps, stamp } from "../../local/sources/stamps.node.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
-import { outliveReader } from "../closed-output.node.ts";
 import { write } from "../terminal.node.ts";
 import { createDisplay, type Display } from "../text/up-display.node.ts";
 
@@ -66,7 +65,6 @@ export function register(program: Command): void {
 }
 
 async function up(options: UpOptions): Promise<void> {
-  outliveReader();
   const display = createDisplay(options.json === true);
   // Imported here, so that the other commands do not load a runtime that they never use.
   const [{ launchRun, settle }, { CannotLaunch }, { ownOrExample, DEFAULT_CONFIG }, state] = await Promise.all([

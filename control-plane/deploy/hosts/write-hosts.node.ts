@@ -14,6 +14,7 @@ import {
 } from "../../../config/deployment/platform-settings.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { editedBytes } from "../../input/edit-text.node.ts";
+import { replaceFile } from "../../input/replace-file.node.ts";
 import { loadConfiguration } from "../../local/prepare/configuration.node.ts";
 import { PROJECT, shown } from "../../package/locations.node.ts";
 import { wranglerFile } from "../../package/wrangler-file.node.ts";
@@ -102,8 +103,8 @@ export async function writeHosts(
       lines: [`The hosts could not be added. Write these settings ${sectionOf(settings)}:`, ...lines],
     };
   }
-  if (configuration !== undefined) writeFileSync(files.configuration, configuration);
-  writeFileSync(files.wrangler, wrangler);
+  if (configuration !== undefined) replaceFile(files.configuration, configuration);
+  replaceFile(files.wrangler, wrangler);
   return {
     kind: "written",
     config: after,

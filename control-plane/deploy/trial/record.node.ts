@@ -2,11 +2,12 @@
 // may rename the project's Worker while a trial is public. A copied project has the original's records, so each record
 // names the folder that wrote it. A record is only a hint: the account says which Workers exist.
 
-import { existsSync, readdirSync, realpathSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import * as z from "zod";
 import { parseJson } from "../../../config/runtime/parse-json.ts";
 import { readTextLeniently } from "../../input/read-text.node.ts";
+import { replaceFile } from "../../input/replace-file.node.ts";
 
 /** What a project remembers of a trial. */
 export interface TrialRecord {
@@ -39,7 +40,7 @@ function locate(folder: string): { path: string; identity: string } {
 
 /** Records that the folder of `file` has deployed this trial. The folder must exist. */
 export function writeRecord(file: string, { project, options }: Omit<TrialRecord, "owner">): void {
-  writeFileSync(file, JSON.stringify({ project, options, ...locate(join(file, "..")) }));
+  replaceFile(file, JSON.stringify({ project, options, ...locate(join(file, "..")) }));
 }
 
 /** The record in this file. Undefined if the file is missing or damaged. */

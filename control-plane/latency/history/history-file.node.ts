@@ -1,10 +1,11 @@
 // The history's file: `latency.jsonl` in the state folder, one line for each run. Lines are only appended, so that a
 // scheduled run and a manual one can write at the same time; a file beyond its limit loses its older half.
 
-import { mkdir, rename, stat, writeFile } from "node:fs/promises";
+import { mkdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { MiB } from "../../../config/runtime/units.ts";
 import { readTextLeniently } from "../../input/read-text.node.ts";
+import { replaceFile } from "../../input/replace-file.node.ts";
 import { findStateFolder } from "../../local/installation.node.ts";
 import { appendLines } from "../../local/state/append-lines.node.ts";
 
@@ -18,8 +19,7 @@ export async function appendToHistory(file: string, line: string, limit: number 
   if ((await stat(file)).size <= limit) return;
   const text = readTextLeniently(file);
   const newer = text.indexOf("\n", text.length - limit / 2) + 1;
-  await writeFile(`${file}.new`, text.slice(newer));
-  await rename(`${file}.new`, file);
+  replaceFile(file, text.slice(newer));
 }
 
 /** The history's text; empty before the first run. */

@@ -1,8 +1,9 @@
 // Appends lines to a file that its user may have saved in another encoding, or without a last line end. The lines that
 // it has keep their bytes, unless they are UTF-16: git cannot read that, so such a file is saved as UTF-8 first.
 
-import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { decodeText, encodingOf } from "../../input/decode-text.web.ts";
+import { replaceFile } from "../../input/replace-file.node.ts";
 
 /** Creates the file if it is missing. Throws the system's error, or names the line of UTF-16 that is damaged. */
 export function appendLines(file: string, lines: readonly string[]): "appended" | "converted" {
@@ -12,7 +13,7 @@ export function appendLines(file: string, lines: readonly string[]): "appended" 
     const decoded = decodeText(bytes);
     if (decoded.kind === "undecodable") throw new Error(`${file}, line ${decoded.line} ${decoded.detail}`);
     bytes = Buffer.from(decoded.text);
-    writeFileSync(file, bytes);
+    replaceFile(file, bytes);
   }
   const isLineOpen = bytes.length > 0 && bytes.at(-1) !== 0x0a;
   if (lines.length > 0) appendFileSync(file, `${isLineOpen ? "\n" : ""}${lines.join("\n")}\n`);
