@@ -1,6 +1,7 @@
 // What the page says of the site: its name, what the cache saves it, and which URLs the table shows in which order.
 
 import { endingsOf } from "../../config/runtime/metrics/endings.ts";
+import { type HitCounts, hitRatioOf } from "../../config/runtime/metrics/hit-ratio.ts";
 import { pathStart } from "../../config/runtime/spelling/normal-url.ts";
 import { failuresOf } from "../api/observe/site-fault.ts";
 import { formatBytes, formatCount, formatMillis, formatRatio } from "./format.ts";
@@ -26,10 +27,10 @@ export const FIRST_CHOICES: Choices = {
   countries: "first",
 };
 
-/** The highest value comes first. */
+/** The highest value comes first. A URL without a hit ratio has the fewest misses. */
 const WORST_FIRST = {
   requests: (row: UrlRow): number => row.requests,
-  misses: (row: UrlRow): number => -row.hits / row.requests,
+  misses: (row: UrlRow): number => -(hitRatioOf(row) ?? 2),
   errors: failuresOf,
   time: (row: UrlRow): number => row.meanMillis,
 } as const;
@@ -62,9 +63,8 @@ export function urlFor(text: string, sites: readonly string[]): string {
   return site ? `${new URL(site).protocol}//${written}` : `${sites[0] ?? ""}/${written.replace(/^\//, "")}`;
 }
 
-/** The share of hits among some requests. */
-export const formatHits = ({ hits, requests }: Pick<UrlRow, "hits" | "requests">): string =>
-  formatRatio(requests > 0 ? hits / requests : null);
+/** The hit ratio of some requests. */
+export const formatHits = (counts: HitCounts): string => formatRatio(hitRatioOf(counts));
 
 /** A large figure of the first panel. */
 export interface Saving {

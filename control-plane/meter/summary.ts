@@ -55,6 +55,8 @@ const OPTIONAL_COUNTS = [
   "pageHits",
   "files",
   "fileHits",
+  "excludedPages",
+  "excludedFiles",
   "clientErrors",
   "clientUnsized",
   "storedPages",
@@ -116,7 +118,10 @@ const SUMMED: Readonly<Partial<Record<MetricName, Exclude<keyof Summary, "timeTo
   meridian_shard_entries: "entries",
   meridian_shard_bytes: "entryBytes",
 };
-const BY_CONTENT = { page: ["pages", "pageHits"], file: ["files", "fileHits"] } as const;
+const BY_CONTENT = {
+  page: { all: "pages", hits: "pageHits", excluded: "excludedPages" },
+  file: { all: "files", hits: "fileHits", excluded: "excludedFiles" },
+} as const;
 const NOT_CACHEABLE = new Set(["bypass", "refused"]);
 
 /** Computes the figures from the series. */
@@ -131,6 +136,8 @@ export function summarise(totals: Measurements): Summary {
     pageHits: 0,
     files: 0,
     fileHits: 0,
+    excludedPages: 0,
+    excludedFiles: 0,
     storedPages: 0,
     storedPageSeconds: 0,
     fetchedPages: 0,
@@ -163,8 +170,11 @@ export function summarise(totals: Measurements): Summary {
       if (series.name === "meridian_timed_pages_total") result[`${source}Pages`] += value;
       if (series.name === "meridian_page_wait_seconds_total") result[`${source}PageSeconds`] += value;
     }
-    if (content === "page" || content === "file")
-      for (const own of BY_CONTENT[content].slice(0, hit === "yes" ? 2 : 1)) result[own] += value;
+    if (content === "page" || content === "file") {
+      const { all, hits, excluded } = BY_CONTENT[content];
+      result[series.name === "meridian_content_excluded_requests_total" ? excluded : all] += value;
+      if (hit === "yes") result[hits] += value;
+    }
     if (figure === "coalescedFollowers" && series.labels.tier === "shield")
       result.endings = addEndings(result.endings, { coalescedAtShield: value });
     if (series.name !== "meridian_requests_total") continue;

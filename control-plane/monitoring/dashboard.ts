@@ -19,16 +19,29 @@ const rate = (name: string, ...selectors: readonly string[]): string =>
 const requests = (by: string, ...selectors: readonly string[]): string =>
   `sum ${by}(${rate("meridian_requests_total", ...selectors)})`;
 
-/** Requests that match `part` over those that match `whole`: 0 if only `whole` has any, nothing without requests. */
+/** Requests that match `part` over the rate `whole`: 0 if only `whole` has any, nothing if it has none. */
 const share = (part: string, whole: string, by = ""): string =>
-  `(${requests(by, part)} or 0 * ${requests(by)}) / (${requests(by, whole)} > 0)`;
+  `(${requests(by, part)} or 0 * ${requests(by)}) / (${whole} > 0)`;
+
+/** The requests that a hit ratio excludes (config/runtime/metrics/hit-ratio.ts). */
+const BLOCKED = 'outcome="refused"';
+const BY_RULE = 'tier="none",outcome="bypass"';
+
+const eligible = (by: string): string =>
+  `sum ${by}(${[[], [BLOCKED], [BY_RULE]].map((own) => rate("meridian_requests_total", ...own)).join(" unless ")})`;
 
 /** As `hitShare` and `errorRatio` of `GET /v1/stats`. */
-const hitRatio = (by = ""): string => share('outcome=~"hit|stale|collapsed"', 'outcome!=""', by);
-const ERROR_RATIO = share('status="5xx",outcome!="refused"', 'outcome!=""');
+const hitRatio = (by = ""): string => share('outcome=~"hit|stale|collapsed"', eligible(by), by);
+const ERROR_RATIO = share('status="5xx",outcome!="refused"', requests(""));
 
 const byContent = (...selectors: readonly string[]): string =>
   `sum by (content) (${rate("meridian_content_requests_total", ...selectors)})`;
+
+/** Releases up to 0.22.0 lack this metric. */
+const EXCLUDED_BY_CONTENT = `sum by (content) (${rate("meridian_content_excluded_requests_total")}) or 0 * ${byContent()}`;
+
+/** The two metrics may arrive in different scrapes, so the ratio is capped. */
+const HIT_RATIO_BY_CONTENT = `clamp_max((${byContent('hit="yes"')} or 0 * ${byContent()}) / (${byContent()} - (${EXCLUDED_BY_CONTENT}) > 0), 1)`;
 
 const timeToFirstByte = (quantile: number, by: string): string =>
   `histogram_quantile(${quantile}, sum by (${by}) (${rate("meridian_time_to_first_byte_seconds_bucket")}))`;
@@ -90,7 +103,8 @@ const FIGURES: readonly PlacelessPanel[] = [
   }),
   figure({
     title: "Hit ratio",
-    about: "Edge and region hits over all requests. A hit at another region's shield counts as a miss.",
+    about:
+      "Edge and region hits over the requests that a cache could have answered. A hit at another region's shield counts as a miss.",
     queries: [{ expr: hitRatio(), legend: "hit ratio" }],
     unit: "percentunit",
     steps: [[null, "blue"]],
@@ -154,25 +168,34 @@ const CLIENTS: readonly PlacelessPanel[] = [
   chart({
     title: "Hit ratio by content type",
     about: "A page has many files, so the overall ratio can be high although no page is cached.",
-    queries: [
-      { expr: `(${byContent('hit="yes"')} or 0 * ${byContent()}) / (${byContent()} > 0)`, legend: "{{content}}" },
-    ],
+    queries: [{ expr: HIT_RATIO_BY_CONTENT, legend: "{{content}}" }],
     unit: "percentunit",
-    width: 8,
+    width: 6,
   }),
   chart({
     title: "Hit ratio by route",
     about: "`meridian top` says why requests miss the cache.",
     queries: [{ expr: hitRatio("by (route) "), legend: "{{route}}" }],
     unit: "percentunit",
-    width: 8,
+    width: 6,
   }),
   chart({
     title: "Hit ratio by region",
     about: "A new region, or one that was purged, fills its cache first.",
     queries: [{ expr: hitRatio("by (region) "), legend: "{{region}}" }],
     unit: "percentunit",
-    width: 8,
+    width: 6,
+  }),
+  chart({
+    title: "Excluded from hit ratios",
+    about: "No cache could have answered these requests. Meridian's own errors count as misses.",
+    queries: [
+      { expr: `${requests("", BLOCKED)} or vector(0)`, legend: "blocked" },
+      { expr: `${requests("", BY_RULE)} or vector(0)`, legend: "rules' redirects and CORS preflights" },
+    ],
+    unit: "reqps",
+    width: 6,
+    stacked: true,
   }),
 ];
 
@@ -247,13 +270,20 @@ const fullest = (cache: "memory" | "disk") => ({
   legend: `{{region}} ${cache}`,
 });
 
+/** A shard's counters have no series before their first event. The panel shows 0 then, if the cache reports its size. */
+const orZero = (cache: keyof typeof CACHE_METRICS): string =>
+  cache === "edge" ? "" : ` or on () 0 * sum(${chosen(CACHE_METRICS[cache].capacity)})`;
+
 const evictionsChart = (title: string, cache: keyof typeof CACHE_METRICS, advice: string): PlacelessPanel =>
   chart({
     title,
     about: `Fresh and refused responses show a lack of room, and expired ones only short TTLs. ${advice}`,
     queries: [
-      { expr: `60 * sum by (freshness) (${rate(CACHE_METRICS[cache].evictions)})`, legend: "evicted {{freshness}}" },
-      { expr: `60 * sum(${rate(CACHE_METRICS[cache].refusals)})`, legend: "refused" },
+      {
+        expr: `60 * sum by (freshness) (${rate(CACHE_METRICS[cache].evictions)})${orZero(cache)}`,
+        legend: "evicted {{freshness}}",
+      },
+      { expr: `60 * sum(${rate(CACHE_METRICS[cache].refusals)})${orZero(cache)}`, legend: "refused" },
     ],
     unit: "cpm",
     width: 6,

@@ -3,6 +3,7 @@
 // list is full (tops.ts).
 
 import { addressesIn, type ClientSet, clientSetOf } from "../../config/runtime/metrics/client-set.ts";
+import { isExcluded } from "../../config/runtime/metrics/hit-ratio.ts";
 import type { Content } from "../../config/runtime/metrics/metric-catalogue.ts";
 import { addTop, isRefusal, type TopCounts, type Tops, trimPaths } from "../../config/runtime/metrics/tops.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
@@ -16,6 +17,7 @@ const SUMMED_PATHS = 500;
 interface PathSum extends TopCounts {
   requests: number;
   millis: number;
+  excluded?: number;
   readonly causes: Record<string, number>;
   latest: NonNullable<TopCounts["latest"]>;
   clientErrors?: NonNullable<TopCounts["clientErrors"]>;
@@ -47,6 +49,7 @@ export class PathSums {
     sum.millis += record.took;
     sum.latest = latest;
     if (cause !== undefined) sum.causes[cause] = (sum.causes[cause] ?? 0) + 1;
+    if (isExcluded(answered)) sum.excluded = (sum.excluded ?? 0) + 1;
     if (sum.isShared === undefined && sharingOf(record).isShared) sum.isShared = true;
     if (status >= 400 && status < 500) sum.clientErrors = { count: (sum.clientErrors?.count ?? 0) + 1, at, status };
     // A waiting room answers with 503, which is no failure.

@@ -19,13 +19,19 @@ const origin = createServer(({ url }, response) => {
 
 /** The edge itself answers /old. `top` counts that for the route and the host, but does not list the URL. */
 const REDIRECTS = 1;
+/** The same holds for a scanner's requests. No cache could have answered either, so the hit ratios exclude them. */
+const BLOCKED = 5;
+const EXCLUDED = REDIRECTS + BLOCKED;
 
 let cdn: Running;
 beforeAll(async () => {
   await new Promise<void>((resolve) => origin.listen(0, "127.0.0.1", resolve));
   const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
   const routes = [{ name: "all", origin: "site" }];
-  const actions = { redirect: { paths: [{ from: "/old", to: "/" }] } };
+  const actions = {
+    redirect: { paths: [{ from: "/old", to: "/" }] },
+    access: { deny: { addresses: ["203.0.113.0/24"] } },
+  };
   cdn = await startCdn({ input: { regions: { weur: {} }, origins: { site: { url } }, routes, actions } });
 });
 afterAll(async () => {
@@ -35,12 +41,13 @@ afterAll(async () => {
 
 const sum = (counts: readonly number[]): number => Math.round(counts.reduce((all, count) => all + count, 0));
 
-test("every screen counts visitors, probes, writes, redirects and errors alike", async () => {
+test("every screen counts visitors, probes, writes, redirects, refusals and errors alike", async () => {
   const answers = [await cdn.prime("/cart", "DE", { method: "POST", body: "tea" })];
   for (const path of ["/", "/", "/", "/cart", "/cart", "/gone", "/old"]) answers.push(await cdn.prime(path, "DE"));
   for (const token of "abcdef")
     for (const path of ["/", coldPath("/", token)])
       answers.push(await cdn.prime(path, "FR", { headers: MEASURING_HEADERS }));
+  for (let n = 0; n < BLOCKED; n++) answers.push(await cdn.visit(`/wp-${n}.php`, "203.0.113.9"));
   answers.push(await cdn.visit("/cut", "DE"));
   const hits = answers.filter((answer) => HIT.test(cacheStatusOf(answer))).length;
 
@@ -53,11 +60,17 @@ test("every screen counts visitors, probes, writes, redirects and errors alike",
     const metrics = [...text.matchAll(/^meridian_requests_total.* (\d+)$/gm)].map(([, n]) => ({ requests: Number(n) }));
     const tables = { total: [total], paths, countries, urls, routes, hosts };
     for (const [name, rows] of Object.entries({ ...tables, regions, metrics }))
-      expect(sum(rows.map((row) => row.requests)), name).toBe(answers.length - (name === "urls" ? REDIRECTS : 0));
-    for (const [name, rows] of Object.entries(tables))
-      expect(sum(rows.map((row) => ("hits" in row ? row.hits : row.hitRatio * row.requests))), name).toBe(hits);
+      expect(sum(rows.map((row) => row.requests)), name).toBe(answers.length - (name === "urls" ? EXCLUDED : 0));
+    for (const [name, rows] of Object.entries(tables)) {
+      const hitsIn = rows.map((row) =>
+        "hits" in row ? row.hits : row.hitRatio * (row.requests - (row.excluded ?? 0)),
+      );
+      expect(sum(hitsIn), name).toBe(hits);
+      expect(sum(rows.map((row) => row.excluded ?? 0)), name).toBe(name === "urls" ? 0 : EXCLUDED);
+    }
+    for (const { hitShare } of [ofStatus, ...regions]) expect(hitShare).toBe(hits / (answers.length - EXCLUDED));
     expect(ofStatus.endedAt).toEqual(total.endedAt);
-    expect(total.endedAt).toMatchObject({ redirected: REDIRECTS, failed: 1, unknown: 0 });
+    expect(total.endedAt).toMatchObject({ blocked: BLOCKED, redirected: REDIRECTS, failed: 1, unknown: 0 });
     expect(sum(Object.values(total.endedAt ?? {}))).toBe(answers.length);
     const causes = routes.flatMap((route) => route.causes);
     expect(causes).toContainEqual(expect.objectContaining({ cause: "measurement", misses: 6 }));

@@ -26,6 +26,10 @@ const nameOf = (key: string): string => key.split("|", 1)[0] ?? "";
 /** Whether a series belongs to one of these metrics. */
 export const isCacheSeries = (key: string): boolean => ALL.includes(nameOf(key));
 
+const NEWER_METRICS: readonly string[] = [
+  ...ALL.filter((name) => name !== CACHE_METRICS.disk.used),
+  "meridian_content_excluded_requests_total" satisfies MetricName,
+];
+
 /** Whether a meter of release 0.22 would drop a series, and so fire the alert `MeridianMetricsMissing`. */
-export const isUnknownToOlderMeters = (key: string): boolean =>
-  isCacheSeries(key) && nameOf(key) !== CACHE_METRICS.disk.used;
+export const isUnknownToOlderMeters = (key: string): boolean => NEWER_METRICS.includes(nameOf(key));

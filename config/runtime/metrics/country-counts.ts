@@ -3,6 +3,7 @@
 // Invariant: the keys are the countries of the world and XX, so a table has about 250 entries at most.
 
 import { countryPlace } from "../world/country-places.ts";
+import { excludedMember } from "./hit-ratio.ts";
 
 export interface CountryCounts {
   readonly requests: number;
@@ -11,6 +12,8 @@ export interface CountryCounts {
   readonly millis: number;
   /** Requests such as redirects, which an edge answered without a region. Any region's meter may count them. */
   readonly atEdge: number;
+  /** Requests that the hit ratio excludes. Absent without any. */
+  readonly excluded?: number;
 }
 
 /** By ISO 3166 code. */
@@ -28,6 +31,7 @@ export function addCountry(sums: Map<string, CountryCounts>, code: string | unde
     hits: (known?.hits ?? 0) + added.hits,
     millis: (known?.millis ?? 0) + added.millis,
     atEdge: (known?.atEdge ?? 0) + added.atEdge,
+    ...excludedMember((known?.excluded ?? 0) + (added.excluded ?? 0)),
   });
 }
 

@@ -116,6 +116,12 @@ export const METRICS = {
     labels: ["content", "hit"],
     help: "Client requests for pages, for static files and for anything else, by whether they were hits.",
   },
+  meridian_content_excluded_requests_total: {
+    kind: "counter",
+    labels: ["content"],
+    help: "The part of meridian_content_requests_total that hit ratios exclude: blocked requests, and rules' redirects and CORS preflights.",
+    fromZero: true,
+  },
   meridian_timed_pages_total: {
     kind: "counter",
     labels: ["source"],

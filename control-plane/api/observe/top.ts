@@ -5,13 +5,16 @@
 import * as z from "zod";
 import type { Advice, WithheldAdvice } from "../../../config/runtime/advice.ts";
 import { explainCause, MEASURED } from "../../../config/runtime/causes.ts";
+import { errorText } from "../../../config/runtime/errors.ts";
 import { HAZARD_KINDS } from "../../../config/runtime/metrics/hazard.ts";
+import { excludedMember, hitRatioOf, listedRatioOf } from "../../../config/runtime/metrics/hit-ratio.ts";
 import { mostFrequent, type TopCounts, type TopList, type Tops } from "../../../config/runtime/metrics/tops.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import type { TokenRecord } from "../../access/access.ts";
 import { isLimited, mayRead } from "../../access/token-limits.ts";
 import { EXAMPLES } from "../examples.ts";
+import { excludedSchema } from "../schemas.ts";
 import { adviceListSchema, withheldListSchema } from "./advice-schema.ts";
 import { costlyCookieSchema, costlyCookies } from "./costly-cookies.ts";
 import { hazardsIn } from "./traffic-evidence.ts";
@@ -28,6 +31,7 @@ const causeSchema = z.strictObject({
     .string()
     .meta({ description: "A stable word; reasons for not storing a response are those in Cache-Status" }),
   misses: z.number().min(0),
+  excluded: z.literal(true).optional().meta({ description: "Its requests do not count against the hit ratio" }),
   text: z.string(),
   advice: z.string().optional().meta({ description: "What to do about it" }),
 });
@@ -35,7 +39,12 @@ const causeSchema = z.strictObject({
 const topSchema = z.strictObject({
   name: z.string(),
   requests: z.number().min(0),
-  hitRatio: z.number().min(0).max(1),
+  excluded: excludedSchema,
+  hitRatio: z
+    .number()
+    .min(0)
+    .max(1)
+    .meta({ description: "Hits over the requests that are not excluded; 0 if all are" }),
   causes: z.array(causeSchema).meta({ description: "Why requests missed the cache, the most frequent cause first" }),
 });
 
@@ -108,7 +117,7 @@ export function topsAnswer(
     (isLimited(token) ? [] : namesIn(list))
       .slice(0, COMPARED_TOPS)
       .map(topOf)
-      .sort((a, b) => a.hitRatio - b.hitRatio || b.requests - a.requests);
+      .sort((a, b) => rankOf(a) - rankOf(b) || b.requests - a.requests);
   const first = <Item>(items: readonly Item[]): Item[] => items.slice(0, SHOWN_TOPS);
   const hazards = hazardsIn(all).filter(({ url }) => mayRead(token, url));
   const refused = namesIn("refused").filter(([name]) => mayRead(token, name.slice(name.indexOf(" ") + 1)));
@@ -133,24 +142,41 @@ export function topsAnswer(
   };
 }
 
+/** A row without a hit ratio comes after all others. */
+const rankOf = (top: Top): number => listedRatioOf(top) ?? 2;
+
+/** The counts and the hit ratio of a name, of whose requests `notHits` were misses or excluded. */
+const ratioOf = ({ requests, excluded = 0 }: TopCounts, notHits: number): Omit<Top, "name" | "causes"> => ({
+  requests: Math.round(requests),
+  ...excludedMember(Math.round(excluded)),
+  hitRatio: hitRatioOf({ requests, excluded, hits: Math.max(0, requests - notHits) }) ?? 0,
+});
+
 const visitorsMissesOf = ({ requests, before, causes }: TopCounts): number =>
   requests + before - (causes[MEASURED] ?? 0);
 
-const hostOf = ([name, { requests, causes }]: readonly [string, TopCounts]): z.output<typeof hostSchema> => ({
+const hostOf = ([name, counts]: readonly [string, TopCounts]): z.output<typeof hostSchema> => ({
   name,
-  requests: Math.round(requests),
-  hitRatio: requests === 0 ? 0 : Math.max(0, 1 - (causes.miss ?? 0) / requests),
-  errors: Math.round(causes["5xx"] ?? 0),
-  clientErrors: Math.round(causes["4xx"] ?? 0),
+  ...ratioOf(counts, counts.causes.miss ?? 0),
+  errors: Math.round(counts.causes["5xx"] ?? 0),
+  clientErrors: Math.round(counts.causes["4xx"] ?? 0),
 });
 
-function topOf([name, { requests, causes }]: readonly [string, TopCounts]): Top {
-  const found = Object.entries(causes).sort(([, a], [, b]) => b - a);
+/** Whether a cause names a rule's response or a refusal. It only labels the cause: edges count the excluded requests. */
+const isExcludedCause = (cause: string): boolean =>
+  ["redirect", "preflight", "waiting-room"].includes(cause) || (errorText(cause)?.[0] ?? 500) < 500;
+
+function topOf([name, counts]: readonly [string, TopCounts]): Top {
+  const found = Object.entries(counts.causes).sort(([, a], [, b]) => b - a);
   const misses = found.reduce((sum, [, count]) => sum + count, 0);
   return {
     name,
-    requests: Math.round(requests),
-    hitRatio: requests === 0 ? 0 : Math.min(1, Math.max(0, 1 - misses / requests)),
-    causes: found.map(([cause, count]) => ({ cause, misses: Math.round(count), ...explainCause(cause) })),
+    ...ratioOf(counts, misses),
+    causes: found.map(([cause, count]) => ({
+      cause,
+      misses: Math.round(count),
+      ...(counts.excluded && isExcludedCause(cause) ? { excluded: true as const } : {}),
+      ...explainCause(cause),
+    })),
   };
 }

@@ -6,6 +6,7 @@
 import * as z from "zod";
 import { explainCause } from "../../../config/runtime/causes.ts";
 import { endingsOf } from "../../../config/runtime/metrics/endings.ts";
+import { excludedIn, excludedMember, type HitCounts } from "../../../config/runtime/metrics/hit-ratio.ts";
 import { LABEL_VALUES } from "../../../config/runtime/metrics/metric-catalogue.ts";
 import type { MeterSample } from "../../../config/runtime/metrics/tally.ts";
 import { hitsOf, mainCauseOf, PATH_CHARACTERS, type TopCounts } from "../../../config/runtime/metrics/tops.ts";
@@ -18,7 +19,7 @@ import type { ActivationSummary } from "../../hub/rollout/messages.ts";
 import { MINUTE_MILLIS, QUARTER_MILLIS, startOfHistory, type Traffic } from "../../meter/history.ts";
 import { addSample, emptySample, quantileOf, sumSamples } from "../../meter/summary.ts";
 import { EXAMPLES } from "../examples.ts";
-import { endedAtSchema, hitCountsSchema } from "../schemas.ts";
+import { endedAtSchema, excludedSchema, hitCountsSchema } from "../schemas.ts";
 import { failuresOf, type SiteFault, siteFaultOf } from "./site-fault.ts";
 import { contentHitsOf } from "./stats.ts";
 
@@ -31,6 +32,7 @@ const at = z.iso.datetime();
 const figures = {
   requests: count,
   hits: count,
+  excluded: excludedSchema,
   errors: count.meta({ description: "Requests answered with 5xx, without visitors who wait in a waiting room" }),
   clientErrors: count.optional().meta({ description: "Requests answered with 4xx, by an origin or by Meridian" }),
   pages: hitCountsSchema,
@@ -57,6 +59,7 @@ const urlSchema = z.strictObject({
   status: z.int().meta({ description: "Of the latest response" }),
   requests: count,
   hits: count,
+  excluded: excludedSchema,
   errors: count,
   clientErrors: count.optional().meta({ description: "Responses with 4xx; absent without any" }),
   meanMillis: count.meta({ description: "Time to first byte" }),
@@ -72,6 +75,7 @@ const countrySchema = z.strictObject({
     .meta({ description: "ISO 3166 code, or XX if it is unknown" }),
   requests: count,
   hits: count,
+  excluded: excludedSchema,
   meanMillis: count.meta({ description: "Time to first byte" }),
   regions: z.array(z.strictObject({ region: z.enum(REGION_IDS), requests: count })).meta({
     description: "The regions that served it, the busiest first. An edge's own redirects and refusals may have none",
@@ -189,15 +193,22 @@ const faultAmong = (sites: readonly string[], { site, title, detail }: SiteFault
 });
 
 function sumOfUrls(urls: readonly UrlTraffic[]): TrafficAnswer["total"] {
-  const sum = (figure: "requests" | "hits" | "errors" | "clientErrors", content?: UrlTraffic["content"]): number =>
+  const sum = (
+    figure: "requests" | "hits" | "excluded" | "errors" | "clientErrors",
+    content?: UrlTraffic["content"],
+  ): number =>
     urls.reduce((all, row) => all + (content === undefined || row.content === content ? (row[figure] ?? 0) : 0), 0);
+  const hitCounts = (content?: UrlTraffic["content"]): HitCounts => ({
+    requests: sum("requests", content),
+    hits: sum("hits", content),
+    ...excludedMember(sum("excluded", content)),
+  });
   return {
-    requests: sum("requests"),
-    hits: sum("hits"),
+    ...hitCounts(),
     errors: sum("errors"),
     clientErrors: sum("clientErrors"),
-    pages: { requests: sum("requests", "page"), hits: sum("hits", "page") },
-    files: { requests: sum("requests", "file"), hits: sum("hits", "file") },
+    pages: hitCounts("page"),
+    files: hitCounts("file"),
     originRequests: sum("requests") - sum("hits"),
     originErrors: sum("errors"),
     medianMillis: null,
@@ -215,6 +226,7 @@ function figuresOf(sample: MeterSample): TrafficAnswer["total"] {
   return {
     requests,
     hits,
+    ...excludedMember(excludedIn(sample.endings)),
     errors,
     clientErrors: sample.clientErrors ?? 0,
     ...contentHitsOf(sample),
@@ -243,6 +255,7 @@ function urlsOf({ paths = {}, failures = {} }: Traffic["tops"]): UrlTraffic[] {
       status: latest.status,
       requests: Math.max(requests, failed?.requests ?? 0),
       hits: Math.max(0, hitsOf(counts)),
+      ...excludedMember(counts.excluded),
       errors: failed?.requests ?? 0,
       meanMillis: requests > 0 ? millis / requests : 0,
       mainCause: causeOf(counts),
@@ -267,10 +280,11 @@ function countriesOf({ traffic, regions }: TrafficFacts): CountryTraffic[] {
       })
       .sort((a, b) => b.requests - a.requests);
   return Object.entries(traffic.countries ?? {})
-    .map(([country, { requests, hits, millis }]) => ({
+    .map(([country, { requests, hits, excluded, millis }]) => ({
       country,
       requests,
       hits,
+      ...excludedMember(excluded),
       meanMillis: millis / Math.max(1, requests),
       regions: regionsServing(country),
     }))

@@ -3,6 +3,7 @@
 
 import type { JSX } from "preact";
 import { isAdvised, MEASURED } from "../../../config/runtime/causes.ts";
+import { listedCauseOf, listedRatioOf } from "../../../config/runtime/metrics/hit-ratio.ts";
 import { formatCount, formatRatio } from "../format.ts";
 import { DASHBOARD_LIMITS } from "../limits.ts";
 import type { TopLists } from "../model.ts";
@@ -19,7 +20,18 @@ const WHY = "Miss causes";
 const WRONG_PAGES = "Cookies that change pages";
 const MORE_HITS = "Caching advice";
 
-const HIT_RATIO: PageColumn<TopRow> = { name: "Hit ratio", kind: "number", cell: (top) => formatRatio(top.hitRatio) };
+type Counted = Omit<TopRow, "causes">;
+
+/** The hit ratio, and the requests that it excludes if any row has some. */
+const hitColumns = (rows: readonly Counted[]): PageColumn<Counted>[] => [
+  ...(rows.some(({ excluded }) => excluded) ? [EXCLUDED] : []),
+  { name: "Hit ratio", kind: "number", cell: (top) => formatRatio(listedRatioOf(top)) },
+];
+const EXCLUDED: PageColumn<Counted> = {
+  name: "Excluded",
+  kind: "number",
+  cell: (top) => formatCount(top.excluded ?? 0),
+};
 
 /** The view. */
 export function cachingView({ answers: { top } }: PageState): readonly (JSX.Element | false)[] {
@@ -37,12 +49,18 @@ export function cachingView({ answers: { top } }: PageState): readonly (JSX.Elem
     withheld.length > 0 && panel("withheld", "Left uncached on purpose", withheldList(withheld)),
     panel("advice", WHY, whyTable(top.value), `Estimates for the last ten to twenty minutes${without}.`),
     ...cookiePanels(top.value),
-    list("Routes", "Route", routes, "The lowest hit ratio first.", HIT_RATIO),
+    list(
+      "Routes",
+      "Route",
+      routes,
+      "The lowest hit ratio first. It excludes blocked requests, and rules' redirects and CORS preflights.",
+      ...hitColumns(routes),
+    ),
   ];
 }
 
 function hostsPanel({ hosts = [] }: TopLists): JSX.Element | false {
-  const content = table({
+  const content = table<(typeof hosts)[number]>({
     label: "Busiest hosts",
     rows: hosts.slice(0, DASHBOARD_LIMITS.topRows),
     keyOf: ({ name }) => name,
@@ -50,7 +68,7 @@ function hostsPanel({ hosts = [] }: TopLists): JSX.Element | false {
     columns: [
       { name: "Host", kind: "wide", cell: ({ name }) => <span class="id">{name}</span> },
       { name: "Requests", kind: "number", cell: ({ requests }) => formatCount(requests) },
-      { name: "Hit ratio", kind: "number", cell: ({ hitRatio }) => formatRatio(hitRatio) },
+      ...hitColumns(hosts),
       { name: "4xx", kind: "number", cell: ({ clientErrors }) => formatCount(clientErrors) },
       { name: "5xx", kind: "number", cell: ({ errors }) => formatCount(errors) },
     ],
@@ -76,7 +94,7 @@ function list(
       { name, kind: "wide", cell: (top) => <span class="id">{top.name}</span> },
       { name: "Requests", kind: "number", cell: ({ requests }) => formatCount(requests) },
       ...more,
-      { name: "Main cause", kind: "wide", cell: ({ causes }) => causes[0]?.text },
+      { name: "Main cause", kind: "wide", cell: (top) => listedCauseOf(top)?.text },
     ],
   });
   return rows.length > 0 && panel(`by-${name.toLowerCase()}`, title, content, note);
@@ -89,7 +107,11 @@ const whyTable = (lists: TopLists): JSX.Element =>
     keyOf: ({ cause }) => cause,
     empty: "No request has missed in the last minutes.",
     columns: [
-      { name: "Cause", kind: "wide", cell: ({ text }) => text },
+      {
+        name: "Cause",
+        kind: "wide",
+        cell: ({ text, excluded }) => (excluded ? `${text} (excluded from hit ratios)` : text),
+      },
       { name: "Misses", kind: "number", cell: ({ misses }) => formatCount(misses) },
       { name: "What to do", kind: "wide", cell: (cause) => <span>{prose(remedyOf(cause, lists))}</span> },
     ],
@@ -102,8 +124,10 @@ function remedyOf({ cause, advice = "Nothing." }: MissCause, lists: TopLists): s
   return cause === "stale" ? "A longer TTL gives more hits, and older pages." : "No safe change is known.";
 }
 
+const isAside = ({ cause, excluded }: MissCause): boolean => excluded ?? cause === MEASURED;
+
 /**
- * All causes, the most frequent first and measurements last. Each request has one route, so the routes' causes are those of all requests. A
+ * All causes, the most frequent first and measurements and excluded requests last. Each request has one route, so the routes' causes are those of all requests. A
  * token that is limited to some hosts sees no routes: then they are those of the URLs with the most misses.
  */
 function causesOf({ routes, missed }: TopLists): readonly MissCause[] {
@@ -111,5 +135,5 @@ function causesOf({ routes, missed }: TopLists): readonly MissCause[] {
   return [...Map.groupBy(all, ({ cause }) => cause).values()]
     .map((same) => ({ ...(same[0] as MissCause), misses: same.reduce((sum, { misses }) => sum + misses, 0) }))
     .filter(({ misses }) => misses > 0)
-    .sort((a, b) => Number(a.cause === MEASURED) - Number(b.cause === MEASURED) || b.misses - a.misses);
+    .sort((a, b) => Number(isAside(a)) - Number(isAside(b)) || b.misses - a.misses);
 }

@@ -34,7 +34,7 @@ test("a host has its hits and errors, but a waiting room is no error, and reside
   countHost(tally, recorded({ url: "https://bank.example/eu/a" }), 2);
   countHost(tally, recorded({ url: 'https://no"site.example/' }), 2);
   expect(hostsIn(tally.tops)).toEqual([
-    { name: "shop.example", requests: 8, hitRatio: 0.5, errors: 2, clientErrors: 2 },
+    { name: "shop.example", requests: 8, excluded: 2, hitRatio: 2 / 3, errors: 2, clientErrors: 2 },
   ]);
 });
 

@@ -1,9 +1,10 @@
 // The four figures of the chosen period, each with its chart: requests, hit ratio, time and the origin's load.
 
 import type { JSX } from "preact";
+import { hitRatioOf } from "../../../../config/runtime/metrics/hit-ratio.ts";
 import { formatPlural } from "../../../../config/runtime/wording.ts";
 import { formatCount, formatMillis, formatRatio } from "../../format.ts";
-import type { SiteTraffic, SpanFigures } from "../../model.ts";
+import type { SiteTraffic } from "../../model.ts";
 import { Chart, type ChartLine } from "./chart.browser.tsx";
 
 interface Figure {
@@ -18,7 +19,6 @@ interface Figure {
 }
 
 const line = (name: string, tone: ChartLine["tone"], valueIn: ChartLine["valueIn"]) => ({ name, tone, valueIn });
-const share = ({ hits, requests }: SpanFigures["pages"]): number | null => (requests > 0 ? hits / requests : null);
 
 const FIGURES: readonly Figure[] = [
   {
@@ -33,7 +33,7 @@ const FIGURES: readonly Figure[] = [
   },
   {
     title: "Hit ratio",
-    lines: [line("all", "main", share), line("pages", "faint", (span) => share(span.pages))],
+    lines: [line("all", "main", hitRatioOf), line("pages", "faint", (span) => hitRatioOf(span.pages))],
     format: formatRatio,
     max: 1,
   },

@@ -62,7 +62,7 @@ export function urlDialog(state: PageState, controls: PageControls): JSX.Element
 const formatSeconds = (seconds: number): string => formatFor(epochMillis(0), epochMillis(1000 * seconds));
 
 const countsOf = (row: UrlRow): string =>
-  `Requests: ${formatCount(row.requests)}. Hits: ${formatHits(row)}. Errors: ${formatCount(failuresOf(row))}. Mean time: ${formatMillis(row.meanMillis)}.`;
+  `Requests: ${formatCount(row.requests)}. ${row.excluded ? `Excluded: ${formatCount(row.excluded)}. ` : ""}Hits: ${formatHits(row)}. Errors: ${formatCount(failuresOf(row))}. Mean time: ${formatMillis(row.meanMillis)}.`;
 
 /** The row knows the cause for longer than the explanation does. */
 function verdict(found: PageExplanation, row: UrlRow | undefined, hasQueries: boolean): JSX.Element {

@@ -2,6 +2,7 @@
 // has no row. URLs come from clients: they are shown as text and never as markup.
 
 import type { JSX } from "preact";
+import { eligibleOf } from "../../../../config/runtime/metrics/hit-ratio.ts";
 import { failuresOf } from "../../../api/observe/site-fault.ts";
 import type { PageControls } from "../../controls.ts";
 import { formatCount, formatMillis } from "../../format.ts";
@@ -91,7 +92,8 @@ function rowsOf(traffic: SiteTraffic, state: PageState, { choose }: PageControls
           {
             name: "Miss cause",
             kind: "wide",
-            cell: (row) => row.hits < USUAL_HITS * row.requests && row.mainCause?.text,
+            // A URL with only excluded requests shows why it has no hit ratio.
+            cell: (row) => row.hits < USUAL_HITS * (eligibleOf(row) || 1) && row.mainCause?.text,
           },
         ],
       })}

@@ -1,0 +1,40 @@
+// The hit ratio of every screen: hits over the requests that a cache could have answered. It excludes the requests that
+// Meridian blocks, and those that a rule answers with a redirect or a CORS preflight's response. Meridian's own errors
+// count as misses, because an outage would otherwise look healthy.
+// Invariant: a ratio is between 0 and 1, or absent.
+
+import { type EndingCounts, endingOf } from "./endings.ts";
+
+/** The counts behind a hit ratio. */
+export interface HitCounts {
+  readonly requests: number;
+  readonly hits: number;
+  /** The part of `requests` that no cache could have answered. Releases up to 0.22.0 do not count it. */
+  readonly excluded?: number | undefined;
+}
+
+/** How many of these requests the hit ratio excludes. */
+export const excludedIn = ({ blocked = 0, redirected = 0 }: EndingCounts = {}): number => blocked + redirected;
+
+/** Whether the hit ratio excludes a response. One without a tier and an outcome is an error. */
+export const isExcluded = (answered: { readonly by: string; readonly outcome: string } | undefined): boolean =>
+  answered !== undefined && excludedIn({ [endingOf(answered.by, answered.outcome)]: 1 }) > 0;
+
+/** The member `excluded`, which is absent instead of 0. */
+export const excludedMember = (excluded = 0): { readonly excluded?: number } => (excluded > 0 ? { excluded } : {});
+
+/** The divisor. An edge sends a few series at a time, so `excluded` may arrive before its requests. */
+export const eligibleOf = ({ requests, hits, excluded = 0 }: HitCounts): number => Math.max(hits, requests - excluded);
+
+/** From 0 to 1; null without a request that a cache could have answered. */
+export const hitRatioOf = (counts: HitCounts): number | null =>
+  eligibleOf(counts) > 0 ? counts.hits / eligibleOf(counts) : null;
+
+/** The ratio of a row of `GET /v1/top`, whose `hitRatio` is a number even where there is no ratio. */
+export const listedRatioOf = (row: Omit<HitCounts, "hits"> & { readonly hitRatio: number }): number | null =>
+  row.requests > (row.excluded ?? 0) ? row.hitRatio : null;
+
+/** The main cause of such a row's misses. For a row without a ratio, it is why its requests are excluded. */
+export const listedCauseOf = <Cause extends { readonly excluded?: true | undefined }>(
+  row: Omit<HitCounts, "hits"> & { readonly causes: readonly Cause[] },
+): Cause | undefined => row.causes.find(({ excluded }) => !excluded || row.excluded === row.requests);
