@@ -25,7 +25,7 @@ type Responses = readonly (readonly [count: number, response: Partial<RecordedRe
 
 const HIT = given({ answered: { outcome: "hit", by: "edge" } });
 const MISS = given({ cacheStatus: ["meridian-weur;fwd=uri-miss"] });
-const BLOCKED = { status: 403, code: "not-own-fetch", answered: { outcome: "refused", by: "none" } } as const;
+const BLOCKED = { status: 403, code: "address-denied", answered: { outcome: "refused", by: "none" } } as const;
 const REDIRECTED = { status: 301, code: "redirect", answered: { outcome: "bypass", by: "none" } } as const;
 const PREFLIGHT = { ...REDIRECTED, status: 204, code: "preflight" } as const;
 const FAILED = { status: 502, code: "origin-connection-refused", answered: { outcome: "error", by: "none" } } as const;
