@@ -13,12 +13,13 @@ import { changingCookiesAdvice } from "./changing-cookies.ts";
 import { checksOf, limitedFills } from "./checks.ts";
 import { editorsAdvice, renewalOf } from "./editors.ts";
 import { type Evidence, routedMisses, routeOf } from "./evidence.ts";
+import { exceptionSteps } from "./exceptions.ts";
 import { firstRequestsAdvice } from "./first-requests.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
 import { withLearning, wonBy } from "./gain.ts";
 import { isHtml, isRendered, withoutQuery } from "./miss.ts";
-import { exceptionSteps } from "./pages.ts";
-import { folderPatterns, matcherOf, patternsFor, patternsLike } from "./patterns.ts";
+import { fitsScreen, folderPatterns, matcherOf, patternsFor, patternsLike, printable } from "./patterns.ts";
+import { isMoved, privatePathsOf } from "./private-paths.ts";
 import {
   cookiesToConfirm,
   type DraftAdvice,
@@ -60,7 +61,9 @@ export function advise(evidence: Evidence, about?: string): Advice[] {
   const drafts = [...byRoute.values()].flatMap((ofRoute) => {
     const misses = ofRoute.filter((one) => one.requests > 0 && forecastOf(one).kind === "miss");
     // A route would read a `*` in a path as a pattern.
-    const remedied = misses.flatMap((one) => (one.path.includes("*") ? [] : (withRemedies(one, evidence) ?? [])));
+    const remedied = misses
+      .flatMap((one) => (one.path.includes("*") ? [] : (withRemedies(one, evidence) ?? [])))
+      .filter(({ one, remedies }) => !isPrivate(one) || remedies.every(keepsVisitorsApart));
     const withoutRemedy = misses.filter((one) => !remedied.some((member) => member.one === one));
     const drafted = groupsOf(remedied, evidence).flatMap(
       (group) => draftAdvice(group, { evidence, ofRoute, remedied, names }) ?? [],
@@ -68,7 +71,7 @@ export function advise(evidence: Evidence, about?: string): Advice[] {
     return [
       ...drafted,
       ...checksOf(withoutRemedy, evidence),
-      ...limitedFills(withoutRemedy),
+      ...limitedFills(withoutRemedy, ofRoute, evidence, names),
       ...firstRequestsAdvice(ofRoute, evidence, names),
     ];
   });
@@ -89,6 +92,12 @@ export function advise(evidence: Evidence, about?: string): Advice[] {
   all.sort((a, b) => Number(b.steps.includes(SHOP_RECIPE)) - Number(a.steps.includes(SHOP_RECIPE)));
   return [...urgent, ...all].slice(0, MAX_ADVICE);
 }
+
+const isPrivate = ({ unshared }: RoutedMiss): boolean => unshared === "turned-away" || unshared === "private";
+
+/** Whether a remedy gives no visitor a response that the origin meant for others. */
+const keepsVisitorsApart = (remedy: Remedy): boolean =>
+  remedy === VARIANT_HEADERS || (isAtOrigin(remedy) && !remedy.shares);
 
 function adviceOf({ misses, requests, cachesPages: _, ...texts }: DraftAdvice, evidence: Evidence): Advice {
   const paths = pathsOf(misses);
@@ -113,8 +122,11 @@ interface Surroundings {
   readonly names: Set<string>;
 }
 
-function draftAdvice(group: RemediedMisses, surroundings: Surroundings): DraftAdvice | undefined {
+function draftAdvice(whole: RemediedMisses, surroundings: Surroundings): DraftAdvice | undefined {
   const { evidence, ofRoute } = surroundings;
+  const patterns = ownPaths(whole, surroundings);
+  const group = patterns === undefined ? whole : whole.filter(({ one }) => matcherOf(patterns)(one.path));
+  if (group.length === 0) return undefined;
   const [misses, remedies] = [missesIn(group), remediesOf(group)];
   const changed = withSettings(misses[0].route, remedies, (remedy) => missesFor(remedy, group, surroundings), evidence);
   const tried = withLearning(misses, ofRoute).map((one) => mended(one, remedies, changed, evidence));
@@ -122,7 +134,7 @@ function draftAdvice(group: RemediedMisses, surroundings: Surroundings): DraftAd
   const requests = wonBy(tried, shares ? "new" : "cached", evidence);
   const counted = misses.reduce((sum, one) => sum + one.counted, 0);
   if (requests === 0 && counted >= TELLING_MISSES) return undefined;
-  const inRoutes = routeSteps(group, changed, surroundings);
+  const inRoutes = routeSteps(group, changed, patterns, surroundings);
   if (inRoutes === undefined) return undefined;
   const told = remedies.toReversed().map((remedy) => ({ remedy, own: missesFor(remedy, group, surroundings) }));
   const prices = new Set(told.toReversed().flatMap(({ remedy, own }) => remedy.price?.(own, evidence) ?? []));
@@ -141,7 +153,7 @@ function draftAdvice(group: RemediedMisses, surroundings: Surroundings): DraftAd
       ...(needsConfirmation ? [CONFIRM_LIVE_DATA] : []),
       ...(isShop ? [SHOP_RECIPE] : []),
       ...atOrigin,
-      ...(isListed ? [{ text: "The paths are:", lines: [paths.join(" ")] }] : []),
+      ...(isListed ? [listStep(group, surroundings)] : []),
       ...(atOrigin.length > 0 && cachesPages && !isShop ? [RECIPE] : []),
       ...inRoutes,
     ],
@@ -151,6 +163,17 @@ function draftAdvice(group: RemediedMisses, surroundings: Surroundings): DraftAd
     requests,
     cachesPages,
   };
+}
+
+/** Names the paths for which the origin has to change. That change needs no list, so it is advised without one too. */
+function listStep(group: RemediedMisses, surroundings: Surroundings): AdviceStep {
+  const paths = pathsOf(missesIn(group));
+  const list = [paths, patternsOf(group, surroundings)].find(
+    (some) => fitsScreen(some) && paths.every(matcherOf(some)),
+  );
+  return list === undefined
+    ? { text: `Change only these ${paths.length} paths. --json lists them.`, lines: [] }
+    : { text: "The paths are:", lines: [list.join(" ")] };
 }
 
 const CONFIRM_LIVE_DATA: AdviceStep = {
@@ -171,13 +194,16 @@ const missesFor = (remedy: Remedy, group: RemediedMisses, { remedied }: Surround
     (isSetting(remedy) && !isForPaths(remedy) ? remedied : group).filter((member) => member.remedies.includes(remedy)),
   );
 
-/** The steps that change or add a route; undefined if the configuration would refuse them. */
-function routeSteps(group: RemediedMisses, changed: Route, surroundings: Surroundings): AdviceStep[] | undefined {
+/** The steps that change the route, or add one for `paths`; undefined if they cannot be advised. */
+function routeSteps(
+  group: RemediedMisses,
+  changed: Route,
+  paths: string[] | undefined,
+  surroundings: Surroundings,
+): AdviceStep[] | undefined {
   const { evidence, names, ofRoute } = surroundings;
   const [misses, remedies] = [missesIn(group), remediesOf(group)];
   const { route } = misses[0];
-  const isForAllPages = remedies.includes(PAGE_LIFETIME) || givesSessions(group);
-  const paths = !isForAllPages && remedies.some(isForPaths) ? ownPaths(group, surroundings) : undefined;
   const added = paths && { ...changed, name: freeName(nameFor(paths), names), match: { ...route.match, paths } };
   const target = added ?? changed;
   names.add(target.name);
@@ -185,7 +211,9 @@ function routeSteps(group: RemediedMisses, changed: Route, surroundings: Surroun
   const cookies = remedies.some(({ kind }) => kind === "question") ? cookiesToConfirm(afterwards, evidence) : [];
   // The confirmation step prints all of `ignoreCookies`, so the other steps omit that setting.
   const before = cookies.length > 0 ? { ...route, ignoreCookies: target.ignoreCookies } : route;
-  const exceptions = remedies.includes(PAGE_LIFETIME) ? exceptionSteps(route, ofRoute, evidence, names) : [];
+  const confirmed =
+    cookies.length > 0 ? { ...target, ignoreCookies: [...(target.ignoreCookies ?? []), ...cookies] } : target;
+  const exceptions = exceptionSteps({ route, target: confirmed, misses }, ofRoute, evidence, names);
   const steps = added ? additionSteps(route, added) : changeSteps(before, target);
   if (exceptions === undefined || steps === undefined) return undefined;
   // If the lifetime comes from the origin, the route only guards it, and must never be left out.
@@ -194,22 +222,31 @@ function routeSteps(group: RemediedMisses, changed: Route, surroundings: Surroun
   return [...exceptions, ...(isComment ? asComments(steps) : steps), ...confirmation];
 }
 
-/** The paths of a new route for these misses; undefined if their present route matches no others. */
-function ownPaths(group: RemediedMisses, { evidence }: Surroundings): string[] | undefined {
+/** The paths of a new route for these misses, as far as they fit a screen; undefined if their present route will do. */
+function ownPaths(group: RemediedMisses, surroundings: Surroundings): string[] | undefined {
+  const remedies = remediesOf(group);
+  if (remedies.includes(PAGE_LIFETIME) || givesSessions(group) || !remedies.some(isForPaths)) return undefined;
+  const patterns = patternsOf(group, surroundings);
+  return missesIn(group)[0].route.match.paths?.every(matcherOf(patterns)) ? undefined : printable(patterns);
+}
+
+/** Patterns for the paths of these misses, and for no other observed path. */
+function patternsOf(group: RemediedMisses, { evidence }: Surroundings): string[] {
   const [misses, remedies] = [missesIn(group), remediesOf(group)];
   const { route } = misses[0];
   const { routes, hitUrls, hazards } = evidence;
   const wanted = pathsOf(misses);
-  const answered = evidence.misses.flatMap(({ miss }) => (miss.status === 404 ? [] : miss.url));
-  const others = [...answered, ...hitUrls, ...hazards.map(({ url }) => url)]
+  const answered = evidence.misses.flatMap(({ miss }) => (miss.status === 404 || isMoved(miss) ? [] : miss.url));
+  const moved = privatePathsOf(evidence).flatMap(({ url, kind }) => (kind === "moved" ? url : []));
+  const others = [...answered, ...hitUrls.filter((url) => !moved.includes(url)), ...hazards.map(({ url }) => url)]
     .filter((url) => routeOf(routes, url, { route: route.name }) === route)
     .map((url) => partsOfUrl(url).path)
     .filter((path) => !wanted.includes(path));
   // `variantHeaders` harms no path, so it may cover a whole folder.
-  const isHarmless = remedies.filter(isForPaths).every((remedy) => remedy === VARIANT_HEADERS);
+  const isHarmless =
+    remedies.some(isForPaths) && remedies.filter(isForPaths).every((remedy) => remedy === VARIANT_HEADERS);
   // No rule tells the page `/shop/7` from the cart at `/shop/warenkorb`, and a handler may lie beside a file.
   const isExact = group.some((member) => isHtml(member.one.miss) || isUncheckedFile(member));
   const widen = isExact ? (): string[] => [] : patternsLike;
-  const patterns = patternsFor(wanted, others, route, isHarmless ? folderPatterns : widen);
-  return route.match.paths?.every(matcherOf(patterns)) ? undefined : patterns;
+  return patternsFor(wanted, others, route, isHarmless ? folderPatterns : widen);
 }

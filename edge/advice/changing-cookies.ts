@@ -13,6 +13,12 @@ import { changeSteps } from "./route-steps.ts";
 /** The causes of a miss whose visitor got another page, or a private one. */
 const DIFFERENCES = ["compared", "cookie", "private", "no-store"];
 
+const PRICE =
+  "Such visitors get no hits. A currency belongs in key.cookies instead, and a cookie that the origin never reads in ignoreCookies.";
+/** Traffic shows a nonce only by its header. The doctor requests a page twice, and so finds one in the body too. */
+const ASK_THE_DOCTOR =
+  "A page with a nonce or a timestamp differs for every cookie: `npx meridian doctor --url PATH` can tell more.";
+
 /** The advice for one route; undefined if it is safe already. `misses`: those of the route. */
 export function changingCookiesAdvice(
   route: Route,
@@ -47,7 +53,6 @@ export function changingCookiesAdvice(
     finding: `visitors with ${theCookies(names)} got another response than the shared one, so others may get a wrong page.`,
     steps: steps ?? [],
     share: 0,
-    price:
-      "Such visitors get no hits. A currency belongs in key.cookies instead, and a cookie that the origin never reads in ignoreCookies.",
+    price: traffic === undefined ? PRICE : `${PRICE} ${ASK_THE_DOCTOR}`,
   };
 }

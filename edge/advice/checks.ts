@@ -7,6 +7,7 @@ import { MASK } from "../../config/runtime/metrics/masked-url.ts";
 import { isCredential, kindOfField } from "../http/credentials.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
 import type { Evidence } from "./evidence.ts";
+import { exceptionSteps } from "./exceptions.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
 import { type DraftAdvice, headerName, type Misses } from "./remedies.ts";
 import { changeSteps } from "./route-steps.ts";
@@ -27,11 +28,18 @@ export function checksOf(misses: readonly RoutedMiss[], evidence: Evidence): Dra
   });
 }
 
-/** Advice for URLs whose fills have used up a rate limit of the origin. */
-export function limitedFills(misses: readonly RoutedMiss[]): DraftAdvice[] {
+/** Advice for URLs whose fills have used up a rate limit of the origin. `ofRoute`: all misses of their route. */
+export function limitedFills(
+  misses: readonly RoutedMiss[],
+  ofRoute: readonly RoutedMiss[],
+  evidence: Evidence,
+  names: Set<string>,
+): DraftAdvice[] {
   const limited = misses.filter(({ miss, route }) => miss.cause === "fill-limited" && route.forward !== "all");
   const [first, ...others] = limited;
   if (first === undefined) return [];
+  const change = { route: first.route, target: { ...first.route, forward: "all" as const }, misses: limited };
+  const exceptions = exceptionSteps(change, ofRoute, evidence, names);
   const text = `Exempt fills from that limit. Or send them with a visitor's address, and set on the route ${first.route.name}${first.route.sameForAll ? ", in place of sameForAll" : ""}:`;
   return [
     {
@@ -39,8 +47,12 @@ export function limitedFills(misses: readonly RoutedMiss[]): DraftAdvice[] {
       misses: [first, ...others],
       requests: limited.reduce((sum, { requests }) => sum + requests, 0),
       finding: `${explainCause("fill-limited").text}.`,
-      steps: [{ text, lines: ['forward: "all",'] }],
-      price: "With that setting, any header outside Vary can shape a response that other visitors get.",
+      ...(exceptions === undefined
+        ? { steps: [{ text: "Exempt fills from that limit.", lines: [] }] }
+        : {
+            steps: [...exceptions, { text, lines: ['forward: "all",'] }],
+            price: "With that setting, any header outside Vary can shape a response that other visitors get.",
+          }),
     },
   ];
 }

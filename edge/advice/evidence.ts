@@ -14,8 +14,9 @@ import { isDeletion } from "../sharing/guest-cookies.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
 import { editorsSaves } from "./editors.ts";
 import { forecastOf, type RoutedMiss, type Unshared } from "./forecast.ts";
-import { formOf, hazardTest, isOfDevelopment, unsharedByLook } from "./hazards.ts";
+import { formOf, isOfDevelopment, listed, unsharedByLook, writeTest } from "./hazards.ts";
 import { cachingOf, isHtml, withoutQuery } from "./miss.ts";
+import { isSuccess, privatePathsOf } from "./private-paths.ts";
 import type { Save } from "./saves.ts";
 
 export type ObservedMiss = Pick<RoutedMiss, "miss" | "requests" | "counted" | "needs" | "pages">;
@@ -72,15 +73,20 @@ export function routeOf(
 export function routedMisses(evidence: Evidence): RoutedMiss[] {
   const { routes, misses, hazards, hitUrls, traffic } = evidence;
   const placed = misses.flatMap((observed): RoutedMiss[] => {
-    const { url, status } = observed.miss;
+    const { url } = observed.miss;
     const route = routeOf(routes, url, observed.miss);
-    if (route?.mode !== "cache" || !(status < 300 || status === 304)) return [];
+    if (route?.mode !== "cache" || !isSuccess(observed.miss)) return [];
     return [{ ...observed, route, path: partsOfUrl(url).path, fillCookies: [], isDoubted: false }];
   });
   const byPath = Map.groupBy(placed, ({ miss }) => withoutQuery(miss.url));
   const guestCookies = guestCookiesOf(placed);
   const saved = editorsSaves(evidence).map(({ url }) => url);
-  const hazardOf = hazardTest(hazards, saved);
+  const writeOf = writeTest(hazards, saved);
+  const privateKinds = new Map(privatePathsOf(evidence).map(({ url, kind }) => [url, kind]));
+  const privacyOf = ({ url }: Miss): Unshared | undefined => {
+    const kind = privateKinds.get(listed(url));
+    return kind === "turned-away" || kind === "private" ? kind : undefined;
+  };
   const isDevelopment = [...byPath.keys(), ...hitUrls].some(isOfDevelopment);
   const judged = (ofPath: readonly RoutedMiss[]): RoutedMiss[] => {
     const form = formOf(ofPath);
@@ -88,7 +94,7 @@ export function routedMisses(evidence: Evidence): RoutedMiss[] {
     const mayHaveToken = ({ miss, fillCookies }: RoutedMiss): boolean =>
       form === "unread" ? traffic !== undefined && isHtml(miss) && fillCookies.length > 0 : form === "token";
     const reasonOf = (one: RoutedMiss): Unshared | undefined =>
-      unsharedByLook(one) ?? hazardOf(one.miss, ofPath) ?? (mayHaveToken(one) ? "token" : undefined);
+      unsharedByLook(one) ?? writeOf(one.miss) ?? privacyOf(one.miss) ?? (mayHaveToken(one) ? "token" : undefined);
     const unshared = isDevelopment ? "development" : ofPath.map(reasonOf).find(Boolean);
     return ofPath.map((one) => ({ ...one, unshared }));
   };

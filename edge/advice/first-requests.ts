@@ -6,9 +6,13 @@ import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { MiB } from "../../config/runtime/units.ts";
 import { contradictionsOfSameForAll } from "../../config/schema/validate-routes.ts";
 import { namesFile } from "../request/static-files.ts";
+import { anyOf } from "../route/match-route.ts";
 import { type Evidence, routeOf } from "./evidence.ts";
+import { exceptionSteps } from "./exceptions.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
-import { patternsFor } from "./patterns.ts";
+import { hasCredential } from "./hazards.ts";
+import { matcherOf, patternsFor, printable } from "./patterns.ts";
+import { privatePathsOf } from "./private-paths.ts";
 import type { DraftAdvice } from "./remedies.ts";
 import { additionSteps, asComments, changeSteps, freeName, nameFor } from "./route-steps.ts";
 
@@ -25,33 +29,39 @@ export function firstRequestsAdvice(
   names: Set<string>,
 ): DraftAdvice[] {
   const firsts = ofRoute.filter(isFirstForFile);
-  const [first, ...rest] = firsts;
-  if (first === undefined || !costsMuch(firsts, evidence)) return [];
-  const { route } = first;
+  const route = firsts[0]?.route;
+  if (route === undefined || !costsMuch(firsts, evidence)) return [];
   if (route.sameForAll !== undefined || contradictionsOfSameForAll(route).length > 0) return [];
   const hitPages = evidence.hitUrls.filter((url) => !namesFile(url) && routeOf(evidence.routes, url) === route);
   const others = [
-    ...ofRoute.filter((one) => !isSharedFile(one)).map(({ path }) => path),
+    ...ofRoute.filter((one) => !isForEverybody(one, evidence)).map(({ path }) => path),
+    // A private file may have neighbours that nobody has requested yet, so its folder is left out. A moved one is no such sign.
+    ...privatePathsOf(evidence).flatMap(({ url, path, kind }) =>
+      kind !== "moved" && routeOf(evidence.routes, url, { route: route.name }) === route ? path : [],
+    ),
     ...hitPages.map((url) => partsOfUrl(url).path),
   ];
   const wanted = [...new Set(firsts.map(({ path }) => path))].filter((path) => !others.includes(path));
-  const paths = patternsFor(wanted, others, route);
+  const paths = others.length === 0 ? undefined : printable(patternsFor(wanted, others, route));
+  const isCovered = matcherOf(paths ?? ["/*"]);
+  const misses = firsts.filter(({ path }) => isCovered(path));
+  const [first, ...rest] = misses;
+  if (first === undefined || !costsMuch(misses, evidence)) return [];
   const changed = { ...route, sameForAll: true };
-  const name = freeName(nameFor(paths), names);
-  const steps =
-    others.length === 0
-      ? changeSteps(route, changed)
-      : additionSteps(route, { ...changed, name, match: { ...route.match, paths } });
-  if (steps === undefined || wanted.length === 0) return [];
-  names.add(name);
+  const added = paths && { ...changed, name: freeName(nameFor(paths), names), match: { ...route.match, paths } };
+  const target = added ?? changed;
+  names.add(target.name);
+  const exceptions = exceptionSteps({ route, target, misses }, ofRoute, evidence, names);
+  const steps = added ? additionSteps(route, added) : changeSteps(route, changed);
+  if (exceptions === undefined || steps === undefined) return [];
   return [
     {
       kind: "setting",
       misses: [first, ...rest],
-      requests: sumOf(firsts, ({ requests }) => requests) / 2,
+      requests: sumOf(misses, ({ requests }) => requests) / 2,
       isUpperBound: true,
       finding: "the origin sends each new file twice, for its first visitor and for the cache.",
-      steps: [{ text: CONDITION, lines: [] }, ...asComments(steps)],
+      steps: [{ text: CONDITION, lines: [] }, ...asComments([...exceptions, ...steps])],
       price:
         "If that is wrong, a member may get the guests' response. Nobody gets a member's. The route's cache starts empty.",
     },
@@ -60,6 +70,17 @@ export function firstRequestsAdvice(
 
 const sumOf = (misses: readonly RoutedMiss[], amountOf: (one: RoutedMiss) => number): number =>
   misses.reduce((sum, one) => sum + amountOf(one), 0);
+
+/**
+ * A comparison that has shown no difference says nothing against a file, and `doctor` starts some. No list has the
+ * results for credentials, so such a comparison may have shown one.
+ */
+function isForEverybody(one: RoutedMiss, { traffic }: Evidence): boolean {
+  const { cause, cookies, withheld } = one.miss;
+  if (cause !== "compared") return isSharedFile(one);
+  const hasDiffered = cookies.some(anyOf(traffic?.changingCookies.map(({ name }) => name) ?? []));
+  return !hasDiffered && !hasCredential(withheld) && isSharedFile({ ...one, isDoubted: false });
+}
 
 const isSharedFile = (one: RoutedMiss): boolean =>
   namesFile(one.miss.url) &&

@@ -28,7 +28,7 @@ const SHORT_LIFE_MILLIS = 60_000;
 const RETENTION_SECONDS = 86_400;
 
 /** Why a lifetime might do harm. hazards.ts finds the reason, and withheld.ts has each as a sentence. */
-export type Unshared = "development" | "name" | "token" | "own-data" | "written" | "turned-away";
+export type Unshared = "development" | "name" | "token" | "own-data" | "written" | "turned-away" | "private";
 
 /** A miss on its present route, with what other observations add to it. */
 export interface RoutedMiss {

@@ -54,8 +54,13 @@ export function resourceOf(url: string): string {
   return listed(withTarget(url, prefix + name));
 }
 
-const listed = (url: string): string => withoutQuery(url).slice(0, TOP_NAME_CHARACTERS);
-const hasCredential = (names: readonly string[]): boolean => names.some((name) => kindOfField(name) === "credential");
+/** A URL as the lists of hazards have it. */
+export const listed = (url: string): string => withoutQuery(url).slice(0, TOP_NAME_CHARACTERS);
+
+/** Whether one of these headers is a credential. */
+export const hasCredential = (names: readonly string[]): boolean =>
+  names.some((name) => kindOfField(name) === "credential");
+
 const namesIn = (fields: Fields): string[] => [...fields].map(([name]) => name);
 
 /** The path of a URL that a header names. */
@@ -101,7 +106,8 @@ export function refusalsIn({
   return kind === undefined || method !== "GET" || hasCredential(namesIn(request)) ? [] : [{ kind, url: listed(url) }];
 }
 
-const REFUSALS = new Map<number, Hazard["kind"]>([
+/** The statuses that turn a visitor away. */
+export const REFUSALS = new Map<number, Hazard["kind"]>([
   [302, "redirect"],
   [303, "redirect"],
   [307, "redirect"],
@@ -109,15 +115,16 @@ const REFUSALS = new Map<number, Hazard["kind"]>([
   [403, "denial"],
 ]);
 
-const isOfGuest = ({ miss }: RoutedMiss): boolean => miss.cookies.length === 0 && !hasCredential(miss.withheld);
+/** Whether a request had neither a cookie that may matter nor a credential. */
+export const isGuest = (miss: Miss): boolean => miss.cookies.length === 0 && !hasCredential(miss.withheld);
 
-/** Returns a test for the hazard that applies to a miss. `savedUrls`: those of editors' saves, which purge what they change. */
-export function hazardTest(
+/** Returns a test for a write that concerns a miss. `savedUrls`: those of editors' saves, which purge what they change. */
+export function writeTest(
   hazards: readonly Hazard[],
   savedUrls: readonly string[],
-): (miss: Miss, ofPath: readonly RoutedMiss[]) => Unshared | undefined {
+): (miss: Miss) => Unshared | undefined {
   const saved = new Set(savedUrls.map(resourceOf));
-  return (miss, ofPath) => {
+  return (miss) => {
     const [own, resource] = [listed(miss.url), resourceOf(miss.url)];
     const concerns = ({ kind, url }: Hazard): boolean => {
       switch (kind) {
@@ -128,20 +135,20 @@ export function hazardTest(
           // Members get their pages from the origin, but their scripts may read without the login.
           return url === resource && !isHtml(miss) && !saved.has(resource);
         case "editor":
-        case "denial":
           return url === own;
+        case "denial":
         case "redirect":
-          return url === own && !ofPath.some(isOfGuest);
+          // private-paths.ts judges these.
+          return false;
       }
     };
-    const kind = hazards.find(concerns)?.kind;
-    return kind && (kind === "denial" || kind === "redirect" ? "turned-away" : "written");
+    return hazards.some(concerns) ? "written" : undefined;
   };
 }
 
 /** Whether most bodies of a path had a token. Guests' count first, because members often have one for logging out. */
 export function formOf(ofPath: readonly RoutedMiss[]): "token" | "plain" | "unread" {
-  for (const misses of [ofPath.filter(isOfGuest), ofPath]) {
+  for (const misses of [ofPath.filter(({ miss }) => isGuest(miss)), ofPath]) {
     const count = (kind: "token" | "plain"): number => misses.reduce((sum, { pages }) => sum + (pages?.[kind] ?? 0), 0);
     if (count("token") + count("plain") > 0) return count("token") >= count("plain") ? "token" : "plain";
   }

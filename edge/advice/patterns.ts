@@ -1,6 +1,7 @@
-// Generalizes observed paths to a route's patterns. A pattern also covers paths that nobody has requested yet, so there
-// are only two: a folder of files (`/img/*`), and one of items with ids (`/api/products/*`). Neither matches another
-// observed path, or takes requests from a later route. Pages need none: they get their lifetime on their present route.
+// Generalizes observed paths to a route's patterns. A pattern also covers paths that nobody has requested yet, so it is
+// narrow: a folder of files (`/img/*`), or one of items with ids (`/api/products/*`). Only a list that is too long for a
+// screen gets outer folders and types (`*.png`). No pattern matches another observed path, or takes requests from a later
+// route. Pages need none: they get their lifetime on their present route.
 
 import { MASK } from "../../config/runtime/metrics/masked-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
@@ -9,6 +10,11 @@ import { anyOf, comparable, normalizePath } from "../route/match-route.ts";
 
 /** A pattern needs at least this many observed paths. */
 const PATHS_OF_A_PATTERN = 2;
+/** The most single paths in a list, and the most entries of all kinds. Each may take a line of the screen. */
+const MAX_SINGLE_PATHS = 10;
+const MAX_ENTRIES = 20;
+/** Outer folders are tried from this depth upwards. */
+const MAX_DEPTH = 6;
 
 /** Whether a path matches one of the patterns, as it would in a route. */
 export function matcherOf(patterns: readonly string[]): (path: string) => boolean {
@@ -32,7 +38,7 @@ export const folderPatterns = (path: string): string[] => /^\/.+\/(?=.)/.exec(pa
 /** A pattern that covers all that a masked path may stand for. Other paths stay. */
 export const coveringMask = (path: string): string => path.replace(new RegExp(`${MASK}.*`), "*");
 
-/** Patterns for the `wanted` paths of `route`, none of which matches one of `others`. */
+/** Patterns for the `wanted` paths of `route`, none of which matches one of `others`. They may not fit a screen. */
 export function patternsFor(
   wanted: readonly string[],
   others: readonly string[],
@@ -50,7 +56,57 @@ export function patternsFor(
     return patterns.length > 0 && isSafe ? patterns : whole;
   });
   const isCovered = matcherOf(all.filter((one) => one.endsWith("*")));
-  return all.filter((one) => one.endsWith("*") || !isCovered(one));
+  const narrow = all.filter((one) => one.endsWith("*") || !isCovered(one));
+  return shortened(narrow, others, route, (entry) => isPattern(entry) || widen(entry).length > 0 || isLooseFile(entry));
+
+  /** A file at the top has no folder, but a type. */
+  function isLooseFile(path: string): boolean {
+    return namesFile(path) && widen(`/folder${path}`).length > 0;
+  }
+}
+
+const isPattern = (entry: string): boolean => entry.includes("*");
+
+/** Whether a list of paths and patterns is short enough to be printed. */
+export const fitsScreen = (entries: readonly string[]): boolean =>
+  entries.length <= MAX_ENTRIES && entries.filter((entry) => !isPattern(entry)).length <= MAX_SINGLE_PATHS;
+
+/** The list if it fits a screen, or else its folders and types. Empty if those do not fit either. */
+export const printable = (entries: readonly string[]): string[] =>
+  [[...entries], entries.filter(isPattern)].find(fitsScreen) ?? [];
+
+type Widening = (entry: string) => string | undefined;
+
+const folderAt = (depth: number): Widening => {
+  const folder = new RegExp(`^(?:/[^/]+){${depth}}/`);
+  return (entry) => folder.exec(entry)?.[0].concat("*");
+};
+
+/** The narrowest first: outer folders, hidden files such as `/.env`, and types. */
+const WIDENINGS: readonly Widening[] = [
+  ...Array.from({ length: MAX_DEPTH }, (_, index) => folderAt(MAX_DEPTH - index)),
+  (entry) => (entry.startsWith("/.") ? "/.*" : undefined),
+  (entry) => /\.[a-z][a-z\d]{1,4}$/i.exec(entry)?.[0].replace(".", "*."),
+];
+
+/** Joins entries into wider patterns, none of which matches one of `others`, until they fit a screen or none is left. */
+export function shortened(
+  entries: readonly string[],
+  others: readonly string[],
+  route: Route,
+  mayWiden: (entry: string) => boolean = () => true,
+): string[] {
+  let list = [...entries];
+  for (const widening of WIDENINGS) {
+    if (fitsScreen(list)) break;
+    list = [...Map.groupBy(list, (entry) => (mayWiden(entry) ? widening(entry) : undefined))].flatMap(
+      ([wide, alike]) => {
+        if (wide === undefined || wide.includes(MASK) || alike.length < PATHS_OF_A_PATTERN) return alike;
+        return isWithin(wide, route) && !others.some(matcherOf([wide])) ? wide : alike;
+      },
+    );
+  }
+  return list;
 }
 
 /** Whether a route matches all paths of a pattern. */

@@ -14,7 +14,7 @@ import { Fields } from "../http/fields.ts";
 import { isAsset, isStaticFile } from "../http/freshness.ts";
 import { parseHttpDate } from "../http/http-date.ts";
 import { streamPartOf } from "../http/stream-parts.ts";
-import { OWN_TARGETED_FIELD } from "../http/targeted.ts";
+import { OWN_TARGETED_FIELD, SURROGATE_FIELD, selectDirectives } from "../http/targeted.ts";
 import { targetsOf } from "../http/terms.ts";
 import { hasUnsharedQuery } from "../http/unshared-paths.ts";
 import { EDGE_LIMITS } from "../limits.ts";
@@ -142,8 +142,13 @@ const mayGetLifetime = (one: RoutedMiss, evidence: Evidence): boolean =>
   !one.miss.withheld.some((name) => kindOfField(name) === "credential");
 
 /** The header that controls this cache, by its name in lower case. */
-const controlOf = ({ miss, route }: RoutedMiss): string =>
-  targetsOf(route).find((name) => miss.fields[name] !== undefined) ?? "cache-control";
+function controlOf({ miss, route }: RoutedMiss): string {
+  const headers = responseOf(miss, []);
+  const name = targetsOf(route).find((target) => selectDirectives(headers, [target]).targeted);
+  // `Cache-Control: private` overrides `Surrogate-Control`.
+  const isOverridden = name === SURROGATE_FIELD && selectDirectives(headers, []).directives.private;
+  return name === undefined || isOverridden ? "cache-control" : name;
+}
 
 /** The header that gives or refuses a lifetime; undefined if none does. */
 function lifetimeHeader(one: RoutedMiss): string | undefined {

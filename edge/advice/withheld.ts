@@ -20,6 +20,7 @@ const REASONS: Readonly<Record<Unshared, string>> = {
   "own-data": `the data may belong to one visitor or one moment. If it is the same for all, ${RECIPE}`,
   written: "visitors write here, and must read back what they wrote.",
   "turned-away": "some visitors were refused or redirected here, so the page is not for everybody.",
+  private: "some visitors got a private response here, so the guests' one is not for everybody.",
 };
 
 /** One entry for each reason, the most requests first. */

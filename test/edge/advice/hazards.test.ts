@@ -91,7 +91,7 @@ test("a write is still known hours later, and to the doctor", async () => {
 test.each([
   [403, {}, []],
   [302, { cookie: "kunde=ann" }, []],
-  [302, {}, ["/a"]],
+  [302, {}, []],
 ])("a path that has sent %i, and its page to a visitor with %j, leaves advice for %j", async (status, sent, paths) => {
   const cdn = new TwoTiers({}, ({ fields }) => (fields.has("x-stranger") ? { status } : { fields: HTML }));
   await read(cdn, ["/a"], { "x-stranger": "1" });

@@ -1,0 +1,85 @@
+// The check that all advice passes before it lets a route share more. It takes the private paths (private-paths.ts) out
+// of the change, by an earlier route with the present settings. It does the same for pages that were seen to be unsafe
+// for `ttl.pageSeconds`. Carts, accounts and forms with tokens need no exception from that TTL, which leaves them out.
+// Invariant: followed as printed, advice changes nothing at such a path. If the exceptions fit no screen, it is dropped.
+
+import type { AdviceStep } from "../../config/runtime/advice.ts";
+import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import type { Route } from "../../config/schema/schema.ts";
+import { hasUnsharedName } from "../http/unshared-paths.ts";
+import { type Evidence, routeOf } from "./evidence.ts";
+import type { RoutedMiss } from "./forecast.ts";
+import { isHtml } from "./miss.ts";
+import { coveringMask, fitsScreen, isWithin, matcherOf, shortened } from "./patterns.ts";
+import { type PrivatePath, privatePathsOf } from "./private-paths.ts";
+import { additionSteps, freeName } from "./route-steps.ts";
+
+/** What a piece of advice does to a route. */
+export interface RouteChange {
+  readonly route: Route;
+  /** The route afterwards, or a new one before it. */
+  readonly target: Route;
+  /** The misses that the change is for. */
+  readonly misses: readonly RoutedMiss[];
+}
+
+/** The settings by which more visitors get one response. Others, such as `bypassCookies`, only keep visitors apart. */
+const SHARING_SETTINGS = ["ttl", "sameForAll", "unknownCookies", "ignoreCookies", "forward"] as const;
+
+function sharingSettingsOf({ route, target }: RouteChange): string[] {
+  const changed = SHARING_SETTINGS.filter((name) => JSON.stringify(route[name]) !== JSON.stringify(target[name]));
+  return route.key.query === target.key.query ? changed : [...changed, "key"];
+}
+
+/**
+ * The step that must precede a change, if it needs one. Undefined if the change cannot be advised. `ofRoute`: all misses
+ * of the route. `names`: the route names that are taken.
+ */
+export function exceptionSteps(
+  change: RouteChange,
+  ofRoute: readonly RoutedMiss[],
+  evidence: Evidence,
+  names: Set<string>,
+): AdviceStep[] | undefined {
+  const { route, target, misses } = change;
+  const settings = sharingSettingsOf(change);
+  if (settings.length === 0) return [];
+  const isForPages = target.ttl.pageSeconds !== undefined && route.ttl.pageSeconds === undefined;
+  const wanted = misses.map(({ path }) => path);
+  const needsException = ({ url, path, kind }: PrivatePath): boolean => {
+    if (routeOf(evidence.routes, url, { route: route.name }) !== route) return false;
+    if (target.match.paths !== undefined && !matcherOf(target.match.paths)(path)) return false;
+    if (isForPages && settings.length === 1 && hasUnsharedName(path)) return false;
+    // Sites have many permanent redirects, as for a slash. They are taken out of a new route, and of `sameForAll`.
+    if (kind === "moved") return target.name !== route.name || settings.includes("sameForAll");
+    // Advice is for such a path only if its origin changes too, and then the origin decides what is shared.
+    return kind !== "members" || !wanted.includes(path);
+  };
+  const unsafe = [
+    ...(isForPages ? unsafePages(route, ofRoute, evidence) : []),
+    // A route would read a `*` in a path as a pattern.
+    ...privatePathsOf(evidence).flatMap((one) => (needsException(one) && !one.path.includes("*") ? one.path : [])),
+  ];
+  if (unsafe.length === 0) return [];
+  const paths = shortened([...new Set(unsafe.map(coveringMask))], wanted, route);
+  if (!fitsScreen(paths) || wanted.every(matcherOf(paths))) return undefined;
+  const name = freeName(isForPages ? "uncached" : "unchanged", names);
+  names.add(name);
+  return additionSteps(route, { ...route, name, match: { ...route.match, paths, methods: ["GET"] } });
+}
+
+/** The patterns of pages that visitors write to, or that may belong to one visitor. */
+function unsafePages(route: Route, ofRoute: readonly RoutedMiss[], { routes, hazards }: Evidence): string[] {
+  const written = hazards
+    .filter(({ kind, url }) => ["write", "create", "editor"].includes(kind) && routeOf(routes, url) === route)
+    .flatMap(({ kind, url }) => {
+      const { path } = partsOfUrl(url);
+      const hasItems = kind !== "editor" && !/\/$|\.php$/.test(path) && isWithin(`${path}/*`, route);
+      return path.includes("*") ? [] : hasItems ? [path, `${path}/*`] : [path];
+    });
+  const isWritten = matcherOf(written);
+  const seen = ofRoute
+    .filter(({ miss, unshared }) => isHtml(miss) && unshared !== undefined && unshared !== "token")
+    .flatMap(({ path }) => (isWritten(path) || path.includes("*") ? [] : path));
+  return [...written, ...seen].filter((path) => !hasUnsharedName(coveringMask(path)));
+}

@@ -1,0 +1,86 @@
+// Finds the paths that are not the same for everybody: there a visitor was refused, redirected or given something
+// private. Advice keeps its patterns off them (patterns.ts), or takes them out by an earlier route (exceptions.ts).
+// A 404 and a server error say nothing about who may read a path, so they do not count.
+
+import { memoizedFor } from "../../config/runtime/memoized.ts";
+import type { Miss } from "../../config/runtime/metrics/miss.ts";
+import { partsOfUrl, withTarget } from "../../config/runtime/spelling/normal-url.ts";
+import type { Route } from "../../config/schema/schema.ts";
+import { selectDirectives } from "../http/targeted.ts";
+import { targetsOf } from "../http/terms.ts";
+import { roleOf } from "../request/cookies.ts";
+import type { Evidence } from "./evidence.ts";
+import { hasCredential, isGuest, listed, REFUSALS } from "./hazards.ts";
+import { isHtml, responseOf } from "./miss.ts";
+
+/** A URL without its query, and what a visitor got there. */
+export interface PrivatePath {
+  readonly url: string;
+  readonly path: string;
+  /**
+   * `turned-away`: a refusal, or a redirect that others may not get. `moved`: only permanent redirects. `private`: a
+   * private response, where others got a public one. `members`: only private responses, and no guest was seen.
+   */
+  readonly kind: "turned-away" | "moved" | "private" | "members";
+}
+
+/** Whether a response has content, or confirms it. */
+export const isSuccess = ({ status }: Miss): boolean => status < 300 || status === 304;
+
+/** Whether a response is a permanent redirect. */
+export const isMoved = ({ status }: Miss): boolean => status === 301 || status === 308;
+
+const isRedirect = (miss: Miss): boolean => isMoved(miss) || REFUSALS.get(miss.status) === "redirect";
+
+/** The private paths of all routes. */
+export const privatePathsOf = memoizedFor((evidence: Evidence): readonly PrivatePath[] => {
+  const { hazards, hitUrls } = evidence;
+  const misses = evidence.misses.map(({ miss }) => miss);
+  const byUrl = Map.groupBy(misses, ({ url }) => listed(url));
+  const hits = new Set(hitUrls.map(listed));
+  const refusals = hazards.filter(({ kind }) => kind === "denial" || kind === "redirect");
+  // A host that only redirects, as `www` often does, says nothing about the same paths on another host.
+  const sites = new Set(misses.filter(isSuccess).map(({ url }) => withTarget(url, "/")));
+  return [...new Set([...byUrl.keys(), ...refusals.map(({ url }) => url)])].flatMap((url) => {
+    if (!sites.has(withTarget(url, "/"))) return [];
+    const ofPath = byUrl.get(url) ?? [];
+    const counted = refusals.filter((one) => one.url === url).map(({ kind }) => kind);
+    const kind = refusalAt(ofPath, counted) ?? privacyAt(ofPath, hits.has(url), evidence.routes);
+    return kind === undefined ? [] : [{ url, path: partsOfUrl(url).path, kind }];
+  });
+});
+
+/** `counted`: the kinds of the path's hazards, which are remembered for longer than its misses. */
+function refusalAt(ofPath: readonly Miss[], counted: readonly string[]): PrivatePath["kind"] | undefined {
+  if (counted.includes("denial") || ofPath.some(({ status }) => REFUSALS.get(status) === "denial"))
+    return "turned-away";
+  const [redirects, served] = [ofPath.filter(isRedirect), ofPath.filter(isSuccess)];
+  if (redirects.length === 0) return counted.length > 0 ? "turned-away" : undefined;
+  if (served.length === 0) return counted.length === 0 && redirects.every(isMoved) ? "moved" : "turned-away";
+  // `/index.php` may be a whole site, in which `?page=account` redirects. That says nothing about its other pages.
+  const isOtherPage = ({ url }: Miss): boolean => url.includes("?") && !served.some((other) => other.url === url);
+  const hasPublicPages = served.some((miss) => isHtml(miss) && isGuest(miss));
+  return hasPublicPages && redirects.every(isOtherPage) ? undefined : "turned-away";
+}
+
+function privacyAt(
+  ofPath: readonly Miss[],
+  hasHits: boolean,
+  routes: readonly Route[],
+): PrivatePath["kind"] | undefined {
+  const served = ofPath.filter(isSuccess).flatMap((miss) => {
+    const route = routes.find(({ name }) => name === miss.route);
+    if (route === undefined || isLoginsPage(miss, route)) return [];
+    const { directives } = selectDirectives(responseOf(miss, []), targetsOf(route));
+    return [{ miss, isPrivate: directives.private || directives.noStore }];
+  });
+  const closed = served.filter(({ isPrivate }) => isPrivate).map(({ miss }) => miss);
+  // If the guests' response is private too, no setting stores it.
+  if (closed.length === 0 || closed.some(isGuest)) return undefined;
+  return hasHits || closed.length < served.length ? "private" : "members";
+}
+
+/** Most sites send every page of a member as private. A known login gets its pages from the origin under any TTL. */
+const isLoginsPage = (miss: Miss, route: Route): boolean =>
+  isHtml(miss) &&
+  (hasCredential(miss.withheld) || miss.cookies.some((name) => roleOf({ name, value: "1" }, route) === "session"));
