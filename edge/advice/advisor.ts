@@ -13,7 +13,7 @@ import { changingCookiesAdvice } from "./changing-cookies.ts";
 import { checksOf, limitedFills } from "./checks.ts";
 import { editorsAdvice, renewalOf } from "./editors.ts";
 import { type Evidence, routedMisses, routeOf } from "./evidence.ts";
-import { exceptionSteps } from "./exceptions.ts";
+import { exceptionSteps, withoutRepeatedExceptions } from "./exceptions.ts";
 import { firstRequestsAdvice } from "./first-requests.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
 import { withLearning, wonBy } from "./gain.ts";
@@ -90,7 +90,7 @@ export function advise(evidence: Evidence, about?: string): Advice[] {
     (about === undefined && evidence.hitUrls.some((url) => !namesFile(url)));
   const all = [...(cachesPages ? editorsAdvice(evidence, names) : []), ...wanted.map((one) => adviceOf(one, evidence))];
   all.sort((a, b) => Number(b.steps.includes(SHOP_RECIPE)) - Number(a.steps.includes(SHOP_RECIPE)));
-  return [...urgent, ...all].slice(0, MAX_ADVICE);
+  return withoutRepeatedExceptions([...urgent, ...all].slice(0, MAX_ADVICE));
 }
 
 const isPrivate = ({ unshared }: RoutedMiss): boolean => unshared === "turned-away" || unshared === "private";

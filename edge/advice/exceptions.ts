@@ -3,7 +3,7 @@
 // for `ttl.pageSeconds`. Carts, accounts and forms with tokens need no exception from that TTL, which leaves them out.
 // Invariant: followed as printed, advice changes nothing at such a path. If the exceptions fit no screen, it is dropped.
 
-import type { AdviceStep } from "../../config/runtime/advice.ts";
+import type { Advice, AdviceStep } from "../../config/runtime/advice.ts";
 import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { hasUnsharedName } from "../http/unshared-paths.ts";
@@ -65,7 +65,33 @@ export function exceptionSteps(
   if (!fitsScreen(paths) || wanted.every(matcherOf(paths))) return undefined;
   const name = freeName(isForPages ? "uncached" : "unchanged", names);
   names.add(name);
-  return additionSteps(route, { ...route, name, match: { ...route.match, paths, methods: ["GET"] } });
+  const steps = additionSteps(route, { ...route, name, match: { ...route.match, paths, methods: ["GET"] } });
+  const exception = { route, name, paths };
+  for (const step of steps ?? []) exceptionOf.set(step, exception);
+  return steps;
+}
+
+interface Exception {
+  readonly route: Route;
+  readonly name: string;
+  readonly paths: readonly string[];
+}
+
+/** The exception that a step adds. Steps are sent to clients as they are, so they cannot carry it. */
+const exceptionOf = new WeakMap<AdviceStep, Exception>();
+
+/** Replaces a repeated exception by a reference to the first. A configuration with an unreachable route is invalid. */
+export function withoutRepeatedExceptions(all: readonly Advice[]): Advice[] {
+  const printed: Exception[] = [];
+  const once = (step: AdviceStep): AdviceStep[] => {
+    const own = exceptionOf.get(step);
+    if (own === undefined) return [step];
+    const first = printed.find(({ route, paths }) => route === own.route && own.paths.every(matcherOf(paths)));
+    if (first === undefined) printed.push(own);
+    if (first === undefined || first === own) return [step];
+    return step.lines.length === 0 ? [] : [{ text: `First add the route ${first.name}, as advised above.`, lines: [] }];
+  };
+  return all.map((advice) => ({ ...advice, steps: advice.steps.flatMap(once) }));
 }
 
 /** The patterns of pages that visitors write to, or that may belong to one visitor. */

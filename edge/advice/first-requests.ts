@@ -61,7 +61,7 @@ export function firstRequestsAdvice(
       requests: sumOf(misses, ({ requests }) => requests) / 2,
       isUpperBound: true,
       finding: "the origin sends each new file twice, for its first visitor and for the cache.",
-      steps: [{ text: CONDITION, lines: [] }, ...asComments([...exceptions, ...steps])],
+      steps: [...exceptions, { text: CONDITION, lines: [] }, ...asComments(steps)],
       price:
         "If that is wrong, a member may get the guests' response. Nobody gets a member's. The route's cache starts empty.",
     },

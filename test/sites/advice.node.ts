@@ -9,7 +9,7 @@ import { type Meridian, meridianWith, settingsOf } from "./meridian.node.ts";
 
 /** Steps that change a route, list the paths, warn of live data, offer a hook, or say how pages become new. */
 const NOT_FOR_THE_ORIGIN =
-  / the route \S+:$|^The paths are:$|^Change only these |may be live data|fetchOrigin hook|makes? (?:them|it) new/;
+  / the route \S+:$|^The paths are:$|^Change only these |^First add the route |may be live data|fetchOrigin hook|makes? (?:them|it) new/;
 
 /** What the origin is told to change in its responses for these paths. `new` visitors have no session cookie. */
 interface OriginChange {

@@ -175,6 +175,13 @@ test.each([
   expect(text.split("\n").length).toBeLessThan(12);
 });
 
+test("an exception that two pieces of advice need is printed once", () => {
+  const campaigns = many(8, (index) => `/b/${index}?gclid=1`, { ...HTML, ...CACHED });
+  const text = textOn([...many(8, page, HTML), ...campaigns, seen("/club", {}, { status: 302 })]);
+  expect(followed([ALL], text)).toHaveLength(2);
+  expect(text).toContain("First add the route");
+});
+
 test("a setting for a whole route is dropped if its exceptions fit no screen", () => {
   expect(textOn([...many(8, page, HTML), ...many(11, (index) => `/club-${index}`, {}, { status: 302 })])).toBe("");
 });
