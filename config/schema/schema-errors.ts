@@ -18,7 +18,20 @@ type Path = readonly PropertyKey[];
 
 /** At least one error for each of the `issues` that `schema` found in `input`. */
 export function describeIssues(issues: readonly Issue[], schema: z.ZodType, input: unknown): ConfigError[] {
-  return issues.flatMap((issue) => describe(issue, issue.path, schema, input));
+  return issues
+    .filter((issue) => !followsFromUnknownFields(issue, issues, input))
+    .flatMap((issue) => describe(issue, issue.path, schema, input));
+}
+
+/** Whether a rule about an object failed because all its fields are unknown, which has an error of its own. */
+function followsFromUnknownFields({ code, path }: Issue, issues: readonly Issue[], input: unknown): boolean {
+  if (code !== "custom") return false;
+  return issues.some(
+    (other) =>
+      other.code === "unrecognized_keys" &&
+      formatPath(other.path) === formatPath(path) &&
+      other.keys.length === Object.keys(valueAt(input, path) ?? {}).length,
+  );
 }
 
 function describe(issue: Issue, path: Path, schema: z.ZodType, input: unknown): ConfigError[] {
@@ -134,10 +147,22 @@ function alternatives(definition: Definition): Definition[] {
   return [definition];
 }
 
-/** A hint for a typo of one letter, or of case. */
+/** Fields by what other tools call them. */
+const OTHER_NAMES: ReadonlyMap<string, string> = new Map([
+  ["header", "fields"],
+  ["headers", "fields"],
+  ["country", "countries"],
+  ["geo", "countries"],
+  ["backend", "origin"],
+  ["backends", "origins"],
+]);
+
+/** A hint for another tool's name, or for a typo of one letter or of case. */
 function nearest(key: string, known: readonly string[]): string | undefined {
   const match = known.find((field) => isSlip(key.toLowerCase(), field.toLowerCase()));
-  return match === undefined ? undefined : `did you mean ${match}?`;
+  if (match !== undefined) return `did you mean ${match}?`;
+  const own = OTHER_NAMES.get(key.toLowerCase());
+  return own !== undefined && known.includes(own) ? `use ${own}` : undefined;
 }
 
 /** A path from the configuration's top; "" for the top itself. */

@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { LIMITS } from "../../config/limits.ts";
-import { readText, readTextFrom } from "../input/read-text.node.ts";
+import { type Gzip, readText, readTextFrom } from "../input/read-text.node.ts";
 import { scopeAt } from "../lists/batches.ts";
 import type { Listed, ListOptions, ReadList } from "../lists/read-list.ts";
 import { mayHavePaths } from "../lists/scopes.ts";
@@ -11,23 +11,39 @@ import type { CommandFailure } from "../operations/failure.ts";
 import type { Terminal } from "./terminal.node.ts";
 
 /** A command that takes a list, and the API for which it is. */
-interface ListUse {
+export interface ListUse {
   readonly command: Command;
   readonly terminal: Terminal;
   readonly api: string;
 }
 
-/** Reads a file, or standard input for `-`, and prints its warnings. A list that is refused is a usage error. */
-export async function readListFile(
-  file: string,
-  read: (text: string, options: ListOptions) => ReadList,
-  { command, terminal, api }: ListUse,
-): Promise<readonly Listed[]> {
+/** A file's text, and its name in messages. */
+export interface GivenFile {
+  readonly name: string;
+  readonly text: string;
+}
+
+/** Reads a file, or standard input for `-`. One that cannot be read is a usage error. */
+export async function readGivenFile(file: string, gzip: Gzip, { command, terminal }: ListUse): Promise<GivenFile> {
   const name = file === "-" ? "standard input" : file;
-  const found = file === "-" ? await readTextFrom(terminal.input(), name) : readText(file);
-  if (found.kind === "unreadable") return command.error(`error: ${found.detail}`);
-  const site = mayHavePaths(found.text) ? localSite(api, terminal.folder) : undefined;
-  const list = read(found.text, { site });
+  const found = file === "-" ? await readTextFrom(terminal.input(), name, gzip) : readText(file, gzip);
+  return found.kind === "unreadable" ? command.error(`error: ${found.detail}`) : { name, text: found.text };
+}
+
+type ListReader = (text: string, options: ListOptions) => ReadList;
+
+/** Reads a file, or standard input for `-`, as a list. */
+export const readListFile = async (file: string, read: ListReader, use: ListUse): Promise<readonly Listed[]> =>
+  listIn(await readGivenFile(file, "refuse", use), read, use);
+
+/** The list in a file. Its warnings are printed, and a list that is refused is a usage error. */
+export function listIn(
+  { name, text }: GivenFile,
+  read: ListReader,
+  { command, terminal, api }: ListUse,
+): readonly Listed[] {
+  const site = mayHavePaths(text) ? localSite(api, terminal.folder) : undefined;
+  const list = read(text, { site });
   if (list.kind === "invalid") return command.error(`error: ${name}, ${list.detail}`);
   for (const { detail } of list.warnings) terminal.err(`warning: ${name}, ${detail}`);
   return list.scopes;

@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { Command, Help, type Option } from "commander";
 import { packageFile } from "../package/locations.node.ts";
+import { hintFor } from "./guesses.ts";
 import { write } from "./terminal.node.ts";
 import { columnsOf, joinSentences } from "./text/wrap.node.ts";
 
@@ -16,14 +17,6 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
 };
 const COMMANDS = Object.values(GROUPS).flat();
 
-/** What other tools call a command. */
-const ELSEWHERE: Readonly<Record<string, string>> = {
-  dev: "npx meridian up runs the CDN on this machine.",
-  start: "npx meridian up runs the CDN on this machine.",
-  logs: "npx meridian tail shows requests. A local run's own logs are in .meridian/logs/.",
-  dashboard: "The dashboard is at the control API's address. npx meridian up prints its link.",
-};
-
 /**
  * The program with every command, or only with `wanted` if that is one: loading the others takes time and memory. Usage
  * errors throw a `CommanderError` instead of ending the process.
@@ -36,8 +29,6 @@ export async function buildProgram(wanted = ""): Promise<Command> {
     .description("Run, purge, measure and operate a Meridian CDN.")
     .version(version, "-V, --version", "print the version")
     .showHelpAfterError("(see --help)");
-  const hint = Object.hasOwn(ELSEWHERE, wanted) ? ELSEWHERE[wanted] : undefined;
-  if (hint !== undefined) program.showSuggestionAfterError(false).showHelpAfterError(hint);
   // `completion` lists the other commands.
   for (const name of COMMANDS.includes(wanted) && wanted !== "completion" ? [wanted] : COMMANDS) {
     const command = (await import(`./commands/${name}.node.ts`)) as { readonly register: (program: Command) => void };
@@ -58,6 +49,7 @@ export async function buildProgram(wanted = ""): Promise<Command> {
     command.configureOutput({
       writeOut: (text) => write(process.stdout, isTerminal ? joinSentences(text) : text),
       writeErr: (text) => write(process.stderr, text),
+      outputError: (text, print) => print(withHint(command, text)),
     });
     if (isTerminal) command.configureHelp({ ...command.configureHelp(), ...TERMINAL_HELP });
     keepRepeatedOptions(command);
@@ -66,6 +58,12 @@ export async function buildProgram(wanted = ""): Promise<Command> {
   };
   prepare(program);
   return program;
+}
+
+/** A hint replaces commander's suggestion, which goes by spelling alone: it proposes `relay` for `reload`. */
+function withHint(command: Command, error: string): string {
+  const hint = hintFor(command.parent === null ? "" : command.name(), error);
+  return hint === undefined ? error : `${error.split("\n", 1)[0]}\n${hint}\n`;
 }
 
 /** Leaves more room for descriptions. By default, commander stops wrapping them below 40 columns. */

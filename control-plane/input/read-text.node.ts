@@ -1,6 +1,7 @@
 // Reads every file that a user brings, and standard input. decode-text.web.ts decides what their bytes mean.
 
 import { closeSync, openSync, readFileSync, readSync } from "node:fs";
+import { gunzipSync } from "node:zlib";
 import { KiB, MiB } from "../../config/runtime/units.ts";
 import { decodeLeniently, decodeText } from "./decode-text.web.ts";
 
@@ -18,9 +19,15 @@ const REASONS: Readonly<Record<string, string>> = {
   EACCES: "you may not read it",
 };
 
+/** Whether a file that is compressed with gzip is unpacked, or refused with that advice. */
+export type Gzip = "unpack" | "refuse";
+
+/** Layers of gzip that are unpacked: servers compress a `.gz` file once more. */
+const GZIP_LAYERS = 2;
+
 /** The text of a file, which may be a pipe. Never throws. */
-export function readText(path: string): ReadText {
-  const pieces = new Pieces(path);
+export function readText(path: string, gzip: Gzip = "refuse"): ReadText {
+  const pieces = new Pieces(path, gzip);
   let descriptor: number | undefined;
   try {
     descriptor = openSync(path, "r");
@@ -38,8 +45,12 @@ export function readText(path: string): ReadText {
 }
 
 /** The text of a stream. One that is too long is not read to its end. */
-export async function readTextFrom(stream: AsyncIterable<Uint8Array>, name: string): Promise<ReadText> {
-  const pieces = new Pieces(name);
+export async function readTextFrom(
+  stream: AsyncIterable<Uint8Array>,
+  name: string,
+  gzip: Gzip = "refuse",
+): Promise<ReadText> {
+  const pieces = new Pieces(name, gzip);
   for await (const piece of stream) if (!pieces.add(piece)) break;
   return pieces.text;
 }
@@ -55,10 +66,12 @@ export const readTextLeniently = (path: string): string => decodeLeniently(readF
 
 class Pieces {
   readonly #name: string;
+  readonly #layers: number;
   readonly #pieces: Uint8Array[] = [];
   #length = 0;
 
-  constructor(name: string) {
+  constructor(name: string, gzip: Gzip) {
+    this.#layers = gzip === "unpack" ? GZIP_LAYERS : 0;
     this.#name = name;
   }
 
@@ -73,7 +86,15 @@ class Pieces {
     if (this.#length > TEXT_FILE_BYTES) {
       return { kind: "unreadable", detail: `${this.#name} has more than ${TEXT_FILE_BYTES / MiB} MiB: split it` };
     }
-    const decoded = decodeText(Buffer.concat(this.#pieces));
+    let bytes: Uint8Array = Buffer.concat(this.#pieces);
+    try {
+      for (let layer = 0; layer < this.#layers && bytes[0] === 0x1f && bytes[1] === 0x8b; layer += 1)
+        bytes = gunzipSync(bytes, { maxOutputLength: TEXT_FILE_BYTES });
+    } catch (error) {
+      const why = error instanceof RangeError ? `it has more than ${TEXT_FILE_BYTES / MiB} MiB` : "it is damaged";
+      return { kind: "unreadable", detail: `${this.#name} cannot be unpacked: ${why}` };
+    }
+    const decoded = decodeText(bytes);
     if (decoded.kind === "text") return decoded;
     return { kind: "unreadable", detail: `${this.#name}, line ${decoded.line} ${decoded.detail}` };
   }

@@ -1,9 +1,10 @@
 // The places to measure from, sent as `Meridian-From` (local mode only). It parses the user's list and has a default
 // place per region; it never guesses coordinates: they come from the user, from the list below, or are absent.
 
-import { countryPlace } from "../../config/runtime/world/country-places.ts";
 import { parseMeridianFrom } from "../../config/runtime/world/meridian-from.ts";
-import type { Coordinates, RegionId } from "../../config/runtime/world/regions.ts";
+import { type Coordinates, isRegionId, type RegionId } from "../../config/runtime/world/regions.ts";
+import { cityHint, countryNamed } from "../input/place-names.ts";
+import { quoted } from "../lists/scopes.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
 
 /** A place to measure from: its `Meridian-From` value, name, and coordinates if known. */
@@ -50,21 +51,19 @@ export type PlaceList =
 
 const PART = /[+-]?\d+(?:\.\d+)?,[+-]?\d+(?:\.\d+)?|[^,;\s]+/g;
 
+/** Words of the longest name of a country: South Georgia and South Sandwich Islands. */
+const NAME_WORDS = 6;
+
 /**
- * Reads `JP,DE,203.0.113.7,35.68,139.69`: countries (ISO 3166-1, two letters), IP addresses, and pairs of latitude and
- * longitude, separated by commas, semicolons or spaces. Two plain numbers in a row are one pair. Repetitions are
- * dropped.
+ * Reads `JP,New Zealand,203.0.113.7,35.68,139.69`: countries (ISO 3166-1 codes or names), IP addresses, and pairs of
+ * latitude and longitude, separated by commas, semicolons or spaces. Two plain numbers in a row are one pair.
+ * Repetitions are dropped.
  */
 export function parsePlaces(text: string): PlaceList {
   const places = new Map<string, ProbePlace>();
-  for (const part of text.match(PART) ?? []) {
+  for (const part of partsOf(text)) {
     const place = parsePlace(part);
-    if (!place) {
-      return {
-        kind: "invalid",
-        detail: `"${part}" is not a place: give a country (JP), an IP address, or latitude,longitude`,
-      };
-    }
+    if (!place) return { kind: "invalid", detail: whyNoPlace(part) };
     places.set(place.from ?? "", place);
   }
   if (places.size === 0) return { kind: "invalid", detail: "give at least one place, for example JP,DE,BR" };
@@ -73,16 +72,47 @@ export function parsePlaces(text: string): PlaceList {
   return { kind: "places", places: [...places.values()] };
 }
 
+/** The parts of a list. Words that make a name together are one part, and the longest name wins. */
+function* partsOf(text: string): Iterable<string> {
+  const words = [...text.matchAll(PART)];
+  for (let at = 0; at < words.length; ) {
+    const start = words[at]?.index;
+    const spans = words.slice(at, at + NAME_WORDS).map((last) => text.slice(start, last.index + last[0].length));
+    const more = spans.findLastIndex((span, index) => index === 0 || (countryNamed(span) ?? cityHint(span)));
+    yield spans[more] ?? "";
+    at += more + 1;
+  }
+}
+
+/** Why a text is no place, and what to give instead. `forms` are those that the option takes. */
+export function whyNoPlace(
+  text: string,
+  forms = "a country (JP, Japan), an IP address, or latitude,longitude",
+): string {
+  const country = isRegionId(text) ? PLACE_OF_REGION[text].from?.slice(-2) : undefined;
+  if (country !== undefined) return `${quoted(text)} is a region: give a country that it serves, such as ${country}`;
+  return `${quoted(text)} is not a known place: ${cityHint(text) ?? `give ${forms}`}`;
+}
+
+/** One client's place as a value of `Meridian-From`; undefined if the text is none. `XX` is an unknown country. */
+export function clientPlace(text: string): string | undefined {
+  const from = parseMeridianFrom(text);
+  if (from.kind === "invalid") return countryNamed(text);
+  if (from.kind === "address" || from.country === undefined || from.country === "XX") return text;
+  const country = countryNamed(from.country);
+  return country === from.country ? text : country && text.trim().slice(0, -2) + country;
+}
+
 function parsePlace(text: string): ProbePlace | undefined {
+  const country = countryNamed(text);
+  if (country !== undefined) return { from: country, name: COUNTRY_NAMES.of(country) ?? country };
   const from = parseMeridianFrom(text);
   switch (from.kind) {
-    case "country":
-      if (countryPlace(from.country) === undefined) return undefined;
-      return { from: from.country, name: COUNTRY_NAMES.of(from.country) ?? from.country };
     case "address":
       return { from: from.address, name: from.address };
     case "coordinates":
       return { from: text, name: text, place: from.coordinates };
+    case "country":
     case "invalid":
       return undefined;
   }

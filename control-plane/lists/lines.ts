@@ -114,6 +114,9 @@ function seemsRow(parts: readonly LinePart[], line: string): boolean {
   });
 }
 
+/** The clause for a pattern such as `*.css`, which has no folder that could be proposed as a prefix. */
+const NO_PATTERNS = "* is no pattern; a purge takes a folder as a prefix, a tag, or everything";
+
 /** What a line or a value seems to be that cannot be read. */
 export function whyNoItems(line: string): string {
   const words = wordsOf(line);
@@ -124,6 +127,7 @@ export function whyNoItems(line: string): string {
   if (words.some((word) => /^(?:https?:\/)?\/\S/i.test(word))) {
     return "it is unclear what the text beside its URL means; give each item by itself";
   }
+  if (words.length === 1 && line.includes("*")) return NO_PATTERNS;
   if (words.length === 1 && /\w[./]\w/.test(line)) return "it is not a scope, but seems to be a file's name or a host";
   return "it is not a scope";
 }

@@ -49,7 +49,7 @@ export function describeFailure(failure: CommandFailure, options: object = {}): 
     case "diverted":
       return [failure.summary, failure.advice];
     case "problem":
-      return faultsOfOptions(failure.problem, options) ?? describeProblem(failure);
+      return faultsOfInput(failure.problem, options) ?? describeProblem(failure);
     case "not-signed":
       return [
         failure.detail,
@@ -64,7 +64,7 @@ export function describeFailure(failure: CommandFailure, options: object = {}): 
 export const isBadUsage = (failure: CommandFailure, options: object): boolean =>
   failure.kind === "problem" &&
   (failure.problem.code === "malformed-query" ||
-    (failure.problem.code === "invalid-body" && faultsOfOptions(failure.problem, options) !== undefined));
+    (failure.problem.code === "invalid-body" && faultsOfInput(failure.problem, options) !== undefined));
 
 /** Whether a failure leaves open that the request arrived. */
 export const maybeSent = (failure: CommandFailure): boolean =>
@@ -106,6 +106,20 @@ function describeUnreachable(api: string, code: string, detail: string): string[
   }
 }
 
+/** Members of a body that come from a command's arguments, or from its list. */
+const ARGUMENT = /^\/(?:(?:urls|prefixes|tags|hosts)\/\d+|sitemap|to)$/;
+
+/** The errors of a refused request, if each is about something that the user wrote. */
+function faultsOfInput(problem: z.output<typeof problemSchema>, options: object): string[] | undefined {
+  const { code, errors = [] } = problem;
+  const areArguments =
+    code === "invalid-body" && errors.length > 0 && errors.every(({ pointer }) => ARGUMENT.test(pointer));
+  return (
+    faultsOfOptions(problem, options) ??
+    (areArguments ? [`error: ${problem.detail}`, ...furtherFaults(problem)] : undefined)
+  );
+}
+
 /**
  * The faults of a refused body or query by the options that the user wrote: `--comment`, not `/comment`. Undefined
  * unless each fault is in a member that has the name of a given option.
@@ -128,9 +142,18 @@ function faultsOfOptions(problem: z.output<typeof problemSchema>, options: objec
   return lines.length > 0 && lines.length === faults?.length ? lines : undefined;
 }
 
+/** Where to look up a name that the API does not know. */
+const LISTINGS: Readonly<Record<string, string>> = {
+  "no-such-version": "To list the versions and their ids: npx meridian config history",
+  "no-such-purge": "To list the purges and their ids: npx meridian purge list",
+  "no-such-token": "To list the tokens: npx meridian token list",
+};
+
 function describeProblem({ problem, tokenGiven }: Extract<CommandFailure, { kind: "problem" }>): string[] {
   const summary = `${problem.title}: ${problem.detail}`;
   if (problem.code === "not-found") return [summary, OLDER_RELEASE];
+  const listing = LISTINGS[problem.code];
+  if (listing !== undefined) return [summary, listing];
   switch (problem.status) {
     case 401:
       return [

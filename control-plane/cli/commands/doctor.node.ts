@@ -5,7 +5,6 @@
 import type { Command } from "commander";
 import { allRoutes, openOrigins } from "../../../config/deployment/platform-settings.ts";
 import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
-import { countryPlace } from "../../../config/runtime/world/country-places.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import type { Diagnosis } from "../../api/observe/diagnosis.ts";
 import { ROUTES } from "../../api/routes.ts";
@@ -30,6 +29,8 @@ import { loginCookiesIn } from "../../doctor/site/login-cookie.ts";
 import { checkOutage } from "../../doctor/site/outage-checks.ts";
 import { adviceOnSite, checkSite, type SiteFacts, whatWasNotCompared } from "../../doctor/site/site-checks.ts";
 import { checkTrial, isOpenQuestion } from "../../doctor/trial-checks.ts";
+import { countryNamed } from "../../input/place-names.ts";
+import { whyNoPlace } from "../../latency/places.ts";
 import { readRun } from "../../local/installation.node.ts";
 import type { RunRecord } from "../../local/state/state-files.ts";
 import { isAlive } from "../../local/supervision/processes.node.ts";
@@ -97,9 +98,9 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   if (page !== undefined && !/^\/(?![/\\])/.test(page) && !(/^https?:\/\//.test(page) && URL.canParse(page))) {
     command.error(`error: --url takes an http or https URL, or a path such as /shop/, not "${page}"`);
   }
-  const country = options.from?.toUpperCase();
-  if (country !== undefined && countryPlace(country) === undefined)
-    command.error(`error: --from takes a country's code, such as DE, not "${options.from}"`);
+  const country = options.from === undefined ? undefined : countryNamed(options.from);
+  if (options.from !== undefined && country === undefined)
+    command.error(`error: --from: ${whyNoPlace(options.from, "a country's code or name, such as DE or Germany")}`);
   const cookies = givenCookies(command, options, terminal);
   const client = connect(command, options, terminal);
   const begin = (what: string): void => {

@@ -8,6 +8,8 @@ import { ASK_THE_ADVISOR } from "../../../config/runtime/causes.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import type { TracedRequest } from "../../api/observe/traced.ts";
 import { ROUTES } from "../../api/routes.ts";
+import { shellWord } from "../../input/shell-word.ts";
+import { clientPlace, whyNoPlace } from "../../latency/places.ts";
 import { siteUrl } from "../../local/installation.node.ts";
 import { OLDER_RELEASE } from "../../operations/failure.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
@@ -36,7 +38,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     program
       .command("explain <url-or-request-id>")
       .description("explain how a URL is cached, or trace a recent request")
-      .option("--from <place>", "the client's place: a country (JP), an IP address or latitude,longitude")
+      .option("--from <place>", "the client's place: a country (JP, Japan), an IP address or latitude,longitude")
       .option("--method <method>", "the request's method", (text) => text.toUpperCase(), "GET")
       .option("--content <text>", "the request body, for a QUERY or POST with the body in its cache key")
       .option("--live", "list what each region has stored, and what the next request there would get")
@@ -80,11 +82,14 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
   }
   if (!url.startsWith("/") && !URL.canParse(url))
     command.error(
-      `error: '${url}' is neither a URL nor a request's id. Write a whole URL with https://, or /${url} for a path of the local run`,
+      `error: '${url}' is neither a URL nor a request's id. Write a whole URL with https://, or ${shellWord(`/${url}`)} for a path of the local run`,
       { code: "malformed-query" },
     );
   const isLive = options.live || !options.json;
-  const { method, from, content, header = isLive ? NAVIGATION_LINES : ["Accept: text/html,*/*;q=0.8"] } = options;
+  const from = options.from && clientPlace(options.from);
+  if (options.from && from === undefined)
+    command.error(`error: --from: ${whyNoPlace(options.from)}`, { code: "malformed-query" });
+  const { method, content, header = isLive ? NAVIGATION_LINES : ["Accept: text/html,*/*;q=0.8"] } = options;
   const fields = header.join("\n") || undefined;
   const query = { url: siteUrl(url, client.api, terminal.folder), method, from, fields, content };
   let answer = await client.ask(ROUTES.explain, { query: { ...query, live: isLive ? "true" : undefined } });

@@ -2,17 +2,22 @@
 // done, and requests again those that one request did not cover; without, it exits once the work has begun. Exit 3: not
 // all are warm.
 
+import { existsSync } from "node:fs";
 import type { Command } from "commander";
 import { LIMITS } from "../../../config/limits.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { partsOf } from "../../api/prefetch/prefetch-run.ts";
-import { readUrls } from "../../lists/read-list.ts";
-import { siteUrl } from "../../local/installation.node.ts";
+import { listedUrls, type PrefetchPart, partsOf } from "../../api/prefetch/prefetch-run.ts";
+import { shellWord } from "../../input/shell-word.ts";
+import { clientPlace, whyNoPlace } from "../../latency/places.ts";
+import { type Listed, readUrls } from "../../lists/read-list.ts";
+import { localSite, siteUrl } from "../../local/installation.node.ts";
+import type { CommandFailure } from "../../operations/failure.ts";
 import { type PrefetchReport, sendPrefetch } from "../../operations/send-prefetch.node.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
-import { faultyLines, readListFile } from "../list-file.node.ts";
+import { faultyLines, type ListUse, listIn, readGivenFile } from "../list-file.node.ts";
 import { scopesOfArguments } from "../purge-scopes.ts";
+import { namesFile, onLocalSite, readSitemap, type SavedSitemap, seemsSitemap } from "../sitemap-file.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { extentOf, resultLines } from "../text/prefetch-text.ts";
 import { progressBar } from "../text/progress-bar.node.ts";
@@ -34,7 +39,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .command("prefetch [urls...]")
     .description("warm the regions' caches with URLs")
     .option("--file <file>", "also the URLs or paths of this list (- is standard input)", repeated)
-    .option("--sitemap <url>", "also the URLs of this sitemap or sitemap index", repeated)
+    .option("--sitemap <url>", "also the URLs of this sitemap or sitemap index: its URL, or a file", repeated)
     .option("--regions <list>", "comma-separated regions (default: all)")
     .option(
       "--from <place>",
@@ -57,10 +62,15 @@ Exit codes: 0 done, 1 failed or nothing is warm, 2 bad usage, 3 some URLs or reg
 
 async function run(command: Command, urls: readonly string[], terminal: Terminal): Promise<void> {
   const options = command.optsWithGlobals<PrefetchOptions>();
+  const from = options.from && clientPlace(options.from);
+  if (options.from && from === undefined) command.error(`error: --from: ${whyNoPlace(options.from)}`);
+  const file = urls.find((url) => /^(?![a-z]+:|\/).*\.(?:xml|gz|txt|csv|json)$/i.test(url) && existsSync(url));
+  if (file !== undefined)
+    command.error(`error: a file needs an option: npx meridian prefetch --file ${shellWord(file)}`);
   const rest = {
     // The API rejects unknown regions and lists the known ones.
     regions: options.regions?.split(",").map((region) => region.trim() as RegionId),
-    from: options.from,
+    from,
     after: options.after,
   };
   const client = connect(command, options, terminal);
@@ -70,23 +80,32 @@ async function run(command: Command, urls: readonly string[], terminal: Terminal
     const given = scopesOfArguments(urls, "url", whole);
     if (given.kind === "invalid") return command.error(`error: ${given.detail}`, { code: given.code });
     for (const warning of given.warnings) terminal.err(`warning: ${warning}`);
-    let listed = given.scopes.filter(({ isAlternative }) => !isAlternative);
+    const listed = given.scopes.filter(({ isAlternative }) => !isAlternative);
     const other = listed.find(({ kind }) => kind !== "url");
     if (other !== undefined) command.error(`error: only URLs can be requested, not the ${other.kind} ${other.value}`);
-    for (const file of options.file ?? []) {
-      listed = [...listed, ...(await readListFile(file, readUrls, { command, terminal, api: client.api }))];
-    }
-    const parts = partsOf(listed, options.sitemap?.map(whole) ?? []);
+    const inputs = await readInputs(options, { command, terminal, api: client.api });
+    const partsWith = (saved: readonly SavedSitemap[]): PrefetchPart[] =>
+      partsOf(
+        [...listed, ...inputs.listed, ...listedUrls(locationsOf(saved, "urls"))],
+        [...inputs.sitemaps.map(whole), ...locationsOf(saved, "index")],
+      );
+    const parts = partsWith(inputs.saved);
     if (parts.length === 0) command.error("error: give URLs, a list with some in --file, or a sitemap with --sitemap");
-    const { failure, ...report } = await sendPrefetch(
-      client,
-      { parts, rest, wait: options.wait === true },
-      (done, total) => {
+    const send = (wanted: readonly PrefetchPart[]): ReturnType<typeof sendPrefetch> =>
+      sendPrefetch(client, { parts: wanted, rest, wait: options.wait === true }, (done, total) => {
         if (done === 0) bar?.start(total, 0);
         else if (total > 0) bar?.setTotal(total);
         else bar?.update(done);
-      },
-    );
+      });
+    let sent = await send(parts);
+    // Only the API knows which hosts a run serves, so a public site's sitemap is first sent as it is.
+    const refused = inputs.saved.filter((saved) => refusesHostOf(saved, sent.failure?.cause));
+    const site = refused.length === 0 ? undefined : localSite(client.api, terminal.folder);
+    if (site !== undefined) {
+      sent = await send(partsWith(inputs.saved.map((one) => (refused.includes(one) ? onLocalSite(one, site) : one))));
+      for (const { host } of refused) if (host !== undefined) sent.publicHosts.add(host);
+    }
+    const { failure, ...report } = sent;
     bar?.stop();
     if (failure === undefined) return show(report, options, terminal);
     fail(failure.cause, options, terminal);
@@ -95,6 +114,43 @@ async function run(command: Command, urls: readonly string[], terminal: Terminal
     await client.close();
   }
 }
+
+/** What `--file` and `--sitemap` name. */
+interface Inputs {
+  listed: readonly Listed[];
+  /** Sitemaps by their URL or path. */
+  readonly sitemaps: readonly string[];
+  readonly saved: SavedSitemap[];
+}
+
+/** Reads the files. A sitemap may be given with either option. */
+async function readInputs({ file = [], sitemap = [] }: PrefetchOptions, use: ListUse): Promise<Inputs> {
+  const inputs: Inputs = { listed: [], sitemaps: sitemap.filter((one) => !namesFile(one)), saved: [] };
+  for (const path of [...file, ...sitemap.filter(namesFile)]) {
+    if (!file.includes(path) && path !== "-" && !existsSync(path))
+      use.command.error(`error: --sitemap takes a whole URL with https://, or a file, and there is no file ${path}`);
+    const given = await readGivenFile(path, "unpack", use);
+    if (file.includes(path) && !seemsSitemap(given.text)) {
+      inputs.listed = [...inputs.listed, ...listIn(given, readUrls, use)];
+      continue;
+    }
+    const read = readSitemap(given.text);
+    if (read.kind === "invalid")
+      return use.command.error(`error: ${given.name} cannot be read as a sitemap: ${read.detail}`);
+    inputs.saved.push(read);
+  }
+  return inputs;
+}
+
+const locationsOf = (saved: readonly SavedSitemap[], wanted: SavedSitemap["kind"]): string[] => [
+  ...new Set(saved.flatMap(({ kind, locations }) => (kind === wanted ? locations : []))),
+];
+
+const refusesHostOf = ({ host }: SavedSitemap, failure: CommandFailure | undefined): boolean =>
+  host !== undefined &&
+  failure?.kind === "problem" &&
+  failure.problem.code === "invalid-body" &&
+  (failure.problem.errors ?? []).some(({ detail }) => detail.startsWith(`${host} `) || detail.endsWith(` ${host}`));
 
 function show(report: PrefetchReport, options: PrefetchOptions, terminal: Terminal): void {
   const { result, publicHosts, deferred, unread } = report;

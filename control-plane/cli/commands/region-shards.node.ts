@@ -6,6 +6,7 @@ import type { Command } from "commander";
 import { millis } from "../../../config/runtime/units.ts";
 import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { weightsOf } from "../../../config/schema/places.ts";
+import { shardsSchema } from "../../../config/schema/shard-weights.ts";
 import { ROUTES } from "../../api/routes.ts";
 import type { ApiClient, FailedAnswer } from "../../operations/client.node.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
@@ -19,6 +20,8 @@ import { sharesOf, sharesText } from "../text/shares-text.node.ts";
 /** How long a change of a region's shards is followed, and how often: it takes about three seconds. */
 export const RING_MILLIS = 30_000;
 const RING_PAUSE_MILLIS = 300;
+
+const SHARDS_RANGE = "a region has 1 to 256 shards, whose weights are from 0 to 100 and not all 0";
 
 /** As the API takes them: a number, or a weight for each. */
 type Shards = number | readonly number[];
@@ -48,6 +51,8 @@ export function addShards(region: Command, terminal: Terminal): void {
       const shards = written === undefined ? undefined : shardsIn(written);
       if (shards === "invalid")
         return usage(`shards are a number, such as 8, or weights, such as 1,1,2: not ${written}`);
+      if (shards !== undefined && !shardsSchema.safeParse(shards).success)
+        command.error(`error: ${SHARDS_RANGE}: not ${written}`, { code: "invalid-body" });
       return callApi(command, terminal, async (client) => {
         const read = await client.ask(ROUTES.region, { parameters: { id } });
         if (read.kind === "failed") return read;

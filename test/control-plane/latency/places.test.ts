@@ -1,11 +1,12 @@
 // Lists of places as users type them, and that each default place is a client of the region it stands for.
 
 import { describe, expect, it } from "vitest";
+import { countryCodes } from "../../../config/runtime/world/country-places.ts";
 import { greatCircle } from "../../../config/runtime/world/distance.ts";
 import { parseMeridianFrom } from "../../../config/runtime/world/meridian-from.ts";
 import { REGION_IDS, REGIONS } from "../../../config/runtime/world/regions.ts";
 import { LATENCY_LIMITS } from "../../../control-plane/latency/limits.ts";
-import { PLACE_OF_REGION, parsePlaces } from "../../../control-plane/latency/places.ts";
+import { clientPlace, PLACE_OF_REGION, parsePlaces } from "../../../control-plane/latency/places.ts";
 
 describe("a list of places", () => {
   it.each([
@@ -14,6 +15,11 @@ describe("a list of places", () => {
     ["JP,35.68,139.69,DE;-33.87,151.21", ["JP", "35.68,139.69", "DE", "-33.87,151.21"]],
     ["203.0.113.7,JP,2001:db8::1", ["203.0.113.7", "JP", "2001:db8::1"]],
     ["JP,JP", ["JP"]],
+    ["Germany,UK,usa,de", ["DE", "GB", "US"]],
+    ["New Zealand Japan,south korea;Papua New Guinea", ["NZ", "JP", "KR", "PG"]],
+    ["Cote d'Ivoire,Türkiye,Turkey,Bosnia and Herzegovina,Guinea-Bissau,Hong Kong", ["CI", "TR", "BA", "GW", "HK"]],
+    ["CU BA,PE RU", ["CU", "BA", "PE", "RU"]],
+    ["me Singapore", ["ME", "SG"]],
   ])("%s", (text, expected) => {
     const list = parsePlaces(text);
     expect(list.kind === "places" && list.places.map(({ from }) => from)).toEqual(expected);
@@ -27,6 +33,35 @@ describe("a list of places", () => {
   it.each(["", " , ", "Tokyo", "95,10", "10,181", "JP,12", "XX"])("refuses %j", (text) => {
     expect(parsePlaces(text).kind).toBe("invalid");
   });
+
+  it("reads each country by the name that reports show", () => {
+    for (const code of countryCodes()) {
+      const list = parsePlaces(code);
+      expect(parsePlaces(list.kind === "places" ? (list.places[0]?.name ?? "") : ""), code).toEqual(list);
+    }
+  });
+
+  it.each([
+    ["London", "GB"],
+    ["JP,new york", "US"],
+    ["Mexico City", "MX"],
+    ["São Paulo", "BR"],
+    ["Frankfurt", "DE"],
+    ["weur", "GB"],
+  ])("refuses %s with the hint %s", (text, code) => {
+    expect(parsePlaces(text)).toEqual({ kind: "invalid", detail: expect.stringMatching(` ${code}$`) });
+  });
+
+  it.each([
+    ["Brazil", "BR"],
+    ["uk", "GB"],
+    ["51.5,0 UK", "51.5,0 GB"],
+    ["35.68, 139.69 JP", "35.68, 139.69 JP"],
+    ["XX", "XX"],
+    ["2001:db8::1", "2001:db8::1"],
+    ["ZZ", undefined],
+    ["London", undefined],
+  ])("sends one client's place %s as %s", (text, from) => expect(clientPlace(text)).toBe(from));
 
   it("has as many places as one run measures, and not one more", () => {
     const points = (count: number) => Array.from({ length: count }, (_, index) => `${index},0`).join(";");

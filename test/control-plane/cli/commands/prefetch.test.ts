@@ -1,8 +1,12 @@
 // `meridian prefetch` against a fake API: its requests, repeated requests for remaining URLs, and its exit codes.
 
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { gzipSync } from "node:zlib";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { type PrefetchLine, prefetchLineSchema } from "../../../../control-plane/api/prefetch/lines.ts";
 import { register } from "../../../../control-plane/cli/commands/prefetch.node.ts";
 import { type Answering, FakeApi, problemReply } from "../fake-api.ts";
@@ -44,6 +48,58 @@ const ended: Extract<PrefetchLine, { kind: "ended" }> = {
   left: [],
   omitted: 0,
 };
+
+describe("a sitemap in a file", () => {
+  const XML = '<?xml version="1.0"?>\r\n<urlset><url><loc>https://h/a?b=1&amp;c=2</loc></url></urlset>';
+  function saved(content: string | Uint8Array): string {
+    const folder = mkdtempSync(join(tmpdir(), "meridian-sitemap-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    writeFileSync(join(folder, "sitemap"), content);
+    return join(folder, "sitemap");
+  }
+
+  describe.each(["--sitemap", "--file"])("given with %s", (option) => {
+    it.each([
+      ["UTF-8 with a byte order mark", `\ufeff${XML}`],
+      ["UTF-16", Buffer.from(`\ufeff${XML}`, "utf16le")],
+      ["gzip", gzipSync(XML)],
+      ["gzip twice", gzipSync(gzipSync(XML))],
+      ["text", "https://h/a?b=1&c=2\n"],
+    ])("is read as %s", async (_, content) => {
+      const { exit } = await prefetch(() => told(began, ended), option, saved(content), "--wait");
+      expect([exit, api.asked.map(({ body }) => body)]).toEqual([0, [{ urls: ["https://h/a?b=1&c=2"] }]]);
+    });
+
+    it("has the API read each sitemap of an index", async () => {
+      const entries = ["a", "b"].map((name) => `<sitemap><loc>https://h/${name}.xml</loc></sitemap>`).join("");
+      await prefetch(() => told(began, ended), option, saved(`<sitemapindex>${entries}</sitemapindex>`), "--wait");
+      expect(api.asked.map(({ body }) => body?.sitemap)).toEqual(["https://h/a.xml", "https://h/b.xml"]);
+    });
+
+    it.each([
+      ["it is incomplete", XML.replace("</urlset>", "")],
+      ["it lists no URLs", "<urlset></urlset>"],
+      ["it is an HTML page", "<!doctype html><html></html>"],
+      ['"/a":', "<urlset><url><loc>/a</loc></url></urlset>"],
+      ["it is damaged", gzipSync(XML).subarray(0, 30)],
+      ["more than 64 MiB", gzipSync(Buffer.alloc(2 ** 26 + 1), { level: 1 })],
+    ])("is refused before any request: %s", async (why, content) => {
+      const shown = await prefetch(() => told(began, ended), option, saved(content));
+      expect([shown.exit, shown.err, api.asked]).toEqual([2, expect.stringContaining(why), []]);
+    });
+  });
+});
+
+it("sends a country's name as its code, and refuses a city before any request", async () => {
+  const answering = () => told(began, ended);
+  expect(await prefetch(answering, "https://h/a", "--from", "Tokyo")).toMatchObject({
+    exit: 2,
+    err: expect.stringContaining("JP"),
+  });
+  api.stop();
+  await prefetch(answering, "https://h/a", "--from", "Brazil");
+  expect(api.asked.map(({ body }) => body?.from)).toEqual(["BR"]);
+});
 
 describe("a list", () => {
   async function listed(answering: Answering, input: string, ...args: string[]) {

@@ -1,0 +1,61 @@
+// A sitemap that `prefetch` gets as a file. The command reads it as the API reads a site's, and sends what it lists.
+// The sitemaps that an index lists are URLs, so the API reads those.
+
+import { statSync } from "node:fs";
+import { normalizeUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { InvalidSitemap, type Sitemap, SitemapReader } from "../api/prefetch/sitemap.ts";
+import { LIST_LIMITS } from "../lists/limits.ts";
+import { quoted } from "../lists/scopes.ts";
+
+/** Whether a value of `--sitemap` is a file, or standard input. `/sitemap.xml` is a path of the local run. */
+export function namesFile(text: string): boolean {
+  if (/^\s*(?:https?:|\/\/|\/[^/]*$)/i.test(text)) return false;
+  if (!text.startsWith("/")) return true;
+  try {
+    return !statSync(text).isDirectory();
+  } catch {
+    return false;
+  }
+}
+
+/** Whether the text of a file is XML. No list begins so. */
+export const seemsSitemap = (text: string): boolean => /^\s*<(?:[?!]|(?:\w+:)?(?:urlset|sitemapindex)[\s>])/.test(text);
+
+/** A sitemap from a file. */
+export interface SavedSitemap extends Pick<Sitemap, "kind" | "locations"> {
+  /** The host of its locations, if all have the same. */
+  readonly host: string | undefined;
+}
+
+/** `detail` is a clause about the file. */
+export type ReadSitemap = SavedSitemap | { readonly kind: "invalid"; readonly detail: string };
+
+/** The sitemap with its paths at `site`, the front door of a local run. */
+export const onLocalSite = (saved: SavedSitemap, site: string): SavedSitemap => ({
+  ...saved,
+  locations: saved.locations.map((url) => url.replace(/^[^/]*\/\/[^/?#]*/, site)),
+});
+
+const invalid = (detail: string): ReadSitemap => ({ kind: "invalid", detail });
+
+/** The locations of a sitemap. Like a list, it is refused as a whole if one of them is no URL. */
+export function readSitemap(text: string): ReadSitemap {
+  if (text.trim() === "") return invalid("it is empty");
+  const reader = new SitemapReader(0, LIST_LIMITS.listItems);
+  try {
+    reader.add(text);
+    const { kind, locations, omitted } = reader.end();
+    if (omitted > 0) return invalid(`it has more than ${LIST_LIMITS.listItems} locations; split it`);
+    if (locations.length === 0) return invalid("it lists no URLs");
+    const hosts = new Set<string>();
+    for (const location of locations) {
+      const normal = normalizeUrl(location);
+      if (normal.kind === "invalid") return invalid(`${quoted(location)}: ${normal.detail}`);
+      hosts.add(new URL(normal.url).host);
+    }
+    return { kind, locations, host: hosts.size === 1 ? [...hosts][0] : undefined };
+  } catch (error) {
+    if (error instanceof InvalidSitemap) return invalid(error.message);
+    throw error;
+  }
+}
