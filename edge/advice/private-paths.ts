@@ -3,13 +3,13 @@
 // A 404 and a server error say nothing about who may read a path, so they do not count.
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
+import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
 import { partsOfUrl, withTarget } from "../../config/runtime/spelling/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { selectDirectives } from "../http/targeted.ts";
 import { targetsOf } from "../http/terms.ts";
 import { roleOf } from "../request/cookies.ts";
-import type { Evidence } from "./evidence.ts";
 import { hasCredential, isGuest, listed, REFUSALS } from "./hazards.ts";
 import { isHtml, responseOf } from "./miss.ts";
 
@@ -32,8 +32,16 @@ export const isMoved = ({ status }: Miss): boolean => status === 301 || status =
 
 const isRedirect = (miss: Miss): boolean => isMoved(miss) || REFUSALS.get(miss.status) === "redirect";
 
+/** The part of the evidence (evidence.ts) that shows private paths. */
+interface Observations {
+  readonly routes: readonly Route[];
+  readonly misses: readonly { readonly miss: Miss }[];
+  readonly hitUrls: readonly string[];
+  readonly hazards: readonly Hazard[];
+}
+
 /** The private paths of all routes. */
-export const privatePathsOf = memoizedFor((evidence: Evidence): readonly PrivatePath[] => {
+export const privatePathsOf = memoizedFor((evidence: Observations): readonly PrivatePath[] => {
   const { hazards, hitUrls } = evidence;
   const misses = evidence.misses.map(({ miss }) => miss);
   const byUrl = Map.groupBy(misses, ({ url }) => listed(url));
