@@ -81,7 +81,7 @@ export function savingsOf({ total }: SiteTraffic): readonly Saving[] {
   const saved = Math.max(total.hits, edge + region + shield + coalesced);
   return [
     {
-      name: "Origin requests saved",
+      name: "Served from cache",
       value: `${unknown > 0 ? "≥ " : ""}${formatCount(saved)}`,
       beside: `of ${formatCount(total.requests)} in total`,
     },
