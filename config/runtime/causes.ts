@@ -35,7 +35,7 @@ export const UNUSABLE_CAUSES: CauseTexts = {
     text: "each query string is cached separately",
     advice: ASK_THE_ADVISOR,
   },
-  [MEASURED]: { text: "test requests of meridian latency or chaos" },
+  [MEASURED]: { text: "test requests of meridian latency, doctor or chaos" },
   "vary-miss": {
     text: "cached, but for other values of the headers in Vary",
     advice: "Let the origin vary by fewer headers, or by headers with few values.",

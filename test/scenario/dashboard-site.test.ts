@@ -120,9 +120,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with faults${
     const summary = page.getByRole("region", { name: new URL(cdn.cluster.frontDoor).host });
     const [hits, requests] = [sumOf("hits"), sumOf("requests")];
     expect(hits).toBeGreaterThan(300);
-    expect(await summary.innerText()).toMatch(
-      new RegExp(`Served from cache\\s+${hits}\\s+of ${requests} in total`),
-    );
+    expect(await summary.innerText()).toMatch(new RegExp(`Served from cache\\s+${hits}\\s+of ${requests} in total`));
     expect(await summary.innerText()).toMatch(/Sent to visitors\s+≥ [\d.]+ (Ki)?B\s+origin: unknown/);
     expect(await summary.innerText()).toMatch(/Cached page, mean\s+.* m?s\s+origin: .* m?s/);
     expect(await summary.innerText()).not.toContain("were hits;");

@@ -6,6 +6,7 @@
 
 import * as z from "zod";
 import { originKind } from "../../../config/deployment/platform-settings.ts";
+import { PROBE_HEADER } from "../../../config/runtime/metrics/measuring-agent.ts";
 import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { actionsSchema } from "../../../config/schema/action-schema.ts";
@@ -86,8 +87,9 @@ export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
       return plan;
     },
     get: async (request) => {
-      const from = request.server === door && country !== undefined && { "meridian-from": country };
-      const response = await fetchResponse({ ...request, fields: { ...request.fields, ...from } });
+      const from = country !== undefined && { "meridian-from": country };
+      const local = request.server === door && { [PROBE_HEADER]: "?1", ...from };
+      const response = await fetchResponse({ ...request, fields: { ...request.fields, ...local } });
       return "status" in response ? withoutSecrets(response, [...secrets]) : response;
     },
     now: () => epochMillis(Date.now()),

@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { Environment } from "../../../config/node/environment.worker.ts";
-import { MEASURING_AGENT } from "../../../config/runtime/metrics/measuring-agent.ts";
+import { MEASURING_AGENT, PROBE_HEADER } from "../../../config/runtime/metrics/measuring-agent.ts";
 import type { MeterPush } from "../../../config/runtime/metrics/tally.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { trafficEvidence } from "../../../control-plane/api/observe/traffic-evidence.ts";
@@ -15,18 +15,21 @@ import { given, recorded } from "./recorded.ts";
 beforeAll(() => void vi.useFakeTimers());
 afterAll(() => void vi.useRealTimers());
 
+const [LATENCY, DOCTOR] = [{ "user-agent": MEASURING_AGENT }, { "user-agent": "Mozilla/5.0", [PROBE_HEADER]: "?1" }];
+
 test.each([
-  ["a local run counts a probe of `latency`, but keeps it out of advice", MEASURING_AGENT, "weur", true, false],
-  ["a local run advises on other requests", "curl/8", "apac", true, true],
-  ["a deployment advises on every request, so that no client can hide", MEASURING_AGENT, "enam", false, true],
-] as const)("%s", async (_, userAgent, region, isLocal, isAdvised) => {
+  ["a local run counts a probe of `latency`, but keeps it out of advice", LATENCY, "weur", true, false],
+  ["a local run does the same with a request of `doctor`", DOCTOR, "eeur", true, false],
+  ["a local run advises on other requests", { "user-agent": "curl/8" }, "apac", true, true],
+  ["a deployment advises on every request, so that no client can hide", { ...DOCTOR, ...LATENCY }, "enam", false, true],
+] as const)("%s", async (_, fields, region, isLocal, isAdvised) => {
   const config = compiledText({
     origins: { shop: { url: "https://shop.example" } },
     regions: { [region]: {} },
     routes: [{ name: "all", origin: "shop" }],
   });
   const env = { MERIDIAN_CONFIG: config, ...(isLocal && { MERIDIAN_REGION: region }) } as unknown as Environment;
-  const { request, response } = recorded({ fields: { "user-agent": userAgent } }, { ...given({}), region });
+  const { request, response } = recorded({ fields }, { ...given({}), region });
   record(request, response, { env, waitUntil: () => undefined });
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
   expect(Object.keys(edgeTally(region).tops.urls ?? {})).toHaveLength(1);
