@@ -87,12 +87,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "docs/reference/deploying.md": ["scenario/guides", "package/guide", "package/first-deployment"],
   "docs/reference/migration.md": ["manual/promises", "scenario/guides", "sites/mediawiki"],
   "docs/reference/own-code.md": ["package/examples", "package/libraries"],
-  "docs/reference/recipes.md": [
-    "manual/promises",
-    "manual/drupal-recipe",
-    "scenario/guides",
-    ...sites("api deployments graphql images nginx"),
-  ],
+  "docs/reference/recipes.md": ["manual/promises", "scenario/guides", ...sites("api deployments graphql images nginx")],
   "docs/guide/": ["manual/promises", "package/tasks"],
   "docs/guide/site-rules.md": ["manual/promises", "package/tasks", "sites/staging"],
   "docs/guide/images.md": ["manual/promises", "package/tasks", "sites/resized-images"],
