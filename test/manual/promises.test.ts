@@ -39,6 +39,7 @@ const PHOTO = file("/photos/tea.jpg", "image/jpeg");
 const BINARY = "application/octet-stream";
 
 const OUTAGE = "caching: Serve stale pages while the origin is slow or down";
+const REDIRECTS = "faq: Are a static site's redirects cached, such as `/docs` to `/docs/`?";
 const FIRST_CONFIG = "your-site: Write a first configuration";
 const CUSTOMERS = "many-sites: Serve your customers' sites from one server";
 
@@ -55,6 +56,7 @@ const TABLE: readonly (readonly [section: string, results: string[], resource?: 
   ["caching: Let the origin set the TTL", targeted(DAY), ownTtl(DAY)],
   ["deploying: Change a setting, and roll it back", overZero(300)],
   ["faq: Can I cache 404s (negative caching)?", fallback(60), { status: 404 }],
+  [REDIRECTS, fallback(300), { path: "/docs", status: 301, headers: { location: "/docs/" } }],
   ["faq: Does my site stay online if the origin is down?", online(ORIGINS_TTL)],
   ["geography: Make your site faster", overZero(HOUR), SCRIPT],
   ["geography: Send reads to the nearest replica", overZero(300)],
@@ -110,7 +112,7 @@ const TABLE: readonly (readonly [section: string, results: string[], resource?: 
   ["migration: nginx", ["600 old up", "600 old up", "600 new up", MISS, MISS]],
 ];
 
-/** These show a hit with the routes of FIRST_CONFIG or CUSTOMERS, or before the tutorial's own origin. */
+/** These show a hit with the routes of FIRST_CONFIG or CUSTOMERS, or before the tutorial's origin or the example shop. */
 const WITHOUT_ROUTES = [
   "how-caching-works: Expect miss, miss, hit",
   "many-sites: Purge one customer's pages",
@@ -118,6 +120,7 @@ const WITHOUT_ROUTES = [
   "purging: Purge by tag",
   "tutorial: 3. Request a page twice",
   "tutorial: 4. Request it from Japan",
+  "watch-it-work: 2. The origin shield",
   "your-site: See it work",
 ];
 
@@ -130,6 +133,7 @@ const EXCEPTIONS = {
   "caching: Cache an API": ["max-age=0", "no-cache"],
   [OUTAGE]: ["s-maxage", "must-revalidate", "no-cache", "maxRetentionSeconds"],
   "faq: Can I cache 404s (negative caching)?": ["max-age=0", "no-cache"],
+  [REDIRECTS]: ["max-age=0", "no-cache"],
   "faq: Does my site stay online if the origin is down?": ["s-maxage", "must-revalidate", "no-cache"],
   "origins: Connect your origin": ["no-cache"],
   "origins: Serve files from a bucket": ["max-age=0"],
