@@ -39,7 +39,9 @@ export function onceRead(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer
   const typed =
     !fields.has("content-type") && isRefresh() ? Fields.from([...fields, ["content-type", "text/html"]]) : fields;
   if (!lacksReading({ status: wholeStatus(status), fields: typed, bornAt }, policy, url)) return undefined;
-  const patience = millis(isRefresh() ? REFRESH_MILLIS : SHARD_LIMITS.contentMillis);
+  // Only the long timeout shows a stall. Another fetch may store the page while the short one runs.
+  const hasLongTimeout = isRefresh();
+  const patience = millis(hasLongTimeout ? REFRESH_MILLIS : SHARD_LIMITS.contentMillis);
   const mayGather = body.kind === "stream" && (body.length ?? 0) <= READ_BYTES;
   return Promise.resolve<Gathered>(mayGather ? gathered(body, READ_BYTES, patience, ports.after) : body).then(
     (body) => {
@@ -47,7 +49,7 @@ export function onceRead(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer
       const isPage = text !== undefined && TAG.test(text);
       const isMeant = (): boolean =>
         text !== undefined && !hasUsablePage(ports, fetch, toMillis(policy.staleIfErrorSeconds));
-      const isTroubled = body.kind === "stream" ? body.stoppedBy === "time" : !isPage && !isMeant();
+      const isTroubled = body.kind === "stream" ? hasLongTimeout && body.stoppedBy === "time" : !isPage && !isMeant();
       if (body.stoppedBy === "failure" || (isTroubled && isRefresh())) {
         discard(body);
         return ORIGIN_FAILURES.pageBroken;

@@ -1,4 +1,5 @@
-// When a blank response counts as a failure of its page. page-lifetime.test.ts has the pages that the reading refuses.
+// When a blank or slow response counts as a failure of its page. page-lifetime.test.ts has the pages that the reading
+// refuses.
 
 import { describe, expect, test } from "vitest";
 import { TwoTiers } from "../../../fixtures/two-tiers.ts";
@@ -43,4 +44,20 @@ describe("a URL with a cached page, and a fragment for htmx", () => {
     expect(await cdn.get("/", cached)).toMatchObject({ status: 200, text: "<p>Tea" });
     for (const { status } of await inTurn(cdn, 3, { ...BROWSER, "accept-encoding": "gzip" })) expect(status).toBe(502);
   });
+});
+
+test("a slow page reaches its visitor, although another encoding of it is stored during its five seconds", async () => {
+  const end = Promise.withResolvers<undefined>();
+  const cdn = new TwoTiers({ ttl, sameForAll: true, compress: "off" }, (seen) => ({
+    fields: { ...HTML, vary: "Accept-Encoding" },
+    body: "<p>Tea",
+    ...(seen.fields.get("accept-encoding") === "gzip" && { rest: () => end.promise }),
+  }));
+  const slow = cdn.get("/", { ...BROWSER, "accept-encoding": "gzip" });
+  await cdn.pass(1_000);
+  const quick = await cdn.get("/", { ...BROWSER, "accept-encoding": "br" });
+  expect(quick.cache).toContain("stored");
+  await cdn.pass(5_000);
+  end.resolve(undefined);
+  expect(await slow).toMatchObject({ status: 200, text: "<p>Tea" });
 });
