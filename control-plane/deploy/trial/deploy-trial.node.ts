@@ -121,7 +121,7 @@ async function agree(wanted: WantedTrial, { err, confirm }: TrialDialogue): Prom
   const context = [
     ...(createsAccount ? [] : description),
     ...(named.kind === "failed" ? [NEEDS_NAME] : []),
-    ...describeSpared(earlier, settings),
+    ...describeSpared(earlier),
     ...describeDoubt(earlier, settings),
   ];
   const isAgreed = createsAccount && earlier.own.length === 0;

@@ -1,11 +1,11 @@
 // Finds a project's trial in an account, and deletes it. Invariant: a Worker is deleted only if the account shows the
-// trial's mark on it. One with another name than today's is deleted only if this folder has deployed it.
+// trial's mark on it. One with another name than today's stays if another folder is known to have deployed it.
 
 import { rmSync } from "node:fs";
 import * as z from "zod";
 import { environmentOption, type PlatformSettings, sectionOf } from "../../../config/deployment/platform-settings.ts";
 import { TRIAL_BINDING } from "../../../config/deployment/trial.ts";
-import { PROJECT } from "../../package/locations.node.ts";
+import { PROJECT, shown } from "../../package/locations.node.ts";
 import { workerName } from "../../package/wrangler-file.node.ts";
 import type { Account } from "../account/account.node.ts";
 import { describeUnread, liveWorker } from "../account/live-worker.node.ts";
@@ -21,7 +21,7 @@ export interface Inventory {
   readonly record: TrialRecord | undefined;
   /** The trial's Workers that a command may delete. A site comes before its control Worker. */
   readonly own: readonly string[];
-  /** The Workers of a trial with another name, which may belong to the project that this one was copied from. */
+  /** The Workers of a trial with another name, which belongs to the project that this one was copied from. */
   readonly spared: readonly string[];
   /** Those that no trial has made. */
   readonly foreign: readonly string[];
@@ -45,27 +45,26 @@ export async function findTrial(
     const { code, bindings } = live.value;
     if (code === "none") continue;
     if (!bindings.includes(TRIAL_BINDING)) foreign.push(name);
-    else if (current.includes(name) || record?.owner === "this-folder") own.push(name);
+    else if (current.includes(name) || record?.owner !== "another-folder") own.push(name);
     else spared.push(name);
   }
   return { project, recordFile, record, own, spared, foreign };
 }
 
 /** Says why the spared Workers stay, and under which name they belong to a project. */
-export function describeSpared({ spared, record }: Inventory, settings: PlatformSettings): string[] {
+export function describeSpared({ spared, record }: Inventory): string[] {
   if (spared.length === 0 || record === undefined) return [];
-  const stays = `The trial ${trialNames(record.project).site} stays public`;
-  const name = `name = "${record.project}"`;
-  if (record.owner === "another-folder") return [`${stays}, because another folder deployed it, with ${name}.`];
-  return [
-    `${stays}, because this project may be a copy of the one that deployed it.`,
-    `To delete it, set ${name} ${sectionOf(settings)} while you run:  npx meridian undeploy --trial${environmentOption(settings)}`,
-  ];
+  const { site } = trialNames(record.project);
+  return [`The trial ${site} stays public, because another folder deployed it, with name = "${record.project}".`];
 }
 
 /** Warns that the Workers which a command is about to delete may be another project's. */
-export function describeDoubt({ own, record }: Inventory, settings: PlatformSettings): string[] {
-  if (own.length === 0 || record?.owner === "unknown") return [];
+export function describeDoubt({ own, project, record, recordFile }: Inventory, settings: PlatformSettings): string[] {
+  if (record?.owner === "unknown") {
+    const renamed = own.find((name) => !Object.values(trialNames(project)).includes(name));
+    if (renamed === undefined) return [];
+    return [`If this project is a copy, ${renamed} is the original's. To keep it, remove ${shown(recordFile)}.`];
+  }
   const deployedHere = record?.owner === "this-folder" ? Object.values(trialNames(record.project)) : [];
   const other = own.find((name) => !deployedHere.includes(name));
   if (other === undefined) return [];

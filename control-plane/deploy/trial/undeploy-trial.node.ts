@@ -39,7 +39,7 @@ export async function undeployTrial({ settings, isTemporary, confirm }: Unwanted
   if (!("call" in account)) return refused(account);
   const found = await findTrial(account, settings);
   if (!("own" in found)) return refused(found);
-  const { own, spared, foreign, project, record } = found;
+  const { own, foreign, project } = found;
   if (own.length > 0 && !(await confirm(`Delete ${listWorkers(own)}?`, describeDoubt(found, settings))))
     return refused([]);
   const remaining = await deleteTrial(account, found);
@@ -48,13 +48,11 @@ export async function undeployTrial({ settings, isTemporary, confirm }: Unwanted
     ...(own.length === 0 ? [`The account has no trial named ${trialNames(project).site}.`] : []),
     ...removed.map((name) => `Deleted ${name}.`),
     ...foreign.map((name) => `${name} stays, because no trial has made it.`),
-    ...describeSpared(found, settings),
+    ...describeSpared(found),
     ...remaining.values(),
     ...(removed.length > 0
       ? ["To use the local run again:", ...unsetVariables(["MERIDIAN_API", "MERIDIAN_TOKEN"])]
       : []),
   ];
-  // These may be the project's own, and then the command has not done its job.
-  const doubtful = record?.owner === "unknown" ? spared : [];
-  return { kind: "finished", removed, remaining: [...remaining.keys(), ...doubtful], lines };
+  return { kind: "finished", removed, remaining: [...remaining.keys()], lines };
 }

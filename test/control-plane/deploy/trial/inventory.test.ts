@@ -35,7 +35,7 @@ async function deployed(options = "--trial") {
     const found = await findTrial(account, { name }, folder);
     if (!("own" in found)) throw new Error(found.join("\n"));
     await deleteTrial(account, found);
-    const said = [...describeSpared(found, { name }), ...describeDoubt(found, { name })].join("\n");
+    const said = [...describeSpared(found), ...describeDoubt(found, { name })].join("\n");
     return { left: [...cloud.workers.keys()], said };
   }
   return { state, elsewhere, file, undeploy };
@@ -73,12 +73,14 @@ test("a copy with the same name is warned that the trial is not its own", async 
   expect((await undeploy(elsewhere, "shop")).said).toMatch(/^shop-trial was not deployed from this folder/);
 });
 
-test("a record of 0.22 names a trial with another name, which is deleted only under that name", async () => {
+test.each([
+  ["shop", /^$/],
+  ["blog", /^If this project is a copy, shop-trial is the original's/],
+])("a project named %s deletes the trial that 0.22 has recorded", async (name, warning) => {
   const { state, file, undeploy } = await deployed();
   writeFileSync(file, "shop");
-  expect(await undeploy(state, "blog")).toEqual({ left: SHOP, said: expect.stringContaining('name = "shop"') });
-  expect(readRecord(file)?.project).toBe("shop");
-  expect(await undeploy(state, "shop")).toEqual({ left: [], said: "" });
+  expect(await undeploy(state, name)).toEqual({ left: [], said: expect.stringMatching(warning) });
+  expect(readRecord(file)).toBeUndefined();
 });
 
 test.each(["", "{", '{"project":"../shop"}'])("the damaged record %j deletes nothing", async (text) => {
