@@ -1,5 +1,5 @@
-// Chooses the proxy for calls to the control API, from the variables that `deploy` and wrangler read.
-// Loopback never has one: a proxy cannot reach this machine's local run, and must not see its admin token.
+// Chooses the proxy for calls to the control API, from HTTPS_PROXY and NO_PROXY. A local run never has one: a proxy
+// cannot reach it, and must not see its admin token. Only a local run is on loopback or speaks plain HTTP.
 // It uses no package, because the standalone relay and the GitHub Action have none.
 
 import http from "node:http";
@@ -11,25 +11,36 @@ export class InvalidProxyError extends Error {}
 /** Whether an entry of NO_PROXY covers the URL: `*`, a host with its subdomains, or `*.host`, each with an optional port. */
 function isExempt(url: URL, entry: string): boolean {
   const [, name = entry, port] = /^(\[.+\]|[^:]+):(\d+)$/.exec(entry) ?? [];
-  if (port !== undefined && port !== (url.port || (url.protocol === "https:" ? "443" : "80"))) return false;
+  if (port !== undefined && port !== (url.port || "443")) return false;
   const bare = (host: string): string => host.toLowerCase().replaceAll(/^\*?\.|[[\]]|\.$/g, "");
   const [host, domain] = [bare(url.hostname), bare(name)];
   return name === "*" || host.endsWith(`.${domain}`) || (host === domain && !name.startsWith("*"));
+}
+
+/** Whether undici accepts this address. It throws if it cannot decode the credentials. */
+function isUsable(address: string): boolean {
+  try {
+    const { protocol, username, password } = new URL(address);
+    decodeURIComponent(`${username}:${password}`);
+    return /^(?:https?|socks5?):$/.test(protocol);
+  } catch {
+    return false;
+  }
 }
 
 /** The proxy for `api`, or undefined for a direct connection. Throws an `InvalidProxyError`. */
 export function proxyFor(api: string, env: NodeJS.ProcessEnv = process.env): URL | undefined {
   const url = new URL(api);
   const exemptions = (env.no_proxy || env.NO_PROXY)?.match(/[^,\s]+/g) ?? [];
-  if (isLoopback(url.hostname) || exemptions.some((entry) => isExempt(url, entry))) return undefined;
-  const variables = url.protocol === "https:" ? ["https_proxy", "http_proxy"] : ["http_proxy"];
+  if (url.protocol !== "https:" || isLoopback(url.hostname)) return undefined;
+  if (exemptions.some((entry) => isExempt(url, entry))) return undefined;
   // An empty lower-case variable overrides its upper-case form.
-  const variable = variables.map((name) => (name in env ? name : name.toUpperCase())).find((name) => env[name]);
-  if (variable === undefined) return undefined;
-  const value = `${env[variable]}`.trim();
-  // curl accepts a proxy without a scheme, so many machines have one.
-  const address = value.includes("://") ? value : `http://${value}`;
-  if (/^(?:https?|socks5?):/i.test(address) && URL.canParse(address)) return new URL(address);
+  const variable = "https_proxy" in env ? "https_proxy" : "HTTPS_PROXY";
+  const value = env[variable]?.trim();
+  if (!value) return undefined;
+  // curl accepts a proxy without a scheme, so many machines have one. Its socks5h is undici's socks5.
+  const address = value.includes("://") ? value.replace(/^socks5h:/i, "socks5:") : `http://${value}`;
+  if (isUsable(address)) return new URL(address);
   throw new InvalidProxyError(`${variable} must be a proxy's URL, such as http://proxy.example.com:3128`);
 }
 
@@ -38,5 +49,5 @@ export function proxyGlobalFetch(api: string): void {
   const { setGlobalProxyFromEnv } = http as { setGlobalProxyFromEnv?: (env: NodeJS.ProcessEnv) => unknown };
   if (setGlobalProxyFromEnv === undefined) return;
   const proxy = proxyFor(api)?.href;
-  if (proxy !== undefined) setGlobalProxyFromEnv({ http_proxy: proxy, https_proxy: proxy });
+  if (proxy !== undefined) setGlobalProxyFromEnv({ https_proxy: proxy });
 }

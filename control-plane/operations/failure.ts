@@ -77,7 +77,7 @@ function describeProxied(api: string, proxy: string, code: string, detail: strin
   const reason = status === undefined ? fault.clause : `the proxy responded with ${status}`;
   return [
     `${api} could not be reached through the proxy ${proxy}: ${reason}.`,
-    fault.advice ?? `Check HTTPS_PROXY and HTTP_PROXY. To connect directly, add ${new URL(api).hostname} to NO_PROXY.`,
+    fault.advice ?? `Check HTTPS_PROXY. To connect directly, add ${new URL(api).hostname} to NO_PROXY.`,
   ];
 }
 

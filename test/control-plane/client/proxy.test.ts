@@ -46,10 +46,7 @@ beforeEach(async () => {
   [asked, received, isRefusing, folder] = [[], [], false, mkdtempSync(join(tmpdir(), "meridian-proxy-"))];
   writeFileSync(join(folder, "ca.pem"), ZONE_CERTIFICATE);
   const api = createTlsServer({ cert: ZONE_CERTIFICATE, key: ZONE_KEY }, refuse);
-  proxy = createServer((request, response) => {
-    asked.push(`${request.url}`);
-    refuse(request, response);
-  }).on("connect", (request, socket) => {
+  proxy = createServer().on("connect", (request, socket) => {
     asked.push(`CONNECT ${request.url}`);
     if (isRefusing) return void socket.end("HTTP/1.1 407 Proxy Authentication Required\r\n\r\n");
     socket.write("HTTP/1.1 200 OK\r\n\r\n");
@@ -91,16 +88,11 @@ test.each(programs)("%s reaches the API through HTTPS_PROXY", async (_, words) =
 test.each(programs)("%s calls loopback directly, whatever NO_PROXY says", async (_, words) => {
   const local = createServer(refuse);
   onTestFinished(() => void local.close());
-  const variables = { ...at(`http://${await listen(local)}`), HTTP_PROXY: `http://${address}`, NO_PROXY: "other.test" };
+  const proxies = { HTTP_PROXY: address, HTTPS_PROXY: address, NO_PROXY: "other.test" };
+  const variables = { ...at(`http://${await listen(local)}`), ...proxies };
   const output = await run(words, variables);
   expect(received, output).toEqual(["Bearer mrd_a"]);
   expect(asked).toEqual([]);
-});
-
-test("plain HTTP goes through HTTP_PROXY, which needs no scheme", async () => {
-  const output = await run(PURGE, { ...at("http://control.test"), HTTP_PROXY: address });
-  expect(received, output).toEqual(["Bearer mrd_a"]);
-  expect(asked).toEqual(["http://control.test/v1/purges"]);
 });
 
 test("a refusal names the proxy, but not its password", async () => {
@@ -115,6 +107,10 @@ test("a proxy that is no URL is a usage error", async () => {
   expect(output).toMatch(/HTTPS_PROXY must be a proxy's URL.*exit 2/s);
 });
 
+test("a proxy whose password cannot be decoded is refused by its variable's name", () => {
+  expect(() => proxyFor("https://b.test", { HTTPS_PROXY: "http://ann:100%@proxy" })).toThrow(/^HTTPS_PROXY must be/);
+});
+
 test.each([
   ["https://a.b.test", { NO_PROXY: "c.test, b.test" }, undefined],
   ["https://b.test", { no_proxy: ".B.test" }, undefined],
@@ -125,9 +121,12 @@ test.each([
   ["https://b.test", { NO_PROXY: "*.b.test" }, "secure"],
   ["https://ab.test", { NO_PROXY: "b.test" }, "secure"],
   ["https://b.test", { https_proxy: "http://lower" }, "lower"],
-  ["https://b.test", { HTTPS_PROXY: "" }, "plain"],
-  ["http://b.test", {}, "plain"],
-  ["http://control.localhost:8787", {}, undefined],
+  ["https://b.test", { HTTPS_PROXY: "bare:3128" }, "bare:3128"],
+  ["https://b.test", { HTTPS_PROXY: "socks5h://tunnel:1080" }, "tunnel:1080"],
+  ["https://b.test", { HTTPS_PROXY: undefined }, undefined],
+  ["https://b.test", { HTTPS_PROXY: " " }, undefined],
+  ["http://meridian:8786", {}, undefined],
+  ["https://control.localhost:8787", {}, undefined],
   ["https://[::1]", { HTTPS_PROXY: "http://a b" }, undefined],
 ])("%s with %j has the proxy %s", (api, variables, host) => {
   expect(proxyFor(api, { HTTPS_PROXY: "http://secure", HTTP_PROXY: "http://plain", ...variables })?.host).toBe(host);
