@@ -13,7 +13,7 @@ import { changingCookiesAdvice } from "./changing-cookies.ts";
 import { checksOf, limitedFills } from "./checks.ts";
 import { editorsAdvice, renewalOf } from "./editors.ts";
 import { type Evidence, routedMisses, routeOf } from "./evidence.ts";
-import { exceptionSteps, withoutRepeatedExceptions } from "./exceptions.ts";
+import { exceptionSteps, routeAddition, withoutRepeatedExceptions } from "./exceptions.ts";
 import { firstRequestsAdvice } from "./first-requests.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
 import { withLearning, wonBy } from "./gain.ts";
@@ -43,7 +43,7 @@ import {
   withRemedies,
   withSettings,
 } from "./remedy-search.ts";
-import { additionSteps, asComments, changeSteps, confirmationStep, freeName, nameFor } from "./route-steps.ts";
+import { asComments, changeSteps, confirmationStep, freeName, nameFor } from "./route-steps.ts";
 import { RECIPE_PAGE } from "./withheld.ts";
 
 /** The most pieces of advice at a time, and the most cookies that each asks about. */
@@ -214,7 +214,7 @@ function routeSteps(
   const confirmed =
     cookies.length > 0 ? { ...target, ignoreCookies: [...(target.ignoreCookies ?? []), ...cookies] } : target;
   const exceptions = exceptionSteps({ route, target: confirmed, misses }, ofRoute, evidence, names);
-  const steps = added ? additionSteps(route, added) : changeSteps(before, target);
+  const steps = added ? routeAddition(route, added) : changeSteps(before, target);
   if (exceptions === undefined || steps === undefined) return undefined;
   // If the lifetime comes from the origin, the route only guards it, and must never be left out.
   const isComment = isToConfirm(group, evidence) && !remedies.some(isAtOrigin);

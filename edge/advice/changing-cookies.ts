@@ -19,28 +19,40 @@ const PRICE =
 const ASK_THE_DOCTOR =
   "A page with a nonce or a timestamp differs for every cookie: `npx meridian doctor --url PATH` can tell more.";
 
-/** The advice for one route; undefined if it is safe already. `misses`: those of the route. */
-export function changingCookiesAdvice(
-  route: Route,
-  misses: readonly RoutedMiss[],
-  { traffic }: Evidence,
-): Advice | undefined {
-  if (route.mode !== "cache" || route.sameForAll || (route.unknownCookies ?? "compare") !== "compare") return undefined;
-  const having = (names: readonly string[]): RoutedMiss[] =>
-    misses.filter(({ miss }) => DIFFERENCES.includes(miss.cause) && miss.cookies.some(anyOf(names)));
+const having = (misses: readonly RoutedMiss[], names: readonly string[]): RoutedMiss[] =>
+  misses.filter(({ miss }) => DIFFERENCES.includes(miss.cause) && miss.cookies.some(anyOf(names)));
+
+/** The cookies that change a route's pages, and that it does not yet keep from the cache. */
+function changingNames(route: Route, misses: readonly RoutedMiss[], { traffic }: Evidence): string[] {
+  if (route.mode !== "cache" || route.sameForAll || (route.unknownCookies ?? "compare") !== "compare") return [];
   const isDueToNonce = (name: string): boolean =>
-    having([name]).length > 0 && having([name]).every(({ miss }) => miss.isUnsteady);
+    having(misses, [name]).length > 0 && having(misses, [name]).every(({ miss }) => miss.isUnsteady);
   const suspects =
     traffic?.changingCookies.flatMap((cookie) => (cookie.route === route.name ? cookie.name : [])) ??
     unknownCookiesOf(
       misses.filter((one) => one.isDoubted && one.miss.cause === "cookie" && forecastOf(one).kind === "miss"),
     );
-  const names = suspects.filter((name) => !isDueToNonce(name));
+  return suspects.filter((name) => !isDueToNonce(name));
+}
+
+/** A route once this advice is followed. `misses`: those of the route. */
+export function withCookieBypass(route: Route, misses: readonly RoutedMiss[], evidence: Evidence): Route {
+  const names = changingNames(route, misses, evidence);
+  if (names.length === 0) return route;
+  const listing = { ...route, bypassCookies: [...route.bypassCookies, ...names] };
+  return changeSteps(route, listing) === undefined ? { ...route, unknownCookies: "origin" } : listing;
+}
+
+/** The advice for one route; undefined if it is safe already. `misses`: those of the route. */
+export function changingCookiesAdvice(
+  route: Route,
+  misses: readonly RoutedMiss[],
+  evidence: Evidence,
+): Advice | undefined {
+  const names = changingNames(route, misses, evidence);
   if (names.length === 0) return undefined;
-  const steps =
-    changeSteps(route, { ...route, bypassCookies: [...route.bypassCookies, ...names] }) ??
-    changeSteps(route, { ...route, unknownCookies: "origin" });
-  const seen = [...new Set(having(names).map(({ path }) => path))];
+  const steps = changeSteps(route, withCookieBypass(route, misses, evidence));
+  const seen = [...new Set(having(misses, names).map(({ path }) => path))];
   // A difference is remembered for longer than its miss.
   const paths = seen.length > 0 ? seen : (route.match.paths ?? ["/*"]);
   return {
@@ -53,6 +65,6 @@ export function changingCookiesAdvice(
     finding: `visitors with ${theCookies(names)} got another response than the shared one, so others may get a wrong page.`,
     steps: steps ?? [],
     share: 0,
-    price: traffic === undefined ? PRICE : `${PRICE} ${ASK_THE_DOCTOR}`,
+    price: evidence.traffic === undefined ? PRICE : `${PRICE} ${ASK_THE_DOCTOR}`,
   };
 }

@@ -1,12 +1,14 @@
 // The check that all advice passes before it lets a route share more. It takes the private paths (private-paths.ts) out
 // of the change, by an earlier route with the present settings. It does the same for pages that were seen to be unsafe
 // for `ttl.pageSeconds`. Carts, accounts and forms with tokens need no exception from that TTL, which leaves them out.
-// Invariant: followed as printed, advice changes nothing at such a path. If the exceptions fit no screen, it is dropped.
+// Invariant: followed as printed, advice shares nothing more at such a path. If that needs more exceptions than fit a
+// screen, it is dropped.
 
 import type { Advice, AdviceStep } from "../../config/runtime/advice.ts";
 import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { hasUnsharedName } from "../http/unshared-paths.ts";
+import { withCookieBypass } from "./changing-cookies.ts";
 import { type Evidence, routeOf } from "./evidence.ts";
 import type { RoutedMiss } from "./forecast.ts";
 import { isHtml } from "./miss.ts";
@@ -55,40 +57,55 @@ export function exceptionSteps(
     // Advice is for such a path only if its origin changes too, and then the origin decides what is shared.
     return kind !== "members" || !wanted.includes(path);
   };
-  const unsafe = [
-    ...(isForPages ? unsafePages(route, ofRoute, evidence) : []),
-    // A route would read a `*` in a path as a pattern.
-    ...privatePathsOf(evidence).flatMap((one) => (needsException(one) && !one.path.includes("*") ? one.path : [])),
-  ];
-  if (unsafe.length === 0) return [];
-  const paths = shortened([...new Set(unsafe.map(coveringMask))], wanted, route);
+  // A route would read a `*` in a path as a pattern.
+  const found = privatePathsOf(evidence).filter((one) => needsException(one) && !one.path.includes("*"));
+  const pages = isForPages ? unsafePages(route, ofRoute, evidence) : [];
+  const listOf = (some: readonly PrivatePath[], spared: readonly string[]): string[] =>
+    shortened([...new Set([...pages, ...some.map(({ path }) => path)].map(coveringMask))], spared, route);
+  // `pageSeconds` and `key` store no refusal or redirect. So paths that have had nothing else must not cost this advice.
+  const storesNoRefusal = settings.every((name) => name === "key" || (name === "ttl" && isForPages));
+  const isNeeded = ({ hasContent }: PrivatePath): boolean => hasContent || !storesNoRefusal;
+  // Other advice may be for any public path, and a pattern here would hide its route.
+  const publicPaths = ofRoute.flatMap(({ path, unshared }) => (unshared === undefined ? path : []));
+  const listed = found.filter((one) => isNeeded(one) || !wanted.some(matcherOf([coveringMask(one.path)])));
+  const all = listOf(listed, [...wanted, ...publicPaths]);
+  const paths = fitsScreen(all) ? all : listOf(found.filter(isNeeded), wanted);
+  if (paths.length === 0) return [];
   if (!fitsScreen(paths) || wanted.every(matcherOf(paths))) return undefined;
   const name = freeName(isForPages ? "uncached" : "unchanged", names);
   names.add(name);
-  const steps = additionSteps(route, { ...route, name, match: { ...route.match, paths, methods: ["GET"] } });
-  const exception = { route, name, paths };
-  for (const step of steps ?? []) exceptionOf.set(step, exception);
-  return steps;
+  // The advice against wrong pages changes only the present route, and these paths need it most.
+  const present = withCookieBypass(route, ofRoute, evidence);
+  return routeAddition(route, { ...present, name, match: { ...route.match, paths, methods: ["GET"] } }, true);
 }
 
-interface Exception {
+interface Addition {
   readonly route: Route;
   readonly name: string;
   readonly paths: readonly string[];
+  readonly isException: boolean;
 }
 
-/** The exception that a step adds. Steps are sent to clients as they are, so they cannot carry it. */
-const exceptionOf = new WeakMap<AdviceStep, Exception>();
+/** The route that a step adds. Steps are sent to clients as they are, so they cannot carry it. */
+const additionOf = new WeakMap<AdviceStep, Addition>();
 
-/** Replaces a repeated exception by a reference to the first. A configuration with an unreachable route is invalid. */
+/** The steps that add a route before `route`. It makes a later exception for its paths needless. */
+export function routeAddition(route: Route, added: Route, isException = false): AdviceStep[] | undefined {
+  const steps = additionSteps(route, added);
+  const addition = { route, name: added.name, paths: added.match.paths ?? [], isException };
+  for (const step of steps ?? []) additionOf.set(step, addition);
+  return steps;
+}
+
+/** Replaces an exception by a reference to an earlier route for its paths. An unreachable route would be invalid. */
 export function withoutRepeatedExceptions(all: readonly Advice[]): Advice[] {
-  const printed: Exception[] = [];
+  const printed: Addition[] = [];
   const once = (step: AdviceStep): AdviceStep[] => {
-    const own = exceptionOf.get(step);
+    const own = additionOf.get(step);
     if (own === undefined) return [step];
     const first = printed.find(({ route, paths }) => route === own.route && own.paths.every(matcherOf(paths)));
     if (first === undefined) printed.push(own);
-    if (first === undefined || first === own) return [step];
+    if (first === undefined || first === own || !own.isException) return [step];
     return step.lines.length === 0 ? [] : [{ text: `First add the route ${first.name}, as advised above.`, lines: [] }];
   };
   return all.map((advice) => ({ ...advice, steps: advice.steps.flatMap(once) }));

@@ -103,7 +103,9 @@ export function refusalsIn({
   status,
 }: Omit<AnsweredRequest, "route" | "response" | "at">): Hazard[] {
   const kind = REFUSALS.get(status);
-  return kind === undefined || method !== "GET" || hasCredential(namesIn(request)) ? [] : [{ kind, url: listed(url) }];
+  if (kind === undefined || method !== "GET" || hasCredential(namesIn(request))) return [];
+  // A redirect of `/?add-to-cart=7` must not be remembered as one of the start page.
+  return [{ kind, url: kind === "redirect" && url.includes("?") ? `${listed(url)}?` : listed(url) }];
 }
 
 /** The statuses that turn a visitor away. */

@@ -1,6 +1,6 @@
 // Generalizes observed paths to a route's patterns. A pattern also covers paths that nobody has requested yet, so it is
-// narrow: a folder of files (`/img/*`), or one of items with ids (`/api/products/*`). Only a list that is too long for a
-// screen gets outer folders and types (`*.png`). No pattern matches another observed path, or takes requests from a later
+// narrow: a folder of files (`/img/*`), or one of items with ids (`/api/products/*`). Only files that are too many for a
+// screen get outer folders and types (`*.png`). No pattern matches another observed path, or takes requests from a later
 // route. Pages need none: they get their lifetime on their present route.
 
 import { MASK } from "../../config/runtime/metrics/masked-url.ts";
@@ -57,7 +57,11 @@ export function patternsFor(
   });
   const isCovered = matcherOf(all.filter((one) => one.endsWith("*")));
   const narrow = all.filter((one) => one.endsWith("*") || !isCovered(one));
-  return shortened(narrow, others, route, (entry) => isPattern(entry) || widen(entry).length > 0 || isLooseFile(entry));
+  // The TTL for data covers every response, and the folder above `/api/teas/7` may hold a cart.
+  const data = widen === patternsLike ? wanted.filter((path) => !namesFile(path)) : [];
+  const mayWiden = (entry: string): boolean =>
+    (isPattern(entry) || widen(entry).length > 0 || isLooseFile(entry)) && !data.some(matcherOf([entry]));
+  return shortened(narrow, others, route, mayWiden);
 
   /** A file at the top has no folder, but a type. */
   function isLooseFile(path: string): boolean {

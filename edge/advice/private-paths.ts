@@ -22,6 +22,8 @@ export interface PrivatePath {
    * private response, where others got a public one. `members`: only private responses, and no guest was seen.
    */
   readonly kind: "turned-away" | "moved" | "private" | "members";
+  /** Whether any visitor was seen to get content there. A scanner's guesses have none. */
+  readonly hasContent: boolean;
 }
 
 /** Whether a response has content, or confirms it. */
@@ -49,26 +51,28 @@ export const privatePathsOf = memoizedFor((evidence: Observations): readonly Pri
   const refusals = hazards.filter(({ kind }) => kind === "denial" || kind === "redirect");
   // A host that only redirects, as `www` often does, says nothing about the same paths on another host.
   const sites = new Set(misses.filter(isSuccess).map(({ url }) => withTarget(url, "/")));
-  return [...new Set([...byUrl.keys(), ...refusals.map(({ url }) => url)])].flatMap((url) => {
+  return [...new Set([...byUrl.keys(), ...refusals.map(({ url }) => listed(url))])].flatMap((url) => {
     if (!sites.has(withTarget(url, "/"))) return [];
     const ofPath = byUrl.get(url) ?? [];
-    const counted = refusals.filter((one) => one.url === url).map(({ kind }) => kind);
+    const counted = refusals.filter((one) => listed(one.url) === url);
     const kind = refusalAt(ofPath, counted) ?? privacyAt(ofPath, hits.has(url), evidence.routes);
-    return kind === undefined ? [] : [{ url, path: partsOfUrl(url).path, kind }];
+    const hasContent = ofPath.some(isSuccess) || hits.has(url);
+    return kind === undefined ? [] : [{ url, path: partsOfUrl(url).path, kind, hasContent }];
   });
 });
 
-/** `counted`: the kinds of the path's hazards, which are remembered for longer than its misses. */
-function refusalAt(ofPath: readonly Miss[], counted: readonly string[]): PrivatePath["kind"] | undefined {
-  if (counted.includes("denial") || ofPath.some(({ status }) => REFUSALS.get(status) === "denial"))
+/** `counted`: the path's hazards, which are remembered for longer than its misses. */
+function refusalAt(ofPath: readonly Miss[], counted: readonly Hazard[]): PrivatePath["kind"] | undefined {
+  if (counted.some(({ kind }) => kind === "denial") || ofPath.some(({ status }) => REFUSALS.get(status) === "denial"))
     return "turned-away";
   const [redirects, served] = [ofPath.filter(isRedirect), ofPath.filter(isSuccess)];
-  if (redirects.length === 0) return counted.length > 0 ? "turned-away" : undefined;
+  if (redirects.length + counted.length === 0) return undefined;
   if (served.length === 0) return counted.length === 0 && redirects.every(isMoved) ? "moved" : "turned-away";
   // `/index.php` may be a whole site, in which `?page=account` redirects. That says nothing about its other pages.
-  const isOtherPage = ({ url }: Miss): boolean => url.includes("?") && !served.some((other) => other.url === url);
+  const isOtherPage = ({ url }: Miss | Hazard): boolean =>
+    url.includes("?") && !served.some((other) => other.url === url);
   const hasPublicPages = served.some((miss) => isHtml(miss) && isGuest(miss));
-  return hasPublicPages && redirects.every(isOtherPage) ? undefined : "turned-away";
+  return hasPublicPages && (redirects.length > 0 ? redirects : counted).every(isOtherPage) ? undefined : "turned-away";
 }
 
 function privacyAt(

@@ -218,7 +218,8 @@ function lifetime(setting: LifetimeSetting): SettingRemedy {
     finding: lifetimeFinding,
     price(misses, evidence) {
       const ttl = ttlOf(misses, evidence);
-      const stale = ttl.pageStaleSeconds === PAGE_STALE_SECONDS ? ", or an hour more if rarely visited" : "";
+      const longer = ttl.pageStaleSeconds === PAGE_STALE_SECONDS ? "an hour" : `${ttl.pageStaleSeconds} seconds`;
+      const stale = ttl.pageStaleSeconds ? `, or ${longer} more if rarely visited` : "";
       return lifetimePrice(misses, ttl[setting], stale) + removalPrice(misses[0].route.ttl, setting);
     },
   };

@@ -9,6 +9,6 @@ export const HAZARD_KINDS = ["write", "create", "member-write", "editor", "denia
 
 export interface Hazard {
   readonly kind: (typeof HAZARD_KINDS)[number];
-  /** Without a query. */
+  /** Without a query. If a redirected URL had one, its `?` stays. */
   readonly url: string;
 }

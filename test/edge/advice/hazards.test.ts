@@ -98,6 +98,17 @@ test.each([
   expect(advised(await read(cdn, ["/a"], sent))).toEqual(paths);
 });
 
+test.each([
+  ["/?add-to-cart=7", ["/"]],
+  ["/", []],
+])("a redirect of %s that is only remembered leaves the doctor's advice for %j", async (target, paths) => {
+  const cdn = await read(new TwoTiers({}, () => ({ status: 302 })), [target]);
+  const [request, response] = [BROWSER, HTML].map(Object.entries);
+  const probes = [{ url: "http://site.test/", request, status: 200, response, cause: "new", at: 0 }];
+  const site = { routes: cdn.shard.config.routes, isPurged: false, traffic: { hazards: hazardsIn(topsOf(cdn)) } };
+  expect(adviseOnProbes(probes, site).flatMap((advice) => advice.paths)).toEqual(paths);
+});
+
 test("a guests' token ends the advice, a members' token does not, and neither reaches the meter", async () => {
   const cdn = new TwoTiers({}, ({ path, fields }) => ({
     fields: { ...HTML, "cache-control": "private", "set-cookie": "sessionid=secret" },

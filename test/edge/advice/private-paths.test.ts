@@ -1,6 +1,7 @@
 // No kind of advice shares anything at a path that is not the same for everybody, and advice fits a screen.
 
 import { describe, expect, test } from "vitest";
+import { MASK } from "../../../config/runtime/metrics/masked-url.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { routeSchema } from "../../../config/schema/schema.ts";
 import { advise } from "../../../edge/advice/advisor.ts";
@@ -31,6 +32,12 @@ function seen(path: string, response = {}, { status = 200, cause = "new", reques
 
 const many = (count: number, pathOf: (index: number) => string, response = {}, options = {}) =>
   Array.from({ length: count }, (_, index) => seen(pathOf(index), response, options));
+
+/** A refusal in this folder, at a name that the meter has masked. */
+function masked(folder: string) {
+  const one = seen(folder, {}, { status: 403 });
+  return { ...one, miss: { ...one.miss, url: one.miss.url + MASK } };
+}
 
 function textOn(misses, { hazards = [], changingCookies = [], harmlessCookies = [] } = {}): string {
   const traffic = { now: epochMillis(1000), harmlessCookies, changingCookies };
@@ -163,6 +170,9 @@ test.each([
       ...many(30, (index) => `/x${index}.php`, {}, { status: 403 }),
     ],
   ],
+  ["refusals that have no folder or type in common", many(30, (index) => `/dir-${index}/`, {}, { status: 403 })],
+  ["redirects of unknown URLs", many(30, (index) => `/guess-${index}`, {}, { status: 302 })],
+  ["a refusal at a masked path", [masked("/"), masked("/a/")]],
   ["redirects that add a slash", many(30, (index) => `/page-${index}`, {}, { status: 301 })],
   ["a redirect of another query", [seen("/a/1?add-to-cart=7", {}, { status: 302 })]],
   [
@@ -182,8 +192,58 @@ test("an exception that two pieces of advice need is printed once", () => {
   expect(text).toContain("First add the route");
 });
 
+test("no exception is printed for a path that an earlier piece of advice gives a route", () => {
+  const varied = seen("/club", { ...HTML, ...CACHED, vary: "X-Lang" }, { request: { "x-lang": "de" } });
+  const text = textOn([
+    { ...varied, requests: 500, counted: 500 },
+    seen("/club", {}, { status: 302 }),
+    ...many(8, page, HTML),
+  ]);
+  expect(followed([ALL], text).map(({ name }) => name)).toEqual(["club", "all"]);
+});
+
+test("an exception for refused listings does not hide the route of their pictures", () => {
+  const listings = many(12, (index) => `/img/${index}/`, {}, { status: 403 });
+  const text = textOn([...many(8, page, HTML), ...many(3, (index) => `/img/new/${index}.png`, PNG), ...listings]);
+  expect([gained(text, "/a/1"), gained(text, "/img/new/1.png")]).toEqual([["ttl"], ["ttl"]]);
+});
+
 test("a setting for a whole route is dropped if its exceptions fit no screen", () => {
-  expect(textOn([...many(8, page, HTML), ...many(11, (index) => `/club-${index}`, {}, { status: 302 })])).toBe("");
+  const club = (index: number): string => `/club-${index}`;
+  const redirects = many(11, club, {}, { status: 302 });
+  expect(textOn([...many(8, page, HTML), ...redirects, ...many(11, club, HTML)])).toBe("");
+  const compared = many(8, page, { ...HTML, ...CACHED }, { request: BANNER, cause: "compared" });
+  expect(textOn([...compared, ...redirects], HARMLESS)).toBe("");
+});
+
+test("an exception gets the bypassCookies that are advised for its route", () => {
+  const misses = [
+    ...many(8, (index) => `/b/${index}?gclid=1`, { ...HTML, ...CACHED }),
+    seen("/club", {}, { status: 302 }),
+  ];
+  const text = textOn(misses, { changingCookies: [{ route: "all", name: "plan" }] });
+  expect(followed([ALL], text).map(({ bypassCookies }) => bypassCookies)).toEqual([["plan"], ["plan"]]);
+});
+
+test.each(["application/json", "application/rss+xml"])(
+  "a TTL for %s gets no outer folder, which may hold a cart",
+  (type) => {
+    const text = textOn(many(12, (index) => `/shop/kind-${index}/7`, { "content-type": type }));
+    expect(gained(text, "/shop/cart")).toEqual([]);
+  },
+);
+
+test("the risk names the stale window that pages take over from the route", () => {
+  const routes = [routeSchema.parse({ ...ALL, ttl: { staleWhileRevalidateSeconds: 86_400 } })];
+  const advice = advise({
+    routes,
+    misses: many(8, page, HTML),
+    requests: 80,
+    hitUrls: [],
+    hazards: [],
+    isPurged: false,
+  });
+  expect(printed(advice)).toContain("five minutes old, or 86400 seconds more if rarely visited");
 });
 
 test("advice on a cookie that seems to change pages says that the doctor can tell more", () => {
