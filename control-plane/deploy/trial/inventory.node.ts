@@ -63,7 +63,7 @@ export function describeDoubt({ own, project, record, recordFile }: Inventory, s
   if (record?.owner === "unknown") {
     const renamed = own.find((name) => !Object.values(trialNames(project)).includes(name));
     if (renamed === undefined) return [];
-    return [`If this project is a copy, ${renamed} is the original's. To keep it, remove ${shown(recordFile)}.`];
+    return [`If this project is a copy, ${renamed} is the original's. To keep it, remove:  ${shown(recordFile)}`];
   }
   const deployedHere = record?.owner === "this-folder" ? Object.values(trialNames(record.project)) : [];
   const other = own.find((name) => !deployedHere.includes(name));
