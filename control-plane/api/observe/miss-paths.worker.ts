@@ -2,25 +2,35 @@
 // from a hub once, and the deployed one not at all.
 
 import { COMPILED, type VersionId } from "../../../config/runtime/version.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { configOfVersion } from "../../../config/version/settings.ts";
+import type { KnownVersion } from "../../hub/rollout/messages.ts";
+import { ask } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
-import { contentOf } from "../present-version.worker.ts";
 import { missPathsOf } from "./miss-paths.ts";
 import type { MissPaths } from "./miss-paths-schema.ts";
 
 /** The version that was last asked for, by the deployment's configuration. */
 const latest = new WeakMap<Config, { readonly id: VersionId; readonly paths: MissPaths | undefined }>();
 
-/** Undefined if no hub has the version, or if it is invalid for this deployment. */
-export async function missPathsIn(ports: ControlPorts, id: VersionId): Promise<MissPaths | undefined> {
+/**
+ * Asks only the hub of `region`, which has just reported the version, so that no caller waits for a silent hub again.
+ * Undefined if that hub fails, or if the version is invalid for this deployment.
+ */
+export async function missPathsIn(
+  ports: ControlPorts,
+  id: VersionId,
+  region: RegionId,
+): Promise<MissPaths | undefined> {
   const known = latest.get(ports.config);
   if (known?.id === id) return known.paths;
   let config: Config | undefined = ports.config;
   if (id !== COMPILED) {
-    const content = await contentOf(ports, id);
-    if (content.kind === "problem") return undefined;
-    const result = configOfVersion(ports.config, id, content.value);
+    const path = `/versions/${encodeURIComponent(id)}`;
+    const content = await ask<KnownVersion>(ports, { node: ports.hub(region), region }, { path });
+    if (content.kind !== "answer") return undefined;
+    const result = configOfVersion(ports.config, id, content.body);
     config = result.kind === "valid" ? result.config : undefined;
   }
   const paths = config && missPathsOf(config);

@@ -105,8 +105,10 @@ async function stateAnswer(
   );
   if (state === undefined) return problemResponse(problem("hub-unreachable", "no hub answers"));
   const fixed = ports.fixedSettings ?? (await fixedSettings(ports.config, sha256));
+  const reporters = answers.filter((one) => one.kind === "answer" && one.body.settled === state.version);
+  const reporter = reporters.find(({ region }) => region === ports.ownRegion) ?? reporters[0];
   // The response to a change does not wait for a version to be read.
-  const missPaths = status === 200 ? await missPathsIn(ports, state.version) : undefined;
+  const missPaths = status === 200 && reporter ? await missPathsIn(ports, state.version, reporter.region) : undefined;
   const body = { ...state, fixedSettings: fixed, missPaths, ...(written && { written }) };
   return jsonResponse(configStateSchema, body, status);
 }
