@@ -86,7 +86,7 @@ test("npm start runs the shop behind five regions", async () => {
 
 test.each(steps)("$command", async ({ command, lines }) => {
   // A reader takes longer to repeat a request than the CDN takes to cache the page.
-  if (readme.includes(`twice:\n\n\`\`\`console\n$ ${command}\n`))
+  if (readme.includes(`three times:\n\n\`\`\`console\n$ ${command}\n`))
     await expect.poll(() => outputOf(command)).toMatch(patternOf(lines));
   else expect(await outputOf(command)).toMatch(patternOf(lines));
 });
