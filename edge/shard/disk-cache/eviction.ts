@@ -17,6 +17,8 @@ const SAMPLED_ROWS = 64;
 const EVICTED_TOGETHER = 16;
 /** The samples after which a write is refused, unless the policy admits every row. */
 const SAMPLES_FOR_A_WRITE = 8;
+/** After so many deleted rows, a write goes on only until it has freed twice the bytes that it needs. */
+const DELETED_FOR_A_WRITE = SAMPLES_FOR_A_WRITE * EVICTED_TOGETHER;
 /** The rows in a sample of the search for purged rows. It is smaller, because each row's headers and tags are parsed. */
 const SEARCHED_ROWS = 32;
 
@@ -42,6 +44,7 @@ export class Eviction {
   #search = { next: 0, version: -1 };
   /** The last version of the purge set under which all rows were searched. */
   #searchedVersion = -1;
+  #deletedRows = 0;
   /** Since this instance began. */
   readonly counts: EvictionCounts = noEvictions();
 
@@ -51,26 +54,35 @@ export class Eviction {
     this.#policy = policy;
   }
 
-  /** Deletes rows until `needed` bytes are free for the new `row`. Returns whether they are. */
+  /**
+   * Deletes rows until `needed` bytes are free for the new `row`. Returns whether they are. A disk that is far above a
+   * lowered capacity shrinks over many writes, because the shard answers no request while it deletes.
+   */
   makeRoomFor(row: SizedRow, needed: number, context: WriteContext): boolean {
-    const fits = (): boolean => this.#rows.size + needed <= this.#capacity;
-    if (needed <= this.#capacity) {
-      this.#deletePurged(fits, context.purges);
-      this.#evictFor(row, fits, context);
+    const before = { size: this.#rows.size, deletedRows: this.#deletedRows };
+    const fits = (size: number): boolean => size + needed <= this.#capacity;
+    const isDone = (): boolean => {
+      const { size } = this.#rows;
+      const hasDeletedMany = this.#deletedRows - before.deletedRows >= DELETED_FOR_A_WRITE;
+      return fits(size) || (hasDeletedMany && before.size - size >= 2 * needed);
+    };
+    if (!fits(before.size) && needed <= this.#capacity) {
+      this.#deletePurged(isDone, context.purges);
+      this.#evictFor(row, isDone, context);
     }
-    const hasRoom = fits();
+    const hasRoom = fits(this.#rows.size);
     if (hasRoom) this.#policy.used?.(keyHashOf(row.id));
     else this.counts.refused += 1;
     return hasRoom;
   }
 
   /** Reading heads is slow, so the search pauses at the first full sample without a purged row. The next write resumes it. */
-  #deletePurged(fits: () => boolean, purges: PurgeSet | undefined): void {
+  #deletePurged(isDone: () => boolean, purges: PurgeSet | undefined): void {
     if (purges === undefined || purges.isEmpty) return;
-    while (!fits() && this.#searchedVersion !== purges.version) {
+    while (!isDone() && this.#searchedVersion !== purges.version) {
       const sample = this.#nextHeads(purges.version);
       const purged = sample.filter(({ head }) => inspect(head, purges)?.verdict === "hard");
-      for (const { id } of purged) this.#rows.delete(id);
+      for (const { id } of purged) this.#delete(id);
       this.counts.purged += purged.length;
       if (purged.length === 0 && sample.length === SEARCHED_ROWS) return;
     }
@@ -87,17 +99,17 @@ export class Eviction {
     return this.#rows.rowsIn({ first, last });
   }
 
-  #evictFor(row: SizedRow, fits: () => boolean, context: WriteContext): void {
+  #evictFor(row: SizedRow, isDone: () => boolean, context: WriteContext): void {
     const { admitsAll } = this.#policy;
     const rank = ({ id, size }: SizedRow): number => this.#policy.rankOf(keyHashOf(id), size);
     const limit = admitsAll ? Number.POSITIVE_INFINITY : rank(row);
     // If every row is admitted, each sample loses a row. So the loop ends with an empty disk at the latest.
-    for (let samples = 0; !fits() && (admitsAll || samples < SAMPLES_FOR_A_WRITE); samples += 1) {
+    for (let samples = 0; !isDone() && (admitsAll || samples < SAMPLES_FOR_A_WRITE); samples += 1) {
       const sample = this.#sample().map((one) => ({ id: one.id, rank: rank(one) }));
       if (sample.length === 0) return;
       sample.sort((one, other) => one.rank - other.rank);
       for (const victim of sample.slice(0, EVICTED_TOGETHER)) {
-        if (fits() || victim.rank > limit) break;
+        if (isDone() || victim.rank > limit) break;
         this.#evict(victim.id, context);
       }
     }
@@ -106,8 +118,13 @@ export class Eviction {
   #evict(id: number, { now, purges }: WriteContext): void {
     const [row] = this.#rows.rowsIn({ first: id, last: id });
     const victim = row && inspect(row.head, purges);
-    this.#rows.delete(id);
+    this.#delete(id);
     if (victim !== undefined) countVictim(this.counts, victim.entry, victim.verdict, now);
+  }
+
+  #delete(id: number): void {
+    this.#rows.delete(id);
+    this.#deletedRows += 1;
   }
 
   /** A sample continues at the first row. Otherwise the last few rows would be compared only with each other. */

@@ -111,6 +111,23 @@ describe.each(POLICIES)("a full disk under %s", (eviction) => {
     expect([shard.holds(live), shard.holds(added)]).toEqual([100, 120]);
   });
 
+  test.each([
+    ["live", () => undefined],
+    ["purged", (shard) => shard.purge(EVERYTHING)],
+  ])("of %s rows shrinks to a lowered capacity over several writes", (_, event) => {
+    const shard = new Shard(8 * MiB, eviction);
+    shard.get(files("old", 400, 16 * KiB), 2);
+    shard.diskBytes = MiB;
+    shard.restart();
+    event(shard);
+    const added = files("new", 4, 8 * KiB);
+    shard.get(added.slice(0, 1));
+    expect(shard.rows.rows.size).toBe(400 - 128);
+    shard.get(added);
+    expect(shard.rows.size).toBeLessThanOrEqual(MiB);
+    expect(shard.holds(added.slice(-1))).toBe(1);
+  });
+
   test("opens whole after a switch to the other policy", () => {
     const shard = new Shard(4 * MiB, eviction);
     const all = files("page", 300, 16 * KiB);
