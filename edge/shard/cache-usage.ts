@@ -59,7 +59,9 @@ export class ShardUsage {
       tally.set(CACHE_METRICS.disk.capacity, labels, disk.size.capacity);
     }
     tally.count("meridian_shelf_rows_total", { change: "written" }, disk.written);
-    tally.count("meridian_shelf_rows_total", { change: "evicted" }, disk.evictions.fresh + disk.evictions.expired);
+    // This metric shows billed rows, so it includes the purged ones that were deleted for room.
+    const { fresh, expired, purged } = disk.evictions;
+    tally.count("meridian_shelf_rows_total", { change: "evicted" }, fresh + expired + purged);
     this.#count(tally, "memory", this.memory);
     this.#count(tally, "disk", disk.evictions);
     this.isRequested = false;

@@ -62,3 +62,14 @@ test("shards that find no room in a push go into the next one, and nothing is dr
   expect(first?.gauges).not.toHaveProperty(["meridian_shard_entries|7"]);
   expect(second?.gauges).toHaveProperty(["meridian_shard_entries|7"], 1);
 });
+
+test("purged rows that were deleted for room count as deleted rows, and not as evictions", () => {
+  const [usage, tally] = [new ShardUsage("0", 0), new Tally("isolate-a", "weur")];
+  usage.disk.evictions = { fresh: 1, expired: 0, purged: 30, refused: 0 };
+  usage.report(tally, new EntryStore(bytes(KiB)), epochMillis(0));
+  const push = tally.takeDeltas();
+  expect(push && deltasOf(push).counters).toEqual({
+    "meridian_shelf_rows_total|evicted": 31,
+    "meridian_shelf_evictions_total|0|fresh": 1,
+  });
+});
