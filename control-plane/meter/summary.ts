@@ -175,7 +175,7 @@ export function summarise(totals: Measurements): Summary {
       result[series.name === "meridian_content_excluded_requests_total" ? excluded : all] += value;
       if (hit === "yes") result[hits] += value;
     }
-    if (figure === "coalescedFollowers" && series.labels.tier === "shield")
+    if (series.name === "meridian_shield_coalesced_misses_total")
       result.endings = addEndings(result.endings, { coalescedAtShield: value });
     if (series.name !== "meridian_requests_total") continue;
     const ending = endingOf(series.labels.tier ?? "", series.labels.outcome ?? "");

@@ -182,6 +182,11 @@ export const METRICS = {
     labels: ["tier"],
     help: "Requests that waited for another request's fill instead of being forwarded, by where they waited.",
   },
+  meridian_shield_coalesced_misses_total: {
+    kind: "counter",
+    labels: [],
+    help: "Requests that missed in their own region, and then waited for another request's fill at the shield.",
+  },
   meridian_vary_withheld_total: {
     kind: "counter",
     labels: ["route", "field"],

@@ -164,7 +164,7 @@ const hostOf = ([name, counts]: readonly [string, TopCounts]): z.output<typeof h
 
 /** Whether a cause names a rule's response or a refusal. It only labels the cause: edges count the excluded requests. */
 const isExcludedCause = (cause: string): boolean =>
-  ["redirect", "preflight", "waiting-room"].includes(cause) || (errorText(cause)?.[0] ?? 500) < 500;
+  ["redirect", "preflight", "max-forwards", "waiting-room"].includes(cause) || (errorText(cause)?.[0] ?? 500) < 500;
 
 function topOf([name, counts]: readonly [string, TopCounts]): Top {
   const found = Object.entries(counts.causes).sort(([, a], [, b]) => b - a);

@@ -96,7 +96,9 @@ test.each([
 });
 
 test("requests that waited at the shield are coalesced, and add up even if that is reported first", () => {
-  const first = addSample(emptySample(epochMillis(0)), counted({ "meridian_coalesced_followers_total|shield": 4 }));
+  const waited = counted({ meridian_shield_coalesced_misses_total: 4 });
+  expect(waited.coalescedFollowers).toBe(0);
+  const first = addSample(emptySample(epochMillis(0)), waited);
   expect(endingsOf(first.requests, first.endings)).toMatchObject({ coalesced: 0, origin: 0, unknown: 0 });
   const both = addSample(first, counted({ "meridian_requests_total|origin|miss|2xx|all": 5 }));
   expect(endingsOf(both.requests, both.endings)).toMatchObject({ coalesced: 4, origin: 1, unknown: 0 });

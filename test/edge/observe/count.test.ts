@@ -58,7 +58,7 @@ test.each([
   expect(tally.takeDeltas()?.deltas.distributions["meridian_origin_page_wait_seconds|shop"]?.sum).toBe(seconds);
 });
 
-test("a miss that has waited for another region's fetch is a follower at the shield", () => {
+test("a miss that has waited for another region's fetch is counted apart from the followers, which are hits", () => {
   const tally = new Tally("test", "weur");
   const requests = new RequestSums(tally);
   for (const shield of [";stored", ";collapsed", ";collapsed"]) {
@@ -66,10 +66,10 @@ test("a miss that has waited for another region's fetch is a follower at the shi
     requests.add(recorded({}, given({ cacheStatus })));
   }
   requests.flush();
-  expect(tally.takeDeltas()?.deltas.counters).toMatchObject({
-    "meridian_requests_total|origin|miss|2xx|all": 3,
-    "meridian_coalesced_followers_total|shield": 2,
-  });
+  const { deltas, newerDeltas } = tally.takeDeltas() ?? expect.unreachable();
+  expect(deltas.counters["meridian_requests_total|origin|miss|2xx|all"]).toBe(3);
+  expect(Object.keys(deltas.counters).join()).not.toContain("coalesced");
+  expect(newerDeltas?.counters).toEqual({ meridian_shield_coalesced_misses_total: 2 });
 });
 
 test.each([

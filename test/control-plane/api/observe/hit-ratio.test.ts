@@ -99,6 +99,11 @@ test("a scanner, redirects and preflights lower no hit ratio, and are shown apar
   expect(status).toContain("Page hit ratio: 99.0 % (99 of 100).");
 });
 
+test("the response to Max-Forwards is excluded, and so is its cause", async () => {
+  const { lists } = await screensAfter(pushOf([[2, { ...PREFLIGHT, code: "max-forwards" }]]));
+  expect(lists.routes).toMatchObject([{ excluded: 2, causes: [{ cause: "max-forwards", excluded: true }] }]);
+});
+
 test("Meridian's own errors count as misses", async () => {
   const { stats, lists, traffic } = await screensAfter(
     pushOf([
