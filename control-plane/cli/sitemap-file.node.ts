@@ -18,8 +18,9 @@ export function namesFile(text: string): boolean {
   }
 }
 
-/** Whether the text of a file is XML. No list begins so. */
-export const seemsSitemap = (text: string): boolean => /^\s*<(?:[?!]|(?:\w+:)?(?:urlset|sitemapindex)[\s>])/.test(text);
+/** Whether the text of a file is XML with a sitemap's root. Its start does not tell: a list may begin with a comment. */
+export const seemsSitemap = (text: string): boolean =>
+  /^\s*</.test(text) && /<(?:\w+:)?(?:urlset|sitemapindex)[\s/>]/.test(text);
 
 /** A sitemap from a file. */
 export interface SavedSitemap extends Pick<Sitemap, "kind" | "locations"> {

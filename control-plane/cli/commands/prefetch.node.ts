@@ -66,7 +66,9 @@ async function run(command: Command, urls: readonly string[], terminal: Terminal
   if (options.from && from === undefined) command.error(`error: --from: ${whyNoPlace(options.from)}`);
   const file = urls.find((url) => /^(?![a-z]+:|\/).*\.(?:xml|gz|txt|csv|json)$/i.test(url) && existsSync(url));
   if (file !== undefined)
-    command.error(`error: a file needs an option: npx meridian prefetch --file ${shellWord(file)}`);
+    command.error(`error: a file needs an option: npx meridian prefetch --file ${shellWord(file)}`, {
+      code: "invalid-body",
+    });
   const rest = {
     // The API rejects unknown regions and lists the known ones.
     regions: options.regions?.split(",").map((region) => region.trim() as RegionId),
@@ -128,7 +130,9 @@ async function readInputs({ file = [], sitemap = [] }: PrefetchOptions, use: Lis
   const inputs: Inputs = { listed: [], sitemaps: sitemap.filter((one) => !namesFile(one)), saved: [] };
   for (const path of [...file, ...sitemap.filter(namesFile)]) {
     if (!file.includes(path) && path !== "-" && !existsSync(path))
-      use.command.error(`error: --sitemap takes a whole URL with https://, or a file, and there is no file ${path}`);
+      use.command.error(`error: --sitemap takes a whole URL with https://, or a file, and there is no file ${path}`, {
+        code: "invalid-body",
+      });
     const given = await readGivenFile(path, "unpack", use);
     if (file.includes(path) && !seemsSitemap(given.text)) {
       inputs.listed = [...inputs.listed, ...listIn(given, readUrls, use)];

@@ -62,6 +62,7 @@ describe("a sitemap in a file", () => {
     it.each([
       ["UTF-8 with a byte order mark", `\ufeff${XML}`],
       ["UTF-16", Buffer.from(`\ufeff${XML}`, "utf16le")],
+      ["XML after a comment", "<!-- built -->\n<urlset><url><loc>https://h/a?b=1&amp;c=2</loc></url></urlset>"],
       ["gzip", gzipSync(XML)],
       ["gzip twice", gzipSync(gzipSync(XML))],
       ["text", "https://h/a?b=1&c=2\n"],
@@ -79,7 +80,7 @@ describe("a sitemap in a file", () => {
     it.each([
       ["it is incomplete", XML.replace("</urlset>", "")],
       ["it lists no URLs", "<urlset></urlset>"],
-      ["it is an HTML page", "<!doctype html><html></html>"],
+      ["HTML", "<!doctype html><html></html>"],
       ['"/a":', "<urlset><url><loc>/a</loc></url></urlset>"],
       ["it is damaged", gzipSync(XML).subarray(0, 30)],
       ["more than 64 MiB", gzipSync(Buffer.alloc(2 ** 26 + 1), { level: 1 })],
@@ -87,6 +88,16 @@ describe("a sitemap in a file", () => {
       const shown = await prefetch(() => told(began, ended), option, saved(content));
       expect([shown.exit, shown.err, api.asked]).toEqual([2, expect.stringContaining(why), []]);
     });
+  });
+
+  it("is not assumed for a list whose heading is a Markdown comment", async () => {
+    const { exit } = await prefetch(
+      () => told(began, ended),
+      "--file",
+      saved("<!-- pages -->\nhttps://h/a\n"),
+      "--wait",
+    );
+    expect([exit, api.asked.map(({ body }) => body)]).toEqual([0, [{ urls: ["https://h/a"] }]]);
   });
 });
 
