@@ -1,6 +1,6 @@
 // Writes a user's file atomically: after a crash or on a full disk, it has all of its old content or all of the new.
 // The file keeps its mode and owner, symbolic links to it stay links, and no temporary file remains.
-// What cannot be replaced is written in place: a device, a pipe, a mounted file, or a file in a read-only folder.
+// What cannot be replaced is written in place: a device, a pipe, a mounted or hard-linked file, or one in a read-only folder.
 
 import { randomUUID } from "node:crypto";
 import {
@@ -28,7 +28,8 @@ const DESCRIPTOR = /^\/(?:dev\/(?:std|fd\/)|proc\/)/;
 /** Replaces or creates the file at `path`. Throws the system's error, also if the file is read-only. */
 export function replaceFile(path: string, content: string | Uint8Array): void {
   const old = statSync(path, { throwIfNoEntry: false });
-  if (old?.isFile() !== false && !DESCRIPTOR.test(path)) {
+  const isReplaceable = old === undefined || (old.isFile() && old.nlink <= 1);
+  if (isReplaceable && !DESCRIPTOR.test(path)) {
     try {
       writeAndRename(targetOf(path), content, old);
       return;

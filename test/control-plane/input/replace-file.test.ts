@@ -48,6 +48,13 @@ test.each(["exists", "is missing"])("symbolic links stay links if their target %
   expect(["a/b/link", "middle"].filter((name) => !fs.lstatSync(join(folder, name)).isSymbolicLink())).toEqual([]);
 });
 
+test("a hard link gets the new content too", () => {
+  fs.writeFileSync(file, "old");
+  fs.linkSync(file, join(folder, "link"));
+  replaceFile(file, "new");
+  expect(fs.readFileSync(join(folder, "link"), "utf8")).toBe("new");
+});
+
 test("a write that fails halfway leaves the old content, and no other file", () => {
   fs.writeFileSync(file, "old");
   expect(inShell('ulimit -f 1; "$@"', file, "x".repeat(5_000)).stderr).toContain("EFBIG");
