@@ -91,6 +91,9 @@ export function whyNoPlace(
 ): string {
   const country = isRegionId(text) ? PLACE_OF_REGION[text].from?.slice(-2) : undefined;
   if (country !== undefined) return `${quoted(text)} is a region: give a country that it serves, such as ${country}`;
+  // A point is refused only for its range, as when latitude and longitude are swapped.
+  const from = parseMeridianFrom(text);
+  if (from.kind === "invalid" && /^l(?:at|ong)itude /.test(from.detail)) return `${quoted(text)}: ${from.detail}`;
   return `${quoted(text)} is not a known place: ${cityHint(text) ?? `give ${forms}`}`;
 }
 

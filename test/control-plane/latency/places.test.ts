@@ -48,6 +48,7 @@ describe("a list of places", () => {
     ["São Paulo", "BR"],
     ["Frankfurt", "DE"],
     ["weur", "GB"],
+    ["139.69,35.68", "90"],
   ])("refuses %s with the hint %s", (text, code) => {
     expect(parsePlaces(text)).toEqual({ kind: "invalid", detail: expect.stringMatching(` ${code}$`) });
   });
