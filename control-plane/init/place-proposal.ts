@@ -47,6 +47,10 @@ const NETWORKS: readonly (readonly [name: string, field: string, value?: RegExp]
 /** Countries with servers on two coasts. One point for the country would be wrong for half of them. */
 const TWO_REGIONS: Readonly<Record<string, readonly RegionId[]>> = { US: ["wnam", "enam"], CA: ["wnam", "enam"] };
 
+/** The regions of such a country, as the object of a sentence; undefined for any other. */
+export const twoRegionsOf = (country: string): string | undefined =>
+  TWO_REGIONS[country]?.map(regionText).join(" and ");
+
 /** Up to this distance from a region's city, the region's name is as good as coordinates, and easier to check. */
 const NAMED_KILOMETRES = 1_500;
 
@@ -65,7 +69,7 @@ export function proposePlace(seen: readonly Pick<Seen, "fields">[], all: readonl
   const point = countryPlace(country)?.coordinates;
   if (point === undefined) return unknown("the country of the site's address is unknown");
   const basis = `the address ${address} is registered in the country ${country}`;
-  const both = TWO_REGIONS[country]?.map(regionText).join(" and ");
+  const both = twoRegionsOf(country);
   return both === undefined
     ? { kind: "guessed", place: placeAt(point), basis }
     : unknown(`${basis}, which has two regions: ${both}`);

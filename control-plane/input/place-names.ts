@@ -48,10 +48,15 @@ function localeNames(style: "long" | "short"): Entry[] {
   return countryCodes().map((code) => [names.of(code) ?? code, code]);
 }
 
+/** The code of a city's country; undefined if the text is no known city. */
+export function countryOfCity(text: string): string | undefined {
+  cities ??= byName([...countryCodes().flatMap(zoneCities), ...entriesOf(OTHER_CITIES)]);
+  return cities.get(plain(text));
+}
+
 /** What to give instead of a city, as a clause; undefined if the text is no known city. */
 export function cityHint(text: string): string | undefined {
-  cities ??= byName([...countryCodes().flatMap(zoneCities), ...entriesOf(OTHER_CITIES)]);
-  const code = cities.get(plain(text));
+  const code = countryOfCity(text);
   return code === undefined ? undefined : `for a city, give its country: ${code}`;
 }
 
