@@ -145,6 +145,16 @@ describe.each([
       expect(slowest(visits)).toBeLessThan(tiers === 1 ? 3 * TAKES : 5 * TAKES);
     });
 
+    test("a crowd shares the file that a download with an outdated If-Range gets", async () => {
+      const files = await FileSite.start(from, { size: SOUND, route, isLenient: true });
+      await files.scout();
+      const resumed = files.request(`${3 * MiB}-`, { fields: { "if-range": '"old"' } });
+      const others = [1, 2, 3].map(() => files.request(undefined, { after: 50 }));
+      const visits = await files.site.until(Promise.all([resumed, ...others]));
+      expect(visits.map(({ text }) => text === files.file)).toEqual([true, true, true, true]);
+      expect(files.asked).toEqual([...Array(tiers).fill(`${3 * MiB}-${4 * MiB - 1}`), "whole"]);
+    });
+
     test.each([
       ["resuming a complete file", `${SOUND}-`],
       ["a range that is a whole segment", `0-${MiB - 1}`],

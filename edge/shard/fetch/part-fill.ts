@@ -5,7 +5,8 @@
 //
 // Some origins send 416 for a range that ends after the file, against RFC 9110 section 14.1.2. So a client gets the 416
 // of a widened range only if that shows its own range to be beyond the end too. Otherwise its own range is fetched, in
-// a flight that no other request waits for. That range may cause an error, which must not reach other clients.
+// a flight that no other request waits for. That range may cause an error, which must not reach other clients. Only a
+// resumed download stays in the shared flight, because it may bring the whole file for everybody.
 
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
@@ -14,7 +15,13 @@ import { pump } from "../../body/pump.ts";
 import { discard } from "../../body/source.ts";
 import { equalsStrongly } from "../../http/entity-tag.ts";
 import { Fields } from "../../http/fields.ts";
-import { type ByteRange, isSatisfiable, readContentRange, readUnsatisfiedLength } from "../../http/range.ts";
+import {
+  type ByteRange,
+  isSatisfiable,
+  rangeSpecs,
+  readContentRange,
+  readUnsatisfiedLength,
+} from "../../http/range.ts";
 import { decideStore } from "../../http/store.ts";
 import type { StoredResponse } from "../../http/terms.ts";
 import { mergeNotModified } from "../../http/validate.ts";
@@ -114,9 +121,16 @@ function concludeRefusal(
   { answer, seen }: Fetched,
 ): FetchResult | AskAgain {
   const isFinal = refusesOwnRange(fetch, answer);
-  if (!isFinal && !fetch.flight.shared) return fetchAgain(fetch, answer, "verbatim");
+  if (!isFinal && (!fetch.flight.shared || isResumption(fetch.request.fields)))
+    return fetchAgain(fetch, answer, "verbatim");
   ports.finished(fetch.flight);
   return { kind: "unkept", answer, seen, shared: false, reason: isFinal ? "status" : WIDENED_RANGE };
+}
+
+/** Whether a request has `If-Range` and one range with a first byte, which every server of ranges understands. */
+function isResumption(headers: Fields): boolean {
+  const specs = rangeSpecs(headers.get("range") ?? "");
+  return headers.has("if-range") && specs?.length === 1 && specs[0]?.kind === "from";
 }
 
 /** Whether a 416 also holds for the range as the client wrote it. */
