@@ -12,6 +12,11 @@ import { type EvictionCounts, noEvictions } from "../store/eviction-counts.ts";
 export const NEIGHBOUR_MILLIS = 900_000;
 /** The most series that one shard's report adds to a tally. */
 const SERIES_OF_SHARD = 14;
+/**
+ * So many of a region's shards report their fill and evictions. The series of all 256 would fill its meter, which then
+ * drops those of requests. The ring spreads keys evenly, so these shards stand for the rest.
+ */
+export const SAMPLED_SHARDS = 64;
 
 /** A shard's disk. Only its own Durable Object may read the database, so it leaves these figures for the others. */
 export interface DiskUsage {
@@ -30,12 +35,14 @@ export class ShardUsage {
   readonly disk: DiskUsage = { size: undefined, written: 0, evictions: noEvictions() };
   readonly #name: string;
   readonly #shard: string;
+  readonly #isSampled: boolean;
   #requestedAt = Number.NEGATIVE_INFINITY;
   #reportedHeld = { entries: 0, bytes: 0 };
 
   constructor(name: string, index: number) {
     this.#name = name;
     this.#shard = String(index);
+    this.#isSampled = index < SAMPLED_SHARDS;
   }
 
   /** Adds the shard's counts to the tally, and sets the gauges that this isolate can vouch for. */
@@ -49,14 +56,14 @@ export class ShardUsage {
       tally.set("meridian_shard_entries", labels, held.entries);
       tally.set("meridian_shard_bytes", labels, held.bytes);
     }
-    if (hasChanged || now - this.#requestedAt <= NEIGHBOUR_MILLIS) {
+    if (this.#isSampled && (hasChanged || now - this.#requestedAt <= NEIGHBOUR_MILLIS)) {
       tally.set(CACHE_METRICS.memory.used, labels, store.held.bytes);
       tally.set(CACHE_METRICS.memory.capacity, labels, store.capacity);
     }
     const hasDiskChanged = disk.written > 0 || Object.values(disk.evictions).some((count) => count > 0);
     if (disk.size !== undefined && (isRequested || hasDiskChanged)) {
       tally.set(CACHE_METRICS.disk.used, labels, disk.size.used);
-      tally.set(CACHE_METRICS.disk.capacity, labels, disk.size.capacity);
+      if (this.#isSampled) tally.set(CACHE_METRICS.disk.capacity, labels, disk.size.capacity);
     }
     tally.count("meridian_shelf_rows_total", { change: "written" }, disk.written);
     // This metric shows billed rows, so it includes the purged ones that were deleted for room.
@@ -72,6 +79,7 @@ export class ShardUsage {
   }
 
   #count(tally: Tally, cache: "memory" | "disk", { fresh, expired, refused }: EvictionCounts): void {
+    if (!this.#isSampled) return;
     const { evictions, refusals } = CACHE_METRICS[cache];
     const shard = this.#shard;
     tally.count(evictions, { shard, freshness: "fresh" }, fresh);

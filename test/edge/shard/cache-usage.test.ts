@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { deltasOf, TALLY_SERIES, Tally } from "../../../config/runtime/metrics/tally.ts";
 import { bytes, epochMillis, KiB } from "../../../config/runtime/units.ts";
-import { NEIGHBOUR_MILLIS, reportUsage, ShardUsage } from "../../../edge/shard/cache-usage.ts";
+import { NEIGHBOUR_MILLIS, reportUsage, SAMPLED_SHARDS, ShardUsage } from "../../../edge/shard/cache-usage.ts";
 import { EntryStore } from "../../../edge/store/entries.ts";
 import { plainEntry } from "../../fixtures/plain-entry.ts";
 
@@ -72,4 +72,20 @@ test("purged rows that were deleted for room count as deleted rows, and not as e
     "meridian_shelf_rows_total|evicted": 31,
     "meridian_shelf_evictions_total|0|fresh": 1,
   });
+});
+
+test("the further shards of a large region report only their sizes, so its meter has room for requests", () => {
+  const [usage, tally] = [new ShardUsage("last", SAMPLED_SHARDS), new Tally("isolate-a", "weur")];
+  usage.isRequested = true;
+  usage.memory = { fresh: 1, expired: 1, purged: 0, refused: 1 };
+  usage.disk.evictions = { fresh: 1, expired: 1, purged: 0, refused: 1 };
+  usage.disk.size = { used: bytes(KiB), capacity: bytes(2 * KiB) };
+  usage.report(tally, new EntryStore(bytes(KiB)), epochMillis(0));
+  const { counters, gauges } = deltasOf(tally.takeDeltas() ?? expect.unreachable());
+  expect(Object.keys({ ...counters, ...gauges })).toEqual([
+    "meridian_shelf_rows_total|evicted",
+    `meridian_shard_entries|${SAMPLED_SHARDS}`,
+    `meridian_shard_bytes|${SAMPLED_SHARDS}`,
+    `meridian_shelf_bytes|${SAMPLED_SHARDS}`,
+  ]);
 });
