@@ -29,6 +29,7 @@ export const isCacheSeries = (key: string): boolean => ALL.includes(nameOf(key))
 const NEWER_METRICS: readonly string[] = [
   ...ALL.filter((name) => name !== CACHE_METRICS.disk.used),
   "meridian_content_excluded_requests_total" satisfies MetricName,
+  "meridian_shield_coalesced_misses_total" satisfies MetricName,
 ];
 
 /** Whether a meter of release 0.22 would drop a series, and so fire the alert `MeridianMetricsMissing`. */
