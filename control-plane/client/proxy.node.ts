@@ -49,5 +49,6 @@ export function proxyGlobalFetch(api: string): void {
   const { setGlobalProxyFromEnv } = http as { setGlobalProxyFromEnv?: (env: NodeJS.ProcessEnv) => unknown };
   if (setGlobalProxyFromEnv === undefined) return;
   const proxy = proxyFor(api)?.href;
-  if (proxy !== undefined) setGlobalProxyFromEnv({ https_proxy: proxy });
+  // Without `http_proxy`, Node reads the process's own HTTP_PROXY, and throws if that is no URL.
+  if (proxy !== undefined) setGlobalProxyFromEnv({ http_proxy: proxy, https_proxy: proxy });
 }

@@ -79,8 +79,8 @@ const programs = [
 ] as const;
 const at = (api: string) => ({ MERIDIAN_API: api, INPUT_API: api, INPUT_TOKEN: "mrd_a", INPUT_TAGS: "a" });
 
-test.each(programs)("%s reaches the API through HTTPS_PROXY", async (_, words) => {
-  const output = await run(words, { ...at(`https://${HOST}`), HTTPS_PROXY: `http://${address}` });
+test.each(programs)("%s reaches the API through HTTPS_PROXY, whatever HTTP_PROXY says", async (_, words) => {
+  const output = await run(words, { ...at(`https://${HOST}`), HTTPS_PROXY: `http://${address}`, HTTP_PROXY: address });
   expect(received, output).toEqual(["Bearer mrd_a"]);
   expect(asked).toEqual([`CONNECT ${HOST}:443`]);
 });
