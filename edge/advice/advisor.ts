@@ -9,7 +9,7 @@ import { type Advice, type AdviceStep, HEADING_PATHS } from "../../config/runtim
 import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { namesFile } from "../request/static-files.ts";
-import { changingCookiesAdvice } from "./changing-cookies.ts";
+import { changingCookiesAdvice, withCookieBypass } from "./changing-cookies.ts";
 import { checksOf, limitedFills } from "./checks.ts";
 import { editorsAdvice, renewalOf } from "./editors.ts";
 import { type Evidence, routedMisses, routeOf } from "./evidence.ts";
@@ -18,11 +18,20 @@ import { firstRequestsAdvice } from "./first-requests.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
 import { withLearning, wonBy } from "./gain.ts";
 import { isHtml, isRendered, withoutQuery } from "./miss.ts";
-import { fitsScreen, folderPatterns, matcherOf, patternsFor, patternsLike, printable } from "./patterns.ts";
+import {
+  fitsScreen,
+  folderPatterns,
+  matcherOf,
+  patternsFor,
+  patternsLike,
+  printable,
+  withBusiestPaths,
+} from "./patterns.ts";
 import { isMoved, privatePathsOf } from "./private-paths.ts";
 import {
   cookiesToConfirm,
   type DraftAdvice,
+  isFeed,
   type Misses,
   PAGE_LIFETIME,
   type Remedy,
@@ -204,7 +213,15 @@ function routeSteps(
   const { evidence, names, ofRoute } = surroundings;
   const [misses, remedies] = [missesIn(group), remediesOf(group)];
   const { route } = misses[0];
-  const added = paths && { ...changed, name: freeName(nameFor(paths), names), match: { ...route.match, paths } };
+  // The advice against wrong pages changes only the present route, so a new one for pages or data repeats it.
+  const present = misses.some(({ miss }) => isRendered(miss)) ? withCookieBypass(route, ofRoute, evidence) : route;
+  const bypassCookies = [...new Set([...changed.bypassCookies, ...present.bypassCookies])];
+  const added = paths && {
+    ...changed,
+    ...(present !== route && { bypassCookies }),
+    name: freeName(nameFor(paths), names),
+    match: { ...route.match, paths },
+  };
   const target = added ?? changed;
   names.add(target.name);
   const afterwards = misses.map((one) => mended(one, remedies.filter(isAtOrigin), target, evidence));
@@ -227,7 +244,10 @@ function ownPaths(group: RemediedMisses, surroundings: Surroundings): string[] |
   const remedies = remediesOf(group);
   if (remedies.includes(PAGE_LIFETIME) || givesSessions(group) || !remedies.some(isForPaths)) return undefined;
   const patterns = patternsOf(group, surroundings);
-  return missesIn(group)[0].route.match.paths?.every(matcherOf(patterns)) ? undefined : printable(patterns);
+  const misses = missesIn(group);
+  if (misses[0].route.match.paths?.every(matcherOf(patterns))) return undefined;
+  // A blog has a feed for each post and category. They fit no pattern, and must not cost the main feed its advice.
+  return printable(misses.every(isFeed) ? withBusiestPaths(patterns, misses) : patterns);
 }
 
 /** Patterns for the paths of these misses, and for no other observed path. */

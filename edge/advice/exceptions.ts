@@ -97,18 +97,27 @@ export function routeAddition(route: Route, added: Route, isException = false): 
   return steps;
 }
 
-/** Replaces an exception by a reference to an earlier route for its paths. An unreachable route would be invalid. */
+/**
+ * An unreachable route would be invalid. So this replaces an exception by a reference to an earlier route for its paths.
+ * It also leaves out advice whose own route an earlier exception hides. That advice returns for the exception's route.
+ */
 export function withoutRepeatedExceptions(all: readonly Advice[]): Advice[] {
   const printed: Addition[] = [];
+  const hiding = (own: Addition): Addition | undefined =>
+    printed.find(({ route, paths }) => route === own.route && own.paths.every(matcherOf(paths)));
+  const isHidden = (step: AdviceStep): boolean => {
+    const own = additionOf.get(step);
+    return own !== undefined && !own.isException && hiding(own)?.isException === true;
+  };
   const once = (step: AdviceStep): AdviceStep[] => {
     const own = additionOf.get(step);
     if (own === undefined) return [step];
-    const first = printed.find(({ route, paths }) => route === own.route && own.paths.every(matcherOf(paths)));
+    const first = hiding(own);
     if (first === undefined) printed.push(own);
     if (first === undefined || first === own || !own.isException) return [step];
     return step.lines.length === 0 ? [] : [{ text: `First add the route ${first.name}, as advised above.`, lines: [] }];
   };
-  return all.map((advice) => ({ ...advice, steps: advice.steps.flatMap(once) }));
+  return all.flatMap((advice) => (advice.steps.some(isHidden) ? [] : { ...advice, steps: advice.steps.flatMap(once) }));
 }
 
 /** The patterns of pages that visitors write to, or that may belong to one visitor. */

@@ -79,6 +79,17 @@ export const fitsScreen = (entries: readonly string[]): boolean =>
 export const printable = (entries: readonly string[]): string[] =>
   [[...entries], entries.filter(isPattern)].find(fitsScreen) ?? [];
 
+/** The list without the single paths that are too many. Those that stay have more requests than any that goes. */
+export function withBusiestPaths(
+  entries: readonly string[],
+  misses: readonly { readonly path: string; readonly requests: number }[],
+): string[] {
+  const requestsOf = (entry: string): number =>
+    misses.reduce((sum, { path, requests }) => (path === entry ? sum + requests : sum), 0);
+  const counts = entries.flatMap((entry) => (isPattern(entry) ? [] : requestsOf(entry))).sort((a, b) => b - a);
+  return entries.filter((entry) => isPattern(entry) || requestsOf(entry) > (counts[MAX_SINGLE_PATHS] ?? 0));
+}
+
 type Widening = (entry: string) => string | undefined;
 
 const folderAt = (depth: number): Widening => {

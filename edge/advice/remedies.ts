@@ -105,12 +105,15 @@ function mayBeLive(one: RoutedMiss): boolean {
   return partOf(one) === "playlist" || (partOf(one) === "segment" && !isOld);
 }
 
-/** Whether only the owner can tell if a response is live, like a health check. It is neither a page, a feed nor a file. */
-export function mayBeLiveData({ miss, path }: RoutedMiss): boolean {
+/** Whether a response is a feed or a sitemap. */
+export function isFeed({ miss, path }: RoutedMiss): boolean {
   const type = miss.fields["content-type"] ?? "";
-  const isFeed = /rss|atom|feed/i.test(type) || (/xml/i.test(type) && /rss|atom|feed|sitemap/i.test(path));
-  return isRendered(miss) && !isHtml(miss) && !isFeed;
+  const looksLikeFeed = /rss|atom|feed/i.test(type) || (/xml/i.test(type) && /rss|atom|feed|sitemap/i.test(path));
+  return isRendered(miss) && !isHtml(miss) && looksLikeFeed;
 }
+
+/** Whether only the owner can tell if a response is live, like a health check. It is neither a page, a feed nor a file. */
+export const mayBeLiveData = (one: RoutedMiss): boolean => isRendered(one.miss) && !isHtml(one.miss) && !isFeed(one);
 
 const holdsAsset = (miss: Miss): boolean => isAsset(responseOf(miss, []));
 

@@ -202,6 +202,26 @@ test("no exception is printed for a path that an earlier piece of advice gives a
   expect(followed([ALL], text).map(({ name }) => name)).toEqual(["club", "all"]);
 });
 
+test("no route is printed behind an exception that hides it", () => {
+  const varied = seen("/club", { ...HTML, ...CACHED, vary: "X-Lang" }, { request: { "x-lang": "de" } });
+  const text = textOn([varied, seen("/club", {}, { status: 302 }), ...many(8, page, HTML)]);
+  expect(followed([ALL], text).map(({ name }) => name)).toEqual(["uncached", "all"]);
+});
+
+test("a blog's many quiet feeds leave the advice for its busy one", () => {
+  const rss = { "content-type": "application/rss+xml" };
+  const main = { ...seen("/feed/", rss), requests: 500, counted: 500 };
+  const text = textOn([...many(30, (index) => `/post-${index}/feed/`, rss), main]);
+  expect([gained(text, "/feed/"), gained(text, "/post-1/feed/")]).toEqual([["ttl"], []]);
+});
+
+test("a new route gets the bypassCookies that are advised for the present one, unless it is for files", () => {
+  const misses = [...many(8, page, NONCE, { request: BANNER, cause: "cookie" }), seen("/logo.png", PNG)];
+  const text = textOn(misses, { changingCookies: [{ route: "all", name: "plan" }] });
+  expect(gained(text, page(1)).sort()).toEqual(["bypassCookies", "unknownCookies"]);
+  expect(gained(text, "/logo.png")).toEqual(["ttl"]);
+});
+
 test("an exception for refused listings does not hide the route of their pictures", () => {
   const listings = many(12, (index) => `/img/${index}/`, {}, { status: 403 });
   const text = textOn([...many(8, page, HTML), ...many(3, (index) => `/img/new/${index}.png`, PNG), ...listings]);
