@@ -1,7 +1,10 @@
 // The deployed script on virtual time, with what only these stories need: warming, own code, and restarts.
 
 import type { Loaded, ObjectClass, StartIsolate } from "../isolate.node.ts";
-import { scriptOf } from "../isolate.node.ts";
+import { replaceModule, scriptOf } from "../isolate.node.ts";
+import { ZLIB_IN_THIS_THREAD } from "./zlib.node.ts";
+
+replaceModule("node:zlib", ZLIB_IN_THIS_THREAD);
 
 type Fetch = (request: Request) => Promise<Response>;
 
