@@ -4,7 +4,7 @@
 // test/tidy/bundle-rules.ts keeps them out of the start.
 
 import { DurableObject } from "cloudflare:workers";
-import type { Environment } from "../config/node/environment.worker.ts";
+import type { Environment } from "../config/rpc/environment.worker.ts";
 import type { EdgePorts } from "./api/serve.worker.ts";
 
 /** What a Durable Object that is loaded late provides. */

@@ -6,8 +6,8 @@
 
 import { WorkerEntrypoint } from "cloudflare:workers";
 import configuration from "meridian:configuration";
-import type { Environment } from "../config/node/environment.worker.ts";
-import { isProbeName, isWarmerName, useBundled } from "../config/node/nodes.worker.ts";
+import type { Environment } from "../config/rpc/environment.worker.ts";
+import { isProbeName, isWarmerName, useBundled } from "../config/rpc/nodes.worker.ts";
 import { controlFetch, loadedWhenCreated, loadMeter } from "../control-plane/worker.ts";
 import { ownHandlers } from "../origin/own-code.worker.ts";
 import type { Meridian } from "./own-code/public-types.worker.ts";

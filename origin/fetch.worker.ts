@@ -4,9 +4,9 @@
 // one Durable Object instance: its waiting requests wake each other, which the runtime does not allow between requests
 // of a stateless Worker.
 
-import { boundAs, type Environment, secretNamed } from "../config/node/environment.worker.ts";
-import { configOf, ownRegion } from "../config/node/nodes.worker.ts";
-import { linkedBinding } from "../config/node/reload.ts";
+import { boundAs, type Environment, secretNamed } from "../config/rpc/environment.worker.ts";
+import { configOf, ownRegion } from "../config/rpc/nodes.worker.ts";
+import { linkedBinding } from "../config/rpc/reload.ts";
 import { bucketRedirect } from "../config/runtime/bucket-redirect.ts";
 import { isEventStream } from "../config/runtime/event-stream.ts";
 import type { After } from "../config/runtime/timers.ts";

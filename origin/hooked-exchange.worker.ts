@@ -1,7 +1,7 @@
 // Connects one request to an origin with a team's `fetchOrigin`. The hook gets the request without secret and signature.
 // What it passes to `next` is checked and signed like any other request, and can go only to the same origin.
 
-import type { Environment } from "../config/node/environment.worker.ts";
+import type { Environment } from "../config/rpc/environment.worker.ts";
 import type { After } from "../config/runtime/timers.ts";
 import { now } from "../config/runtime/timers.worker.ts";
 import { type AroundOrigin, HookFailed } from "./own-code.worker.ts";

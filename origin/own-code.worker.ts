@@ -1,7 +1,7 @@
 // What the Worker knows of a team's own code (docs/reference/own-code.md). The code that runs it is in edge/own-code/, which is
 // bundled only for a project with a meridian.worker.ts, and registers itself here when the script starts.
 
-import type { Environment } from "../config/node/environment.worker.ts";
+import type { Environment } from "../config/rpc/environment.worker.ts";
 import type { After } from "../config/runtime/timers.ts";
 import type { OriginRequest } from "./ports.ts";
 

@@ -5,9 +5,9 @@
 // It can therefore return only once, and no client can use the field to get past a route's rules.
 
 import { coversHost, hostPattern, isWildcardInZoneOf } from "../config/deployment/public-routes.ts";
-import type { Environment } from "../config/node/environment.worker.ts";
-import { deployedAs } from "../config/node/own-environment.worker.ts";
-import { makeMac, verifyMac } from "../config/node/peer-signature.worker.ts";
+import type { Environment } from "../config/rpc/environment.worker.ts";
+import { deployedAs } from "../config/rpc/own-environment.worker.ts";
+import { makeMac, verifyMac } from "../config/rpc/peer-signature.worker.ts";
 import { isLoopback } from "../config/runtime/spelling/loopback.ts";
 import { INTERNAL_PREFIX } from "../config/schema/reserved-fields.ts";
 import type { Origin } from "../config/schema/schema.ts";

@@ -3,7 +3,7 @@
 // has nothing secret, neither `secretHeader`, nor the mark of own-host.worker.ts, nor anything from a team's
 // `fetchOrigin`. Only edges send it. They are in the zone, so it needs no mark.
 
-import type { Environment } from "../config/node/environment.worker.ts";
+import type { Environment } from "../config/rpc/environment.worker.ts";
 import { after, now } from "../config/runtime/timers.worker.ts";
 import { seconds, toMillis } from "../config/runtime/units.ts";
 import type { Origin } from "../config/schema/schema.ts";

@@ -5,7 +5,7 @@
 // and HEAD of one object are signed (object-path.ts), and no signed secret returns to a client.
 
 import { AwsV4Signer } from "aws4fetch";
-import { type Environment, secretNamed } from "../config/node/environment.worker.ts";
+import { type Environment, secretNamed } from "../config/rpc/environment.worker.ts";
 import { USER_AGENT } from "../config/runtime/user-agent.ts";
 import type { Origin } from "../config/schema/schema.ts";
 import { hasDotSegment } from "./object-path.ts";

@@ -2,7 +2,7 @@
 // requests to the origin itself, so that the platform's changes can be told from the origin's own behaviour.
 
 import { LIMITS } from "../../config/limits.ts";
-import { PROBE_REQUESTS, type ProbedReply, type ProbedUrl } from "../../config/node/probe-facts.ts";
+import { PROBE_REQUESTS, type ProbedReply, type ProbedUrl } from "../../config/rpc/probe-facts.ts";
 import { FILL_AGENT } from "../../config/runtime/browser-fields.ts";
 import type { Trial } from "../api/observe/diagnosis.ts";
 import { ROUTES } from "../api/routes.ts";

@@ -2,7 +2,7 @@
 // measured (edge/serve/origin-times.worker.ts). Every time includes the origin's own, so only differences count. The
 // result is `ok` only if every region was timed, and never worse than a warning.
 
-import type { OriginTimes, RegionTimes } from "../../config/node/probe-facts.ts";
+import type { OriginTimes, RegionTimes } from "../../config/rpc/probe-facts.ts";
 import { roundTrip } from "../../config/runtime/world/distance.ts";
 import { REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
 import { CLEARLY_NEARER } from "../../config/schema/places.ts";

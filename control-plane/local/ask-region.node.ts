@@ -82,7 +82,7 @@ export async function sendWaits(controlPort: number, clusterKey: string, waits: 
   await answer.body?.cancel();
 }
 
-/** Sends a command of config/node/reload.ts, and returns the answer; undefined if the region is down. */
+/** Sends a command of config/rpc/reload.ts, and returns the answer; undefined if the region is down. */
 export async function sendReload(
   controlPort: number,
   clusterKey: string,

@@ -4,7 +4,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { LINKS_PATH, linkKey, RENEW_PATH } from "../../config/node/reload.ts";
+import { LINKS_PATH, linkKey, RENEW_PATH } from "../../config/rpc/reload.ts";
 import type { VersionId } from "../../config/runtime/version.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { CompiledConfig } from "../../config/version/compiled.ts";

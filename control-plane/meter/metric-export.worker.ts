@@ -3,10 +3,10 @@
 // misses is in the next message.
 
 import { LIMITS } from "../../config/limits.ts";
-import { askNode } from "../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { configOf, deploymentName, nodesOf } from "../../config/node/nodes.worker.ts";
-import { post } from "../../config/node/telemetry-post.worker.ts";
+import { askNode } from "../../config/rpc/ask-node.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { configOf, deploymentName, nodesOf } from "../../config/rpc/nodes.worker.ts";
+import { post } from "../../config/rpc/telemetry-post.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import type { MeterTotals } from "../../config/runtime/metrics/tally.ts";
 import { Backoff } from "../../config/runtime/telemetry/backoff.ts";

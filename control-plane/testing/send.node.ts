@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { type IncomingMessage, request as sendHttp } from "node:http";
 import { pipeline, Readable, type Transform } from "node:stream";
 import { createBrotliDecompress, createUnzip } from "node:zlib";
-import { SCHEME_FIELD } from "../../config/node/client-assertion.ts";
+import { SCHEME_FIELD } from "../../config/rpc/client-assertion.ts";
 import { BROWSER_LANGUAGE } from "../../config/runtime/browser-fields.ts";
 import { MiB } from "../../config/runtime/units.ts";
 

@@ -1,8 +1,8 @@
 // Compares the password in `Authorization` with a secret (RFC 7617). Any user name is accepted.
 // The platform compares the two HMACs in constant time, so the time reveals no part of the secret.
 
-import { type Environment, secretNamed } from "../../config/node/environment.worker.ts";
-import { makeMac, verifyMac } from "../../config/node/peer-signature.worker.ts";
+import { type Environment, secretNamed } from "../../config/rpc/environment.worker.ts";
+import { makeMac, verifyMac } from "../../config/rpc/peer-signature.worker.ts";
 import type { BeforePorts } from "./before.ts";
 
 /** The check against the secrets of `env`. Section 2.1 demands Unicode's form NFC, which not all clients send. */

@@ -1,8 +1,8 @@
 // The actions' ports in workerd: the isolate's rate buckets, a waiting room's turns, and HMAC with a secret of the
 // environment. The platform's `verify` compares in constant time.
 
-import { boundAs, type Environment, secretNamed } from "../../config/node/environment.worker.ts";
-import { makeMac, verifyMac } from "../../config/node/peer-signature.worker.ts";
+import { boundAs, type Environment, secretNamed } from "../../config/rpc/environment.worker.ts";
+import { makeMac, verifyMac } from "../../config/rpc/peer-signature.worker.ts";
 import type { TokenChecker } from "../../config/runtime/json-web-token.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import type { Config } from "../../config/schema/schema.ts";

@@ -1,9 +1,9 @@
 // Turns in workerd: the shard that gives them, and the edge that asks for one. **Decided: each visitor's request asks
 // for itself.** One request for several visitors would be lost for all of them if the first one disconnects.
 
-import { askNode } from "../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { nodesOf } from "../../config/node/nodes.worker.ts";
+import { askNode } from "../../config/rpc/ask-node.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { nodesOf } from "../../config/rpc/nodes.worker.ts";
 import { after, now } from "../../config/runtime/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Config } from "../../config/schema/schema.ts";

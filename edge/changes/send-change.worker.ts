@@ -1,9 +1,9 @@
 // What an unsafe request has changed, sent from the shard that handled it to whoever stores responses from before: to
 // the region's other shards, or as a purge to the hub and thus to all regions.
 
-import { askNode } from "../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { nodesOf } from "../../config/node/nodes.worker.ts";
+import { askNode } from "../../config/rpc/ask-node.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { nodesOf } from "../../config/rpc/nodes.worker.ts";
 import type { After } from "../../config/runtime/timers.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { OwedChange, OwedResponse } from "../../control-plane/purge/wire.ts";

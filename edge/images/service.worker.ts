@@ -2,7 +2,7 @@
 // The binding is read for each call, so a configuration without `images` needs none.
 // A missing binding counts as a refusal, so visitors get originals.
 
-import { boundAs, type Environment } from "../../config/node/environment.worker.ts";
+import { boundAs, type Environment } from "../../config/rpc/environment.worker.ts";
 import { IMAGES_BINDING } from "../../config/runtime/images-binding.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import type { ImageService } from "./transformer.ts";

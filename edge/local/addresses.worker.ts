@@ -1,8 +1,8 @@
 // The address database in a region's process. It takes more memory than the script, and most runs have only clients on
 // this machine. So it is read from disk for the first request that names a public address.
 
-import { CLIENT_FIELD, parseClientAssertion } from "../../config/node/client-assertion.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
+import { CLIENT_FIELD, parseClientAssertion } from "../../config/rpc/client-assertion.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
 import { openDatabase } from "../route/geo/database.worker.ts";
 import type { Database } from "../route/geo/locate.ts";

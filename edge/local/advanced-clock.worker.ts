@@ -5,11 +5,11 @@
 
 import { env as bindings } from "cloudflare:workers";
 import { LIMITS } from "../../config/limits.ts";
-import { NODE_URL } from "../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { nodesOf, ownRegion } from "../../config/node/nodes.worker.ts";
-import { Nonces, verifyMac } from "../../config/node/peer-signature.worker.ts";
-import type { Node } from "../../config/node/ports.worker.ts";
+import { NODE_URL } from "../../config/rpc/ask-node.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { nodesOf, ownRegion } from "../../config/rpc/nodes.worker.ts";
+import { Nonces, verifyMac } from "../../config/rpc/peer-signature.worker.ts";
+import type { Node } from "../../config/rpc/ports.worker.ts";
 import { ADVANCE_PATH, ADVANCED_BINDING } from "../../config/runtime/test-run.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { OriginClient } from "../../origin/origin.ts";

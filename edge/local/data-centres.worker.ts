@@ -3,9 +3,9 @@
 // share what an isolate knows of versions, rings, and lost or drained regions. A request without a data centre, as on a
 // region's own port, is served by an edge at the region's place.
 
-import { DATA_CENTRE_FIELD, type Destinations } from "../../config/node/emulated-edges.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import type { Node } from "../../config/node/ports.worker.ts";
+import { DATA_CENTRE_FIELD, type Destinations } from "../../config/rpc/emulated-edges.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import type { Node } from "../../config/rpc/ports.worker.ts";
 import { type DataCentre, dataCentre } from "../../config/runtime/world/data-centres.ts";
 import { roundTrip } from "../../config/runtime/world/distance.ts";
 import { edgeOf } from "../serve/isolate.worker.ts";

@@ -3,7 +3,7 @@
 // written. **Decided: the edge waits by itself.** A link for each data centre would lead every call to the process's own
 // shards through the launcher, and bindings cannot be added while a process runs.
 
-import type { Node } from "../../config/node/ports.worker.ts";
+import type { Node } from "../../config/rpc/ports.worker.ts";
 import type { Millis } from "../../config/runtime/units.ts";
 
 /** Resolves after so many milliseconds, and rejects as soon as the signal has fired. */

@@ -3,8 +3,8 @@
 // the meter and the control API. The runtime's clock stays right. It measures durations, which no wrong clock changes,
 // and starts alarms, whose times are translated here.
 
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { verifyMac } from "../../config/node/peer-signature.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { verifyMac } from "../../config/rpc/peer-signature.worker.ts";
 import { Hub, Meter, Shard } from "../worker.ts";
 
 const runtimeNow = Date.now;

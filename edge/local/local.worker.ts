@@ -3,9 +3,9 @@
 
 import { WorkerEntrypoint } from "cloudflare:workers";
 import { TOKEN_IMPORT_PATH } from "../../config/legacy/tokens.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { nodesOf, ownRegion } from "../../config/node/nodes.worker.ts";
-import { verifyMac } from "../../config/node/peer-signature.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { nodesOf, ownRegion } from "../../config/rpc/nodes.worker.ts";
+import { verifyMac } from "../../config/rpc/peer-signature.worker.ts";
 import { WAITS_PATH } from "../../config/runtime/waits.ts";
 import { controlFetch } from "../../control-plane/worker.ts";
 import { ownHandlers } from "../../origin/own-code.worker.ts";

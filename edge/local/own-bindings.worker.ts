@@ -3,7 +3,7 @@
 // are not Miniflare's**, which lose `ctx.id.name`. A test reaches the binding server's bindings here too, and its stubs are called.
 
 import { DurableObject, WorkerEntrypoint } from "cloudflare:workers";
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { BINDING_SERVER_FIELD, type Chain } from "../../config/runtime/test-run.ts";
 import { outcomeOf, pack, resultOf, unpack } from "../../config/runtime/test-values.web.ts";
 

@@ -1,8 +1,8 @@
 // Lets a team's own Durable Objects call `meridian.fetch` in the local run. They live in the binding server, which has
 // no cache. So their requests go through the front door, with a mark by which a region skips the team's `fetch`.
 
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { makeMac, verifyMac } from "../../config/node/peer-signature.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { makeMac, verifyMac } from "../../config/rpc/peer-signature.worker.ts";
 
 const MARK_FIELD = "meridian-own-object";
 

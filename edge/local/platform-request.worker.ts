@@ -1,9 +1,9 @@
 // Gives a team's own code the request that Cloudflare would give it: with `request.cf` for the emulated place, the
 // client's address, and https. The place is the one by which Meridian routes. A client's own `CF-` headers are replaced.
 
-import { DATA_CENTRE_FIELD } from "../../config/node/emulated-edges.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { ownRegion } from "../../config/node/nodes.worker.ts";
+import { DATA_CENTRE_FIELD } from "../../config/rpc/emulated-edges.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { ownRegion } from "../../config/rpc/nodes.worker.ts";
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import { CF_FIELD } from "../../config/runtime/test-run.ts";
 import { now } from "../../config/runtime/timers.worker.ts";

@@ -1,9 +1,9 @@
-// Takes the launcher's commands after a file was saved (config/node/reload.ts). Without them, an edge would
+// Takes the launcher's commands after a file was saved (config/rpc/reload.ts). Without them, an edge would
 // answer redirects and bypassed requests by the old routes for five more seconds, and hits until its lease ends.
 
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { verifyMac } from "../../config/node/peer-signature.worker.ts";
-import { LINKS_PATH, RENEW_PATH, setLinkedOrigins } from "../../config/node/reload.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { verifyMac } from "../../config/rpc/peer-signature.worker.ts";
+import { LINKS_PATH, RENEW_PATH, setLinkedOrigins } from "../../config/rpc/reload.ts";
 import { WorkerPorts } from "../serve/ports.worker.ts";
 
 /** Answers `POST PATH?value=VALUE&mac=MAC` for the two paths. Undefined for any other request. */

@@ -1,6 +1,6 @@
 // Work that a request causes, and that continues after its response: what it needs, and a timer to gather it.
 
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { sleep } from "../../config/runtime/timers.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 

@@ -4,9 +4,9 @@
 // Only a request starts a timer: after the last one, nothing is repeated.
 
 import { LIMITS } from "../../config/limits.ts";
-import { boundAs, type Environment } from "../../config/node/environment.worker.ts";
-import { deploymentName } from "../../config/node/nodes.worker.ts";
-import { type Delivery, gzip, post } from "../../config/node/telemetry-post.worker.ts";
+import { boundAs, type Environment } from "../../config/rpc/environment.worker.ts";
+import { deploymentName } from "../../config/rpc/nodes.worker.ts";
+import { type Delivery, gzip, post } from "../../config/rpc/telemetry-post.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import { Backoff } from "../../config/runtime/telemetry/backoff.ts";
 import { OTLP } from "../../config/runtime/telemetry/otlp.ts";

@@ -1,9 +1,9 @@
 // Asks a region's hub now and then for its complete purges, and checks the next responses against them
 // (purge-check.ts). No request waits for that.
 
-import { askNode } from "../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { configOf, nodesOf } from "../../config/node/nodes.worker.ts";
+import { askNode } from "../../config/rpc/ask-node.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { configOf, nodesOf } from "../../config/rpc/nodes.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import { addTop } from "../../config/runtime/metrics/tops.ts";
 import { after, now } from "../../config/runtime/timers.worker.ts";

@@ -2,10 +2,10 @@
 // shards' answers. A request never waits for a report: lines are collected, and sent later in the background. Without
 // listeners, a request costs one comparison.
 
-import { askNode } from "../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { isolateName } from "../../config/node/node-facts.worker.ts";
-import { nodesOf } from "../../config/node/nodes.worker.ts";
+import { askNode } from "../../config/rpc/ask-node.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { isolateName } from "../../config/rpc/node-facts.worker.ts";
+import { nodesOf } from "../../config/rpc/nodes.worker.ts";
 import type { TailPace, TailReport, TailWatch } from "../../config/runtime/metrics/tail.ts";
 import { matchesFilter } from "../../config/runtime/metrics/tail.ts";
 import { after, sleep } from "../../config/runtime/timers.worker.ts";

@@ -3,9 +3,9 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { types } from "node:util";
-import { CLIENT_FIELD } from "../../config/node/client-assertion.ts";
-import { DATA_CENTRE_FIELD } from "../../config/node/emulated-edges.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
+import { CLIENT_FIELD } from "../../config/rpc/client-assertion.ts";
+import { DATA_CENTRE_FIELD } from "../../config/rpc/emulated-edges.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { after } from "../../config/runtime/timers.worker.ts";
 import { decoded, type View, withUrl } from "./decoded.worker.ts";
 import { encoded, rewritePlainly } from "./encoded.worker.ts";

@@ -2,7 +2,7 @@
 // gets only the sites' requests: the control API has its own port in the local run, so a login that hid it would go
 // unnoticed until the deployment.
 
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import { useOwnCode } from "../../origin/own-code.worker.ts";
 import { isForControlHost } from "../serve/control-host.worker.ts";

@@ -1,7 +1,7 @@
 // The types of "meridian/worker". They must fit both an `Env` that extends `Environment`, and the one that
 // `wrangler types` writes, which has no index signatures and describes Meridian's own bindings in its own way.
 
-import type { Environment as Bindings } from "../../config/node/environment.worker.ts";
+import type { Environment as Bindings } from "../../config/rpc/environment.worker.ts";
 import type { AttemptContext, Hook } from "../../origin/own-code.worker.ts";
 
 /** Meridian's bindings. Extend it with your own. */

@@ -1,10 +1,10 @@
 // The edge's way to the owners of a large object's segments: shards of the region that sent the manifest, chosen by each
 // segment's own key.
 
-import { NODE_URL } from "../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { nodesOf } from "../../config/node/nodes.worker.ts";
-import type { Node } from "../../config/node/ports.worker.ts";
+import { NODE_URL } from "../../config/rpc/ask-node.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { nodesOf } from "../../config/rpc/nodes.worker.ts";
+import type { Node } from "../../config/rpc/ports.worker.ts";
 import { after, now, within } from "../../config/runtime/timers.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { SHARD_LIMITS } from "../limits.ts";

@@ -3,8 +3,8 @@
 // (config/runtime/timers.ts, config/runtime/request-clock.ts). A computation makes two timers late, and calls to another
 // object then show how much time has really passed. It observes, and judges nothing.
 
-import { keepBusy } from "../../config/node/node-facts.worker.ts";
-import type { ProbedClock } from "../../config/node/probe-facts.ts";
+import { keepBusy } from "../../config/rpc/node-facts.worker.ts";
+import type { ProbedClock } from "../../config/rpc/probe-facts.ts";
 import { NATIVE_TIMERS } from "../../config/runtime/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 

@@ -1,7 +1,7 @@
 // Which requests are for the control API and the dashboard, where those share a port with the sites.
 
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { configOf } from "../../config/node/nodes.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { configOf } from "../../config/rpc/nodes.worker.ts";
 import { hostNameOf } from "../../config/runtime/spelling/normal-host.ts";
 
 /**

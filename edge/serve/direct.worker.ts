@@ -2,7 +2,7 @@
 // a limiter and a breaker of its own for these requests.** The platform may end a Worker's request at any time, so the
 // limiter has no queue: it only bounds the isolate. The origin's `maxConcurrent` limits what shields send.
 
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
 import { after, bodyTimers, now } from "../../config/runtime/timers.worker.ts";
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";

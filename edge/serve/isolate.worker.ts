@@ -1,7 +1,7 @@
 // The state of this isolate's edges. Deployed, an isolate has one edge. In the local run it has one more for each emulated
 // data centre (local/data-centres.worker.ts), and they have all in common except copies, crowds and clients of origins.
 
-import { perEdge } from "../../config/node/per-edge.worker.ts";
+import { perEdge } from "../../config/rpc/per-edge.worker.ts";
 import { TokenChecker } from "../../config/runtime/json-web-token.worker.ts";
 import { now } from "../../config/runtime/timers.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";

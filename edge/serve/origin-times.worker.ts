@@ -3,11 +3,11 @@
 // for each other at a small origin. The caller chooses no URL and no region: both follow from the configuration.
 
 import { coversHost, hostPattern, siteRoutes } from "../../config/deployment/public-routes.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { trialFacts } from "../../config/node/node-facts.worker.ts";
-import { ownRegion } from "../../config/node/nodes.worker.ts";
-import { deployedAs } from "../../config/node/own-environment.worker.ts";
-import type { OriginTimes, RegionTimes } from "../../config/node/probe-facts.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { trialFacts } from "../../config/rpc/node-facts.worker.ts";
+import { ownRegion } from "../../config/rpc/nodes.worker.ts";
+import { deployedAs } from "../../config/rpc/own-environment.worker.ts";
+import type { OriginTimes, RegionTimes } from "../../config/rpc/probe-facts.ts";
 import { now } from "../../config/runtime/timers.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { originBinding } from "../../config/schema/origin-binding.ts";

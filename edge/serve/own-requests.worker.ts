@@ -2,7 +2,7 @@
 // to the edge. They are no client's, so neither a team's own Worker nor a route sees them.
 
 import { DEPLOYMENT_FIELD, type DeploymentMatch } from "../../config/deployment/deployment-check.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { sendOnward } from "../../origin/fetch.worker.ts";
 import { markedTarget, OWN_FETCH_FIELD } from "../../origin/own-host.worker.ts";
 import { problem } from "../http/problem.ts";

@@ -2,9 +2,9 @@
 // `Response`. It decides only which facts about the client are trusted.
 
 import { LIMITS } from "../../config/limits.ts";
-import { CLIENT_FIELD, parseClientAssertion, signedText } from "../../config/node/client-assertion.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { verifyMac } from "../../config/node/peer-signature.worker.ts";
+import { CLIENT_FIELD, parseClientAssertion, signedText } from "../../config/rpc/client-assertion.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { verifyMac } from "../../config/rpc/peer-signature.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import { now, withRequestClock } from "../../config/runtime/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -98,7 +98,7 @@ function restoreAcceptEncoding(request: Request, fields: Fields): void {
   else fields.set("accept-encoding", value);
 }
 
-// Verifies the client address that the local front door asserts (config/node/client-assertion.ts): signed with the
+// Verifies the client address that the local front door asserts (config/rpc/client-assertion.ts): signed with the
 // cluster key, and recent. Only in local mode; in production the platform identifies clients.
 
 type VouchedFacts = Partial<Pick<Arrival, "assertedAddress" | "assertedScheme">>;

@@ -3,7 +3,7 @@
 // It stores nothing, and belongs to the meters' class, because another class would need a migration in every
 // wrangler.toml. Invariant: it works on one order at a time, so simultaneous refills do not add up at the origin.
 
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { after, now } from "../../config/runtime/timers.worker.ts";
 import { isWorthRepeating, type Warmed, type WarmOrder, type WarmQuery } from "../../config/runtime/warming.ts";
 import { WorkerPorts } from "./ports.worker.ts";

@@ -4,7 +4,7 @@
 // A call cannot be aborted, and occupies one of its request's six connections until the cache answers. So a request
 // waits for one read's header and one write at a time, and a call that hangs is its last of that kind.
 
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import type { LABEL_VALUES } from "../../config/runtime/metrics/metric-catalogue.ts";
 import type { After } from "../../config/runtime/timers.ts";
 import { after, now } from "../../config/runtime/timers.worker.ts";

@@ -1,7 +1,7 @@
 // The script of a trial's site (control-plane/deploy/trial/): the deployed script, hidden from search engines. The
 // header is added here and not by an action, so that no route and no later version of the configuration can remove it.
 
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import meridian from "../worker.ts";
 
 export { Hub, Meter, Shard } from "../worker.ts";

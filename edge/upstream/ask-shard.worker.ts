@@ -2,8 +2,8 @@
 // and each other. The callers decide whom to ask, in which order and with what. A shard that has more requests than it
 // can process is not sent any (shedding.ts).
 
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { nodesOf } from "../../config/node/nodes.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { nodesOf } from "../../config/rpc/nodes.worker.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
 import { STORAGE_FAILED_STATUS, storageFault } from "../../config/runtime/storage-fault.ts";
 import type { After } from "../../config/runtime/timers.ts";

@@ -1,10 +1,10 @@
 // The entry point for other processes: a peer's signed request goes to the node of this region that it names. A request
 // that is unsigned, old, repeated or for an unknown node is refused before any node sees it.
 
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { NODE_FIELD, nodesOf, ownRegion, warmerOf } from "../../config/node/nodes.worker.ts";
-import { verifyPeer } from "../../config/node/peer-signature.worker.ts";
-import type { Node } from "../../config/node/ports.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { NODE_FIELD, nodesOf, ownRegion, warmerOf } from "../../config/rpc/nodes.worker.ts";
+import { verifyPeer } from "../../config/rpc/peer-signature.worker.ts";
+import type { Node } from "../../config/rpc/ports.worker.ts";
 import { STORAGE_FAILED_STATUS, storageFault, storageRefusal } from "../../config/runtime/storage-fault.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 

@@ -7,8 +7,8 @@
 // nor asked again.
 
 import { LIMITS } from "../../config/limits.ts";
-import { NODE_URL } from "../../config/node/ask-node.worker.ts";
-import type { Node } from "../../config/node/ports.worker.ts";
+import { NODE_URL } from "../../config/rpc/ask-node.worker.ts";
+import type { Node } from "../../config/rpc/ports.worker.ts";
 import { isOverloaded, sendAgain } from "../../config/runtime/object-fault.ts";
 import type { After } from "../../config/runtime/timers.ts";
 import { within } from "../../config/runtime/timers.worker.ts";

@@ -1,9 +1,9 @@
 // Gets a version of the configuration from a region's hub. Versions never change, so each isolate reads one at most
 // once.
 
-import { askNode } from "../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { configOf, nodesOf } from "../../config/node/nodes.worker.ts";
+import { askNode } from "../../config/rpc/ask-node.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { configOf, nodesOf } from "../../config/rpc/nodes.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import type { After } from "../../config/runtime/timers.ts";
 import { type VersionContent, type VersionId, versionContent } from "../../config/runtime/version.ts";

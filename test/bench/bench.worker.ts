@@ -4,7 +4,7 @@
 // `/store-calls` counts the calls of the Cache API. Everything else is the deployed script.
 
 import { DurableObject } from "cloudflare:workers";
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { allowance } from "../../edge/shard/isolate.worker.ts";
 import { CONTEXT_FIELD, FACTS_FIELD, type RequestContext } from "../../edge/tier/wire.ts";
 import edge from "../../edge/worker.ts";

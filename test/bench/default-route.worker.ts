@@ -2,7 +2,7 @@
 // memory, so these never find a copy there. One of them also reads the store under a name that was never written, and so
 // asks the shard every time. All else is the deployed code. The calls of the Cache API are counted as proof.
 
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { EdgeCache } from "../../edge/copies/edge-cache.ts";
 import { edgeOf } from "../../edge/serve/isolate.worker.ts";
 

@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { LIMITS } from "../../config/limits.ts";
-import { formatClientAssertion, parseClientAssertion } from "../../config/node/client-assertion.ts";
+import { formatClientAssertion, parseClientAssertion } from "../../config/rpc/client-assertion.ts";
 import { dictionaryOf, listOf } from "../../config/runtime/structured.ts";
 import { groupsIn } from "../../config/runtime/tag-fields.ts";
 import { epochMillis } from "../../config/runtime/units.ts";

@@ -1,6 +1,6 @@
 // The fields by which processes of a local run identify themselves.
 
-import { verifyPeer } from "../../config/node/peer-signature.worker.ts";
+import { verifyPeer } from "../../config/rpc/peer-signature.worker.ts";
 import { textOf } from "./inputs.ts";
 import { must, type Target, target } from "./target.ts";
 

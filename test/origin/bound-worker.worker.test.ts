@@ -1,7 +1,7 @@
 // What an exception of a Worker that is bound as an origin means.
 
 import { expect, test } from "vitest";
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { after } from "../../config/runtime/timers.worker.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { FAILURES } from "../../origin/failure.ts";

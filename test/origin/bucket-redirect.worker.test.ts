@@ -1,7 +1,7 @@
 // The region that a bucket's redirect names reaches the error that its owner reads.
 
 import { expect, test } from "vitest";
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { after } from "../../config/runtime/timers.worker.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { originFailed } from "../../edge/tier/failures.ts";

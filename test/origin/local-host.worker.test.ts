@@ -2,7 +2,7 @@
 // `host`.
 
 import { expect, test } from "vitest";
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { after } from "../../config/runtime/timers.worker.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { asReached, originSender } from "../../origin/fetch.worker.ts";

@@ -2,7 +2,7 @@
 // response that it stored before a purge would get a stamp from after the purge.
 
 import { describe, expect, test } from "vitest";
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { after } from "../../config/runtime/timers.worker.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { originSender } from "../../origin/fetch.worker.ts";

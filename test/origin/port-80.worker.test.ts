@@ -1,7 +1,7 @@
 // An origin with a binding has no port 80: a client certificate, a private network or a Worker never gets plain HTTP.
 
 import { expect, onTestFinished, test, vi } from "vitest";
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { isBoundBucket } from "../../origin/fetch.worker.ts";
 import { askPort80 } from "../../origin/port-80.worker.ts";

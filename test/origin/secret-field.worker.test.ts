@@ -1,7 +1,7 @@
 // The field by which an origin recognizes requests through Meridian: no client can forge it.
 
 import { expect, test } from "vitest";
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { after } from "../../config/runtime/timers.worker.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { originSender } from "../../origin/fetch.worker.ts";

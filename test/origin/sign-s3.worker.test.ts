@@ -2,7 +2,7 @@
 // request").
 
 import { expect, test } from "vitest";
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { after } from "../../config/runtime/timers.worker.ts";
 import { USER_AGENT } from "../../config/runtime/user-agent.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";

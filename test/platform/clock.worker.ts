@@ -2,9 +2,9 @@
 // A late timer for that delay holds the clock back, unless the script does something about it.
 
 import { LIMITS } from "../../config/limits.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { NodeObject } from "../../config/node/node-object.worker.ts";
-import { nodesOf } from "../../config/node/nodes.worker.ts";
+import type { Environment } from "../../config/rpc/environment.worker.ts";
+import { NodeObject } from "../../config/rpc/node-object.worker.ts";
+import { nodesOf } from "../../config/rpc/nodes.worker.ts";
 import { after, now } from "../../config/runtime/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 import { serve } from "../../edge/serve/serve.worker.ts";

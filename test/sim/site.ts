@@ -31,7 +31,7 @@ export interface Surroundings {
 export interface NodeClock {
   readonly now: () => EpochMillis;
   readonly after: After;
-  /** An object awaits this before it takes a message, like `config/node/node-object.worker.ts`. */
+  /** An object awaits this before it takes a message, like `config/rpc/node-object.worker.ts`. */
   readonly caughtUp: () => Promise<void> | undefined;
 }
 

@@ -2,9 +2,9 @@
 // counts.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { askNode } from "../../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../../config/node/environment.worker.ts";
-import { configOf, nodesOf, ownRegion, writtenConfigOf } from "../../../config/node/nodes.worker.ts";
+import { askNode } from "../../../config/rpc/ask-node.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
+import { configOf, nodesOf, ownRegion, writtenConfigOf } from "../../../config/rpc/nodes.worker.ts";
 import type { MeterTotals } from "../../../config/runtime/metrics/tally.ts";
 import type { After } from "../../../config/runtime/timers.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";

@@ -11,8 +11,8 @@ import {
   SCHEME_FIELD,
   schemeNamed,
   signedText,
-} from "../../../config/node/client-assertion.ts";
-import { DATA_CENTRE_FIELD } from "../../../config/node/emulated-edges.ts";
+} from "../../../config/rpc/client-assertion.ts";
+import { DATA_CENTRE_FIELD } from "../../../config/rpc/emulated-edges.ts";
 import { type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { Waits } from "../../../config/runtime/waits.ts";
 import { nearestDataCentre } from "../../../config/runtime/world/data-centres.ts";
@@ -153,7 +153,7 @@ export function createDirectDoor(
 
 /**
  * The value of `Meridian-Internal-Client` for a client at `address`, signed at `nowMillis`. Edges verify it
- * (config/node/client-assertion.ts).
+ * (config/rpc/client-assertion.ts).
  */
 export function signClient(
   clusterKey: KeyObject | string,

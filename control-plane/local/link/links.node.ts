@@ -2,7 +2,7 @@
 // of each region's bindings. With distances off they delay nothing, but still signal a caller's abort to the far end
 // (link.node.ts), and can be cut. An origin on another machine adds its real distance.
 
-import type { Destinations } from "../../../config/node/emulated-edges.ts";
+import type { Destinations } from "../../../config/rpc/emulated-edges.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import { roundTrip } from "../../../config/runtime/world/distance.ts";
 import { type Coordinates, isRegionId, type RegionId } from "../../../config/runtime/world/regions.ts";

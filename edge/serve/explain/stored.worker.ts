@@ -3,9 +3,9 @@
 // have anything.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { NODE_URL } from "../../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../../config/node/environment.worker.ts";
-import { nodesOf } from "../../../config/node/nodes.worker.ts";
+import { NODE_URL } from "../../../config/rpc/ask-node.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
+import { nodesOf } from "../../../config/rpc/nodes.worker.ts";
 import type { LiveRegion } from "../../../config/runtime/explanation.ts";
 import { after, within } from "../../../config/runtime/timers.worker.ts";
 import { millis } from "../../../config/runtime/units.ts";

@@ -2,10 +2,10 @@
 // `askHub` fetches the purges that the shard lacks, and a lease: the brief permission to serve without asking again.
 // `tellHub` reports the URLs that a POST, PUT or DELETE has changed, so that their old responses are no longer served.
 
-import { askNode } from "../../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../../config/node/environment.worker.ts";
-import { isolateName } from "../../../config/node/node-facts.worker.ts";
-import { nodesOf } from "../../../config/node/nodes.worker.ts";
+import { askNode } from "../../../config/rpc/ask-node.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
+import { isolateName } from "../../../config/rpc/node-facts.worker.ts";
+import { nodesOf } from "../../../config/rpc/nodes.worker.ts";
 import { isOverloaded } from "../../../config/runtime/object-fault.ts";
 import type { After } from "../../../config/runtime/timers.ts";
 import type { Millis } from "../../../config/runtime/units.ts";

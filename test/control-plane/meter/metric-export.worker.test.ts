@@ -1,7 +1,7 @@
 // When a meter sends its metrics to a collector, and when it is to try again.
 
 import { afterEach, expect, test, vi } from "vitest";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { Backoff } from "../../../config/runtime/telemetry/backoff.ts";
 import { after } from "../../../config/runtime/timers.worker.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";

@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { pushTally } from "../../../config/node/meter-push.worker.ts";
+import { pushTally } from "../../../config/rpc/meter-push.worker.ts";
 import { METRICS, type MetricName, TIME_BUCKETS } from "../../../config/runtime/metrics/metric-catalogue.ts";
 import {
   bucketOf,

@@ -1,7 +1,7 @@
 // `actions.password`, from a configuration and a request as they are written to the edge's verdict.
 
 import { expect, test } from "vitest";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { secretNames } from "../../../config/schema/secrets.ts";
 import { validate } from "../../../config/schema/validate.ts";

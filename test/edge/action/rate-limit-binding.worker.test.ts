@@ -1,7 +1,7 @@
 // Counts of the platform's rate limit bindings, which a whole data centre shares.
 
 import { expect, test } from "vitest";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { WorkerPorts } from "../../../edge/serve/ports.worker.ts";
 
 test.each<[string, () => Promise<RateLimitOutcome>, boolean]>([

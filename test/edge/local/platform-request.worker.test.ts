@@ -1,7 +1,7 @@
 // Own code sees the place that a City database has for the client's address.
 
 import { afterAll, expect, test, vi } from "vitest";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { asOnPlatform } from "../../../edge/local/platform-request.worker.ts";
 
 /** A value in MaxMind's format, if it is short. */

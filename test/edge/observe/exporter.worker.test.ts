@@ -2,7 +2,7 @@
 
 import { afterEach, expect, test, vi } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { EXPORT_BATCH_CHARACTERS, EXPORT_GATHERED_MILLIS, Exporter } from "../../../edge/observe/exporter.worker.ts";
 import { edgeTally } from "../../../edge/observe/tally.worker.ts";
 

@@ -1,7 +1,7 @@
 // Which requests an edge counts as clients' requests.
 
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { MEASURING_AGENT, PROBE_HEADER } from "../../../config/runtime/metrics/measuring-agent.ts";
 import type { MeterPush } from "../../../config/runtime/metrics/tally.ts";
 import { compiledText } from "../../../config/version/compiled.ts";

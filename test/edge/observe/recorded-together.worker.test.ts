@@ -2,7 +2,7 @@
 
 import { gunzipSync } from "node:zlib";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { Fields } from "../../../edge/http/fields.ts";

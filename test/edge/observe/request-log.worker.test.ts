@@ -2,7 +2,7 @@
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { requestLogSchema } from "../../../config/schema/telemetry-schema.ts";
 import { EXPORT_GATHERED_MILLIS, logExporter } from "../../../edge/observe/exporter.worker.ts";
 

@@ -2,7 +2,7 @@
 // serve.worker.test.ts, because an isolate remembers which version was confirmed last.
 
 import { afterEach, expect, test, vi } from "vitest";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { settingsText } from "../../../config/version/settings.ts";

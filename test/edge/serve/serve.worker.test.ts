@@ -1,7 +1,7 @@
 // What the edge does, and does only once, when the configuration changes during a request.
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { COMPILED } from "../../../config/runtime/version.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { settingsText } from "../../../config/version/settings.ts";

@@ -2,7 +2,7 @@
 // cache is a fake, and time is set by hand.
 
 import { describe, expect, it } from "vitest";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
 import { MemoryPool } from "../../../edge/body/memory-pool.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";

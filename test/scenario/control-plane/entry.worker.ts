@@ -2,7 +2,7 @@
 // entries, and by an explanation that repeats its request.
 
 import { DurableObject } from "cloudflare:workers";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import type { Explanation } from "../../../config/runtime/explanation.ts";
 import { API_LIMITS } from "../../../control-plane/api/limits.ts";
 import { controlFetch, loadedWhenCreated, loadMeter } from "../../../control-plane/worker.ts";

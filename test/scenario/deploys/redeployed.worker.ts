@@ -4,7 +4,7 @@
 // end there.
 
 import { DurableObject } from "cloudflare:workers";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import type edge from "../../../edge/worker.ts";
 import type { Hub as RealHub, Meter as RealMeter, Shard as RealShard } from "../../../edge/worker.ts";
 

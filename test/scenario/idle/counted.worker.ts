@@ -2,7 +2,7 @@
 // code uses the platform's own functions through the counters. Paths: `/counts` and `/hub/REGION/PATH`;
 // `/restless/NAME` makes an object set a needless timer or alarm, and `/calm/NAME` removes a hub's alarm.
 
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import edge, { Hub as RealHub, Meter as RealMeter, Shard as RealShard } from "../../../edge/worker.ts";
 import type { Counts } from "./counts.ts";
 

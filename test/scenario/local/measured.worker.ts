@@ -2,7 +2,7 @@
 // lists the milliseconds of each wait that has ended: one for the way to a node or an origin, and one for the way back.
 
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import edge from "../../../edge/local/patient.worker.ts";
 
 export * from "../../../edge/local/patient.worker.ts";

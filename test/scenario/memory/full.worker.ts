@@ -1,7 +1,7 @@
 // The deployed script with paths that fill what requests cannot fill within seconds: rates of many clients, and the
 // edge's copies with the list of their URLs.
 
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { bytes, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";

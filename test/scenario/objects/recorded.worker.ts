@@ -2,7 +2,7 @@
 // refuse requests as an overloaded object does on the platform, or keep a change waiting. Doors:
 // `/recorded` returns and clears the record; `/overload/NAME`, `/hold/NAME` and `/relieve/NAME`.
 
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { bePatient } from "../../../edge/local/patience.ts";
 import edge, { Hub as RealHub, Shard as RealShard } from "../../../edge/worker.ts";
 

@@ -2,7 +2,7 @@
 // response headers at once, from origins and objects together, and further requests queue in order. `/leases` returns
 // how many answers each shard has got from its hub.
 
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { bePatient } from "../../../edge/local/patience.ts";
 import edge, { Shard as RealShard } from "../../../edge/worker.ts";
 

@@ -3,7 +3,7 @@
 // environment.
 
 import { DurableObject } from "cloudflare:workers";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { timersOfObject } from "../../../config/runtime/timers.worker.ts";
 import { streamOf } from "../../../edge/tier/message.worker.ts";
 import { createOriginClient, type WorkerOriginClient } from "../../../origin/fetch.worker.ts";

@@ -3,7 +3,7 @@
 import { createHmac } from "node:crypto";
 import { totalmem } from "node:os";
 import { describe, expect, it } from "vitest";
-import { formatClientAssertion, parseClientAssertion, signedText } from "../../../../config/node/client-assertion.ts";
+import { formatClientAssertion, parseClientAssertion, signedText } from "../../../../config/rpc/client-assertion.ts";
 import { bytes, MiB } from "../../../../config/runtime/units.ts";
 import { REGION_IDS } from "../../../../config/runtime/world/regions.ts";
 import type { Config, ConfigInput } from "../../../../config/schema/schema.ts";

@@ -1,7 +1,7 @@
 // One alarm for an object's work and for its waiting calls, on a platform that runs one handler at a time.
 
 import { expect, test } from "vitest";
-import { SharedAlarm } from "../../../config/node/shared-alarm.ts";
+import { SharedAlarm } from "../../../config/rpc/shared-alarm.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { VirtualTime } from "../../sim/scheduler.ts";
 

@@ -10,7 +10,7 @@ import {
   type PeerSelf,
   signPeer,
   verifyPeer,
-} from "../../../config/node/peer-signature.worker.ts";
+} from "../../../config/rpc/peer-signature.worker.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 
 const KEY = "k".repeat(43);

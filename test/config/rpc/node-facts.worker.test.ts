@@ -1,8 +1,8 @@
 // What the probe of the Cache API concludes from what it reads back.
 
 import { expect, test } from "vitest";
-import type { Environment } from "../../../config/node/environment.worker.ts";
-import { observeCache, trialFacts } from "../../../config/node/node-facts.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
+import { observeCache, trialFacts } from "../../../config/rpc/node-facts.worker.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 
 test.each<[string, (written: readonly string[]) => string | undefined, object]>([

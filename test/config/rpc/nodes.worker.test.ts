@@ -2,8 +2,8 @@
 // reaches an object that restarts meanwhile.
 
 import { expect, test } from "vitest";
-import type { Environment } from "../../../config/node/environment.worker.ts";
-import { nodesOf, parseObjectName } from "../../../config/node/nodes.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
+import { nodesOf, parseObjectName } from "../../../config/rpc/nodes.worker.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 
 const config = {

@@ -4,7 +4,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { CallDepth, depthOf, FIRST_DEPTH, PLATFORM_CALL_DEPTH, withDepth } from "../../../config/node/call-depth.ts";
+import { CallDepth, depthOf, FIRST_DEPTH, PLATFORM_CALL_DEPTH, withDepth } from "../../../config/rpc/call-depth.ts";
 import { Chance } from "../../sim/chance.ts";
 import { VirtualTime } from "../../sim/scheduler.ts";
 

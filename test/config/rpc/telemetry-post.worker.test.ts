@@ -1,8 +1,8 @@
 // What a receiver of logs, traces or metrics gets, and what its answer means.
 
 import { afterEach, expect, test, vi } from "vitest";
-import type { Environment } from "../../../config/node/environment.worker.ts";
-import { type Delivery, post } from "../../../config/node/telemetry-post.worker.ts";
+import type { Environment } from "../../../config/rpc/environment.worker.ts";
+import { type Delivery, post } from "../../../config/rpc/telemetry-post.worker.ts";
 import { OTLP } from "../../../config/runtime/telemetry/otlp.ts";
 import { after } from "../../../config/runtime/timers.worker.ts";
 
